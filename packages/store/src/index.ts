@@ -35,7 +35,14 @@ export { encodeRecord, FORMAT_VERSION } from './record.ts';
 export { recover, type Verdict } from './recovery.ts';
 export { relay } from './relay.ts';
 export type { Resumption } from './resumption.ts';
-export { type FoundRows, MemberRows, type Page, type RowEngine, recoverRows } from './rows.ts';
+export {
+  type FoundRows,
+  HEAD_KEY,
+  MemberRows,
+  type Page,
+  type RowEngine,
+  recoverRows,
+} from './rows.ts';
 export type { Place } from './sealed-row.ts';
 export type { StoreEvents } from './store-events.ts';
 export { describeRanges, type IndexRange } from './stretch.ts';

@@ -28,6 +28,7 @@ import {
   WITNESS_BYTES,
   WITNESS_FILE,
 } from 'seedraft/store';
+import type { RowStep } from '../plan/observer.ts';
 import { type DiskFault, Violation } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
 import { SimulatedFiles } from './files.ts';
@@ -91,6 +92,10 @@ export class ByteDisk implements Disk, Engine {
       ? new SimulatedRows(options, this.#hindrance, this.#writeBuffer)
       : null;
     this.#format(createDirectory(bootstrap, incarnation));
+  }
+
+  get rowStep(): RowStep | null {
+    return this.#rows?.step ?? null;
   }
 
   get rows(): RowStore | null {

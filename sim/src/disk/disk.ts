@@ -5,7 +5,7 @@
 
 import type { RecoveredMember, RowStore, Store } from 'seedraft/replica';
 import type { StoreEvents } from 'seedraft/store';
-import type { DiskFault } from '../plan/observer.ts';
+import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { DiskKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 
@@ -39,6 +39,7 @@ export type Recovery =
 export interface Disk extends Store {
   /** The rows of a state on disk; null unless the plan has members with one. */
   readonly rows: RowStore | null;
+  readonly rowStep: RowStep | null;
   /** Ends the process or the power supply: work in progress is lost, and unsynced data is kept, dropped or torn. */
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void;
   /** Reads everything back with the production code. Called once before each boot. */

@@ -16,7 +16,7 @@ import type {
 } from 'seedraft/core';
 import type { RowStore } from 'seedraft/replica';
 import { assertStore, rowsInForce, withRows } from 'seedraft/store';
-import type { DiskFault } from '../plan/observer.ts';
+import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
 import { Hindrance, resolveCrash } from './hindrance.ts';
 import { SimulatedRows } from './rows.ts';
@@ -83,6 +83,10 @@ class ObjectDisk implements Disk {
     this.#entries = [...core.entries];
     const before = core.snapshot?.lastIncludedIndex ?? 0;
     this.#floor = this.#entries.length > 0 ? this.#entries[0]!.index - 1 : before;
+  }
+
+  get rowStep(): RowStep | null {
+    return this.#rows?.step ?? null;
   }
 
   get rows(): RowStore | null {

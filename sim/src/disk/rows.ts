@@ -6,6 +6,7 @@ import type { RecoveredMember, RowStore } from 'seedraft/replica';
 import {
   type Batch,
   type FoundRows,
+  HEAD_KEY,
   isTableWhole,
   MemberRows,
   type Page,
@@ -16,6 +17,7 @@ import {
   tablesOf,
   type WriteFailure,
 } from 'seedraft/store';
+import type { RowStep } from '../plan/observer.ts';
 import type { DiskHost, DiskOptions } from './disk.ts';
 import { SimulatedFiles } from './files.ts';
 import type { Hindrance } from './hindrance.ts';
@@ -193,6 +195,7 @@ export class SimulatedRows implements RowEngine {
   #isWorking = false;
   /** A bit is wrong in the row that is read next. */
   #isRotten = false;
+  step: RowStep | null = null;
 
   /** `writeBuffer`: size of LevelDB's; null: the disk stores objects. */
   constructor(
@@ -214,6 +217,7 @@ export class SimulatedRows implements RowEngine {
     this.#table.crash(fate);
     this.#contents.crash(fate);
     this.#views.clear();
+    this.step = null;
     this.#isWorking = false;
   }
 
@@ -274,10 +278,11 @@ export class SimulatedRows implements RowEngine {
       this.#later(this.#hindrance.writeDelay(), () => done(failure));
       return;
     }
+    this.step = this.#stepOf(batch);
     const settle = this.#table.write(batch);
     this.#later(this.#hindrance.writeDelay() + this.#hindrance.fsyncDelay(), () => {
       settle();
-      done(null);
+      this.#finish(done);
       this.#work();
     });
   }
@@ -288,10 +293,11 @@ export class SimulatedRows implements RowEngine {
       this.#later(this.#hindrance.writeDelay(), () => done(failure));
       return;
     }
+    this.step = 'contents-pending';
     const settle = this.#contents.append(place, contents);
     this.#later(this.#hindrance.writeDelay() + this.#hindrance.fsyncDelay(), () => {
       settle();
-      done(null);
+      this.#finish(done);
     });
   }
 
@@ -314,7 +320,18 @@ export class SimulatedRows implements RowEngine {
 
   clear(done: Done): void {
     this.#empty();
-    this.#later(this.#hindrance.fsyncDelay(), () => done(null));
+    this.step = 'rows-clearing';
+    this.#later(this.#hindrance.fsyncDelay(), () => this.#finish(done));
+  }
+
+  #stepOf({ puts }: Batch): RowStep {
+    if (puts.some(({ key }) => key === HEAD_KEY)) return 'rows-pending';
+    return this.#table.get(HEAD_KEY) === null ? 'rows-filling' : 'contents-moving';
+  }
+
+  #finish(done: Done): void {
+    this.step = null;
+    done(null);
   }
 
   read(

@@ -10,7 +10,7 @@ import type { MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
 import { defineFault } from './define.ts';
-import { isAtSite, SITE_SENTENCES, SITES, type Site } from './sites.ts';
+import { DRAWN_SITES, isAtSite, SITE_SENTENCES, SITES, type Site } from './sites.ts';
 import { names, resolve, target } from './target.ts';
 
 const DISKS = ['kept', 'dropped', 'torn'] as const;
@@ -34,8 +34,8 @@ export const crash = defineFault({
     'a member loses power, unsynced data kept, dropped or torn; at any moment or at a named site',
   schema,
   subject: 'target',
-  variants: [...DISKS, ...SITES],
-  draw(draw, variant = draw.pick('variant', [...DISKS, ...SITES])): FaultParameters {
+  variants: [...DISKS, ...DRAWN_SITES],
+  draw(draw, variant = draw.pick('variant', [...DISKS, ...DRAWN_SITES])): FaultParameters {
     const disk = DISKS.find((one) => one === variant);
     // Crashes during a write are ten times as likely as others.
     const site =

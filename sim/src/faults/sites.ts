@@ -1,9 +1,10 @@
 /** Named situations of a member in which a crash is more interesting than at a random moment, each with the rule that it tests. */
 
 import type { FaultWorld } from '../engine/fault.ts';
-import type { MemberView } from '../plan/observer.ts';
+import { type MemberView, ROW_STEPS } from '../plan/observer.ts';
 
-export const SITES = [
+/** Every cluster comes to these, so the swarm draws them. */
+export const DRAWN_SITES = [
   'persist-pending',
   'candidate',
   'elected',
@@ -12,6 +13,7 @@ export const SITES = [
   'unapplied',
   'behind-snapshot',
 ] as const;
+export const SITES = [...DRAWN_SITES, ...ROW_STEPS] as const;
 export type Site = (typeof SITES)[number];
 
 /** Describes the situation for people. */
@@ -23,6 +25,11 @@ export const SITE_SENTENCES: Readonly<Record<Site, string>> = {
   joint: 'it leads in a joint configuration',
   unapplied: 'it has committed more than it has applied',
   'behind-snapshot': 'the leader can only send it a snapshot',
+  'contents-pending': 'it writes contents that no row names yet',
+  'rows-pending': 'it writes a batch of rows',
+  'contents-moving': 'it moves contents to free their space',
+  'rows-clearing': 'it deletes all its rows',
+  'rows-filling': 'it fills its rows from a snapshot',
 };
 
 /** True while the member is in this situation. */
@@ -50,5 +57,7 @@ export function isAtSite(world: FaultWorld, member: MemberView, site: Site): boo
         leader !== undefined && leader !== null && leader.log.firstIndex > raft.log.lastIndex + 1
       );
     }
+    default:
+      return member.rowStep === site;
   }
 }

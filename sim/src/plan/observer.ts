@@ -40,9 +40,21 @@ export interface MemberView {
   readonly metDamage: boolean;
   /** The most serious fault of its disk since it was formatted. */
   readonly diskFaults: 'none' | 'hindered' | 'damaged';
+  /** The write to its state on disk that is not durable yet. */
+  readonly rowStep?: RowStep | null;
   /** Reading of the member's monotonic clock, ms. */
   clock(): number;
 }
+
+/** The kinds of writes to a state on disk. */
+export const ROW_STEPS = [
+  'contents-pending',
+  'rows-pending',
+  'contents-moving',
+  'rows-clearing',
+  'rows-filling',
+] as const;
+export type RowStep = (typeof ROW_STEPS)[number];
 
 /** Facts about the simulated world that rules may use. */
 export interface WorldView {

@@ -32,6 +32,7 @@ import type { Flight } from '../engine/link.ts';
 import type { Network } from '../engine/network.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
 import type { Waiting } from '../engine/turn.ts';
+import type { RowStep } from '../plan/observer.ts';
 import { type Digest, type MemberView, Violation } from '../plan/observer.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
@@ -105,6 +106,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#world = world;
   }
 
+  get rowStep(): RowStep | null {
+    return this.disk?.rowStep ?? null;
+  }
   get raft(): Raft | null {
     return this.replica === null ? null : this.replica.raft;
   }
