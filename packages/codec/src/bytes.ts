@@ -23,7 +23,12 @@ let usedByCopies = 0;
 
 /** Returns zeroed bytes. Their `buffer` may be larger and shared, so use byteOffset, and never transfer it. */
 export function allocate(length: number): Uint8Array {
-  if (length <= ON_HEAP || length > LARGEST) return new Uint8Array(length);
+  return length <= ON_HEAP ? new Uint8Array(length) : allocateOffHeap(length);
+}
+
+/** Like `allocate`, for bytes that get views: V8 would first move a small array off its heap. */
+export function allocateOffHeap(length: number): Uint8Array {
+  if (length > LARGEST) return new Uint8Array(length);
   if (used + length > BLOCK) {
     block = new ArrayBuffer(BLOCK);
     used = 0;
@@ -31,6 +36,14 @@ export function allocate(length: number): Uint8Array {
   const bytes = new Uint8Array(block, used, length);
   used += (length + 7) & ~7;
   return bytes;
+}
+
+/** The same bytes, or a copy of small ones, for native code. */
+export function offHeap(bytes: Uint8Array): Uint8Array {
+  if (bytes.length > ON_HEAP) return bytes;
+  const copy = allocateForCopy(bytes.length);
+  copy.set(bytes);
+  return copy;
 }
 
 /** Copies source[from, to) into a plain Uint8Array, whatever subclass `source` is: the `slice` of a Buffer would be a view. */

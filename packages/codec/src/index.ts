@@ -1,4 +1,4 @@
-export { allocate, copyBytes, copyInto } from './bytes.ts';
+export { allocate, allocateOffHeap, copyBytes, copyInto, offHeap } from './bytes.ts';
 export { crc32c, crc32cChange } from './crc32c.ts';
 export { type Decoded, decode, decodeOrThrow, decodeShared } from './decode.ts';
 export {

@@ -6,7 +6,7 @@
  * All integers are big-endian. The length is checked against the limit before memory is allocated, and the payload is used only after its
  * checksum was verified. No input makes this code throw.
  */
-import { allocate, copyBytes, crc32c } from 'seedraft/codec';
+import { allocate, allocateOffHeap, copyBytes, copyInto, crc32c } from 'seedraft/codec';
 import { type Flaw, flaw } from './flaw.ts';
 import { foreignProtocol } from './foreign.ts';
 
@@ -127,8 +127,8 @@ export class FrameDecoder {
     const length = this.#length + chunk.length;
     if (length > this.#held.length) {
       // Doubles the size, so that a large frame in many chunks is not copied once per chunk.
-      const larger = new Uint8Array(Math.max(length, 2 * this.#held.length));
-      larger.set(this.#held.subarray(0, this.#length));
+      const larger = allocateOffHeap(Math.max(length, 2 * this.#held.length));
+      copyInto(larger, 0, this.#held, 0, this.#length);
       this.#held = larger;
     }
     this.#held.set(chunk, this.#length);

@@ -2,7 +2,7 @@
  * The way of a frame through a connection: the production decoder reads it from a stream of bytes that arrives in pieces. In runs with bytes, members and
  * clients receive only what came out of it, and the rules of this file hold: what arrives is what was sent, and what no correct program sends is refused.
  */
-import { decodeOrThrow, encodeAfter } from 'seedraft/codec';
+import { allocate, copyBytes, decodeOrThrow, encodeAfter } from 'seedraft/codec';
 import { type Flaw, type Frame, FrameDecoder, HEADER_BYTES, sealFrame } from 'seedraft/wire';
 import { Violation } from '../plan/observer.ts';
 
@@ -20,8 +20,8 @@ const UNKNOWN = 64;
 export function fromStream(bytes: Uint8Array): Frame | Flaw {
   const decoder = new FrameDecoder(Math.max(0, bytes.length - HEADER_BYTES));
   const cut = bytes.length === 0 ? 0 : (bytes[CHECKSUM_AT] ?? 1) % bytes.length;
-  const beginning = bytes.subarray(0, cut);
-  const end = bytes.subarray(cut);
+  const beginning = copyBytes(bytes, 0, cut);
+  const end = copyBytes(bytes, cut);
   const pieces = bytes.length > SMALL ? [beginning, end] : [beginning, joined(end, beginning), end];
   const frames: Frame[] = [];
   for (const piece of pieces) {
@@ -35,7 +35,7 @@ export function fromStream(bytes: Uint8Array): Frame | Flaw {
 }
 
 function joined(one: Uint8Array, other: Uint8Array): Uint8Array {
-  const both = new Uint8Array(one.length + other.length);
+  const both = allocate(one.length + other.length);
   both.set(one);
   both.set(other, one.length);
   return both;
@@ -54,7 +54,9 @@ export function arrived<M>(
   const received = readWith(bytes, read);
   if (!received.ok) throw broken(sent, `was refused: ${received.reason}`);
   if (!isSame(sent, received.message)) throw broken(sent, 'arrived as another one');
-  const word = new DataView(bytes.buffer, bytes.byteOffset).getUint32(CHECKSUM_AT);
+  const word = copyBytes(bytes, CHECKSUM_AT, CHECKSUM_AT + 4).reduce(
+    (sum, byte) => sum * 256 + byte,
+  );
   if (word % 4 === 0 && readWith(misspoken(bytes, word >>> 2, free), read).ok) {
     throw broken(sent, 'was accepted with a field that it cannot have');
   }
