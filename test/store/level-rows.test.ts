@@ -2,20 +2,31 @@
  * The rows of a state on disk, whatever happens to their files. One changed byte: a start finds the state at one index, whole, or none. Tables are
  * verified while the member runs: damage stops it, and the next start does not use the state.
  */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
-import { MemberRows } from 'seedraft/store';
+import { MemberRows, recoverRows } from 'seedraft/store';
 import { DurableFiles } from 'seedraft/store/level';
 import { afterAll, describe, expect, it } from 'vitest';
 import { joinedPlaces } from '../../packages/store/src/joined-places.ts';
 import { checksumOfKey } from '../../packages/store/src/keys.ts';
 import { ContentFiles } from '../../packages/store/src/level/content-files.ts';
+import { openDatabase } from '../../packages/store/src/level/database.ts';
 import { type LevelRows, openRows } from '../../packages/store/src/level/level-rows.ts';
 import { verifyTable } from '../../packages/store/src/leveldb/table-reader.ts';
+import { encodeRecord } from '../../packages/store/src/record.ts';
 import type { Page } from '../../packages/store/src/rows.ts';
+import { sealRow } from '../../packages/store/src/sealed-row.ts';
 import { drawFrom } from '../soak/draw.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-level-rows-'));
@@ -96,37 +107,82 @@ it('one changed byte: the state at one index, whole, or none', async () => {
   expect(found).toContain('none');
 });
 
-it.each([
-  ['right after the start', 0],
-  ['later', 1 << 20],
-])('%s', async (_, bytesBefore) => {
-  const directory = mkdtempSync(path.join(place, 'data-'));
-  const said: string[] = [];
-  const open = () =>
-    openRows(new DurableFiles(), directory, (sentence) => said.push(sentence), {
-      ...VERIFICATION,
-      bytesBefore,
-    });
-  const first = await open();
-  const puts = ['head', 'ma', 'mb'].map((key) => ({ key, value }));
-  const failure = await new Promise((resolve) => first.write({ deletes: [], puts }, resolve));
-  expect(failure).toBeNull();
-  await first.close();
+describe('damage while the member runs', () => {
+  const head = { key: 'head', value: encodeRecord('head', []) };
+  const write = (rows: LevelRows, puts) =>
+    new Promise((resolve) => rows.write({ deletes: [], puts }, resolve));
 
-  // LevelDB moves the rows of its log to a table when it opens.
-  const second = await open();
-  await new Promise((resolve) => setTimeout(resolve, 50));
-  expect(said).toEqual([]);
-  expect(second.get('ma')).toHaveLength(1000);
-  const rows = path.join(directory, 'rows-000001');
-  const table = path.join(rows, readdirSync(rows).find((name) => name.endsWith('.ldb'))!);
-  const bytes = readFileSync(table);
-  bytes[bytes.indexOf('ma')]! ^= 1;
-  writeFileSync(table, bytes);
-  await expect.poll(() => said).toHaveLength(1);
-  expect(said[0]).toMatch(/000\d+\.ldb is damaged\. The next start/);
-  expect(second.get('head')).toBeNull();
-  await second.close();
+  /** A closed directory whose rows lie in one table. */
+  async function withTable() {
+    const directory = mkdtempSync(path.join(place, 'data-'));
+    const said: string[] = [];
+    const open = (policy = {}) =>
+      openRows(new DurableFiles(), directory, (sentence) => said.push(sentence), {
+        ...VERIFICATION,
+        ...policy,
+      });
+    const first = await open();
+    await write(first, [head, ...['ma', 'mz'].map((key) => ({ key, value: sealRow(key, value) }))]);
+    await first.close();
+    // LevelDB moves the rows of its log to a table when it opens.
+    await (await open()).close();
+    const location = path.join(directory, 'rows-000001');
+    const table = path.join(location, readdirSync(location).find((name) => name.endsWith('.ldb'))!);
+    const flip = (offsetIn = (bytes: Buffer) => bytes.indexOf('ma') + 1) => {
+      const bytes = readFileSync(table);
+      bytes[offsetIn(bytes)]! ^= 2;
+      writeFileSync(table, bytes, { flag: 'r+' });
+    };
+    expect(said).toEqual([]);
+    return { open, said, location, table, flip };
+  }
+
+  it.each([
+    ['right after the start', 0],
+    ['later', 1 << 20],
+  ])('is found %s, and no later batch makes the rows usable', async (_, bytesBefore) => {
+    const { open, said, flip } = await withTable();
+    const rows = await open({ bytesBefore, confirmation: 1e9 });
+    expect(rows.get('head')).not.toBeNull();
+    flip();
+    await expect.poll(() => said).toEqual([expect.stringMatching(/is damaged\. The next start/)]);
+    await write(rows, [head]);
+    expect(rows.get('head')).toBeNull();
+    await rows.close();
+  });
+
+  it('is found in a part of a table that holds no rows', async () => {
+    const { open, said, table, flip } = await withTable();
+    flip((bytes) => bytes.indexOf('filter.'));
+    const rows = await open({ confirmation: 1e9 });
+    await expect.poll(() => said).toEqual([expect.stringContaining(`${table} is damaged`)]);
+    await rows.close();
+  });
+
+  it('is found after LevelDB has merged a damaged key into a table with right checksums', async () => {
+    const { open, said, location, table, flip } = await withTable();
+    flip();
+    const database = await openDatabase(location, 'existing');
+    await database.compact('a', 'z');
+    expect(database.getNow('ma')).toBeNull();
+    await database.close();
+    expect(existsSync(table)).toBe(false);
+    const rows = await open({ bytesBefore: 1 << 20 });
+    await expect
+      .poll(() => said)
+      .toEqual([expect.stringContaining(`a row in ${location} is damaged`)]);
+    await rows.close();
+  });
+
+  it('a table that LevelDB refuses, in a state too large to be verified first, does not prevent the start', async () => {
+    const { open, flip } = await withTable();
+    flip((bytes) => bytes.length - 1);
+    const rows = await open();
+    expect(recoverRows(await rows.found(), '')).toBeNull();
+    await rows.empty();
+    expect(rows.get('ma')).toBeNull();
+    await rows.close();
+  });
 });
 
 it('a large table is verified in steps, between which its member answers', async () => {

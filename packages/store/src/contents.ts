@@ -42,7 +42,7 @@ export const DEFAULTS: ContentsPolicy = {
 const MACHINE_ROWS = 'm';
 const AFTER_MACHINE_ROWS = 'n';
 
-const SPACE_KEY = 'contents';
+export const SPACE_KEY = 'contents';
 
 export interface Space {
   /** No row names a content before this place. */

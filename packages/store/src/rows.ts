@@ -7,7 +7,14 @@ import {
   type RowStore,
 } from 'seedraft/replica';
 import { field, shape } from 'seedraft/wire';
-import { Contents, type ContentsPolicy, DEFAULTS, fitting, spaceIn } from './contents.ts';
+import {
+  Contents,
+  type ContentsPolicy,
+  DEFAULTS,
+  fitting,
+  SPACE_KEY,
+  spaceIn,
+} from './contents.ts';
 import type { Batch, Put, WriteFailure } from './engine.ts';
 import { encodeRecord, FORMAT_VERSION, openRecord } from './record.ts';
 import { type OpenedRow, openRow, openRows, type Place } from './sealed-row.ts';
@@ -184,6 +191,12 @@ export class MemberRows implements RowStore {
     const what = `the state on the disk is damaged (row ${JSON.stringify(name)} fails its checksum)`;
     return new MemberStopped(STATE_DAMAGED, `${what}. ${STATE_REMEDY}`);
   }
+}
+
+/** For anything in the database of the rows. */
+export function isRowWhole({ key, value }: Put): boolean {
+  const isRecord = key === HEAD_KEY || key === SPACE_KEY;
+  return isRecord ? openRecord(key, value).status === 'intact' : openRow(key, value) !== null;
 }
 
 type SavedRows = NonNullable<RecoveredMember['rows']>;

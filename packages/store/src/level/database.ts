@@ -3,6 +3,7 @@
  * reader must be able to verify every byte; every write is synced. Errors are converted to codes here.
  */
 import type { ClassicLevel, DatabaseOptions } from 'classic-level';
+import { offHeap } from 'seedraft/codec';
 import type { Batch, WriteFailure } from '../engine.ts';
 import type { Page } from '../rows.ts';
 import { codeOf } from './refusal.ts';
@@ -70,7 +71,7 @@ export async function openDatabase(
 async function writeSynced(level: Level, { deletes, puts }: Batch): Promise<void> {
   const batch = level.batch();
   for (const key of deletes) batch.del(key);
-  for (const { key, value } of puts) batch.put(key, value);
+  for (const { key, value } of puts) batch.put(key, offHeap(value));
   await batch.write({ sync: true });
 }
 
@@ -104,4 +105,8 @@ export const WRITE_FAILED: WriteFailure = 'EIO';
 
 export function isLocked(thrown: unknown): boolean {
   return codeOf(thrown) === 'LEVEL_LOCKED';
+}
+
+export function isCorrupt(thrown: unknown): boolean {
+  return codeOf(thrown) === 'LEVEL_CORRUPTION';
 }

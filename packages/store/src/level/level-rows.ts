@@ -2,21 +2,18 @@
  * The rows of a state on disk in a LevelDB of their own, `rows-000001` in the data directory, with their contents in its folder `contents`. The highest number
  * counts: deleting all rows means beginning the next one. Its absence, or an empty one, means that there is no state in it.
  */
-import { existsSync, readdirSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readdirSync } from 'node:fs';
 import path from 'node:path';
-import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { spaceIn } from '../contents.ts';
 import type { Batch, WriteFailure } from '../engine.ts';
 import { isTableWhole, tablesOf } from '../leveldb/scan.ts';
-import { verifyTable } from '../leveldb/table-reader.ts';
 import { type FoundRows, HEAD_KEY, type Page, type RowEngine, STATE_REMEDY } from '../rows.ts';
 import type { Place } from '../sealed-row.ts';
 import { ContentFiles } from './content-files.ts';
-import { type Database, openDatabase, type View, WRITE_FAILED } from './database.ts';
+import { isCorrupt, openDatabase, type View, WRITE_FAILED } from './database.ts';
 import { DirectoryNames } from './directory-names.ts';
 import { bytesBelow, type DurableFiles, RealDirectory } from './files.ts';
-import { codeOf } from './refusal.ts';
+import { type RowFiles, RowVerifier, VERIFICATION, type Verification } from './row-verifier.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
 /**
@@ -29,12 +26,13 @@ export const LOG_TUNING = { writeBufferSize: 16 << 20 };
 
 const ROWS = /^rows-(\d{6,})$/;
 
-interface Opened {
-  readonly database: Database;
+interface Opened extends RowFiles {
   readonly names: DirectoryNames;
-  readonly location: string;
-  readonly contents: ContentFiles;
+  readonly verifier: RowVerifier;
 }
+
+/** Stands for a row that LevelDB cannot decode, and fails its checksum. */
+const UNREADABLE = new Uint8Array(0);
 
 const locationOf = (directory: string, number: number): string =>
   path.join(directory, `rows-${number.toString().padStart(6, '0')}`);
@@ -42,25 +40,6 @@ const locationOf = (directory: string, number: number): string =>
 export function hasRows(directory: string): boolean {
   return readdirSync(directory).some((name) => ROWS.test(name));
 }
-
-/** When tables are verified. */
-interface Verification {
-  /** Before the start, if all together have at most this many bytes, and otherwise right after it. */
-  readonly bytesBefore: number;
-  /** Milliseconds between two tables while the member runs, since each takes some. */
-  readonly pause: number;
-  /** Milliseconds until damage is confirmed: LevelDB may just be writing the table. */
-  readonly confirmation: number;
-  /** Milliseconds until all are verified again. */
-  readonly interval: number;
-}
-
-const VERIFICATION: Verification = {
-  bytesBefore: 256 << 20,
-  pause: 100,
-  confirmation: 60_000,
-  interval: 86_400_000,
-};
 
 /**
  * Opens the rows of a directory; they are created if there are none, and emptied if they are damaged. `onDamage` is called if that is found later: then
@@ -83,25 +62,36 @@ export async function openRows(
   const isVerified = newest === 0 || bytesBelow(location) <= verification.bytesBefore;
   const isUsable =
     tables !== null && (!isVerified || tables.every((name) => isTableWhole(place, name)));
-  const rows = new LevelRows(files, directory, newest);
+  const rows = new LevelRows(files, directory, newest, verification, onDamage);
   await rows.begin(isUsable);
-  if (!(await rows.hasContents(isVerified))) await rows.replace();
-  void rows.verify(verification, isVerified, onDamage);
+  if (await rows.hasContents(isVerified)) void rows.verify(isVerified);
+  else await rows.replace();
   return rows;
 }
 
 export class LevelRows implements RowEngine {
   readonly #files: DurableFiles;
   readonly #directory: string;
+  readonly #verification: Verification;
+  readonly #onDamage: (sentence: string) => void;
   #number: number;
   #opened: Opened | null = null;
   readonly #views = new Map<number, View>();
   #lastView = 0;
-  readonly #closing = new AbortController();
+  /** Damage was found. A batch that was on its way must not bring the head back. */
+  #isGivenUp = false;
   /** Writes and deletions, one after the other. */
   #work: Promise<void> = Promise.resolve();
 
-  constructor(files: DurableFiles, directory: string, number: number) {
+  constructor(
+    files: DurableFiles,
+    directory: string,
+    number: number,
+    verification: Verification,
+    onDamage: (sentence: string) => void,
+  ) {
+    this.#verification = verification;
+    this.#onDamage = onDamage;
     this.#files = files;
     this.#directory = directory;
     this.#number = number;
@@ -118,7 +108,10 @@ export class LevelRows implements RowEngine {
     const location = locationOf(this.#directory, this.#number);
     const contents = new ContentFiles(this.#files, path.join(location, 'contents'));
     const database = await openDatabase(location, 'either', TUNING);
-    this.#opened = { database, names: new DirectoryNames(location), location, contents };
+    const opened = { database, location, contents };
+    const verifier = new RowVerifier(opened, this.#verification);
+    this.#opened = { ...opened, names: new DirectoryNames(location), verifier };
+    this.#isGivenUp = false;
   }
 
   /** Whether no contents are missing, and none is damaged if all are to be verified. */
@@ -134,80 +127,39 @@ export class LevelRows implements RowEngine {
     return true;
   }
 
-  /** Until it is closed. LevelDB never verifies its tables: a damaged key would hide its row. */
-  async verify(
-    { pause, confirmation, interval }: Verification,
-    isVerified: boolean,
-    onDamage: (sentence: string) => void,
-  ): Promise<void> {
-    if (isVerified) await this.#pause(interval);
-    while (!this.#closing.signal.aborted) {
-      const location = locationOf(this.#directory, this.#number);
-      const damaged = await this.#findDamage(location, pause, confirmation);
-      if (damaged !== null) {
-        const sentence = `${damaged} is damaged. ${STATE_REMEDY}`;
-        this.write({ deletes: [HEAD_KEY], puts: [] }, () => onDamage(sentence));
-        return;
-      }
-      await this.#pause(interval);
-    }
-  }
-
-  /** Returns the name of a damaged file. */
-  async #findDamage(location: string, pause: number, confirmation: number): Promise<string | null> {
-    for (const name of tablesIn(location)) {
-      await this.#pause(pause);
-      if (!(await this.#isDamaged(location, name))) continue;
-      await this.#pause(confirmation);
-      if (await this.#isDamaged(location, name)) return path.join(location, name);
-    }
-    for (let place = 0; ; ) {
-      await this.#pause(pause);
-      const contents = this.#opened?.contents;
-      if (this.#opened?.location !== location || contents === undefined) return null;
-      // The first ones may have been deleted.
-      place = Math.max(place, contents.first);
-      if (place >= contents.end) return null;
-      const next = await contents.verify(place);
-      if (this.#opened?.contents !== contents) return null;
-      if (next === null) return contents.fileOf(place);
-      place = next;
-    }
-  }
-
-  /** Clients are served between two steps. */
-  async #isDamaged(location: string, name: string): Promise<boolean> {
-    if (this.#opened?.location !== location) return false;
-    try {
-      const steps = verifyTable(await readFile(path.join(location, name)));
-      for (let step = steps.next(); ; step = steps.next()) {
-        if (step.done) return !step.value;
-        await nextTurn();
-      }
-    } catch (thrown) {
-      // Any other error: it was merged with others, and deleted.
-      return codeOf(thrown) === 'EIO';
-    }
-  }
-
-  /** Ends early when the rows are closed. */
-  async #pause(milliseconds: number): Promise<void> {
-    const { signal } = this.#closing;
-    await pause(milliseconds, undefined, { ref: false, signal }).catch(() => {});
+  /** Until this database is closed. */
+  async verify(isVerified: boolean): Promise<void> {
+    const damaged = await this.#opened!.verifier.run(isVerified);
+    if (damaged === null) return;
+    const sentence = `${damaged} is damaged. ${STATE_REMEDY}`;
+    this.write({ deletes: [HEAD_KEY], puts: [] }, () => this.#onDamage(sentence));
   }
 
   async found(): Promise<FoundRows> {
-    const { database } = this.#opened!;
-    const sessions = await allBetween(database, 's', 't');
-    return { get: (key) => database.getNow(key), between: () => sessions };
+    const sessions: Page['rows'][number][] = [];
+    for (let from = 's'; ; from = `${sessions.at(-1)!.key}\0`) {
+      const { rows, isLast } = await this.#read(from, 't', 1024);
+      sessions.push(...rows);
+      if (isLast) return { get: (key) => this.get(key), between: () => sessions };
+    }
   }
 
   get(key: string): Uint8Array | null {
-    return this.#opened?.database.getNow(key) ?? null;
+    try {
+      return this.#opened?.database.getNow(key) ?? null;
+    } catch (thrown) {
+      if (isCorrupt(thrown)) return UNREADABLE;
+      throw thrown;
+    }
   }
 
-  write(batch: Batch, done: (failure: WriteFailure | null) => void): void {
+  write({ deletes, puts }: Batch, done: (failure: WriteFailure | null) => void): void {
     this.#do(done, async () => {
+      this.#isGivenUp ||= deletes.includes(HEAD_KEY);
+      const batch = {
+        deletes,
+        puts: this.#isGivenUp ? puts.filter(({ key }) => key !== HEAD_KEY) : puts,
+      };
       const { database, names, location } = this.#opened!;
       if (freeBytesOf(location) < RESERVE_BYTES) return 'NO_SPACE';
       await database.write(batch);
@@ -262,7 +214,14 @@ export class LevelRows implements RowEngine {
       setImmediate(done, null);
       return;
     }
-    this.#opened.database.read(from, before, most, frozen).then(done, () => done(null));
+    this.#read(from, before, most, frozen).then(done, () => done(null));
+  }
+
+  #read(from: string, before: string, most: number, view?: View): Promise<Page> {
+    return this.#opened!.database.read(from, before, most, view).catch((thrown: unknown) => {
+      if (isCorrupt(thrown)) return { rows: [{ key: from, value: UNREADABLE }], isLast: true };
+      throw thrown;
+    });
   }
 
   freeze(): number {
@@ -278,7 +237,7 @@ export class LevelRows implements RowEngine {
 
   /** Deletes all rows, unless there are none. */
   async empty(): Promise<void> {
-    const { rows } = await this.#opened!.database.read('', '\uffff', 1);
+    const { rows } = await this.#read('', '\uffff', 1);
     if (rows.length > 0) await this.replace();
   }
 
@@ -286,10 +245,11 @@ export class LevelRows implements RowEngine {
   async replace(): Promise<void> {
     await this.#close();
     await this.begin(false);
+    void this.verify(true);
   }
 
   async close(): Promise<void> {
-    this.#closing.abort();
+    this.#opened?.verifier.end();
     await this.#work;
     await this.#close();
   }
@@ -311,25 +271,9 @@ export class LevelRows implements RowEngine {
     const opened = this.#opened;
     this.#opened = null;
     for (const view of this.#views.keys()) this.release(view);
+    opened?.verifier.end();
     opened?.names.close();
     await opened?.database.close();
     await opened?.contents.close();
-  }
-}
-
-/** With those that are just being written. */
-function tablesIn(location: string): readonly string[] {
-  // The directory of a running member may be deleted, which others notice.
-  if (!existsSync(location)) return [];
-  return readdirSync(location).filter((name) => name.endsWith('.ldb'));
-}
-
-async function allBetween(database: Database, from: string, before: string) {
-  const all: Page['rows'][number][] = [];
-  for (let next = from; ; ) {
-    const { rows, isLast } = await database.read(next, before, 1024);
-    all.push(...rows);
-    if (isLast) return all;
-    next = `${rows.at(-1)!.key}\0`;
   }
 }

@@ -46,6 +46,11 @@ export function verifyTable(bytes: Uint8Array): Generator<void, boolean> {
   return new TableReader(bytes, false).verify();
 }
 
+/** LevelDB writes the footer last. */
+export function hasFooter(bytes: Uint8Array): boolean {
+  return TABLE_MAGIC.every((byte, i) => bytes.at(i - TABLE_MAGIC.length) === byte);
+}
+
 class TableReader {
   readonly #bytes: Uint8Array;
   readonly #trusting: boolean;
@@ -82,8 +87,7 @@ class TableReader {
     if (footer < 0) {
       this.#bad(0, 'the table has no footer');
     } else {
-      const magic = TABLE_MAGIC.every((byte, i) => this.#bytes[footer + 40 + i] === byte);
-      if (!magic) this.#bad(footer + 40, 'the footer is not that of a table');
+      if (!hasFooter(this.#bytes)) this.#bad(footer + 40, 'the footer is not that of a table');
       const reader = new ByteReader(this.#bytes, footer, footer + 40);
       const metaindex = readHandle(reader);
       const index = readHandle(reader);

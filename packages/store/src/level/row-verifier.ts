@@ -1,0 +1,150 @@
+/** Looks for damage in the rows of a running member, in small steps between which it serves clients. LevelDB verifies nothing, and a damaged key would hide its row. */
+import { existsSync, readdirSync } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
+import path from 'node:path';
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
+import { hasFooter, verifyTable } from '../leveldb/table-reader.ts';
+import { isRowWhole } from '../rows.ts';
+import type { ContentFiles } from './content-files.ts';
+import { type Database, isCorrupt } from './database.ts';
+import { codeOf } from './refusal.ts';
+
+export interface Verification {
+  /** Files are verified before the start if all together have at most this many bytes, and otherwise right after it. */
+  readonly bytesBefore: number;
+  /** Milliseconds between two steps. */
+  readonly pause: number;
+  /** Milliseconds until a table without its end counts as damaged: LevelDB may just be writing it. */
+  readonly confirmation: number;
+  /** Milliseconds until all is verified again. */
+  readonly interval: number;
+}
+
+export const VERIFICATION: Verification = {
+  bytesBefore: 256 << 20,
+  pause: 100,
+  confirmation: 60_000,
+  interval: 86_400_000,
+};
+
+const ROWS_OF_A_STEP = 2048;
+
+export interface RowFiles {
+  readonly location: string;
+  readonly database: Database;
+  readonly contents: ContentFiles;
+}
+
+export class RowVerifier {
+  readonly #files: RowFiles;
+  readonly #policy: Verification;
+  readonly #ending = new AbortController();
+
+  constructor(files: RowFiles, policy: Verification) {
+    this.#files = files;
+    this.#policy = policy;
+  }
+
+  /** Resolves with the name of what is damaged, or with null after `end`. */
+  async run(isVerified: boolean): Promise<string | null> {
+    const { interval } = this.#policy;
+    for (let wait = isVerified ? interval : 0; await this.#pause(wait); wait = interval) {
+      const damaged =
+        (await this.#damagedTable()) ??
+        (await this.#damagedContents()) ??
+        (await this.#damagedRow());
+      if (damaged !== null && !this.#ending.signal.aborted) return damaged;
+    }
+    return null;
+  }
+
+  /** Must be called before the files are closed. */
+  end(): void {
+    this.#ending.abort();
+  }
+
+  async #damagedTable(): Promise<string | null> {
+    for (const file of tablesIn(this.#files.location)) {
+      if (!(await this.#pause())) break;
+      if (await this.#isDamaged(file)) return file;
+    }
+    return null;
+  }
+
+  /** The file stays open, since LevelDB may merge its damage into other tables and delete it. */
+  async #isDamaged(file: string): Promise<boolean> {
+    let handle: FileHandle | undefined;
+    try {
+      handle = await open(file);
+      let bytes = await bytesOf(handle);
+      if (!hasFooter(bytes) && (await this.#pause(this.#policy.confirmation))) {
+        bytes = await bytesOf(handle);
+      }
+      const steps = verifyTable(bytes);
+      for (let step = steps.next(); ; step = steps.next()) {
+        if (step.done) return !step.value;
+        await nextTurn();
+      }
+    } catch (thrown) {
+      // Any other error: it was merged before its turn.
+      return codeOf(thrown) === 'EIO';
+    } finally {
+      await handle?.close();
+    }
+  }
+
+  async #damagedContents(): Promise<string | null> {
+    const { contents } = this.#files;
+    // Clients may write faster than this reads.
+    const { end } = contents;
+    for (let place = 0; await this.#pause(); ) {
+      // The first ones may have been deleted.
+      place = Math.max(place, contents.first);
+      if (place >= Math.min(end, contents.end)) break;
+      const next = await contents.verify(place);
+      if (next === null) return contents.fileOf(place);
+      place = next;
+    }
+    return null;
+  }
+
+  /** A merge writes damaged rows into tables with new checksums. Then only their own checksums show the damage. */
+  async #damagedRow(): Promise<string | null> {
+    const { database, location } = this.#files;
+    try {
+      for (let from = ''; await this.#pause(); ) {
+        const { rows, isLast } = await database.read(from, '\uffff', ROWS_OF_A_STEP);
+        if (!rows.every(isRowWhole)) return `a row in ${location}`;
+        if (isLast) break;
+        from = `${rows.at(-1)!.key}\0`;
+      }
+      return null;
+    } catch (thrown) {
+      return isCorrupt(thrown) ? `a table in ${location}` : null;
+    }
+  }
+
+  /** False: the verification has ended. */
+  #pause(milliseconds = this.#policy.pause): Promise<boolean> {
+    const { signal } = this.#ending;
+    return pause(milliseconds, true, { ref: false, signal }).catch(() => false);
+  }
+}
+
+async function bytesOf(handle: FileHandle): Promise<Uint8Array> {
+  const bytes = new Uint8Array((await handle.stat()).size);
+  for (let at = 0; at < bytes.length; ) {
+    const { bytesRead } = await handle.read(bytes, at, bytes.length - at, at);
+    if (bytesRead === 0) break;
+    at += bytesRead;
+  }
+  return bytes;
+}
+
+/** With those that are just being written. */
+function tablesIn(location: string): readonly string[] {
+  // The directory of a running member may be deleted, which others notice.
+  if (!existsSync(location)) return [];
+  const names = readdirSync(location).filter((name) => name.endsWith('.ldb'));
+  return names.map((name) => path.join(location, name));
+}
