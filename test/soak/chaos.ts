@@ -1,5 +1,5 @@
 /**
- * `node chaos.js [--kills 200] [--json]`: members of a real cluster killed with SIGKILL under load, again and again, by the command a user types, until so
+ * `node chaos.js [--kills 200] [--state disk] [--json]`: members of a real cluster killed with SIGKILL under load, again and again, by the command a user types, until so
  * many kills are done on three members and as many on five; then two minutes of everything at once on both. The first run that does not pass ends it
  * with its exit code; what it left is in runs/.
  */
@@ -12,6 +12,7 @@ import { Report } from './report.ts';
 const { values: flags } = parseArgs({
   options: {
     kills: { type: 'string', default: '200' },
+    state: { type: 'string', default: 'memory' },
     json: { type: 'boolean', default: false },
   },
 });
@@ -41,7 +42,18 @@ const noFigures = (): Figures => ({
 
 /** One run added to `total`; ends this process when it does not pass. */
 function run(total: Figures, seed: string, ...rest: string[]): void {
-  const args = [command, 'chaos', '--for', '120s', '--json', '--seed', seed, ...rest];
+  const args = [
+    command,
+    'chaos',
+    '--for',
+    '120s',
+    '--json',
+    '--seed',
+    seed,
+    '--state',
+    flags.state,
+    ...rest,
+  ];
   const { status, stdout } = spawnSync(process.execPath, args, {
     cwd: HOUSE,
     encoding: 'utf8',

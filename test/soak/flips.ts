@@ -1,7 +1,8 @@
 /**
  * `node flips.js [--flips 500] [--seed 1]`: one changed byte in the directory of a stopped member, closed or killed, and nothing lost in
  * silence. Places are drawn evenly from kinds of bytes (all of CURRENT, MANIFEST, WITNESS, IDENTITY; the last three records of the
- * logs; footers, indexes, filters and data of tables), each kind without repetition. Exit code 1 and the trial, when one fails.
+ * logs; footers, indexes, filters and data of tables), each kind without repetition, as many
+ * in the database of the log as in that of a state on disk and its contents. Exit code 1 and the trial, when one fails.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -12,9 +13,9 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { type Draw, drawFrom } from './draw.ts';
 import type { Trial } from './flip-main.ts';
-import { type Heard, type LifeOptions, live } from './life.ts';
+import type { Heard, LifeOptions } from './life.ts';
 import type { Look } from './look.ts';
-import { placesIn } from './places.ts';
+import { type DatabaseName, placesIn } from './places.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const { values } = parseArgs({
@@ -29,24 +30,21 @@ const { values } = parseArgs({
 
 interface Member {
   readonly name: string;
+  readonly database: DatabaseName;
   readonly directory: string;
   readonly heard: Heard;
 }
 
 const LIFE = { starts: 4, entries: 48, inFlight: 3, snapshotBytes: 20_000 };
 
-async function closedMember(directory: string): Promise<Member> {
-  let heard: Heard = { index: 0, sealed: 0 };
-  await live({ ...LIFE, directory, until: 230 }, (now) => {
-    heard = now;
-  });
-  return { name: 'closed', directory, heard };
-}
-
-/** Killed in the middle of its writes, once it has acknowledged up to `at`. */
-async function killedMember(directory: string, at: number): Promise<Member> {
-  const options: LifeOptions = { ...LIFE, directory, until: 1_000_000 };
-  const child = spawn(process.execPath, [path.join(here, 'life-main.js'), JSON.stringify(options)]);
+/** Closed after 230 writes, or killed amid them once it has acknowledged up to `at`. */
+async function stoppedMember(root: string, database: DatabaseName, at = Infinity): Promise<Member> {
+  const isKilled = at < Infinity;
+  const name = `${database} ${isKilled ? 'killed' : 'closed'}`;
+  const directory = path.join(root, name);
+  const options: LifeOptions = { ...LIFE, directory, until: isKilled ? 1_000_000 : 230 };
+  const args = [path.join(here, 'life-main.js'), JSON.stringify(options), database];
+  const child = spawn(process.execPath, args);
   child.stderr.pipe(process.stderr);
   let heard: Heard = { index: 0, sealed: 0 };
   const lines = createInterface({ input: child.stdout });
@@ -54,7 +52,8 @@ async function killedMember(directory: string, at: number): Promise<Member> {
     heard = JSON.parse(line) as Heard;
     if (heard.index >= at) child.kill('SIGKILL');
   }
-  return { name: `killed at ${heard.index}`, directory, heard };
+  if (heard.index < Math.min(at, options.until)) throw new Error(`${name}: its life ended early`);
+  return { name, database, directory, heard };
 }
 
 // ------------------------------------------------------------------------------------------------------------------ trials
@@ -84,14 +83,18 @@ class Hands {
 }
 
 function* trialsOf(member: Member, flips: number, draw: Draw) {
-  const kinds = [...placesIn(member.directory)].map(([kind, places]) => ({ kind, places }));
-  for (let n = 0; (values.every || n < flips) && kinds.some((k) => k.places.length > 0); n += 1) {
-    const { kind, places } = kinds[n % kinds.length]!;
-    if (places.length === 0) continue;
+  const kinds = [...placesIn(member.directory, member.database)].map(([kind, places]) => ({
+    kind,
+    places,
+  }));
+  for (let n = 0; values.every || n < flips; n += 1) {
+    const left = kinds.filter(({ places }) => places.length > 0);
+    if (left.length === 0) return;
+    const { kind, places } = left[n % left.length]!;
     const [place] = places.splice(draw(places.length), 1);
     const mask = 1 << draw(8);
-    const { directory: source, heard } = member;
-    yield { kind, trial: { source, ...place!, mask, heard } };
+    const { directory: source, database, heard } = member;
+    yield { kind, trial: { source, database, ...place!, mask, heard } };
   }
 }
 
@@ -102,20 +105,23 @@ async function main(): Promise<number> {
   const tally = new Map<string, number>();
   let failed = 0;
   try {
-    const members = [
-      await closedMember(path.join(root, 'closed')),
-      await killedMember(path.join(root, 'killed'), 200 + draw(60)),
-    ];
+    const members: Member[] = [];
+    for (const database of ['store', 'rows'] as const) {
+      members.push(
+        await stoppedMember(root, database),
+        await stoppedMember(root, database, 200 + draw(60)),
+      );
+    }
+    const flips = Math.ceil(Number(values.flips) / 2);
     for (const member of members) {
-      const flips = Math.ceil(Number(values.flips) / members.length);
       for (const { kind, trial } of trialsOf(member, flips, draw)) {
         const { outcome, sentence } = await hands.try(trial);
-        const line = `${member.name.split(' ')[0]}, ${kind}: ${outcome}`;
+        const line = `${member.name}, ${kind}: ${outcome}`;
         tally.set(line, (tally.get(line) ?? 0) + 1);
         if (outcome !== 'VIOLATION') continue;
         failed += 1;
         console.error(
-          `${member.name}, ${trial.file} offset ${trial.offset} mask ${trial.mask}: ${sentence}`,
+          `${member.name} at ${member.heard.index}, ${trial.file} offset ${trial.offset} mask ${trial.mask}: ${sentence}`,
         );
       }
     }

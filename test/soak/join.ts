@@ -12,7 +12,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { type Client, connect } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
-import { firstMembers, member, ours } from '../bench/node/contestants.ts';
+import { firstMembers, member, ON_DISK, ours } from '../bench/node/contestants.ts';
 import { Load } from '../bench/node/load.ts';
 import type { MemberProcess } from '../bench/node/processes.ts';
 import { freePorts } from '../node/free-ports.ts';
@@ -34,7 +34,6 @@ const CLIENTS = 16;
 const LONGEST_WRITE_MS = 300;
 const LONGEST_START_MS = 5000;
 const MOST_MEGABYTES = 400;
-const ON_DISK = ['--state', 'disk'];
 /** How long is written before anybody joins, ms. */
 const ALONE_MS = 20_000;
 const ALONE = 'no member joins';

@@ -36,9 +36,10 @@ const proofs: readonly (readonly [name: string, title: string, ...args: string[]
   ['members', 'three whole members', command, 'fuzz', 'members', '--seeds', '2000'],
   ['libraries', 'services with the libraries of others', libraries],
   ['mutants', 'every planted bug', mutants],
-  ['flips', '500 changed bytes in directories of real members', flips, '--flips', '500'],
+  ['flips', '500 changed bytes in each database of real members', flips, '--flips', '500'],
   ['damage', 'one bit on one disk, or in one record of several, 1,000 times', damage],
   ['chaos', '200 kills of real members under load, of three and of five', chaos, '--kills', '200'],
+  ['chaos-disk', 'the same with the state on disk', chaos, '--kills', '200', '--state', 'disk'],
   [
     'chaos-api',
     'a minute of every fault, heard through every client protocol',

@@ -15,20 +15,31 @@ export interface Place {
   readonly offset: number;
 }
 
+/** The database of the log, or that of a state on disk. */
+export type DatabaseName = 'store' | 'rows';
+
 /** Every byte worth changing, by kind. */
-export function placesIn(directory: string): Map<string, Place[]> {
+export function placesIn(
+  directory: string,
+  database: DatabaseName = 'store',
+): Map<string, Place[]> {
   const kinds = new Map<string, Place[]>();
-  const store = readdirSync(directory).find((name) => name.startsWith('store-'))!;
+  const store = readdirSync(directory).find((name) => name.startsWith(`${database}-`))!;
   const add = (kind: string, file: string, from: number, to: number): void => {
     const places = kinds.get(kind) ?? [];
     for (let offset = from; offset < to; offset += 1) places.push({ file, offset });
     kinds.set(kind, places);
   };
-  for (const name of readdirSync(path.join(directory, store)).sort()) {
+  for (const name of readdirSync(path.join(directory, store), {
+    recursive: true,
+    encoding: 'utf8',
+  }).sort()) {
+    if (name === 'contents') continue;
     const file = path.join(store, name);
     const bytes = readFileSync(path.join(directory, file));
     if (name === CURRENT_FILE) add('CURRENT', file, 0, bytes.length);
     else if (name.startsWith('MANIFEST')) add('MANIFEST', file, 0, bytes.length);
+    else if (name.startsWith('contents')) add('contents', file, 0, bytes.length);
     else if (name === 'IDENTITY') add('IDENTITY', file, 0, 128);
     else if (name === WITNESS_FILE) {
       for (const slot of SLOT_OFFSETS.flat()) add('WITNESS', file, slot, slot + SLOT_BYTES / 4);

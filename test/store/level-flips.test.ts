@@ -17,7 +17,10 @@ it('no changed byte loses anything in silence or ends the process', () => {
   // A member may be killed when its newest log has no record yet.
   expect(stdout).toContain('closed, log');
   for (const kind of ['CURRENT', 'MANIFEST', 'WITNESS', 'IDENTITY', 'table filter']) {
-    expect(stdout).toContain(`closed, ${kind}`);
-    expect(stdout).toContain(`killed, ${kind}`);
+    expect(stdout).toContain(`store closed, ${kind}`);
+    expect(stdout).toContain(`store killed, ${kind}`);
+  }
+  for (const kind of ['MANIFEST', 'log', 'table data', 'contents']) {
+    expect(stdout).toContain(`rows killed, ${kind}`);
   }
 });

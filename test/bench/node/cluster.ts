@@ -17,8 +17,6 @@ export interface Contestant {
 export interface Cell extends Throughput {
   /** Of each member: the most that was seen, and its mean, the leader first. */
   readonly residentMegabytes: readonly number[];
-  /** Without files that are mapped, which are the system's cache. */
-  readonly ownMegabytes: readonly number[];
   readonly memberCores: readonly number[];
 }
 
@@ -94,6 +92,16 @@ export class Cluster {
     }
   }
 
+  /** The result of `work`, with the most memory that a member had meanwhile, without mapped files, which are the system's cache. */
+  async withOwnMemory<T>(work: () => Promise<T>): Promise<T & { ownMegabytes: number }> {
+    let ownMegabytes = 0;
+    const sampling = setInterval(() => {
+      ownMegabytes = Math.max(ownMegabytes, ...this.#members.map((one) => one.ownMegabytes()));
+    }, SAMPLE_MS);
+    const result = await work().finally(() => clearInterval(sampling));
+    return { ...result, ownMegabytes };
+  }
+
   /** `toLeader`: the load generator is told of the leader only, not of all members. */
   async measure(
     operation: Operation,
@@ -103,11 +111,9 @@ export class Cluster {
     const leader = await this.#leader();
     const members = [leader, ...this.#members.filter((one) => one !== leader)];
     const peaks = members.map((one) => one.residentMegabytes());
-    const own = members.map((one) => one.ownMegabytes());
     const sampling = setInterval(() => {
       for (const [at, one] of members.entries()) {
         peaks[at] = Math.max(peaks[at]!, one.residentMegabytes());
-        own[at] = Math.max(own[at]!, one.ownMegabytes());
       }
     }, SAMPLE_MS);
     const cpu: number[][] = [];
@@ -125,7 +131,7 @@ export class Cluster {
     });
     clearInterval(sampling);
     const memberCores = cpu[1]!.map((after, at) => ((after - cpu[0]![at]!) * 1000) / measureMs);
-    return { ...throughput, residentMegabytes: peaks, ownMegabytes: own, memberCores };
+    return { ...throughput, residentMegabytes: peaks, memberCores };
   }
 
   /** Kills the leader, measures how long there are no writes, and starts it again. */

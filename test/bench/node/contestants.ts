@@ -11,6 +11,9 @@ const IDS = [1, 2, 3];
 /** More serve it no better. */
 const ETCD_CONNECTIONS = 16;
 const GO_PACKAGES = '/usr/share/gocode';
+export const ON_DISK = ['--state', 'disk'];
+/** A member with its state on disk must do with this heap, however large the state is. */
+const SMALL_HEAP = '--max-old-space-size=256';
 export const APT = 'apt-get install -y etcd-server golang-go golang-etcd-server-dev';
 
 /** A program of Node; `profile`: a folder for its CPU profile, or null. */
@@ -64,6 +67,7 @@ export function member(
   const command = node(
     profile,
     '--max-semi-space-size=4',
+    ...(flags.includes('disk') ? [SMALL_HEAP] : []),
     path.join(HOUSE, 'packages/seedraft/bin/seedraft.js'),
     ...['serve', '--peer-listen', `127.0.0.1:${port}`, '--client-listen', client],
     ...['--http-listen', 'off', '--data', path.join(home, 'data'), '--log-level', 'warn'],

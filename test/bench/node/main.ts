@@ -1,7 +1,7 @@
 /**
  * `npm run bench:node [-- --quick] [--json]`: three real members of ours on loopback beside three of etcd, in interleaved rounds, with every
  * figure's bar. Prints; never fails for speed. `--only puts,gets`, `--levels 1,64`, `--rounds N`; `--leader`: both are
- * told of the leader only; `--alone`: without etcd; `--directory`: where data is kept
+ * told of the leader only; `--alone`: without etcd; `--spin N`: beside N busy processes; `--directory`: where data is kept
  * (a new folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our processes. `--growth [KEYS...]`: see growth.ts.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -10,9 +10,10 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { LEVELS, type Level } from './bars.ts';
 import { type Cell, Cluster, type Contestant, type Measure } from './cluster.ts';
-import { APT, etcd, ours } from './contestants.ts';
+import { APT, etcd, ON_DISK, ours } from './contestants.ts';
 import { GROWTH, growth, growthMinutes, writeGrowth } from './growth.ts';
 import type { Operation } from './load.ts';
+import { spin } from './processes.ts';
 import { type Failover, type Measured, type Report, write } from './report.ts';
 
 const { values, positionals } = parseArgs({
@@ -28,6 +29,7 @@ const { values, positionals } = parseArgs({
     levels: { type: 'string', default: LEVELS.join(',') },
     directory: { type: 'string', default: tmpdir() },
     profile: { type: 'string' },
+    spin: { type: 'string', default: '0' },
     kept: { type: 'string' },
   },
 });
@@ -142,10 +144,11 @@ process.on('SIGTERM', () => process.exit(143));
 process.on('SIGINT', () => process.exit(130));
 const folder = mkdtempSync(path.join(values.directory, 'seedraft-bench-'));
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+for (let n = 0; n < Number(values.spin); n += 1) spin();
 if (values.growth) {
   const sizes = positionals.length === 0 ? GROWTH : positionals.map(Number);
   const other = values.alone ? null : etcd(say, ETCD_COMPACTS);
-  const mine = ours(values.profile ?? null, ['--state', 'disk']);
+  const mine = ours(values.profile ?? null, ON_DISK);
   const both = other === null ? [mine] : [mine, other];
   if (other === null && !values.alone) say(`without etcd, which needs: ${APT}`);
   say(`about ${growthMinutes(sizes, both.length)} minutes`);

@@ -19,6 +19,14 @@ export interface Command {
   readonly args: readonly string[];
 }
 
+/** Keeps one core busy until this process ends. */
+export function spin(): void {
+  const loop = `while (process.ppid === ${process.pid}) for (let n = 0; n < 1e8; n += 1);`;
+  const child = spawn(process.execPath, ['-e', loop], { stdio: 'ignore' });
+  child.unref();
+  running.add(child);
+}
+
 export class MemberProcess {
   readonly client: string;
   readonly #command: Command;

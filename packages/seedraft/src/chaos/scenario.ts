@@ -165,10 +165,11 @@ export function flagScenario(asked: {
   readonly clients: number;
   readonly rate: number;
   readonly milliseconds: number;
+  readonly state: 'memory' | 'disk';
 }): Scenario {
   return defineScenario({
     name: 'chaos',
-    cluster: { voters: asked.members, snapshot: { everyEntries: 500 } },
+    cluster: { voters: asked.members, state: asked.state, snapshot: { everyEntries: 500 } },
     workload: {
       kind: 'kv',
       clients: asked.clients,

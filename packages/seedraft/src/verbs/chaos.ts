@@ -38,6 +38,7 @@ interface ChaosFlags {
   readonly clients?: string;
   readonly api?: string;
   readonly rate?: string;
+  readonly state?: string;
   readonly out: string;
   readonly data?: string;
   readonly save?: boolean;
@@ -46,7 +47,7 @@ interface ChaosFlags {
 
 const DEFAULTS = { for: '60s', members: '3', every: '2s', clients: '8', rate: '100' } as const;
 /** Options that a scenario file defines itself. */
-const OF_THE_FILE = ['for', 'members', 'faults', 'every', 'clients', 'rate'] as const;
+const OF_THE_FILE = ['for', 'members', 'faults', 'every', 'clients', 'rate', 'state'] as const;
 const MOST_MEMBERS = 9;
 const MOST_CLIENTS = 256;
 const MOST_RATE = 10_000;
@@ -73,6 +74,7 @@ export function addChaos(program: Verb): void {
       `protocols of the clients, each with keys of its own: ${CHAOS_APIS.join(', ')} (default: native)`,
     )
     .option('--rate <n>', `operations a second, over all clients (default: ${DEFAULTS.rate})`)
+    .option('--state <memory|disk>', 'where the members keep their state (default: memory)')
     .option('--out <dir>', 'directory for the run folder', 'runs')
     .option('--data <dir>', 'directory for the data, which is kept (default: the run folder)')
     .option('--save', 'also keep logs and data of a run that passes')
@@ -157,10 +159,16 @@ function drawnAct(seed: string, flags: ChaosFlags): Act {
     clients: wholeNumber('--clients', flags.clients ?? DEFAULTS.clients, 1, MOST_CLIENTS),
     rate: wholeNumber('--rate', flags.rate ?? DEFAULTS.rate, 1, MOST_RATE),
     milliseconds: Math.round(milliseconds),
+    state: stateOf(flags.state),
   });
   const plan = chaosPlan(scenario, seed);
   const faults = drawSchedule(seed, classesOf(flags.faults), plan.duration, every * 1000);
   return { plan: { ...plan, faults }, weather: {} };
+}
+
+function stateOf(text = 'memory'): 'memory' | 'disk' {
+  if (text === 'memory' || text === 'disk') return text;
+  throw new UsageError(`--state ${text}: give memory or disk.`);
 }
 
 /** Each protocol needs at least one client. */
