@@ -16,6 +16,7 @@ import {
   recover,
 } from 'seedraft/store';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { Collection } from '../../packages/store/src/collect.ts';
 import {
   bootstrap,
   entries,
@@ -387,4 +388,24 @@ it('writes nothing after a failed write, not even deletions', () => {
   store.dropSnapshot('given up');
   engine.settle();
   expect(keysOf('')).toEqual(before);
+});
+
+it('a long log that was kept for a follower is verified, and read again instead of staying in memory', () => {
+  engine = new MemoryEngine();
+  engine.format(createDirectory(bootstrap));
+  serve(recover(engine.scan()));
+  const log = entries(1, 40, 1, 1 << 20);
+  persist(...log.map((one) => write(one.index, 1, [one])));
+  const rows = { ...metadata(38, 1, new Uint8Array(0)), id: '38-1-rows' };
+  store.sealSnapshot(rows, 36, 1);
+  engine.settle();
+
+  const { groups } = new Collection(engine.scan(), rows);
+  const kept = [...groups.values()].filter((one) => Object.hasOwn(one, 'group'));
+  expect(groups.size - kept.length).toBe(6);
+  const { core } = serve(recover(engine.scan(), rows)).member;
+  expect(core.entries.map(({ data }) => crc32c(data))).toEqual(
+    log.slice(36).map((one) => one.checksum),
+  );
+  expect(recover(rotted(keysOf('g')[34]!), rows).outcome).toBe('repairable');
 });

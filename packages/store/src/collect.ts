@@ -11,6 +11,7 @@ import {
   type SlotCopies,
 } from './engine.ts';
 import { decodeGroup, findSpoiltEntry, type Group, hashOfGroup } from './group.ts';
+import { assertStore } from './invariant.ts';
 import { parseKey } from './keys.ts';
 import { FORMAT_VERSION, openRecord } from './record.ts';
 import { isInRows, isWithoutBytes, rowsInForce } from './without-bytes.ts';
@@ -19,6 +20,30 @@ import { openWitness, SLOT_OFFSETS, type Slot, WITNESS_FILE, type Witness } from
 export interface FoundGroup {
   readonly group: Group;
   readonly hash: Digest;
+}
+
+/**
+ * A leader may have a gigabyte of log for a follower that catches up. Beyond this size, groups whose entries are in the state on disk do not stay in
+ * memory.
+ */
+const KEPT_BYTES = 32 << 20;
+
+/** Decoded again whenever it is used. */
+class AppliedGroup implements FoundGroup {
+  readonly hash: Digest;
+  readonly #record: FoundRecord;
+
+  constructor(record: FoundRecord, hash: Digest) {
+    this.#record = record;
+    this.hash = hash;
+  }
+
+  get group(): Group {
+    const opened = openRecord(this.#record.key, this.#record.value);
+    const group = opened.status === 'intact' ? decodeGroup(opened.body) : null;
+    assertStore(group !== null, 'a verified group can be read again');
+    return group;
+  }
 }
 
 /** Consecutive chunks of a snapshot. Their bytes are added to the checksum, but not kept. */
@@ -49,8 +74,11 @@ export class Collection {
   newestSeq = 0;
   /** The state on disk in the rows; null: none; undefined: they were not looked at. */
   readonly rows: SnapshotMetadata | null | undefined;
+  readonly #applied: number;
+  #bytes = 0;
 
   constructor(scan: Scan, rows?: SnapshotMetadata | null) {
+    this.#applied = rows?.lastIncludedIndex ?? 0;
     this.defects = [...scan.defects];
     for (const record of scan.records) this.#take(record);
     this.rows = rowsInForce(rows, this.sealed);
@@ -73,6 +101,7 @@ export class Collection {
       return;
     }
     const { value } = record;
+    this.#bytes += value.length;
     const opened = openRecord(record.key, value);
     if (opened.status === 'newer') this.#newer(record, opened.version);
     else if (opened.status === 'damaged') this.#damaged(record, `${record.key} ${opened.reason}`);
@@ -93,7 +122,8 @@ export class Collection {
       this.#damaged(record, `entry ${name} in ${record.key} fails its proposer's checksum`);
       return;
     }
-    this.groups.set(seq, { group, hash });
+    const isKept = this.#bytes <= KEPT_BYTES || group.lastIndex >= this.#applied;
+    this.groups.set(seq, isKept ? { group, hash } : new AppliedGroup(record, hash));
     for (const step of group.steps) if (step.kind !== 'append') this.sealed.push(step.snapshot);
     this.newestSeq = Math.max(this.newestSeq, seq);
   }

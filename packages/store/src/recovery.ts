@@ -126,16 +126,18 @@ class Recovery {
     for (;;) {
       const next = this.#found.groups.get(chain.nextSeq);
       if (next === undefined) return;
-      const refusal = chain.refusal(next.group);
+      const { group, hash } = next;
+      const refusal = chain.refusal(group);
       if (refusal !== null) {
-        const key = groupKey(next.group.seq);
+        const key = groupKey(group.seq);
         const record = this.#scan.records.find((candidate) => candidate.key === key)!;
         const { file, offset } = record;
         this.#found.defects.push({ file, offset, reason: `${key} ${refusal}`, kind: 'damage' });
         return;
       }
-      chain.append(next.group, next.hash);
-      log.apply(next.group.steps);
+      chain.append(group, hash);
+      log.apply(group.steps);
+      log.compact();
     }
   }
 
@@ -150,7 +152,6 @@ class Recovery {
     const chunks = this.#chunksOf(log.snapshot);
     const isAttached = log.floor <= (log.snapshot?.lastIncludedIndex ?? 0);
     if (chunks === null || !isAttached) return this.#pieces(newest.witness, chain.base);
-    log.compact();
     const { base, hardState, repairUntil, nextSeq: firstSeq, previous } = chain;
     const { incarnation, configuration } = base;
     const { snapshot, floor, entries } = log;

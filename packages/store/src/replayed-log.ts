@@ -25,7 +25,7 @@ export class ReplayedLog {
     }
   }
 
-  /** Call it only when the snapshot is known to be complete: until then, the entries that it covers may be all that is left. */
+  /** The log is of use afterwards only if the snapshot is complete: otherwise the entries that it covers may be all that is left. */
   compact(): void {
     const drop = Math.min(this.#compactTo - this.floor, this.entries.length);
     if (drop <= 0) return;
