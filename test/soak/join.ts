@@ -1,11 +1,20 @@
 /**
- * `node join.js [--keys 2000000] [--kept DIRECTORY] [--profile FOLDER] [--json]`: three members with a large state on disk, and new ones that join while 16 clients write. Members
- * are stopped and killed, also while they join, and start again. Passes when no write waited longer than 300 ms for a new member, every member ran within 5 s of
+ * `node join.js [--keys 2000000] [--kept DIRECTORY] [--profile FOLDER] [--json]`: three members with a large state on disk, and a new one that joins while 16 clients write. It is
+ * killed amid its snapshot. Then members are stopped, and killed when a start has most to recover. Passes when no write waited longer than 300 ms for a new member, every member ran within 5 s of
  * its start, and none had more than 400 MB of memory of its own.
  * `--kept`: the filled members are kept there, and copied from there next time. `--profile`: CPU profiles of the members.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  linkSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -17,7 +26,7 @@ import { Load } from '../bench/node/load.ts';
 import type { MemberProcess } from '../bench/node/processes.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { Report } from './report.ts';
-import { Writers } from './writers.ts';
+import { Writers, type Writing } from './writers.ts';
 
 const { values: flags } = parseArgs({
   options: {
@@ -42,8 +51,13 @@ const POLL_MS = 50;
 const START_MS = 120_000;
 /** A member that lacks fewer entries has caught up. */
 const BEHIND = 2000;
-/** When a new member is killed and started again: parts of the time that the first one took to join. */
-const KILLED_AFTER = [0.3, 0.6, 0.9];
+/** The new member is killed when it has this part of the state. */
+const KILLED_AT = 0.05;
+/** LevelDB's log of the rows, and its size shortly before the write buffer is full. */
+const ROW_LOG = /rows-\d+.\d+\.log$/;
+const FULL_ROW_LOG_BYTES = 40e6;
+/** A file of contents that has more is never written again. */
+const FULL_FILE_BYTES = 32 << 20;
 
 class Members {
   readonly all: MemberProcess[];
@@ -82,13 +96,19 @@ class Members {
     }
   }
 
+  /** Resolves when its files whose paths match have so many bytes. */
+  async written(one: MemberProcess, pattern: RegExp, bytes: number): Promise<void> {
+    while (bytesOf(one, pattern) < bytes) await this.#wait(one, 10 * POLL_MS);
+  }
+
   #status({ client: address }: MemberProcess): Promise<MemberStatus | null> {
     return this.#client.status({ address, timeout: 1000 }).catch(() => null);
   }
 
-  async #wait(one: MemberProcess): Promise<void> {
-    if (!one.isRunning) throw new Error(`a member ended by itself: see ${one.log}`);
-    await pause(POLL_MS);
+  async #wait(one: MemberProcess, ms = POLL_MS): Promise<void> {
+    if (!one.isRunning)
+      throw new Error(`a member ended by itself:\n${readFileSync(one.log, 'utf8')}`);
+    await pause(ms);
   }
 
   async stop(): Promise<void> {
@@ -97,13 +117,44 @@ class Members {
   }
 }
 
+/** Links the files that never change, which are nearly all. */
+function copy(source: string, target: string): void {
+  const filter = (from: string, to: string): boolean => {
+    const { size, dev } = statSync(from);
+    const isFinal = from.endsWith('.ldb') || (/contents.\w+$/.test(from) && size > FULL_FILE_BYTES);
+    const isLinked = isFinal && dev === statSync(target).dev;
+    if (isLinked) linkSync(from, to);
+    return !isLinked;
+  };
+  cpSync(source, target, { recursive: true, filter });
+}
+
+/** None if a folder is deleted meanwhile. */
+function filesBelow(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  } catch {
+    return [];
+  }
+}
+
+/** Size of the member's files whose paths match. */
+function bytesOf({ log }: MemberProcess, pattern: RegExp): number {
+  const home = path.dirname(log);
+  const files = filesBelow(home).filter((file) => pattern.test(file));
+  const sizes = files.map(
+    (file) => statSync(path.join(home, file), { throwIfNoEntry: false })?.size ?? 0,
+  );
+  return sizes.reduce((sum, size) => sum + size, 0);
+}
+
 /** Three members with so many keys each, not running. */
 async function filled(report: Report, folder: string): Promise<MemberProcess[]> {
   const port = await freePorts(6);
   const kept = flags.kept && path.join(flags.kept, `${KEYS}`);
   if (kept !== undefined && existsSync(kept)) {
     report.progress(`copying ${kept}`);
-    cpSync(kept, folder, { recursive: true });
+    copy(kept, folder);
     // Otherwise the disk would be busy with the copy for a while.
     execFileSync('sync', ['-f', folder]);
     const peers = [1, 2, 3].map((id) => `${id}=127.0.0.1:${port + 2 * id - 2}`);
@@ -118,7 +169,7 @@ async function filled(report: Report, folder: string): Promise<MemberProcess[]> 
   await load.ask({ do: 'fill', endpoints, keys: KEYS, bytes: VALUE_BYTES, from: 0 });
   await load.close();
   await Promise.all(members.map((one) => one.end('SIGTERM')));
-  if (kept !== undefined) cpSync(folder, kept, { recursive: true });
+  if (kept !== undefined) copy(folder, kept);
   return members;
 }
 
@@ -138,12 +189,13 @@ async function main(folder: string): Promise<number> {
   for (const one of first) await members.running(one);
   noteStart('all members', performance.now() - began);
 
-  const writers = new Writers(client.kv(), {
+  const writing: Writing = {
     writers: CLIENTS,
     valueBytes: VALUE_BYTES,
     // Far apart, and each in its turn.
     key: (n) => `key${String((n * 7_368_787) % KEYS).padStart(6, '0')}`,
-  });
+  };
+  const writers = new Writers(client.kv(), writing);
   const longest: Record<string, number> = {};
   const whileWriting = async (what: string, work: () => Promise<unknown>): Promise<number> => {
     const [before, began] = [writers.acknowledged, performance.now()];
@@ -156,36 +208,34 @@ async function main(folder: string): Promise<number> {
     report.progress(`${what}: ${took} s, ${rate} writes/s, the longest ${longest[what]} ms`);
     return seconds * 1000;
   };
-  const newMember = async (): Promise<MemberProcess> => {
-    const flags = ['--join', endpoints.join(), ...ON_DISK];
-    const home = path.join(folder, `n${members.all.length + 1}`);
-    const one = member(home, await freePorts(2), flags, PROFILE);
-    members.all.push(one);
-    return one;
+  const restart = async (
+    what: string,
+    one: MemberProcess,
+    signal: NodeJS.Signals,
+  ): Promise<void> => {
+    await one.end(signal);
+    noteStart(what, await members.start(one));
   };
 
   await whileWriting(ALONE, () => pause(ALONE_MS));
-  const fourth = await newMember();
+  const joining = ['--join', endpoints.join(), ...ON_DISK];
+  const fourth = member(path.join(folder, 'n4'), await freePorts(2), joining, PROFILE);
+  members.all.push(fourth);
   const joined = await whileWriting('a member joins', async () => {
     await members.start(fourth);
+    await members.written(fourth, /contents/, KILLED_AT * KEYS * VALUE_BYTES);
+    await restart('killed amid its snapshot', fourth, 'SIGKILL');
     await members.caughtUp(fourth);
   });
-  for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-    await fourth.end(signal);
-    noteStart(`after ${signal}`, await members.start(fourth));
-    await members.caughtUp(fourth);
-  }
-  const fifth = await newMember();
-  await whileWriting('a member is killed while it joins', async () => {
-    await members.start(fifth);
-    for (const part of KILLED_AFTER) {
-      await pause(part * joined);
-      await fifth.end('SIGKILL');
-      noteStart(`killed after ${part} of a join`, await members.start(fifth));
-    }
-    await members.caughtUp(fifth);
-  });
-  await writers.end();
+  await restart('stopped', fourth, 'SIGTERM');
+  await members.caughtUp(fourth);
+  const fullest = first[0]!;
+  const more = new Writers(client.kv(), { ...writing, writers: 256 });
+  await members.written(fullest, ROW_LOG, FULL_ROW_LOG_BYTES);
+  // Otherwise the buffers of the others would overflow now, and their merges take the cores that all members share here.
+  await Promise.all([more.end(), writers.end()]);
+  await restart('killed with a full write buffer', fullest, 'SIGKILL');
+  for (const one of members.all) await members.caughtUp(one);
   await client.close();
   await members.stop();
 

@@ -1,26 +1,44 @@
 /**
  * `npm run bench:node -- --growth [KEYS...]`: puts over keys that are there, while the state grows from 40 MB to 4 GB. Ours with its state on disk beside etcd
- * with automatic compaction, values of 400 bytes for both. Before each measurement, both may merge what was filled in at full speed. Each number of keys can be measured alone.
- * `--kept DIRECTORY`: our filled members are kept there, for `npm run soak -- join --kept`. Each size is compared with a cluster of the smallest one, measured right before it, since the speed of a shared machine changes from minute to minute.
+ * with automatic compaction, values of 400 bytes for both. Each number of keys can be measured alone.
+ * `--kept DIRECTORY`: our filled members are kept there, for `npm run soak -- join --kept`.
  */
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { type Cell, Cluster, type Contestant } from './cluster.ts';
+import type { Bar } from './bars.ts';
+import { type Cell, Cluster, type Contestant, type Measure } from './cluster.ts';
+import { writeBars } from './report.ts';
 
+const SMALLEST = 100_000;
 export const GROWTH: readonly number[] = [
-  100_000, 200_000, 400_000, 800_000, 1_500_000, 5_000_000, 10_000_000,
+  SMALLEST,
+  200_000,
+  400_000,
+  800_000,
+  1_500_000,
+  10_000_000,
 ];
 const VALUE_BYTES = 400;
 const CLIENTS = 256;
-/** Long enough for databases to merge meanwhile. */
-const MEASURE = { warmMs: 5000, measureMs: 40_000, toLeader: false };
-const MEASURE_SMALL = { warmMs: 3000, measureMs: 12_000, toLeader: false };
+const LEAST_OF_SMALLEST = 0.8;
+const MOST_MEGABYTES = 400;
 /** Keys that are filled in a second, roughly, on two cores. */
-const FILLED = 12_000;
+const FILLED = 15_000;
+
+/** LevelDB merges all rows about once a minute, and the first reads make it merge what was filled in. Both take the longer the more rows there are. */
+function measureOf(keys: number): Measure {
+  return {
+    warmMs: Math.max(4000, Math.round(keys / 300)),
+    measureMs: Math.max(20_000, Math.round(keys / 64)),
+    toLeader: false,
+  };
+}
 
 interface GrownCell extends Cell {
-  /** Puts a second, compared with those of the smallest state in the same minute. */
-  readonly ofSmallest: number;
+  /** The most of any member, also while it was filled. */
+  readonly ownMegabytes: number;
+  /** Our largest state only: puts a second of another cluster with the smallest, right before and after, since the speed of a shared machine changes. */
+  readonly smallest?: readonly number[];
 }
 
 interface Row {
@@ -30,8 +48,8 @@ interface Row {
 
 /** Rough, since most of it is filling. */
 export function growthMinutes(sizes: readonly number[], contestants: number): number {
-  const seconds = Math.max(...sizes) / FILLED + sizes.length * 90;
-  return Math.ceil((contestants * seconds) / 60);
+  const measuring = sizes.map(measureOf).reduce((sum, one) => sum + one.warmMs + one.measureMs, 0);
+  return 1 + Math.ceil((contestants * (Math.max(...sizes) / FILLED + measuring / 1000)) / 60);
 }
 
 export async function growth(
@@ -41,33 +59,54 @@ export async function growth(
   kept: string | undefined,
   say: (line: string) => void,
 ): Promise<readonly Row[]> {
-  const rows: Row[] = sizes.map((keys) => ({ keys, cells: {} }));
+  const rows: Row[] = sizes
+    .toSorted((one, other) => one - other)
+    .map((keys) => ({ keys, cells: {} }));
+  const largest = Math.max(...sizes);
   // One after the other, since both together would need twice the memory and disk.
   for (const contestant of contestants) {
     const { name } = contestant;
     const home = path.join(folder, `growth-${name}`);
     const start = (part: string, keys: number): Promise<Cluster> =>
       Cluster.start(contestant, path.join(home, part), 1000, { keys, bytes: VALUE_BYTES });
-    const small = await start('small', GROWTH[0]!);
     const growing = await start('growing', 0);
     for (const { keys, cells } of rows) {
       say(`${name}: filling up to ${keys} keys`);
-      await growing.grow(keys);
-      await growing.settle();
-      const before = await small.measure('puts', CLIENTS, MEASURE_SMALL);
-      const cell = await growing.measure('puts', CLIENTS, MEASURE);
-      cells[name] = { ...cell, ofSmallest: cell.perSecond / before.perSecond };
+      cells[name] = await growing.withOwnMemory(async () => {
+        await growing.grow(keys);
+        await growing.settle();
+        if (name !== 'ours' || keys < largest) return putsOf(growing, keys);
+        return besideSmallest(growing, keys, await start('small', SMALLEST));
+      });
       say(`${name}, ${keys} keys: ${shown(cells[name])}`);
     }
-    await small.stop();
     await growing.stop();
     if (kept !== undefined && name === 'ours') {
       mkdirSync(kept, { recursive: true });
-      renameSync(path.join(home, 'growing'), path.join(kept, `${Math.max(...sizes)}`));
+      renameSync(path.join(home, 'growing'), path.join(kept, `${largest}`));
     }
     rmSync(home, { recursive: true });
   }
   return rows;
+}
+
+function putsOf(cluster: Cluster, keys: number): Promise<Cell> {
+  return cluster.measure('puts', CLIENTS, measureOf(keys));
+}
+
+async function besideSmallest(
+  large: Cluster,
+  keys: number,
+  small: Cluster,
+): Promise<Omit<GrownCell, 'ownMegabytes'>> {
+  // Until its code is compiled and its cache is filled, the small one is slower.
+  await putsOf(small, SMALLEST);
+  const before = await putsOf(small, SMALLEST);
+  const cell = await putsOf(large, keys);
+  await large.settle();
+  const after = await putsOf(small, SMALLEST);
+  await small.stop();
+  return { ...cell, smallest: [before.perSecond, after.perSecond] };
 }
 
 export function writeGrowth(rows: readonly Row[], isJson: boolean): void {
@@ -82,16 +121,38 @@ export function writeGrowth(rows: readonly Row[], isJson: boolean): void {
     const both = Object.entries(cells).map(([name, cell]) => `${name} ${shown(cell)}`);
     console.log(`${String(keys).padStart(10)} keys  ${both.join('  |  ')}`);
   }
+  writeBars(rows.flatMap(barsOf));
 }
 
-function shown(cell: GrownCell): string {
-  const { perSecond, ofSmallest, p99, memberCores, ownMegabytes, failed } = cell;
+function barsOf({ keys, cells: { ours, etcd } }: Row): Bar[] {
+  const { perSecond, ownMegabytes, smallest } = ours!;
+  const bar = (met: boolean, what: string): Bar => ({ met, what: `${keys} keys: ${what}` });
+  const bars = [
+    bar(
+      ownMegabytes <= MOST_MEGABYTES,
+      `${ownMegabytes.toFixed(0)} MB, wanted at most ${MOST_MEGABYTES}`,
+    ),
+  ];
+  if (etcd !== undefined) {
+    const ratio = perSecond / etcd.perSecond;
+    bars.push(bar(ratio > 1, `${ratio.toFixed(2)}x etcd's puts, wanted more than 1x`));
+  }
+  if (smallest !== undefined) {
+    const ratio = (perSecond * smallest.length) / smallest.reduce((sum, one) => sum + one);
+    const what = `${ratio.toFixed(2)} of the puts at ${SMALLEST} keys, wanted ${LEAST_OF_SMALLEST}`;
+    bars.push(bar(ratio >= LEAST_OF_SMALLEST, what));
+  }
+  return bars;
+}
+
+function shown({ perSecond, smallest, p99, memberCores, ownMegabytes, failed }: GrownCell): string {
   const cores = memberCores.reduce((sum, one) => sum + one, 0);
+  const beside = smallest ? ` (${smallest.map(Math.round).join(' and ')} at ${SMALLEST} keys)` : '';
   const figures = [
-    `${perSecond.toFixed(0)} puts/s (${ofSmallest.toFixed(2)} of those at ${GROWTH[0]} keys)`,
+    `${perSecond.toFixed(0)} puts/s${beside}`,
     `p99 ${p99.toFixed(0)} ms`,
     `${((cores * 1e6) / perSecond).toFixed(0)} us of CPU each`,
-    `${Math.max(...ownMegabytes).toFixed(0)} MB`,
+    `${ownMegabytes.toFixed(0)} MB`,
   ];
   if (failed > 0) figures.push(`${failed} failed`);
   return figures.join(', ');

@@ -77,6 +77,10 @@ export function write(report: Report, contestants: readonly Contestant[], asJson
   }
   for (const outage of report.outages) failoverLine(outage);
   for (const { noise } of rows) if (noise !== null) console.log(noise);
+  writeBars(bars);
+}
+
+export function writeBars(bars: readonly Bar[]): void {
   console.log('');
   for (const { met, what } of bars) console.log(`${met ? 'met    ' : 'NOT MET'} ${what}`);
   const met = bars.filter((bar) => bar.met).length;
