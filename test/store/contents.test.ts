@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { type Batch, MemberRows, type Page, type Place, type RowEngine } from 'seedraft/store';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 
 const POLICY = { shortest: 10, spare: 300 };
 const HEADER = 8;
@@ -33,6 +33,14 @@ class Steps implements RowEngine {
 
   get(key: string) {
     return this.stored.rows.get(key) ?? null;
+  }
+
+  /** Reads whose answers have not arrived. */
+  readonly reading: (() => void)[] = [];
+
+  getMany(keys: readonly string[], done: (values: (Uint8Array | null)[]) => void) {
+    const values = keys.map((key) => this.stored.rows.get(key) ?? null);
+    this.reading.push(() => done(values));
   }
 
   write({ deletes, puts }: Batch, done: (failure: null) => void) {
@@ -158,4 +166,38 @@ test('any history, with crashes between any two steps', () => {
     { numRuns: 60 },
   );
   expect(moved).toBeGreaterThan(0);
+});
+
+test('a prefetched row is the one that was written last, in whatever order reads and writes end', () => {
+  const action = fc.constantFrom('prefetch', 'arrive', 'put', 'delete', 'step', 'step', 'get');
+  let prefetched = 0;
+  fc.assert(
+    fc.property(fc.array(action, { minLength: 100, maxLength: 200 }), (actions) => {
+      const engine = new Steps();
+      const readAtOnce = vi.spyOn(engine, 'get');
+      let [begun, ended] = [0, 0];
+      let last: Uint8Array | undefined;
+      const rows = new MemberRows(engine, { rowsWritten: () => (ended += 1) } as never, '', POLICY);
+      for (const what of actions) {
+        if (what === 'prefetch') rows.prefetch(['ma']);
+        else if (what === 'arrive') engine.reading.pop()?.();
+        else if (what === 'step') engine.step();
+        // A member knows the rows of a batch itself until it is durable.
+        else if (begun > ended) continue;
+        else if (what === 'get') {
+          readAtOnce.mockClear();
+          expect(rows.get('ma')).toEqual(last);
+          if (readAtOnce.mock.calls.length === 0) prefetched += 1;
+        } else {
+          begun += 1;
+          last = what === 'put' ? Uint8Array.of(begun) : undefined;
+          const changes = last
+            ? { deletes: [], puts: [{ key: 'ma', value: last }] }
+            : { deletes: ['ma'], puts: [] };
+          rows.write(begun, { ...changes, saved: null });
+        }
+      }
+    }),
+  );
+  expect(prefetched).toBeGreaterThan(0);
 });

@@ -31,6 +31,10 @@ export class Recent<T> {
     return old;
   }
 
+  has(key: string): boolean {
+    return this.#young.has(key) || this.#old.has(key);
+  }
+
   set(key: string, item: T): void {
     if (this.#young.set(key, item)) return;
     const old = this.#old;

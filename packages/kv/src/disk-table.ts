@@ -200,6 +200,13 @@ export class DiskTable implements Table {
     return this.#found(namespace, key, facts, entry.bytes);
   }
 
+  /** The row that `get` would read; none if memory has the answer, or lacks the namespace. */
+  rowsOfKey(name: string, key: string): readonly string[] {
+    const namespace = this.#namespaces.get(name);
+    if (namespace === undefined || this.#kept.has(key)) return [];
+    return this.#hashes?.mayHave(hashOfKey(key)) === false ? [] : [entryRow(namespace, key)];
+  }
+
   put(name: string, key: string, content: Content, revision: number, expires: number): DiskEntry {
     const namespace = this.#namespace(name) ?? this.#create(name);
     const old = this.get(name, key);

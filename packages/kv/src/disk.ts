@@ -40,6 +40,19 @@ export class KvOnDisk implements MachineOnDisk {
     return command[0] === 'transact' ? this.#rangesOfSteps(command[2]) : this.#rangesOf(command);
   }
 
+  keys(operation: unknown): readonly string[] {
+    if (commandFlaw(operation) !== null) return [];
+    const command = operation as KvCommand;
+    if (command[0] !== 'transact') return this.#rowsOf(command);
+    const guarded = command[1].flatMap(([name, key]) => this.#table.rowsOfKey(name, key));
+    return [...guarded, ...command[2].flatMap((step) => this.#rowsOf(step))];
+  }
+
+  #rowsOf(step: Step): readonly string[] {
+    if (typeof step[2] === 'string') return this.#table.rowsOfKey(step[1], step[2]);
+    return keysOf(step).flatMap((key) => this.#table.rowsOfKey(step[1], key));
+  }
+
   encoder(): (page: readonly Row[]) => readonly unknown[] {
     const encoder = new DiskEncoder();
     return (page) => encoder.encode(page);

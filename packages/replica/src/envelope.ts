@@ -3,7 +3,7 @@
  * kind, time, sessionId, sequence, firstIncomplete, body], encoded once by the proposer. The checksum is end-to-end: the CRC32C is computed
  * before the core receives the bytes, and verified before they are applied.
  */
-import { CodecError, crc32c, decodeOrThrow, encode, hexOf } from 'seedraft/codec';
+import { CodecError, crc32c, decodeOrThrow, decodeShared, encode, hexOf } from 'seedraft/codec';
 import { type Entry, InvariantError } from 'seedraft/core';
 import { HIGHEST_LEVEL } from './levels.ts';
 import type { ClientRequest } from './request.ts';
@@ -132,4 +132,13 @@ export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope 
     firstIncomplete: tuple[5] as number,
     body: tuple[6],
   };
+}
+
+/** The commands of an entry that is neither committed nor verified yet. Their byte strings are views of the entry. */
+export function commandsIn({ kind, data }: Entry): readonly unknown[] {
+  const decoded = kind === 'command' ? decodeShared(data) : null;
+  if (!decoded?.ok || !Array.isArray(decoded.value)) return [];
+  const { 1: envelope, 6: body } = decoded.value as unknown[];
+  if (envelope === COMMAND) return [body];
+  return envelope === BATCH && Array.isArray(body) ? body : [];
 }

@@ -94,7 +94,11 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
       const rows = page.filter(
         ({ key }) => !this.#dropped.some((prefix) => key.startsWith(prefix)),
       );
-      const own = rows.map((row) => ({ ...row, key: row.key.slice(MACHINE_ROWS.length) }));
+      const own = rows.map(({ key, value, content }) => ({
+        key: key.slice(MACHINE_ROWS.length),
+        value,
+        content,
+      }));
       for (const chunk of this.#encode(own)) this.#pieces.push(encodePiece(MACHINE, chunk));
       if (!isLast) return;
       this.#isRead = true;

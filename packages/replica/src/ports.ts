@@ -95,7 +95,9 @@ export interface RowBatch {
 export interface RowStore {
   /** The value that was written last. */
   get(name: string): Uint8Array | undefined;
-  /** The content that was written with it. */
+  /** Begins to read rows for which `get` will soon be called. There is no answer. */
+  prefetch?(names: readonly string[]): void;
+  /** The content that was written with the value. */
   content(name: string): Uint8Array | undefined;
   /**
    * Writes atomically and durably; one call at a time. The driver answers with `rowsWritten(at, token)` or `rowsFailed(at, token, code)`. After

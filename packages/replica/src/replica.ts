@@ -296,7 +296,7 @@ export class Replica {
         // Faster than setting the length, which is a call into the engine, in each step that applies entries.
         while (inbox.length > 0) inbox.pop();
       }
-      if (this.#state.disk !== null) this.#state.save(this.#member.now);
+      if (this.#state.disk !== null) this.#useDisk(this.#state.disk);
     } catch (thrown) {
       this.#death = thrown;
       throw thrown;
@@ -365,6 +365,11 @@ export class Replica {
       default:
         this.#step(input);
     }
+  }
+
+  #useDisk({ lookahead }: StateOnDisk): void {
+    this.#state.save(this.#member.now);
+    if (this.#snapshots.isReady) lookahead.advance(this.raft.log, this.#state.index);
   }
 
   #tick(input: Tick): void {

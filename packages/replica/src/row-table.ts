@@ -28,6 +28,7 @@ export class RowTable implements Rows {
   readonly #cache: Recent<Uint8Array>;
   /** The row that was found missing last: who creates one asks for it several times. */
   #missing: string | null = null;
+  #misses = 0;
   #unwritten = new RowWrites();
   /** The writes of the batch that is on its way to the disk. */
   #flight = new RowWrites();
@@ -57,6 +58,7 @@ export class RowTable implements Rows {
     const cached = this.#cache.get(name);
     if (cached !== undefined) return cached;
     if (name === this.#missing) return undefined;
+    this.#misses += 1;
     const value = this.#store.get(name);
     if (value === undefined) this.#missing = name;
     else this.#cache.add(name, value);
@@ -109,6 +111,18 @@ export class RowTable implements Rows {
     if (value === null) this.#cache.delete(name);
     this.#unwritten.set(name, value && { key: name, value, content });
     this.bytes += ROW_OVERHEAD + name.length + (value?.length ?? 0) + (content?.length ?? 0);
+  }
+
+  /** The number of single rows that were not in memory, since the last call. */
+  takeMisses(): number {
+    const misses = this.#misses;
+    this.#misses = 0;
+    return misses;
+  }
+
+  prefetch(keys: readonly string[]): void {
+    const names = keys.map((key) => MACHINE_ROWS + key).filter((name) => !this.#cache.has(name));
+    if (names.length > 0) this.#store.prefetch?.(names.sort());
   }
 
   get dropped(): readonly string[] {

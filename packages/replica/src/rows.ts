@@ -53,6 +53,11 @@ export interface MachineOnDisk {
    */
   ranges(operation: unknown, time: number): readonly RowRange[];
   /**
+   * The single rows that `apply(command)` will probably read. Another thread reads them meanwhile. The command is not committed yet, so this must change
+   * nothing. A wrong answer only costs time.
+   */
+  keys?(command: unknown): readonly string[];
+  /**
    * Turns all rows of a frozen state into the chunks of `snapshot()`. It is given page after page, in order, and at least one. The same state may be
    * encoded several times, later too, with the same result each time.
    */

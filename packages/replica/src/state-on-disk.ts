@@ -12,6 +12,7 @@
 import { encode } from 'seedraft/codec';
 import type { Index, MemberId } from 'seedraft/core';
 import { FrozenRows } from './frozen-rows.ts';
+import { Lookahead } from './lookahead.ts';
 import type { RowBatch, RowStore, SavedState } from './ports.ts';
 import { RowReads } from './row-reads.ts';
 import { RowSnapshot } from './row-snapshot.ts';
@@ -29,6 +30,8 @@ export interface RowsPolicy {
   readonly cacheBytes: number;
   /** Most rows that are read at once. */
   readonly pageRows: number;
+  /** Fewer single rows are read faster than another thread can be asked for them. */
+  readonly fewestPrefetched: number;
 }
 
 const DEFAULTS: RowsPolicy = {
@@ -38,6 +41,7 @@ const DEFAULTS: RowsPolicy = {
   mostBytes: 32 << 20,
   cacheBytes: 128 << 20,
   pageRows: 512,
+  fewestPrefetched: 12,
 };
 
 /** While a snapshot is read into the rows, so many batches may become one. More would keep the member busy for too long. */
@@ -50,6 +54,7 @@ const nameOfSession = (id: number): string => SESSION_ROWS + id.toString(16).pad
 
 export class StateOnDisk {
   readonly rows: RowTable;
+  readonly lookahead: Lookahead;
   readonly #store: RowStore;
   readonly #reads: RowReads;
   readonly #machine: MachineOnDisk;
@@ -82,6 +87,7 @@ export class StateOnDisk {
     this.#policy = { ...DEFAULTS, ...policy };
     this.#reads = new RowReads(store, this.#policy.pageRows);
     this.rows = new RowTable(store, this.#reads, this.#policy.cacheBytes, saved?.dropped ?? []);
+    this.lookahead = new Lookahead(machine, this.rows, this.#policy.fewestPrefetched);
     this.saved = saved;
     machine.open(this.rows);
   }

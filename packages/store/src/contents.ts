@@ -172,7 +172,7 @@ export class Contents {
 
   /** Reads the contents of rows; null: one is damaged. */
   read(rows: readonly OpenedRow[], done: (rows: Row[] | null) => void): void {
-    const apart = rows.flatMap((row) => row.apart ?? []);
+    const apart = rows.map((row) => row.apart).filter((one) => one !== undefined);
     const take = (found: readonly (Uint8Array | null)[]): void => {
       const contents = found.map((stored, i) => stored && openContent(apart[i]!.place, stored));
       if (contents.includes(null)) {
@@ -182,7 +182,8 @@ export class Contents {
       const next = contents.values();
       done(
         rows.map(({ key, value, content, apart }) => ({
-          ...{ key, value },
+          key,
+          value,
           content: apart === undefined ? content : next.next().value!,
         })),
       );

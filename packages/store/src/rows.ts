@@ -16,6 +16,7 @@ import {
   spaceIn,
 } from './contents.ts';
 import type { Batch, Put, WriteFailure } from './engine.ts';
+import { PrefetchedRows } from './prefetched-rows.ts';
 import { encodeRecord, FORMAT_VERSION, openRecord } from './record.ts';
 import { type OpenedRow, openRow, openRows, type Place } from './sealed-row.ts';
 import type { StoreEvents } from './store-events.ts';
@@ -32,6 +33,8 @@ export const HEAD_KEY = 'head';
 export interface RowEngine {
   /** Null: there is none. */
   get(key: string): Uint8Array | null;
+  /** Like `get` for each key, without blocking. The list is empty if they cannot be read. */
+  getMany(keys: readonly string[], done: (values: readonly (Uint8Array | null)[]) => void): void;
   /** Atomic and durable. Null: it succeeded. */
   write(batch: Batch, done: (failure: WriteFailure | null) => void): void;
   clear(done: (failure: WriteFailure | null) => void): void;
@@ -68,6 +71,7 @@ export class MemberRows implements RowStore {
   readonly #incarnation: string;
   readonly #policy: ContentsPolicy;
   readonly #contents: Contents;
+  readonly #prefetched: PrefetchedRows;
   /** Calls that change the rows, one after the other. */
   readonly #waiting: ((end: () => void) => void)[] = [];
   #isBusy = false;
@@ -82,23 +86,27 @@ export class MemberRows implements RowStore {
     this.#events = events;
     this.#incarnation = incarnation;
     this.#policy = { ...DEFAULTS, ...policy };
+    this.#prefetched = new PrefetchedRows(engine);
     this.#contents = new Contents(engine, this.#policy);
     this.#next();
   }
 
   get(name: string): Uint8Array | undefined {
-    return this.#get(name)?.value;
+    return this.#open(name, this.#prefetched.take(name))?.value;
+  }
+
+  prefetch(names: readonly string[]): void {
+    this.#prefetched.read(names);
   }
 
   content(name: string): Uint8Array | undefined {
-    const row = this.#get(name);
+    const row = this.#open(name, this.#engine.get(name));
     const content = row === undefined ? undefined : this.#contents.contentOf(row);
     if (content === null) throw this.#damaged(name);
     return content;
   }
 
-  #get(name: string): OpenedRow | undefined {
-    const stored = this.#engine.get(name);
+  #open(name: string, stored: Uint8Array | null): OpenedRow | undefined {
     if (stored === null) return undefined;
     const row = openRow(name, stored);
     if (row === null) throw this.#damaged(name);
@@ -111,6 +119,8 @@ export class MemberRows implements RowStore {
       saved === null ? [] : [{ key: HEAD_KEY, value: encodeSaved(this.#incarnation, saved) }];
     this.#do((end) => {
       this.#contents.write(deletes, puts, head, (failure) => {
+        for (const name of deletes) this.#prefetched.forget(name);
+        for (const { key } of puts) this.#prefetched.forget(key);
         end();
         this.#answer(token, failure);
       });
@@ -121,6 +131,7 @@ export class MemberRows implements RowStore {
     this.#do((end) => {
       this.#engine.clear((failure) => {
         this.#contents.clear();
+        this.#prefetched.clear();
         end();
         this.#answer(token, failure);
       });

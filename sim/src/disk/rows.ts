@@ -272,6 +272,12 @@ export class SimulatedRows implements RowEngine {
     return value.with(value.length - 1, value.at(-1)! ^ 1);
   }
 
+  /** The values are those at the call, so writes may overtake them. */
+  getMany(keys: readonly string[], done: (values: readonly (Uint8Array | null)[]) => void): void {
+    const values = keys.map((key) => this.get(key));
+    this.#later(this.#hindrance.readDelay(), () => done(values));
+  }
+
   write(batch: Batch, done: Done): void {
     const failure = this.#hindrance.takeWriteFailure();
     if (failure !== null) {

@@ -37,6 +37,7 @@ const MAX_OPEN_REQUESTS = 10_000;
 const ROWS = {
   ...{ batchBytes: 3072, batchAfter: 200, mostBytes: 8192, cacheBytes: 4096 },
   pageRows: 10,
+  fewestPrefetched: 1,
 };
 
 /** Faults that may destroy the disk's content; the others only delay operations, or are reported in time. */

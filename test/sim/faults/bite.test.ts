@@ -77,3 +77,30 @@ describe('every fault class bites', () => {
     }
   });
 });
+
+describe('a crash meets each kind of write to a state on disk', () => {
+  test.each([
+    'contents-pending',
+    'rows-pending',
+    'contents-moving',
+    'rows-clearing',
+    'rows-filling',
+  ])('%s', (when) => {
+    const scenario = defineScenario({
+      name: 'rows',
+      cluster: {
+        voters: 3,
+        state: 'disk',
+        snapshot: { everyEntries: 20, keep: 0 },
+        raft: { snapshotChunkBytes: 512 },
+      },
+      workload: { kind: 'kv', clients: 4, rate: 150, keys: 40, valueBytes: 40, for: '5s' },
+      faults: [
+        { at: '500ms', crash: 'n3', restart: '2s' },
+        { at: '2s', crash: 'random', when, within: '3s', restart: '50ms' },
+      ],
+    });
+    const { verdict, faults } = run(scenarioToPlan(scenario, '1'));
+    expect([verdict, faults[`crash:${when}`]]).toEqual(['pass', 1]);
+  });
+});

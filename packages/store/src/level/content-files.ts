@@ -205,8 +205,9 @@ export class ContentFiles {
   #remove(parts: readonly Part[]): void {
     this.#parts = this.#parts.filter((part) => !parts.includes(part));
     for (const { file, descriptor } of parts) {
-      close(descriptor);
+      // In this order the space is freed by another thread.
       this.#files.remove(file);
+      close(descriptor);
     }
   }
 }

@@ -15,6 +15,7 @@ export interface Database {
   /** Atomic, and durable on return. Throws LevelDB's errors. */
   write(batch: Batch): Promise<void>;
   get(key: string): Promise<Uint8Array | null>;
+  getMany(keys: readonly string[]): Promise<readonly (Uint8Array | null)[]>;
   getNow(key: string): Uint8Array | null;
   /** The first records from `from` (included) to `before` (excluded): at most `most`, some 256 KiB, and at least one if there is one. */
   read(from: string, before: string, most: number, view?: View): Promise<Page>;
@@ -60,6 +61,7 @@ export async function openDatabase(
     write: (batch) => writeSynced(level, batch),
     // Single reads must not displace blocks that compactions need from the cache.
     get: async (key) => (await level.get(key, { fillCache: false })) ?? null,
+    getMany: async (keys) => (await level.getMany([...keys])).map((value) => value ?? null),
     getNow: (key) => level.getSync(key) ?? null,
     read: (from, before, most, view) => readPage(level, from, before, most, view),
     freeze: () => level.snapshot(),

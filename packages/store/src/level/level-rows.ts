@@ -3,6 +3,7 @@
  * counts: deleting all rows means beginning the next one. Its absence, or an empty one, means that there is no state in it.
  */
 import { readdirSync } from 'node:fs';
+import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { spaceIn } from '../contents.ts';
 import type { Batch, WriteFailure } from '../engine.ts';
@@ -17,10 +18,12 @@ import { type RowFiles, RowVerifier, VERIFICATION, type Verification } from './r
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
 /**
- * Rows are changed all over, so LevelDB merges a full buffer with all others: the larger it is, the cheaper is a write. But a start after a kill fills it again,
- * which takes up to 3 s. The first thousand files are mapped into memory, and others are read more slowly, so they are larger, too.
+ * Rows are changed all over, so LevelDB merges a full buffer with all others: the larger it is, the cheaper is a write. But a start reads its log
+ * again, which takes up to 2 s. The first thousand files are mapped into memory, and others are read more slowly, so they are larger, too.
  */
 const TUNING = { writeBufferSize: 64 << 20, maxFileSize: 4 << 20, maxOpenFiles: 10_000 };
+/** A long log is recovered a third faster through a buffer that fits into the caches of the CPU. With eight tables or more from it, LevelDB would delay writes. */
+const RECOVERY = { ...TUNING, writeBufferSize: 10 << 20 };
 /** For the log beside them. LevelDB merges all databases in one thread, and writes to the log would wait for seconds until rows are merged. */
 export const LOG_TUNING = { writeBufferSize: 16 << 20 };
 
@@ -37,8 +40,14 @@ const UNREADABLE = new Uint8Array(0);
 const locationOf = (directory: string, number: number): string =>
   path.join(directory, `rows-${number.toString().padStart(6, '0')}`);
 
+/** In ascending order. */
+function numbersIn(directory: string): readonly number[] {
+  const found = readdirSync(directory).flatMap((name) => ROWS.exec(name)?.[1] ?? []);
+  return found.map(Number).sort((one, other) => one - other);
+}
+
 export function hasRows(directory: string): boolean {
-  return readdirSync(directory).some((name) => ROWS.test(name));
+  return numbersIn(directory).length > 0;
 }
 
 /**
@@ -51,21 +60,20 @@ export async function openRows(
   onDamage: (sentence: string) => void,
   verification = VERIFICATION,
 ): Promise<LevelRows> {
-  const numbers = readdirSync(directory).flatMap((name) => Number(ROWS.exec(name)?.[1] ?? 0));
+  const numbers = numbersIn(directory);
   const newest = Math.max(...numbers, 0);
-  for (const number of numbers) {
-    if (number !== 0 && number !== newest) files.remove(locationOf(directory, number));
-  }
   const location = locationOf(directory, newest);
   const place = new RealDirectory(location);
   const tables = newest === 0 ? null : tablesOf(place);
-  const isVerified = newest === 0 || bytesBelow(location) <= verification.bytesBefore;
+  const isVerified = tables === null || bytesIn(location, '.ldb') <= verification.bytesBefore;
   const isUsable =
     tables !== null && (!isVerified || tables.every((name) => isTableWhole(place, name)));
   const rows = new LevelRows(files, directory, newest, verification, onDamage);
   await rows.begin(isUsable);
-  if (await rows.hasContents(isVerified)) void rows.verify(isVerified);
+  const isSmall = rows.contentBytes <= verification.bytesBefore;
+  if (await rows.hasContents(isSmall)) void rows.verify(isVerified && isSmall);
   else await rows.replace();
+  for (const number of numbers) if (number < newest) rows.discard(number);
   return rows;
 }
 
@@ -82,6 +90,7 @@ export class LevelRows implements RowEngine {
   #isGivenUp = false;
   /** Writes and deletions, one after the other. */
   #work: Promise<void> = Promise.resolve();
+  #discarding: Promise<void> = Promise.resolve();
 
   constructor(
     files: DurableFiles,
@@ -100,18 +109,31 @@ export class LevelRows implements RowEngine {
   /** Opens the database, or the next one, without rows. */
   async begin(isUsable: boolean): Promise<void> {
     if (!isUsable) {
-      const old = this.#number === 0 ? null : locationOf(this.#directory, this.#number);
       this.#number += 1;
       this.#files.makeDirectory(locationOf(this.#directory, this.#number));
-      if (old !== null) this.#files.remove(old);
+      this.discard(this.#number - 1);
     }
     const location = locationOf(this.#directory, this.#number);
     const contents = new ContentFiles(this.#files, path.join(location, 'contents'));
+    if (bytesIn(location, '.log') > RECOVERY.writeBufferSize) {
+      await (await openDatabase(location, 'either', RECOVERY)).close();
+    }
     const database = await openDatabase(location, 'either', TUNING);
     const opened = { database, location, contents };
     const verifier = new RowVerifier(opened, this.#verification);
     this.#opened = { ...opened, names: new DirectoryNames(location), verifier };
     this.#isGivenUp = false;
+  }
+
+  /** Deletes an earlier database in the background, since gigabytes take seconds. The next start deletes what a failure leaves. */
+  discard(number: number): void {
+    if (number === 0) return;
+    const location = locationOf(this.#directory, number);
+    this.#discarding = this.#discarding.then(() => deleteSlowly(location)).catch(() => {});
+  }
+
+  get contentBytes(): number {
+    return bytesBelow(path.join(this.#opened!.location, 'contents'));
   }
 
   /** Whether no contents are missing, and none is damaged if all are to be verified. */
@@ -151,6 +173,11 @@ export class LevelRows implements RowEngine {
       if (isCorrupt(thrown)) return UNREADABLE;
       throw thrown;
     }
+  }
+
+  getMany(keys: readonly string[], done: (values: readonly (Uint8Array | null)[]) => void): void {
+    if (this.#opened === null) setImmediate(done, []);
+    else this.#opened.database.getMany(keys).then(done, () => done([]));
   }
 
   write({ deletes, puts }: Batch, done: (failure: WriteFailure | null) => void): void {
@@ -251,13 +278,17 @@ export class LevelRows implements RowEngine {
   async close(): Promise<void> {
     this.#opened?.verifier.end();
     await this.#work;
+    await this.#discarding;
     await this.#close();
   }
 
   /** Deletes the databases; the engine must not be used any more. */
   async remove(): Promise<void> {
     await this.close();
-    this.#files.remove(locationOf(this.#directory, this.#number));
+    // The newest comes last, or an earlier one would count again.
+    for (const number of numbersIn(this.#directory)) {
+      this.#files.remove(locationOf(this.#directory, number));
+    }
   }
 
   #do(
@@ -276,4 +307,17 @@ export class LevelRows implements RowEngine {
     await opened?.database.close();
     await opened?.contents.close();
   }
+}
+
+function bytesIn(location: string, extension: string): number {
+  return bytesBelow(location, (name) => name.endsWith(extension));
+}
+
+/** One file after the other: a recursive `rm` would take all threads that Node has for disks. */
+async function deleteSlowly(folder: string): Promise<void> {
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
+    const name = path.join(folder, entry.name);
+    await (entry.isDirectory() ? deleteSlowly(name) : rm(name));
+  }
+  await rm(folder, { recursive: true });
 }

@@ -10,7 +10,7 @@ import { type Database, isCorrupt } from './database.ts';
 import { codeOf } from './refusal.ts';
 
 export interface Verification {
-  /** Files are verified before the start if all together have at most this many bytes, and otherwise right after it. */
+  /** Tables are verified before the start if they have at most this many bytes together, and otherwise right after it. So are contents. */
   readonly bytesBefore: number;
   /** Milliseconds between two steps. */
   readonly pause: number;
@@ -21,7 +21,7 @@ export interface Verification {
 }
 
 export const VERIFICATION: Verification = {
-  bytesBefore: 256 << 20,
+  bytesBefore: 64 << 20,
   pause: 100,
   confirmation: 60_000,
   interval: 86_400_000,
