@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { KvMachine, scan } from 'seedraft/kv';
 import { startNode } from 'seedraft/node';
 import { afterAll, expect, test } from 'vitest';
+import { ended } from '../tools/ended.ts';
 
 const COMMAND = fileURLToPath(new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));
@@ -50,6 +51,21 @@ test.each(['memory', 'disk'] as const)('a data directory (state: %s)', async (st
   cpSync(here('data'), data, { recursive: true });
   await expectKeys(data, state);
   await expectKeys(data, state);
+});
+
+test('a data directory whose state moves to the disk, with a kill after every step', async () => {
+  let steps = 0;
+  for (let isKilled = true; isKilled; ) {
+    steps += 1;
+    const data = path.join(place, `killed-${steps}`);
+    cpSync(here('data'), data, { recursive: true });
+    const args = [here('killed-upgrade.mjs'), data, `${steps}`];
+    const { code, stderr } = await ended(process.execPath, args, { cwd: place });
+    expect(stderr).toBe('');
+    isKilled = code === -1;
+    await expectKeys(data, 'disk');
+  }
+  expect(steps).toBeGreaterThan(10);
 });
 
 test('a backup', async () => {

@@ -392,7 +392,7 @@ it('writes nothing after a failed write, not even deletions', () => {
 
 it('a long log that was kept for a follower is verified, and read again instead of staying in memory', () => {
   engine = new MemoryEngine();
-  engine.format(createDirectory(bootstrap));
+  engine.format(createDirectory(bootstrap, INCARNATION));
   serve(recover(engine.scan()));
   const log = entries(1, 40, 1, 1 << 20);
   persist(...log.map((one) => write(one.index, 1, [one])));
