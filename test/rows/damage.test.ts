@@ -52,6 +52,8 @@ async function withTables(size: number): Promise<void> {
   await start();
   const client = await connect({ endpoints: cluster.members.map((member) => member.client) });
   await client.kv().put('name', 'a value that is damaged');
+  // More than the log keeps, which could otherwise rebuild the state.
+  for (let n = 0; n < 10; n += 1) await client.kv().put('large', new Uint8Array(500_000));
   await until('one state', () => agree(client));
   // The rows are written then.
   for (const { client: address } of cluster.members) await client.snapshot({ address });
@@ -98,7 +100,7 @@ test('a leader of three goes on as a follower that fetches its state', async () 
   await client.close();
 });
 
-test('a cluster of one ends, and names the backup that it needs', async () => {
+test('a cluster of one ends, names the backup that it needs, and keeps the damaged rows', async () => {
   await withTables(1);
   const client = await connected();
   damage(cluster.members[0]!);
@@ -111,4 +113,13 @@ test('a cluster of one ends, and names the backup that it needs', async () => {
     /A cluster of one needs a backup: `npx seedraft restore --help`/,
   );
   await client.close({ within: 1 });
+
+  const [member] = cluster.members;
+  lines.length = 0;
+  cluster.start(member!).ready.catch(() => {});
+  await expect
+    .poll(() => lines.join('\n'))
+    .toMatch(/rows-\*.*restore a backup into a new directory/);
+  expect(lines.join('\n')).not.toContain('force-configuration');
+  expect(readdirSync(path.join(member!.data, 'rows-000001.old')).join()).toContain('.ldb');
 });

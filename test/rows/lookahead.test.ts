@@ -7,10 +7,10 @@ import { Lookahead } from '../../packages/replica/src/lookahead.ts';
 import { MachineOnRows } from '../kv/rows.ts';
 
 /** Entry n has 100 commands, which name the rows `n/0` to `n/99`. */
-function looking(misses: number) {
+function looking(misses: number, keys = (command) => [command]) {
   const read: string[] = [];
-  const rows = { takeMisses: () => misses, prefetch: (keys) => read.push(...keys) };
-  const lookahead = new Lookahead({ keys: (command) => [command] } as never, rows as never, 12);
+  const rows = { takeMisses: () => misses, prefetch: (names) => read.push(...names) };
+  const lookahead = new Lookahead({ keys } as never, rows as never, 12);
   const entryOf = (index: number) => {
     const commands = Array.from({ length: 100 }, (_, at) => `${index}/${at}`);
     return { kind: 'command', data: encode([1, BATCH, 0, 0, 0, 0, commands]) };
@@ -39,6 +39,10 @@ test('a member that is far behind reads a part of its backlog at a time', () => 
 
 test('nothing is read for a state that is in the cache', () => {
   expect(looking(0)(3, 1)).toEqual([]);
+});
+
+test('a state machine that throws for a command does not stop its member', () => {
+  expect(looking(100, (command) => command.no.key)(3, 1)).toEqual([]);
 });
 
 test('the key-value store names the rows that its commands read, and takes any value for a command', () => {

@@ -38,13 +38,22 @@ export class Lookahead {
       const entry = log.entryAt(next);
       if (entry === undefined) break;
       for (const command of commandsIn(entry)) {
-        for (const key of this.#machine.keys(command)) keys.push(key);
+        for (const key of this.#keysOf(command)) keys.push(key);
       }
     }
     if (next === first) return;
     this.#groups.push({ last: next - 1, keys: keys.length });
     this.#keys += keys.length;
     if (keys.length >= this.#fewestKeys) this.#rows.prefetch(keys.slice(0, MOST_KEYS));
+  }
+
+  #keysOf(command: unknown): readonly string[] {
+    try {
+      return this.#machine.keys!(command);
+    } catch {
+      // Only some members would stop here, and for a command that `apply` may refuse in good order.
+      return [];
+    }
   }
 
   #moveTo(applied: Index): void {

@@ -263,7 +263,9 @@ class Recovery {
     if (snapshot === null) return new ChunkIndex();
     const index = this.#found.snapshots.get(snapshot.id)?.index ?? new ChunkIndex();
     if (this.#found.isWhole(snapshot)) return index;
-    const { file } = this.#scan.records[0] ?? { file: 'the database' };
+    const file = isWithoutBytes(snapshot)
+      ? '../rows-*'
+      : (this.#scan.records[0]?.file ?? 'the database');
     const reason = isWithoutBytes(snapshot)
       ? `the state on disk, which stands for entries 1..${snapshot.lastIncludedIndex}, is missing or damaged`
       : `snapshot ${snapshot.id} is intact only up to byte ${index.size} of ${snapshot.size}`;

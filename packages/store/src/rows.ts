@@ -23,7 +23,7 @@ import type { StoreEvents } from './store-events.ts';
 
 export const STATE_DAMAGED = 'STATE_DAMAGED';
 export const STATE_REMEDY =
-  'The next start of this member, which `serve` makes by itself, fetches the state from another member. A cluster of one needs a backup: ' +
+  'The next start of this member fetches the state from another one; if there is one, `serve` makes that start by itself. A cluster of one needs a backup: ' +
   '`npx seedraft restore --help`';
 
 /** Without this record, the rows are not used. */

@@ -106,6 +106,14 @@ async function force(
   return { outcome: 'forced', identity: renamed, kept };
 }
 
+/** Whether the state on which its log builds is lost, so that the member cannot be forced to continue. */
+export function isGroundless(directory: string): boolean {
+  const own = read(directory);
+  if ('outcome' in own) return false;
+  const [first, ...rest] = own.sources;
+  return salvage([first!, ...rest], aloneBy(own.identity)).outcome === 'groundless';
+}
+
 /** Reads the identity of a directory and everything that it holds, including files kept by an unfinished repair. */
 function read(directory: string): { identity: Identity; sources: Source[] } | Refused {
   const { newest, replaced } = findGeneration(directory);

@@ -60,8 +60,7 @@ export async function openRows(
   onDamage: (sentence: string) => void,
   verification = VERIFICATION,
 ): Promise<LevelRows> {
-  const numbers = numbersIn(directory);
-  const newest = Math.max(...numbers, 0);
+  const newest = numbersIn(directory).at(-1) ?? 0;
   const location = locationOf(directory, newest);
   const place = new RealDirectory(location);
   const tables = newest === 0 ? null : tablesOf(place);
@@ -73,7 +72,6 @@ export async function openRows(
   const isSmall = rows.contentBytes <= verification.bytesBefore;
   if (await rows.hasContents(isSmall)) void rows.verify(isVerified && isSmall);
   else await rows.replace();
-  for (const number of numbers) if (number < newest) rows.discard(number);
   return rows;
 }
 
@@ -90,7 +88,7 @@ export class LevelRows implements RowEngine {
   #isGivenUp = false;
   /** Writes and deletions, one after the other. */
   #work: Promise<void> = Promise.resolve();
-  #discarding: Promise<void> = Promise.resolve();
+  #deleting: Promise<void> = Promise.resolve();
 
   constructor(
     files: DurableFiles,
@@ -111,7 +109,6 @@ export class LevelRows implements RowEngine {
     if (!isUsable) {
       this.#number += 1;
       this.#files.makeDirectory(locationOf(this.#directory, this.#number));
-      this.discard(this.#number - 1);
     }
     const location = locationOf(this.#directory, this.#number);
     const contents = new ContentFiles(this.#files, path.join(location, 'contents'));
@@ -125,11 +122,21 @@ export class LevelRows implements RowEngine {
     this.#isGivenUp = false;
   }
 
-  /** Deletes an earlier database in the background, since gigabytes take seconds. The next start deletes what a failure leaves. */
-  discard(number: number): void {
-    if (number === 0) return;
-    const location = locationOf(this.#directory, number);
-    this.#discarding = this.#discarding.then(() => deleteSlowly(location)).catch(() => {});
+  /** Deletes earlier databases in the background, since gigabytes take seconds. The next start deletes what a failure leaves. */
+  deleteEarlier(): void {
+    for (const location of this.#earlier()) {
+      this.#deleting = this.#deleting.then(() => deleteSlowly(location)).catch(() => {});
+    }
+  }
+
+  /** Renames earlier databases, so that they stay until somebody deletes them. */
+  keepEarlier(): void {
+    for (const location of this.#earlier()) this.#files.rename(location, `${location}.old`);
+  }
+
+  #earlier(): readonly string[] {
+    const numbers = numbersIn(this.#directory).filter((number) => number < this.#number);
+    return numbers.map((number) => locationOf(this.#directory, number));
   }
 
   get contentBytes(): number {
@@ -188,7 +195,8 @@ export class LevelRows implements RowEngine {
         puts: this.#isGivenUp ? puts.filter(({ key }) => key !== HEAD_KEY) : puts,
       };
       const { database, names, location } = this.#opened!;
-      if (freeBytesOf(location) < RESERVE_BYTES) return 'NO_SPACE';
+      // Damaged rows are given up on a full disk, too.
+      if (puts.length > 0 && freeBytesOf(location) < RESERVE_BYTES) return 'NO_SPACE';
       await database.write(batch);
       // LevelDB may have started a new log file, whose name it syncs only much later.
       await names.sync();
@@ -199,6 +207,7 @@ export class LevelRows implements RowEngine {
   clear(done: (failure: WriteFailure | null) => void): void {
     this.#do(done, async () => {
       await this.replace();
+      this.deleteEarlier();
       return null;
     });
   }
@@ -262,7 +271,7 @@ export class LevelRows implements RowEngine {
     this.#views.delete(view);
   }
 
-  /** Deletes all rows, unless there are none. */
+  /** Begins the next database, unless this one has no rows. */
   async empty(): Promise<void> {
     const { rows } = await this.#read('', '\uffff', 1);
     if (rows.length > 0) await this.replace();
@@ -278,7 +287,7 @@ export class LevelRows implements RowEngine {
   async close(): Promise<void> {
     this.#opened?.verifier.end();
     await this.#work;
-    await this.#discarding;
+    await this.#deleting;
     await this.#close();
   }
 

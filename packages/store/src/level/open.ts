@@ -14,6 +14,7 @@ import { ownBytes, refusalOfAbandoned } from './contents.ts';
 import { openDatabase } from './database.ts';
 import { type Exclusive, takeExclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';
+import { isGroundless } from './force.ts';
 import {
   findGeneration,
   forgetReplaced,
@@ -29,7 +30,7 @@ import { LaterEvents } from './later-store.ts';
 import { LevelEngine, type LevelEngineOptions } from './level-engine.ts';
 import { hasRows, type LevelRows, LOG_TUNING, openRows } from './level-rows.ts';
 import { type Refused, refusalOf } from './refusal.ts';
-import { remedyOfRepair } from './remedy.ts';
+import { otherVoters, REMEDY_OF_LOST_STATE, remedyOfRepair } from './remedy.ts';
 import { type Usable, verify } from './verify.ts';
 
 export interface LevelOptions {
@@ -160,21 +161,36 @@ class Start {
     if (isUnderRepair) keepReplaced(this.#files, directory);
     else removeReplaced(this.#files, directory);
     const said = `${place}: ${warnings.join('; ')}`;
+    const configuration = latestConfiguration(verdict.member);
+    const isAlone = otherVoters(identity.id, configuration).length === 0;
+    const isStateLost =
+      isUnderRepair && isAlone && verdict.member.core.snapshot === null && isGroundless(directory);
     const remedy = (): string =>
-      remedyOfRepair(directory, identity.id, latestConfiguration(verdict.member));
+      isStateLost ? REMEDY_OF_LOST_STATE : remedyOfRepair(directory, identity.id, configuration);
     const warning = warnings.length === 0 ? null : isUnderRepair ? `${said}. ${remedy()}` : said;
-    return this.#serve(ready, identity, await this.#withRows(verdict, saved), warning);
+    const usable = await this.#withRows(verdict, saved, isUnderRepair && isAlone);
+    return this.#serve(ready, identity, usable, warning);
   }
 
-  /** The rows are given to the member if they hold the state with which it starts. Otherwise they are emptied, or removed if they are not wanted. */
-  async #withRows(verdict: Usable, saved: ReturnType<typeof recoverRows>): Promise<Usable> {
+  /**
+   * The rows are given to the member if they hold the state with which it starts. Otherwise they are emptied, or removed if they are not wanted.
+   * `areOnlyCopy`: their files are kept in that case.
+   */
+  async #withRows(
+    verdict: Usable,
+    saved: ReturnType<typeof recoverRows>,
+    areOnlyCopy: boolean,
+  ): Promise<Usable> {
     const { member } = verdict;
-    if (saved !== null && member.core.snapshot === saved.saved.snapshot) {
-      return { ...verdict, member: { ...member, rows: saved } };
-    }
-    if (this.#options.state === 'disk') await this.#rows!.empty();
-    else {
-      await this.#rows?.remove();
+    const rows = this.#rows;
+    if (rows === null) return verdict;
+    const areUsed = saved !== null && member.core.snapshot === saved.saved.snapshot;
+    if (!areUsed) await rows.empty();
+    if (areOnlyCopy) rows.keepEarlier();
+    else rows.deleteEarlier();
+    if (areUsed) return { ...verdict, member: { ...member, rows: saved } };
+    if (this.#options.state !== 'disk') {
+      await rows.remove();
       this.#rows = null;
     }
     return verdict;

@@ -1,14 +1,22 @@
 /** Remedies for a damaged directory: complete commands that can be copied, with the known addresses and paths. */
-import type { Configuration, MemberId } from 'seedraft/core';
+import type { Configuration, Member, MemberId } from 'seedraft/core';
+
+export const REMEDY_OF_LOST_STATE =
+  'No other voter has the state, and the log cannot rebuild it, so this member waits. The damaged files stay in its directory. ' +
+  'Stop it, and restore a backup into a new directory: `npx seedraft restore --help`';
+
+export function otherVoters(id: MemberId, { members }: Configuration): readonly Member[] {
+  return members.filter((member) => member.role === 'voter' && member.id !== id);
+}
 
 /** For a member that runs and waits for entries that it has lost. Continues a sentence that names them. */
 export function remedyOfRepair(
   directory: string,
   id: MemberId,
-  { members }: Configuration,
+  configuration: Configuration,
 ): string {
   const force = forcing(directory);
-  const others = members.filter((member) => member.role === 'voter' && member.id !== id);
+  const others = otherVoters(id, configuration);
   if (others.length === 0) {
     return (
       'No other voter has the missing entries, so this member waits. Stop it, then continue without them, which keeps everything else: ' +

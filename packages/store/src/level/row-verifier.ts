@@ -1,5 +1,5 @@
 /** Looks for damage in the rows of a running member, in small steps between which it serves clients. LevelDB verifies nothing, and a damaged key would hide its row. */
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
@@ -14,7 +14,7 @@ export interface Verification {
   readonly bytesBefore: number;
   /** Milliseconds between two steps. */
   readonly pause: number;
-  /** Milliseconds until a table without its end counts as damaged: LevelDB may just be writing it. */
+  /** Milliseconds until a table without its end counts as damaged: LevelDB may just be writing it. A pass that failed is repeated as much later. */
   readonly confirmation: number;
   /** Milliseconds until all is verified again. */
   readonly interval: number;
@@ -47,13 +47,19 @@ export class RowVerifier {
 
   /** Resolves with the name of what is damaged, or with null after `end`. */
   async run(isVerified: boolean): Promise<string | null> {
-    const { interval } = this.#policy;
-    for (let wait = isVerified ? interval : 0; await this.#pause(wait); wait = interval) {
-      const damaged =
-        (await this.#damagedTable()) ??
-        (await this.#damagedContents()) ??
-        (await this.#damagedRow());
-      if (damaged !== null && !this.#ending.signal.aborted) return damaged;
+    const { interval, confirmation } = this.#policy;
+    for (let wait = isVerified ? interval : 0; await this.#pause(wait); ) {
+      try {
+        const damaged =
+          (await this.#damagedTable()) ??
+          (await this.#damagedContents()) ??
+          (await this.#damagedRow());
+        if (damaged !== null && !this.#ending.signal.aborted) return damaged;
+        wait = interval;
+      } catch {
+        // Too many open files, for example, say nothing about these files.
+        wait = confirmation;
+      }
     }
     return null;
   }
@@ -86,8 +92,10 @@ export class RowVerifier {
         await nextTurn();
       }
     } catch (thrown) {
-      // Any other error: it was merged before its turn.
-      return codeOf(thrown) === 'EIO';
+      // It was merged before its turn.
+      if (codeOf(thrown) === 'ENOENT') return false;
+      if (codeOf(thrown) === 'EIO') return true;
+      throw thrown;
     } finally {
       await handle?.close();
     }
@@ -120,7 +128,8 @@ export class RowVerifier {
       }
       return null;
     } catch (thrown) {
-      return isCorrupt(thrown) ? `a table in ${location}` : null;
+      if (isCorrupt(thrown)) return `a table in ${location}`;
+      throw thrown;
     }
   }
 
@@ -143,8 +152,6 @@ async function bytesOf(handle: FileHandle): Promise<Uint8Array> {
 
 /** With those that are just being written. */
 function tablesIn(location: string): readonly string[] {
-  // The directory of a running member may be deleted, which others notice.
-  if (!existsSync(location)) return [];
   const names = readdirSync(location).filter((name) => name.endsWith('.ldb'));
   return names.map((name) => path.join(location, name));
 }
