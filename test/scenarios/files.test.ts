@@ -39,7 +39,7 @@ describe('regressions', () => {
 
   /** Those that a file says it failed under, or some. */
   const seedsOf = (file: string): readonly string[] =>
-    /^# Failed under seeds (.+)\.$/m.exec(textOf(file))?.[1]?.split(', ') ?? ['6', '7', '9', '10'];
+    /Failed under seeds (.+)\.$/m.exec(textOf(file))?.[1]?.split(', ') ?? ['6', '7', '9', '10'];
 
   test.each(regressions)('%s stays fixed', (file) => {
     for (const seed of seedsOf(file)) {

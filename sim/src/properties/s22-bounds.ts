@@ -51,9 +51,9 @@ export class Bounds extends Rule implements Hooks {
   /** By leader, then by follower. */
   readonly #windows: (Window | undefined)[][] = [];
 
-  /** A disk that was set back no longer has what its member said. */
-  onBoot({ id, forgotten }: MemberShadow): void {
-    if (forgotten === 0) return;
+  /** A disk that was damaged or set back no longer has what its member said. */
+  onBoot({ id, forgotten, repairUntil }: MemberShadow): void {
+    if (forgotten === 0 && repairUntil === 0) return;
     for (const followers of this.#windows) {
       const window = followers?.[id];
       if (window !== undefined) window.match = 0;
