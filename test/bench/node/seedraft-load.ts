@@ -15,6 +15,9 @@ const keyOf = (n: number): string => `key${String(n).padStart(6, '0')}`;
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const answer = (value: object): void => console.log(JSON.stringify(value));
 
+/** Each loop draws other keys, also in a later measurement: otherwise a cache would have them all. */
+let loopsBegun = 0;
+
 for await (const line of createInterface({ input: process.stdin })) {
   const order = JSON.parse(line) as Order;
   answer(await carryOut(order));
@@ -99,7 +102,7 @@ async function throughput(order: Extract<Order, { do: Operation }>): Promise<Thr
     }
   };
   const loops = Array.from({ length: order.clients }, (_, n) =>
-    loop(clients[n % clients.length]!, n),
+    loop(clients[n % clients.length]!, loopsBegun++),
   );
   await pause(order.warmMs);
   answer({ event: 'begin' });

@@ -110,6 +110,9 @@ func fill(o order) {
 	loops.Wait()
 }
 
+// Each loop draws other keys, also in a later measurement: otherwise a cache would have them all.
+var loopsBegun atomic.Int64
+
 func throughput(o order) interface{} {
 	clients := make([]*clientv3.Client, o.Connections)
 	for n := range clients {
@@ -124,7 +127,7 @@ func throughput(o order) interface{} {
 		loops.Add(1)
 		go func(n int, client *clientv3.Client) {
 			defer loops.Done()
-			draw := rand.New(rand.NewSource(int64(n)))
+			draw := rand.New(rand.NewSource(loopsBegun.Add(1)))
 			for !isOver.Load() {
 				began := time.Now()
 				if err := call(client, o.Do, key(draw.Intn(o.Keys))); err != nil {
