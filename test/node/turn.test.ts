@@ -1,5 +1,5 @@
 /**
- * What a turn sends must not wait for its own disk (dissertation, 10.2.1): messages are with the sockets before the store hears of the write.
+ * What a leader's turn sends must not wait for its own disk (dissertation, 10.2.1): messages are with the sockets before the store hears of the write.
  * What it was asked for it hears in that order, and once.
  */
 import type { Persist } from 'seedraft/core';
@@ -48,5 +48,19 @@ describe('one turn', () => {
     expect(told).toEqual(['worked', 'sent', 'persist 1', 'write s 0', 'drop r', 'persist 2']);
     disk.flush();
     expect(told).toHaveLength(6);
+  });
+
+  test('writes at once for a follower, but never ahead of a write that waits', () => {
+    const told: string[] = [];
+    let isFollowing = true;
+    const disk = new StoreOutbox(noting(told), () => !isFollowing);
+    disk.store.persist(write(1));
+    isFollowing = false;
+    disk.store.persist(write(2));
+    isFollowing = true;
+    disk.store.persist(write(3));
+    expect(told).toEqual(['persist 1']);
+    disk.flush();
+    expect(told).toEqual(['persist 1', 'persist 2', 'persist 3']);
   });
 });

@@ -157,6 +157,7 @@ export class ReplicaDriver implements Transport, Tracer {
   #requests: AskedRequest[] = [];
   #lastRequest = 0;
   #leader: MemberId = 0;
+  #isFollowing = false;
   /** The last reported sentence; null: the founding is over, or there was none. */
   #founding: string | null = null;
   #isConfigurationNew = true;
@@ -171,7 +172,7 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#host = host;
     this.#log = log;
     this.#wake = wake;
-    this.#disk = new StoreOutbox(options.store);
+    this.#disk = new StoreOutbox(options.store, () => !this.#isFollowing);
     this.replica = new Replica({
       ...options,
       at: clock.now(),
@@ -276,6 +277,7 @@ export class ReplicaDriver implements Transport, Tracer {
     const { leader } = this.replica.raft;
     if (leader === this.#leader) return;
     this.#leader = leader;
+    this.#isFollowing = leader !== 0 && leader !== this.replica.id;
     this.#host.onLeader();
   }
 
