@@ -67,7 +67,8 @@ export class MemoryTable implements Table {
     const hash = hashOfEntry(namespace, key, content, revision, expires);
     const entry: MemoryEntry = {
       namespace,
-      key,
+      // The old text has left the young generation already.
+      key: old?.key ?? key,
       type,
       bytes,
       pages,

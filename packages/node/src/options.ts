@@ -172,7 +172,7 @@ export function settle(options: NodeOptions): Settings | readonly string[] {
   const fallback = stateLimits();
   const snapshot = {
     everyEntries: 200_000,
-    everyBytes: 8 * 1024 * 1024,
+    everyBytes: 16 * 1024 * 1024,
     mostBytes: 64 * 1024 * 1024,
     keep: 1000,
     keepBytes: 4 * 1024 * 1024,

@@ -66,7 +66,7 @@ export interface CreateNodeOptions {
    * unless `forwardProposals` is false.
    */
   readonly config?: Partial<RaftConfig>;
-  /** When to take snapshots. Default: after the log has grown by 8 MiB or by the size of the state, at the latest after 64 MiB or 200,000 entries. */
+  /** When to take snapshots. Default: after the log has grown by 16 MiB or by the size of the state, at the latest after 64 MiB or 200,000 entries. */
   readonly snapshot?: NodeOptions['snapshot'];
   /** `paranoid` protects acknowledged entries even if a power loss and disk damage coincide, with one more fsync per commit. Default `default`. */
   readonly durability?: NodeOptions['durability'];

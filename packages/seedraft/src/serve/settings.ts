@@ -237,7 +237,7 @@ const TABLE = {
   'snapshot-entries': setting(whole, 200_000, 'take a snapshot after this many entries'),
   'snapshot-bytes': setting(
     size,
-    8 << 20,
+    16 << 20,
     'take a snapshot after this many bytes of entries, or the size of the state if that is larger',
   ),
   'snapshot-bytes-max': setting(
