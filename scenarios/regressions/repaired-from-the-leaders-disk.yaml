@@ -51,7 +51,11 @@ faults:
   - { id: 5, at: 1252504us, for: 1568303us, partition: { shape: majorities-ring } }
   - { id: 10, at: 7009874us, for: 1362708us, partition: { shape: bridge, direction: inbound } }
   - { id: 11, at: 10139218us, remove: { target: leader } }
-  - { id: 12, at: 9436731us, crash: { target: follower, disk: dropped, when: persist-pending, restart: 200ms } }
+  - {
+      id: 12,
+      at: 9436731us,
+      crash: { target: follower, disk: dropped, when: persist-pending, restart: 200ms },
+    }
   - { id: 13, at: 9474606us, remove: {} }
   - { id: 14, at: 10097001us, for: 815601us, network: { duplicate: 66792ppm } }
   - { id: 15, at: 12890380us, for: 1241022us, pause: { target: follower } }
