@@ -203,6 +203,8 @@ export interface Tracer {
     snapshot: SnapshotMetadata,
     digest: { readonly hi: number; readonly lo: number },
   ): void;
+  /** A snapshot that was replacing an empty state was given up, and the state is empty again. As after `onRestore`, the machine has no watchers. */
+  onReset?(): void;
   /** A read was answered at `appliedIndex`; `readIndex` is the index that it had to wait for (stale reads: 0). */
   onRead?(requestId: number, mode: ReadMode, readIndex: Index, appliedIndex: Index): void;
   /**

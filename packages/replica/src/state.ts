@@ -253,6 +253,7 @@ export class ReplicatedState {
     this.#machine.disk!.restorer();
     this.#restoreHead(this.place, { kind: HEADER, value: [1, 0] }, at);
     this.#begun = null;
+    this.#tracer?.onReset?.();
   }
 
   /** Fills the state on disk, which is empty, with a snapshot, whose bytes are given part by part. `adopt` must follow. */

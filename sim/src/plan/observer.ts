@@ -107,6 +107,8 @@ export interface Observer {
   onOrder?(member: MemberView, request: AskedRequest['request']): void;
   onApply?(member: MemberView, entry: Entry, result: unknown, digest: Digest): void;
   onRestore?(member: MemberView, snapshot: SnapshotMetadata, digest: Digest): void;
+  /** The member gave up its first snapshot, and its state is empty again. */
+  onReset?(member: MemberView): void;
   onRead?(
     member: MemberView,
     operation: ClientOperation | null,

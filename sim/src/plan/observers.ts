@@ -19,6 +19,7 @@ export class Observers {
   readonly order: readonly Watching<'onOrder'>[];
   readonly apply: readonly Watching<'onApply'>[];
   readonly restore: readonly Watching<'onRestore'>[];
+  readonly reset: readonly Watching<'onReset'>[];
   readonly read: readonly Watching<'onRead'>[];
   readonly session: readonly Watching<'onSession'>[];
   readonly invoke: readonly Watching<'onInvoke'>[];
@@ -42,6 +43,7 @@ export class Observers {
     this.order = watching('onOrder');
     this.apply = watching('onApply');
     this.restore = watching('onRestore');
+    this.reset = watching('onReset');
     this.read = watching('onRead');
     this.session = watching('onSession');
     this.invoke = watching('onInvoke');

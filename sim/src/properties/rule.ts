@@ -78,6 +78,7 @@ export interface Hooks {
   onRequests?(shadow: MemberShadow, requests: readonly ClientRequest[]): void;
   onApply?(shadow: MemberShadow, entry: Entry, result: unknown, digest: Digest): void;
   onRestore?(shadow: MemberShadow, snapshot: SnapshotMetadata, digest: Digest): void;
+  onReset?(shadow: MemberShadow): void;
   onRead?(
     shadow: MemberShadow,
     operation: ClientOperation | null,

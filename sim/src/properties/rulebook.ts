@@ -184,6 +184,12 @@ export class Rulebook implements Observer {
     shadow.applied = snapshot.lastIncludedIndex;
   }
 
+  onReset(member: MemberView): void {
+    const shadow = this.ledger.shadow(member);
+    if (shadow.hasAmnesia) return;
+    for (const onReset of this.#on.onReset) onReset(shadow);
+  }
+
   onRead(
     member: MemberView,
     operation: ClientOperation | null,
@@ -294,7 +300,8 @@ function numberOf(type: PeerMessage['type']): number {
 const HOOKS = [
   ...(['onBoot', 'onCrash', 'onWipe', 'onPersist', 'onTransition', 'onCommit'] as const),
   ...(['onForged', 'onStep', 'onDurable', 'onSealed', 'onRequests', 'onApply'] as const),
-  ...(['onRestore', 'onRead', 'onSession', 'onInvoke', 'onComplete', 'onEnd'] as const),
+  ...(['onRestore', 'onReset', 'onRead', 'onSession'] as const),
+  ...(['onInvoke', 'onComplete', 'onEnd'] as const),
 ];
 type ByHook = { readonly [K in (typeof HOOKS)[number]]: Calls<K> };
 

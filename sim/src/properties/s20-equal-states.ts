@@ -40,6 +40,10 @@ export class EqualStates extends Rule implements Hooks {
     this.#watch(shadow);
   }
 
+  onReset(shadow: MemberShadow): void {
+    this.#watch(shadow);
+  }
+
   onApply(shadow: MemberShadow, entry: Entry, _result: unknown, digest: Digest): void {
     this.#checkNews(shadow, entry.index);
     const expected = this.ledger.digests[entry.index];
@@ -51,6 +55,7 @@ export class EqualStates extends Rule implements Hooks {
       `after applying ${entry.index}@${entry.term} ${shadow.name} is in another state than ${who}`,
     );
   }
+
   #watch(shadow: MemberShadow): void {
     const { machine } = shadow.view;
     const { workload } = this.ledger.world.plan;

@@ -347,6 +347,12 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#world.hosting -= 1;
   }
 
+  onReset(): void {
+    this.#world.hosting += 1;
+    for (const observer of this.#world.observers.reset) observer.onReset(this);
+    this.#world.hosting -= 1;
+  }
+
   onRead(requestId: number, mode: ReadMode, readIndex: number, appliedIndex: number): void {
     this.#world.hosting += 1;
     const asked = this.#requests.get(requestId);
