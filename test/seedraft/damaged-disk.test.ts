@@ -84,7 +84,7 @@ test('a bit under a snapshot costs nothing; one after it costs its record, by th
   const all = Array.from({ length: 10 }, (_, i) => i);
 
   await write('early');
-  seedraft(`seedraft snapshot --at ${at} --endpoints ${at}`);
+  seedraft(`seedraft snapshot --at ${at}`);
   await write('late');
   await kill(member);
   flip(data, 'early value 5.');

@@ -173,7 +173,7 @@ export function addSnapshot(program: Verb): void {
     .use(addReachOptions)
     .option('--at <host:port>', "the member's client address")
     .runs((flags: ReachFlags & { at?: string }) =>
-      reach(flags, async (client) => {
+      reach(flags.at === undefined ? flags : { endpoints: flags.at, ...flags }, async (client) => {
         const index = await client.snapshot(flags.at === undefined ? {} : { address: flags.at });
         return { text: `the snapshot covers everything up to entry ${index}`, json: { index } };
       }),
