@@ -1,6 +1,10 @@
-/** Proves: a running member whose state on disk is damaged fetches it from the others, in the same process; a cluster of one names the backup it needs. */
+/**
+ * Proves: a running member whose state on disk is damaged fetches it from the others, in the same process; a cluster of one names the backup it needs. Commands
+ * that examine or force a directory see such damage, and lose nothing by it.
+ */
 import {
   closeSync,
+  existsSync,
   mkdtempSync,
   openSync,
   readdirSync,
@@ -10,7 +14,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { createNode } from 'seedraft';
 import { type Client, connect } from 'seedraft/client';
+import { forceConfiguration, inspectDirectory } from 'seedraft/store/level';
 import { afterEach, expect, test } from 'vitest';
 import {
   LocalCluster,
@@ -38,7 +44,7 @@ async function agree(client: Client): Promise<boolean> {
 }
 
 /** LevelDB moves the rows of its log to a table when it opens. */
-async function withTables(size: number): Promise<void> {
+async function withTables(size: number, isCompacted = true): Promise<void> {
   cluster = await LocalCluster.plan({
     cluster: `of-${size}`,
     folder: path.join(root, `${size}`),
@@ -48,23 +54,32 @@ async function withTables(size: number): Promise<void> {
     onLine: (_member, line) => lines.push(line),
     onExit: (_member, exit) => exits.push(exit),
   });
-  const start = () => Promise.all(cluster.members.map((member) => cluster.start(member).ready));
   await start();
   const client = await connect({ endpoints: cluster.members.map((member) => member.client) });
   await client.kv().put('name', 'a value that is damaged');
   // More than the log keeps, which could otherwise rebuild the state.
-  for (let n = 0; n < 10; n += 1) await client.kv().put('large', new Uint8Array(500_000));
+  const large = new Uint8Array(isCompacted ? 500_000 : 500);
+  for (let n = 0; n < 10; n += 1) await client.kv().put('large', large);
   await until('one state', () => agree(client));
   // The rows are written then.
   for (const { client: address } of cluster.members) await client.snapshot({ address });
+  // The next write deletes the log before the snapshots.
+  await client.kv().put('last', 1);
+  await until('one state', () => agree(client));
   await client.close();
+  await stop();
+  exits.length = 0;
+  await start();
+}
+
+const start = () => Promise.all(cluster.members.map((member) => cluster.start(member).ready));
+
+async function stop(): Promise<void> {
   for (const member of cluster.members) {
     const running = cluster.processOf(member)!;
     running.signal('SIGTERM');
     await running.exited;
   }
-  exits.length = 0;
-  await start();
 }
 
 /** Changes the value in the open tables of a member. */
@@ -122,4 +137,78 @@ test('a cluster of one ends, names the backup that it needs, and keeps the damag
     .toMatch(/rows-\*.*restore a backup into a new directory/);
   expect(lines.join('\n')).not.toContain('force-configuration');
   expect(readdirSync(path.join(member!.data, 'rows-000001.old')).join()).toContain('.ldb');
+});
+
+const contentsOf = ({ data }: LocalMember) =>
+  path.join(data, 'rows-000001', 'contents', '00000000000000');
+
+function damageContents(member: LocalMember): void {
+  const file = openSync(contentsOf(member), 'r+');
+  writeSync(file, 'X', 200);
+  closeSync(file);
+}
+
+const force = (member: LocalMember, ...others: LocalMember[]) =>
+  forceConfiguration(
+    ...([member.data, async () => 'forced', undefined, others.map(({ data }) => data)] as const),
+  );
+
+async function valueAfterForcing({ place: id, data, peer, client: clientAddress }: LocalMember) {
+  const place = { id, data, address: peer, clientAddress };
+  const node = await createNode({ ...place, cluster: 'forced', state: 'disk' });
+  const client = await connect({ endpoints: [clientAddress] });
+  try {
+    return await client.kv().get('name');
+  } finally {
+    await client.close();
+    await node.stop();
+  }
+}
+
+const VALUE = { value: 'a value that is damaged' };
+
+test('of three stopped members, the one with intact rows is found and continues', async () => {
+  await withTables(3);
+  await stop();
+  const [first, second, third] = cluster.members as [LocalMember, LocalMember, LocalMember];
+  damage(first);
+  damageContents(second);
+  expect(cluster.members.map(({ data }) => inspectDirectory(data))).toMatchObject([
+    { verdict: 'repairable', sentence: expect.stringContaining('the state on disk') },
+    { verdict: 'repairable', sentence: expect.stringContaining('the state on disk') },
+    { verdict: 'intact' },
+  ]);
+  expect(await force(first)).toMatchObject({ code: 'DIRECTORY_DAMAGED' });
+  const remedy = `force-configuration ${third.data} --also ${first.data} ${second.data}`;
+  expect(await force(first, second, third)).toMatchObject({
+    sentence: expect.stringContaining(remedy),
+  });
+  expect(await force(third, first, second)).toMatchObject({ outcome: 'forced', kept: [] });
+  expect(await valueAfterForcing(third)).toMatchObject(VALUE);
+});
+
+test('a forced member whose rows are damaged keeps the log that rebuilds them', async () => {
+  await withTables(1, false);
+  await stop();
+  const member = cluster.members[0]!;
+  damageContents(member);
+  const kept = ['store-000001.old', 'rows-000001.old'].map((name) => path.join(member.data, name));
+  expect(await force(member)).toMatchObject({ outcome: 'forced', kept });
+  expect(await valueAfterForcing(member)).toMatchObject(VALUE);
+});
+
+test('damaged rows stay until a leader replaces them', async () => {
+  await withTables(3);
+  await stop();
+  const member = cluster.members[0]!;
+  damageContents(member);
+  lines.length = 0;
+  cluster.start(member).ready.catch(() => {});
+  await expect.poll(() => lines.join('\n')).toContain('the state on disk');
+  const running = cluster.processOf(member)!;
+  running.signal('SIGTERM');
+  await running.exited;
+  expect(existsSync(contentsOf(member))).toBe(true);
+  await start();
+  await until('they are deleted', () => !existsSync(contentsOf(member)));
 });

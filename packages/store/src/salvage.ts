@@ -16,6 +16,8 @@ import { assemble, endOf, gapsIn, type IndexRange, type Stretch, stretchesIn } f
 export interface Source {
   readonly scan: Scan;
   readonly incarnation: string;
+  /** The state on disk in the directory; see `recover`. */
+  readonly rows?: SnapshotMetadata | null;
 }
 
 export interface Salvaged {
@@ -43,7 +45,7 @@ export function salvage(
   otherwise: Configuration,
 ): Salvage {
   // Only the rows of the member that continues can be used.
-  const found = sources.map(({ scan }, at) => new Collection(scan, at === 0 ? undefined : null));
+  const found = sources.map(({ scan, rows }, at) => new Collection(scan, at === 0 ? rows : null));
   for (const { newer } of found) if (newer !== null) return { outcome: 'newer', sentence: newer };
   const all = found.flatMap((one, at) => stretchesIn(one, sources[at]!.incarnation));
   const { snapshot, holder } = newestSnapshot(found);

@@ -40,6 +40,12 @@ interface Part {
   readonly descriptor: number;
 }
 
+/** In the order of their places. */
+export function contentFilesIn(folder: string): { readonly name: string; readonly from: number }[] {
+  const names = readdirSync(folder).filter((name) => NAME.test(name));
+  return names.sort().map((name) => ({ name, from: Number.parseInt(name, 16) }));
+}
+
 export class ContentFiles {
   readonly #files: DurableFiles;
   readonly #folder: string;
@@ -57,8 +63,7 @@ export class ContentFiles {
     this.#files = files;
     this.#folder = folder;
     this.#names = new DirectoryNames(folder);
-    const names = readdirSync(folder).filter((name) => NAME.test(name));
-    this.#parts = names.sort().map((name) => this.#open(Number.parseInt(name, 16), 'r+'));
+    this.#parts = contentFilesIn(folder).map(({ from }) => this.#open(from, 'r+'));
   }
 
   get first(): number {

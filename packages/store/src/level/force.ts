@@ -11,7 +11,8 @@ import { type Configuration, firstConfiguration } from 'seedraft/core';
 import { scanLevelDirectory } from '../leveldb/scan.ts';
 import { type Forcing, forcing, layOutForced } from '../rebirth.ts';
 import { recover } from '../recovery.ts';
-import { type Salvaged, type Source, salvage } from '../salvage.ts';
+import { type Salvage, type Salvaged, type Source, salvage } from '../salvage.ts';
+import { examineRows } from './examine-rows.ts';
 import { exclusively } from './exclusive.ts';
 import { DurableFiles, RealDirectory } from './files.ts';
 import {
@@ -26,6 +27,8 @@ import {
 } from './generation.ts';
 import { type Identity, readIdentity } from './identity.ts';
 import { type Refused, refused } from './refusal.ts';
+import { forcingCommand } from './remedy.ts';
+import { hasRows, setAside } from './row-folders.ts';
 
 /** The consequences, for the operator to confirm. */
 export interface Forceable {
@@ -70,25 +73,27 @@ async function force(
   removeUnfinished(files, directory, found);
   const own = read(directory);
   if ('outcome' in own) return own;
-  const { identity, sources } = own;
-  const all = [...sources];
+  const { identity } = own;
+  const more: Holder[] = [];
   for (const other of others) {
-    const more = isVacant(other) ? nothingThere(other) : read(other);
-    if ('outcome' in more) return more;
-    const { clusterId } = more.identity;
+    const holder = isVacant(other) ? nothingThere(other) : read(other);
+    if ('outcome' in holder) return holder;
+    const { clusterId } = holder.identity;
     if (clusterId !== identity.clusterId) return foreign(other, clusterId, identity.clusterId);
-    all.push(...more.sources);
+    more.push(holder);
   }
-  const [first, ...rest] = all;
-  const salvaged = salvage([first!, ...rest], aloneBy(identity));
+  const salvaged = salvageFor(own, more);
   if (salvaged.outcome === 'newer') {
     return refused('FORMAT_NEWER', `${salvaged.sentence}. Use the version that wrote it`);
   }
+  const better = betterThan(salvaged, [own, ...more]);
+  if (better !== undefined) return betterElsewhere(better, [own, ...more]);
   if (salvaged.outcome === 'groundless') return groundless(directory, salvaged.upTo);
   const plan = salvaged.outcome === 'nothing' ? null : forcing(identity.id, salvaged);
   if (plan === null) return nothingHeld(directory);
 
-  const sentence = damageIn(first!);
+  const [first] = own.sources;
+  const sentence = damageIn(first);
   const clusterId = await decide({ identity, forcing: plan, sentence });
   if (clusterId === null) return { outcome: 'left' };
   if (clusterId === identity.clusterId) {
@@ -99,23 +104,55 @@ async function force(
   }
   const renamed = { ...identity, clusterId };
   const fresh = layOutForced(salvaged as Salvaged, plan);
-  await makeGeneration(files, directory, found.newest + 1, renamed, fresh);
   const wasDamaged = sentence !== '' || plan.missing.length > 0;
-  const kept = wasDamaged ? keepReplaced(files, directory, 'old') : [];
+  // A start verifies large rows only later, and would build on them meanwhile.
+  const areRowsLost = wasDamaged && first.rows === null && hasRows(directory);
+  const kept = areRowsLost ? setAside(files, directory) : [];
+  await makeGeneration(files, directory, found.newest + 1, renamed, fresh);
+  if (wasDamaged) kept.unshift(...keepReplaced(files, directory, 'old'));
   if (!wasDamaged) removeReplaced(files, directory);
   return { outcome: 'forced', identity: renamed, kept };
 }
 
-/** Whether the state on which its log builds is lost, so that the member cannot be forced to continue. */
+/** For a member without usable rows: whether the state on which its log builds is lost, so that it cannot be forced to continue. */
 export function isGroundless(directory: string): boolean {
-  const own = read(directory);
-  if ('outcome' in own) return false;
-  const [first, ...rest] = own.sources;
-  return salvage([first!, ...rest], aloneBy(own.identity)).outcome === 'groundless';
+  const own = read(directory, () => null);
+  return !('outcome' in own) && salvageFor(own, []).outcome === 'groundless';
 }
 
+/** A directory and what it holds, the newest generation first. */
+interface Holder {
+  readonly directory: string;
+  readonly identity: Identity;
+  readonly sources: readonly [Source, ...Source[]];
+}
+
+function salvageFor({ identity, sources }: Holder, others: readonly Holder[]): Salvage {
+  return salvage([...sources, ...others.flatMap((other) => other.sources)], aloneBy(identity));
+}
+
+/** Only the member that continues can use its state on disk. Returns the one that loses least, unless the first of `all` does. */
+function betterThan(salvaged: Salvage, all: readonly Holder[]): Holder | undefined {
+  let best: Holder | undefined;
+  let least = entriesLost(salvaged);
+  for (const holder of all.slice(1)) {
+    if (least === 0 || holder.sources[0].rows === null) continue;
+    const lost = entriesLost(salvageFor(holder, without(holder, all)));
+    if (lost < least) [best, least] = [holder, lost];
+  }
+  return best;
+}
+
+function entriesLost(salvaged: Salvage): number {
+  if (salvaged.outcome !== 'salvaged') return Infinity;
+  return salvaged.missing.reduce((sum, { from, to }) => sum + to - from + 1, 0);
+}
+
+const without = (one: Holder, all: readonly Holder[]): Holder[] =>
+  all.filter((other) => other !== one);
+
 /** Reads the identity of a directory and everything that it holds, including files kept by an unfinished repair. */
-function read(directory: string): { identity: Identity; sources: Source[] } | Refused {
+function read(directory: string, rowsOf = examineRows): Holder | Refused {
   const { newest, replaced } = findGeneration(directory);
   const newestPlace = generationPath(directory, newest);
   const whose = readIdentity(newestPlace);
@@ -126,10 +163,14 @@ function read(directory: string): { identity: Identity; sources: Source[] } | Re
     );
   }
   const { identity } = whose;
-  const places = [newestPlace, ...replaced.map((name) => path.join(directory, name))];
-  const scans = places.map((place) => scanLevelDirectory(new RealDirectory(place)));
   const { incarnation } = identity;
-  return { identity, sources: scans.map((scan) => ({ scan, incarnation })) };
+  const sourceAt = (place: string): Source => ({
+    scan: scanLevelDirectory(new RealDirectory(place)),
+    incarnation,
+  });
+  const current = { ...sourceAt(newestPlace), rows: rowsOf(directory, incarnation) };
+  const earlier = replaced.map((name) => sourceAt(path.join(directory, name)));
+  return { directory, identity, sources: [current, ...earlier] };
 }
 
 /** A configuration made from IDENTITY alone. The member announces its addresses when it starts. */
@@ -138,8 +179,8 @@ function aloneBy({ id, incarnation, name }: Identity): Configuration {
   return firstConfiguration([{ id, incarnation, name, ...addresses, role: 'voter', priority: 0 }]);
 }
 
-function damageIn({ scan }: Source): string {
-  const verdict = recover(scan);
+function damageIn({ scan, rows }: Source): string {
+  const verdict = recover(scan, rows);
   return 'sentence' in verdict ? verdict.sentence : '';
 }
 
@@ -147,6 +188,15 @@ function groundless(directory: string, upTo: number): Refused {
   return refused(
     'DIRECTORY_DAMAGED',
     `${directory}: the snapshot of entries 1 to ${upTo} is damaged, and the state cannot be rebuilt without it. Name directories of other members too (--also), or restore a backup`,
+  );
+}
+
+function betterElsewhere(better: Holder, all: readonly Holder[]): Refused {
+  const others = without(better, all).map(({ directory }) => directory);
+  return refused(
+    'DIRECTORY_DAMAGED',
+    `the state on disk in ${better.directory} has entries that are lost in ${others[0]}, and only its own member can use it. ` +
+      `Let that member continue: \`${forcingCommand(better.directory, others)}\``,
   );
 }
 

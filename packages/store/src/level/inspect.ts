@@ -1,14 +1,16 @@
 /**
- * Inspects a directory without locking it, for people who examine a member that runs, or that no longer starts. Everything is read from a copy,
+ * Inspects a directory without locking it, for people who examine a member that runs, or that no longer starts. The log is read from a copy, everything is
  * judged as at a start, and nothing is repaired. Tables are hard links where the file system allows it, since they never change.
  */
 import { copyFileSync, linkSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import type { SnapshotMetadata } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
 import { scanLevelDirectory } from '../leveldb/scan.ts';
 import { recover, type Verdict } from '../recovery.ts';
 import { WITNESS_FILE } from '../witness.ts';
+import { examineRows, stampOfRows } from './examine-rows.ts';
 import { bytesBelow, RealDirectory } from './files.ts';
 import { findGeneration, generationPath } from './generation.ts';
 import { IDENTITY_FILE, type Identity, readIdentity } from './identity.ts';
@@ -56,13 +58,16 @@ export function inspectDirectory(directory: string): Inspection {
 function inspect(place: string): Inspection {
   const copy = mkdtempSync(path.join(tmpdir(), 'seedraft-inspect-'));
   try {
+    const directory = path.dirname(place);
+    const stamp = stampOfRows(directory);
     copyFiles(place, copy);
     const read = readIdentity(copy);
     const identity = read.status === 'intact' ? read.identity : null;
-    const verdict = recover(scanLevelDirectory(new RealDirectory(copy)));
+    const rows = identity === null ? undefined : rowsIfAtRest(directory, identity, stamp);
+    const verdict = recover(scanLevelDirectory(new RealDirectory(copy)), rows);
     const remedy =
       verdict.outcome === 'damaged'
-        ? `. ${remedyFor(path.dirname(place), identity?.id ?? null, verdict.configuration)}`
+        ? `. ${remedyFor(directory, identity?.id ?? null, verdict.configuration)}`
         : '';
     return {
       outcome: 'found',
@@ -75,6 +80,22 @@ function inspect(place: string): Inspection {
     };
   } finally {
     rmSync(copy, { recursive: true, force: true });
+  }
+}
+
+/** The rows are too large for a copy. Undefined: a running member has written them since `stamp`, and verifies them itself. */
+function rowsIfAtRest(
+  directory: string,
+  { incarnation }: Identity,
+  stamp: string,
+): SnapshotMetadata | null | undefined {
+  const isAtRest = (): boolean => stampOfRows(directory) === stamp;
+  try {
+    const rows = isAtRest() ? examineRows(directory, incarnation) : undefined;
+    return isAtRest() ? rows : undefined;
+  } catch (thrown) {
+    if (isAtRest()) throw thrown;
+    return undefined;
   }
 }
 

@@ -1,8 +1,4 @@
-/**
- * The rows of a state on disk in a LevelDB of their own, `rows-000001` in the data directory, with their contents in its folder `contents`. The highest number
- * counts: deleting all rows means beginning the next one. Its absence, or an empty one, means that there is no state in it.
- */
-import { readdirSync } from 'node:fs';
+/** The rows of a state on disk in a LevelDB of their own (row-folders.ts), with their contents beside it. An empty one means that there is no state in it. */
 import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { spaceIn } from '../contents.ts';
@@ -14,6 +10,7 @@ import { ContentFiles } from './content-files.ts';
 import { isCorrupt, openDatabase, type View, WRITE_FAILED } from './database.ts';
 import { DirectoryNames } from './directory-names.ts';
 import { bytesBelow, type DurableFiles, RealDirectory } from './files.ts';
+import { contentsIn, earlierIn, locationOf, newestIn, numbersIn } from './row-folders.ts';
 import { type RowFiles, RowVerifier, VERIFICATION, type Verification } from './row-verifier.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
@@ -27,8 +24,6 @@ const RECOVERY = { ...TUNING, writeBufferSize: 10 << 20 };
 /** For the log beside them. LevelDB merges all databases in one thread, and writes to the log would wait for seconds until rows are merged. */
 export const LOG_TUNING = { writeBufferSize: 16 << 20 };
 
-const ROWS = /^rows-(\d{6,})$/;
-
 interface Opened extends RowFiles {
   readonly names: DirectoryNames;
   readonly verifier: RowVerifier;
@@ -36,19 +31,6 @@ interface Opened extends RowFiles {
 
 /** Stands for a row that LevelDB cannot decode, and fails its checksum. */
 const UNREADABLE = new Uint8Array(0);
-
-const locationOf = (directory: string, number: number): string =>
-  path.join(directory, `rows-${number.toString().padStart(6, '0')}`);
-
-/** In ascending order. */
-function numbersIn(directory: string): readonly number[] {
-  const found = readdirSync(directory).flatMap((name) => ROWS.exec(name)?.[1] ?? []);
-  return found.map(Number).sort((one, other) => one - other);
-}
-
-export function hasRows(directory: string): boolean {
-  return numbersIn(directory).length > 0;
-}
 
 /**
  * Opens the rows of a directory; they are created if there are none, and emptied if they are damaged. `onDamage` is called if that is found later: then
@@ -60,7 +42,7 @@ export async function openRows(
   onDamage: (sentence: string) => void,
   verification = VERIFICATION,
 ): Promise<LevelRows> {
-  const newest = numbersIn(directory).at(-1) ?? 0;
+  const newest = newestIn(directory);
   const location = locationOf(directory, newest);
   const place = new RealDirectory(location);
   const tables = newest === 0 ? null : tablesOf(place);
@@ -111,7 +93,7 @@ export class LevelRows implements RowEngine {
       this.#files.makeDirectory(locationOf(this.#directory, this.#number));
     }
     const location = locationOf(this.#directory, this.#number);
-    const contents = new ContentFiles(this.#files, path.join(location, 'contents'));
+    const contents = new ContentFiles(this.#files, contentsIn(location));
     if (bytesIn(location, '.log') > RECOVERY.writeBufferSize) {
       await (await openDatabase(location, 'either', RECOVERY)).close();
     }
@@ -124,23 +106,13 @@ export class LevelRows implements RowEngine {
 
   /** Deletes earlier databases in the background, since gigabytes take seconds. The next start deletes what a failure leaves. */
   deleteEarlier(): void {
-    for (const location of this.#earlier()) {
+    for (const location of earlierIn(this.#directory)) {
       this.#deleting = this.#deleting.then(() => deleteSlowly(location)).catch(() => {});
     }
   }
 
-  /** Renames earlier databases, so that they stay until somebody deletes them. */
-  keepEarlier(): void {
-    for (const location of this.#earlier()) this.#files.rename(location, `${location}.old`);
-  }
-
-  #earlier(): readonly string[] {
-    const numbers = numbersIn(this.#directory).filter((number) => number < this.#number);
-    return numbers.map((number) => locationOf(this.#directory, number));
-  }
-
   get contentBytes(): number {
-    return bytesBelow(path.join(this.#opened!.location, 'contents'));
+    return bytesBelow(contentsIn(this.#opened!.location));
   }
 
   /** Whether no contents are missing, and none is damaged if all are to be verified. */

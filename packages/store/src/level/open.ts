@@ -28,9 +28,10 @@ import {
 import { type Identity, mendIdentity } from './identity.ts';
 import { LaterEvents } from './later-store.ts';
 import { LevelEngine, type LevelEngineOptions } from './level-engine.ts';
-import { hasRows, type LevelRows, LOG_TUNING, openRows } from './level-rows.ts';
+import { type LevelRows, LOG_TUNING, openRows } from './level-rows.ts';
 import { type Refused, refusalOf } from './refusal.ts';
 import { otherVoters, REMEDY_OF_LOST_STATE, remedyOfRepair } from './remedy.ts';
+import { hasRows, keepEarlier } from './row-folders.ts';
 import { type Usable, verify } from './verify.ts';
 
 export interface LevelOptions {
@@ -168,26 +169,26 @@ class Start {
     const remedy = (): string =>
       isStateLost ? REMEDY_OF_LOST_STATE : remedyOfRepair(directory, identity.id, configuration);
     const warning = warnings.length === 0 ? null : isUnderRepair ? `${said}. ${remedy()}` : said;
-    const usable = await this.#withRows(verdict, saved, isUnderRepair && isAlone);
+    const usable = await this.#withRows(verdict, saved, isAlone);
     return this.#serve(ready, identity, usable, warning);
   }
 
   /**
    * The rows are given to the member if they hold the state with which it starts. Otherwise they are emptied, or removed if they are not wanted.
-   * `areOnlyCopy`: their files are kept in that case.
+   * During a repair their files stay, since the other members may be damaged, too: until it ends, or for good if there are none.
    */
   async #withRows(
     verdict: Usable,
     saved: ReturnType<typeof recoverRows>,
-    areOnlyCopy: boolean,
+    isAlone: boolean,
   ): Promise<Usable> {
     const { member } = verdict;
     const rows = this.#rows;
     if (rows === null) return verdict;
     const areUsed = saved !== null && member.core.snapshot === saved.saved.snapshot;
     if (!areUsed) await rows.empty();
-    if (areOnlyCopy) rows.keepEarlier();
-    else rows.deleteEarlier();
+    if (member.core.repairUntil === 0) rows.deleteEarlier();
+    else if (isAlone) keepEarlier(this.#files, this.#options.directory);
     if (areUsed) return { ...verdict, member: { ...member, rows: saved } };
     if (this.#options.state !== 'disk') {
       await rows.remove();
@@ -238,6 +239,7 @@ class Start {
     let forgetting = Promise.resolve();
     const onRepaired = (): void => {
       forgetting = forgetReplaced(directory);
+      rows?.deleteEarlier();
     };
     const store = new MemberStore({ engine, events, resumption, durability, onRepaired });
     engine.attach(store);

@@ -15,7 +15,7 @@ export function remedyOfRepair(
   id: MemberId,
   configuration: Configuration,
 ): string {
-  const force = forcing(directory);
+  const force = forcingCommand(directory);
   const others = otherVoters(id, configuration);
   if (others.length === 0) {
     return (
@@ -40,7 +40,7 @@ export function remedyFor(
   const members = configuration?.members ?? [];
   const own = members.find((member) => member.id === id);
   const others = members.filter((member) => member.id !== id);
-  const force = `\`${forcing(directory)}\``;
+  const force = `\`${forcingCommand(directory)}\``;
   if (own !== undefined && !others.some(({ role }) => role === 'voter')) {
     return `It was the only voter. ${force} keeps everything that is intact, and first lists what is lost; or restore a backup: \`npx seedraft restore --help\``;
   }
@@ -57,8 +57,10 @@ export function remedyFor(
   );
 }
 
-const forcing = (directory: string): string =>
-  `npx seedraft debug force-configuration ${quoted(directory)}`;
+export function forcingCommand(directory: string, others: readonly string[] = []): string {
+  const words = others.length === 0 ? [directory] : [directory, '--also', ...others];
+  return `npx seedraft debug force-configuration ${words.map(quoted).join(' ')}`;
+}
 
 function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;

@@ -40,6 +40,14 @@ export function tablesOf(directory: Directory): readonly string[] | null {
   return new DirectoryScan(directory).tables();
 }
 
+/** Like `tablesOf`, but verifies the tables, too. Returns the records that are wanted; null: something is damaged. */
+export function recordsOf(
+  directory: Directory,
+  isWanted: (key: string) => boolean,
+): readonly FoundRecord[] | null {
+  return new DirectoryScan(directory, isWanted).wanted();
+}
+
 /** Whether a table is there and shows no damage. */
 export function isTableWhole(directory: Directory, name: string): boolean {
   const { bytes, unreadable } = readWhole(directory, name);
@@ -58,6 +66,7 @@ interface Found extends Place {
 
 class DirectoryScan {
   readonly #directory: Directory;
+  readonly #isWanted: (key: string) => boolean;
   readonly #names: ReadonlySet<string>;
   readonly #values: TableValues;
   readonly #newest = new Map<string, Found>();
@@ -65,7 +74,8 @@ class DirectoryScan {
   #rewrite = false;
   #cut: Place | null = null;
 
-  constructor(directory: Directory) {
+  constructor(directory: Directory, isWanted = (_key: string) => true) {
+    this.#isWanted = isWanted;
     this.#directory = directory;
     this.#names = new Set(directory.list());
     this.#values = new TableValues(directory);
@@ -84,10 +94,7 @@ class DirectoryScan {
     if (version === null) {
       for (const number of tables) this.#readTable(number, null);
       this.#readLogs(logs);
-    } else {
-      for (const { number, size } of version.tables.values()) this.#readTable(number, size);
-      this.#readLogs(this.#liveLogs(version, logs));
-    }
+    } else this.#readLive(version);
     return {
       records: this.#records(),
       defects: this.#defects,
@@ -103,10 +110,23 @@ class DirectoryScan {
     if (version === null) return null;
     this.#readLogs(this.#liveLogs(version, this.#numbersOf(LOG_NAME)), false);
     const tables = [...version.tables.keys()].map(tableName);
-    const isWhole =
-      this.#defects.every(({ kind }) => kind === 'torn') &&
-      tables.every((name) => this.#names.has(name));
-    return isWhole ? tables : null;
+    return this.#isWhole && tables.every((name) => this.#names.has(name)) ? tables : null;
+  }
+
+  wanted(): readonly FoundRecord[] | null {
+    const version = this.#readVersion(true);
+    if (version === null) return null;
+    this.#readLive(version);
+    return this.#isWhole ? this.#records() : null;
+  }
+
+  get #isWhole(): boolean {
+    return this.#defects.every(({ kind }) => kind === 'torn');
+  }
+
+  #readLive(version: Version): void {
+    for (const { number, size } of version.tables.values()) this.#readTable(number, size);
+    this.#readLogs(this.#liveLogs(version, this.#numbersOf(LOG_NAME)));
   }
 
   #readWitness(): [SlotCopies, SlotCopies] | null {
@@ -202,6 +222,7 @@ class DirectoryScan {
   }
 
   #isNewest(key: string, sequence: number): boolean {
+    if (!this.#isWanted(key)) return false;
     const known = this.#newest.get(key);
     return known === undefined || known.sequence < sequence;
   }
