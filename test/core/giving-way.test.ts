@@ -17,3 +17,18 @@ it.each([
   expect(subject.raft.votedFor).toBe(2);
   expect(subject.raft.electionDeadline - before).toBe(delays ? 20 : 0);
 });
+
+it.each([
+  ['of this term', 0],
+  ['of an older term', 1],
+])('a better candidate %s gets more time after many elections in vain', (_, behind) => {
+  const subject = new Subject({ term: 1, log: [1], config: { preVote: false } });
+  const timeOut = () => subject.wait(subject.raft.electionDeadline - subject.now);
+  for (let n = 0; n < 8; n += 1) {
+    timeOut();
+    subject.persisted();
+  }
+  const timeout = subject.raft.electionDeadline - subject.now;
+  subject.ask({ ...ask(3, 9), term: subject.raft.currentTerm - behind });
+  expect(subject.raft.electionDeadline - subject.now).toBe(4 * timeout);
+});

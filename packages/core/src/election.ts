@@ -213,7 +213,7 @@ export function handleRequestVote(raft: RaftState, rpc: RequestVote): void {
     return;
   }
   sendVoteReply(raft, rpc.from, false);
-  if (!bound && raft.leader === 0 && hasMore(raft, rpc)) giveWay(raft);
+  if (!bound) giveWay(raft, rpc);
   if (isInTheWay(raft, rpc)) startElection(raft, 'a voter with an older log asked for its vote');
 }
 
@@ -223,17 +223,26 @@ function hasMore(raft: RaftState, { lastLogIndex, lastLogTerm }: RequestVote): b
   return lastLogTerm > lastTerm || (lastLogTerm === lastTerm && lastLogIndex > lastIndex);
 }
 
+/** Elections succeed among members whose timeouts differ by less than this factor. */
+const LONGEST_GIVING_WAY = 8;
+
 /**
- * This member has voted for a candidate with an older log, perhaps for itself, and a better one asks too late. It waits as if it had voted for that
- * one. Otherwise members that do not know the latest configuration, and cannot win, may be the first to campaign in every term.
+ * If a better candidate is refused because it asks too late, this member waits as if it had voted for it. Otherwise members that do not know the latest
+ * configuration, and cannot win, may be the first to campaign in every term. The wait grows while no leader is elected, since the other one may have a
+ * longer timeout.
  */
-function giveWay(raft: RaftState): void {
-  raft.electionDeadline = Math.max(raft.electionDeadline, raft.now + raft.electionTimeout);
+function giveWay(raft: RaftState, rpc: RequestVote): void {
+  if (raft.leader !== 0 || !hasMore(raft, rpc)) return;
+  const timeouts = Math.min(Math.max(1, raft.leaderlessTimeouts >> 1), LONGEST_GIVING_WAY);
+  const until = raft.now + timeouts * raft.electionTimeout;
+  raft.electionDeadline = Math.max(raft.electionDeadline, until);
 }
 
 /** F2 RV.1: a candidate of an older term gets no vote, and learns the current term. */
 export function refuseStaleVote(raft: RaftState, rpc: RequestVote): void {
   sendVoteReply(raft, rpc.from, false);
+  // One such request may just be late.
+  if (raft.leaderlessTimeouts > 1) giveWay(raft, rpc);
 }
 
 /** F2 RV.2, first half: votedFor is null or this candidate. */
