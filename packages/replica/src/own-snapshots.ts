@@ -99,6 +99,11 @@ export class OwnSnapshots {
     return this.#taking !== null;
   }
 
+  /** Whether the store must still have this entry. It may delete entries for a snapshot before it reports the seal. */
+  keeps(index: Index): boolean {
+    return index >= Math.max(this.storedFrom, this.#taking?.storedFrom ?? 0);
+  }
+
   /** `stateBytes`: approximate size of the snapshot. */
   isDue(stateBytes: number): boolean {
     if (this.#taking !== null) return false;

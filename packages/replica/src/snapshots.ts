@@ -265,8 +265,8 @@ export class Snapshots {
   entriesRead(from: Index, entries: readonly Entry[]): void {
     const messages = this.#outgoingEntries.fill(from, entries);
     for (const message of messages ?? []) this.#member.transport.send(message);
-    // The entries may also have been deleted while they were asked for. Then the core knows already.
-    if (messages !== null || this.base === null || from < this.#own.storedFrom) return;
+    // The entries may also have been deleted while they were asked for. Then the core knows already, or will with the seal.
+    if (messages !== null || this.base === null || !this.#own.keeps(from)) return;
     // They cannot be read: followers get a snapshot again.
     this.#own.storedFrom = 0;
     this.#compact(this.base, this.#keep);
