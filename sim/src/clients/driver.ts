@@ -213,7 +213,10 @@ export class ClientDriver implements Port {
     else {
       connection.open -= 1;
       const known = reply.type === 'Refused' && isDoubled ? IN_DOUBT : reply;
-      this.#conduct.answered(this.#world.now, request.type, submission.operation, known);
+      // If the request has gone to another member since, only that answer counts.
+      const isLatest = submission.operation?.member === connection.member;
+      const operation = isLatest ? submission.operation : null;
+      this.#conduct.answered(this.#world.now, request.type, operation, known);
       this.#receive(id, replyFrame(requestId, known));
     }
     this.turn();
