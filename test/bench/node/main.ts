@@ -48,8 +48,9 @@ const WARM_UP = values.quick
       { level: 64, ms: 2000 },
       { level: 1, ms: 20_000 },
     ];
-/** Otherwise it keeps every revision. */
+/** Otherwise it keeps every revision, and its last 100,000 entries in memory: while it is filled, that is the whole state. */
 const ETCD_COMPACTS = [
+  ...['--snapshot-count', '10000'],
   ...['--auto-compaction-mode', 'revision'],
   ...['--auto-compaction-retention', '10000'],
 ];
