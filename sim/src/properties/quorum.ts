@@ -32,15 +32,28 @@ export function isQuorum(configuration: Configuration, holds: Holds): boolean {
   return configuration.outgoing === null || majorityOf(configuration.outgoing, holds);
 }
 
-/** Whether every quorum of one configuration shares a member with every quorum of the other. Exact, since it tries all sets of members. */
+/**
+ * Whether every quorum of one configuration shares a member with every quorum of the other. Exact, since it tries all ways to split the voters in two.
+ * Of voters that are in the same halves, only the number on each side matters.
+ */
 export function quorumsIntersect(one: Configuration, other: Configuration): boolean {
-  const ids = [...new Set([...votersEver(one), ...votersEver(other)])];
-  if (ids.length > 16) throw new RangeError(`${ids.length} voters are too many to enumerate`);
-  for (let set = 0; set < 1 << ids.length; set += 1) {
-    const inside: Holds = (id) => (set & (1 << ids.indexOf(id))) !== 0;
-    if (isQuorum(one, inside) && isQuorum(other, (id) => !inside(id))) return false;
+  const halves = [one, other].flatMap((each) => [incomingVoters(each), each.outgoing ?? []]);
+  const alike = new Map<string, MemberId[]>();
+  for (const id of new Set(halves.flat())) {
+    const places = halves.map((half) => half.includes(id)).join();
+    alike.set(places, [...(alike.get(places) ?? []), id]);
   }
-  return true;
+  const canSplit = (inside: readonly MemberId[], [group, ...rest]: MemberId[][]): boolean => {
+    if (group === undefined) {
+      const isInside: Holds = (id) => inside.includes(id);
+      return isQuorum(one, isInside) && isQuorum(other, (id) => !isInside(id));
+    }
+    for (let count = 0; count <= group.length; count += 1) {
+      if (canSplit([...inside, ...group.slice(0, count)], rest)) return true;
+    }
+    return false;
+  };
+  return !canSplit([], [...alike.values()]);
 }
 
 /** Voters of both halves. */

@@ -17,6 +17,29 @@ describe('quorums', () => {
     ).toBe(true);
   });
 
+  it('are compared for any number of voters', () => {
+    const upTo = (last: number) => Array.from({ length: last }, (_, place) => place + 1);
+    const many = configuration(upTo(41));
+    expect(quorumsIntersect(many, configuration(upTo(42)))).toBe(true);
+    expect(quorumsIntersect(many, configuration(upTo(43)))).toBe(false);
+    expect(quorumsIntersect(many, configuration([50, 51], { outgoing: upTo(41) }))).toBe(true);
+  });
+
+  it('intersect exactly if no set of members is a quorum of one while the rest is a quorum of the other', () => {
+    const ids = fc.uniqueArray(fc.integer({ min: 1, max: 7 }), { minLength: 1 });
+    const any = fc
+      .tuple(ids, fc.option(ids, { freq: 2 }))
+      .map(([voters, outgoing]) => configuration(voters, outgoing === null ? {} : { outgoing }));
+    const sets = Array.from({ length: 256 }, (_, bits) => (id: number) => (bits & (1 << id)) > 0);
+    fc.assert(
+      fc.property(any, any, (one, other) => {
+        const splits = sets.some((has) => isQuorum(one, has) && isQuorum(other, (id) => !has(id)));
+        expect(quorumsIntersect(one, other)).toBe(!splits);
+      }),
+      { seed: 14, numRuns: 300 },
+    );
+  });
+
   it('agree with counting by hand, for every joint configuration and set of members', () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { minLength: 1 });
     fc.assert(
