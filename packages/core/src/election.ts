@@ -89,7 +89,7 @@ function isFit(raft: RaftState): boolean {
 
 /**
  * The sender counts this member among the voters. If this member's own, later log says that it is a learner, it never starts an election by itself,
- * and has to refuse its vote, although perhaps nobody can win without it (swarm seed 30757). In that case it becomes a candidate too. It does not
+ * and has to refuse its vote, although perhaps nobody can win without it. In that case it becomes a candidate too. It does not
  * count a vote of its own, and hands over leadership once it has committed.
  */
 function isInTheWay(

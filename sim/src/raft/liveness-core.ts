@@ -114,7 +114,7 @@ class CorePicker {
 
   /**
    * The latest committed configuration, and every later one that is in the log of a member that can still replicate it, or in a message: the leader
-   * may have crashed before it had it in its own log (swarm seed 51651).
+   * may have crashed before it had it in its own log.
    */
   #configurationsThatMatter(candidates: readonly MemberShadow[]): Configuration[] {
     const committed = this.#ledger.latestConfiguration;
@@ -142,7 +142,7 @@ class CorePicker {
   }
 
   /**
-   * With autoPromote a leader may promote any learner that was healthy until now, and then depends on it (swarm seed 5421). Therefore all learners
+   * With autoPromote a leader may promote any learner that was healthy until now, and then depends on it. Therefore all learners
    * that can be started are in the core, and the others count as missing voters.
    */
   #promotable(

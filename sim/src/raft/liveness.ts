@@ -12,6 +12,7 @@ import type { Phase } from '../engine/system.ts';
 import { type ClientOperation, type MemberView, Violation } from '../plan/observer.ts';
 import { everySetting, longestTimeout } from '../plan/settings.ts';
 import type { Ledger } from '../properties/ledger.ts';
+import { votersEver } from '../properties/quorum.ts';
 import { type RuleDefinition, seconds } from '../properties/rule.ts';
 import type { Micros } from '../time/clock.ts';
 import { type CoreWorld, Excuse, pickCore } from './liveness-core.ts';
@@ -328,7 +329,7 @@ class LivenessPhase {
 
   /**
    * An explicit joint configuration is not left automatically, but by the operator. One may come into force late, from a message or a repeated
-   * request of an operator whose leader was deposed (swarm seed 70877).
+   * request of an operator whose leader was deposed.
    */
   *#leaves(bound: Micros, left: () => boolean): Phase<boolean> {
     const world = this.#world;
@@ -374,7 +375,7 @@ class LivenessPhase {
     throw this.#violation('L3', `does not keep its leader for ${TENURE} election timeouts`);
   }
 
-  /** A leader may hand over to members that are preferred to it, one after the other. */
+  /** A leader may hand over to members that are preferred to it, one after the other, and must if a late request of an operator removes it. */
   *#keptFor(bound: Micros): Phase<boolean> {
     let former = -1;
     while (yield* this.#runUntil(() => this.#leader() !== null, bound)) {
@@ -384,7 +385,8 @@ class LivenessPhase {
       if (priority <= former) return false;
       const lost = () => raft.role !== 'leader' || raft.currentTerm !== term;
       if (!(yield* this.#runUntil(lost, TENURE * this.#timeout))) return true;
-      former = priority;
+      const isVoter = votersEver(raft.configuration).includes(raft.id);
+      former = isVoter ? priority : -1;
     }
     return false;
   }
@@ -411,7 +413,7 @@ class LivenessPhase {
 
   /**
    * If a demand fails, tries again after stopping removed servers: without PreVote and CheckQuorum they may depose leaders for ever (dissertation
-   * 4.2.3; swarm seed 16794).
+   * 4.2.3).
    */
   *#holds(demanded: () => Phase<boolean>): Phase<boolean> {
     do {

@@ -1,7 +1,7 @@
 /**
  * The timing requirement (Raft, 5.6) of a healed core. There is limited time between a heartbeat and the shortest election timeout. All delays of a
  * heartbeat relative to the one before must fit into it, or no leader could stay in office: clock drift, the network, turns, and clocks that show
- * whole milliseconds (swarm seeds 9672 and 13602).
+ * whole milliseconds.
  */
 
 import type { RaftConfig } from 'seedraft/core';

@@ -1,0 +1,40 @@
+# A late request of an operator removed the leader of the healed core, which handed over as it must. The simulator took that for a lost leader (L6).
+# Failed under seeds 17638.
+name: leader removed in the liveness phase
+story: An operator repeats a change that removes the leader, after the faults have ended.
+cluster:
+  {
+    voters: 3,
+    learners: 2,
+    raft: { heartbeatInterval: 1226, maxInflightBytes: 64, electionTimeout: [1302, 2278] },
+  }
+network:
+  {
+    latency: { distribution: exponential, minimum: 33333us, mean: 200ms },
+    asymmetry: 3063902ppm,
+    corrupt: 7888ppm,
+  }
+workload:
+  {
+    kind: locks,
+    keys: 10,
+    mix: { get: 2, put: 1, delete: 1, batch: 1 },
+    timeout: 5902248us,
+    clients: 1,
+    rate: 50,
+    for: 4s,
+  }
+blackBox: false
+faults:
+  - {
+      id: 5,
+      at: 927505us,
+      for: 1116457us,
+      network: { reorder: 189729ppm, reorderWindow: 359734us },
+    }
+  - {
+      id: 9,
+      at: 3811345us,
+      interrupt-joint:
+        { add: [new, new], remove: [leader, follower], when: committed, restart: 2658776us },
+    }
