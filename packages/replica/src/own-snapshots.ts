@@ -61,8 +61,10 @@ export class OwnSnapshots {
   /** Bytes of all applied entries, and their sum at the index of each snapshot from which on the log may stay on the disk; oldest first. */
   #bytes = 0;
   #marks: { readonly index: Index; readonly bytes: number }[];
-  /** The first entry that is on the disk, in memory or not; 0: entries cannot be read from there. */
-  storedFrom: Index;
+  /** The first entry that is on the disk, in memory or not. It never goes back. */
+  #firstStored: Index;
+  /** A read of entries has failed since the last snapshot. */
+  #isUnreadable = false;
   #taking: Taking | null = null;
   /** The newest durable snapshot that can be read. */
   #base: SnapshotMetadata | null;
@@ -86,7 +88,7 @@ export class OwnSnapshots {
     this.#prefix = prefix;
     this.#base = base;
     this.#neededAfter = neededAfter;
-    this.storedFrom = this.#isStoring ? firstIndex : 0;
+    this.#firstStored = firstIndex;
     this.#marks = [{ index: base?.lastIncludedIndex ?? 0, bytes: 0 }];
     if (base !== null) this.#kept.set(base.id, 0);
   }
@@ -97,6 +99,15 @@ export class OwnSnapshots {
 
   get isTaking(): boolean {
     return this.#taking !== null;
+  }
+
+  /** Entries can be read from the disk from here on; 0: none can. */
+  get storedFrom(): Index {
+    return this.#isStoring && !this.#isUnreadable ? this.#firstStored : 0;
+  }
+
+  noteUnreadable(): void {
+    this.#isUnreadable = true;
   }
 
   /** Whether the store must still have this entry. It may delete entries for a snapshot before it reports the seal. */
@@ -165,7 +176,7 @@ export class OwnSnapshots {
       return null;
     }
     const { storedFrom, rows } = this.#taking!;
-    this.storedFrom = storedFrom;
+    this.#storeFrom(storedFrom);
     this.#taking = null;
     if (rows !== null) this.#rows.set(id, rows);
     this.#replaceBase(metadata, retainSince);
@@ -198,7 +209,7 @@ export class OwnSnapshots {
   installed(metadata: SnapshotMetadata, retainSince: number): void {
     this.#entries = 0;
     this.#marks = [{ index: metadata.lastIncludedIndex, bytes: this.#bytes }];
-    if (this.#isStoring) this.storedFrom = metadata.lastIncludedIndex + 1;
+    this.#storeFrom(metadata.lastIncludedIndex + 1);
     // The rows are about to be replaced.
     for (const id of this.#rows.keys()) this.#drop(id);
     this.#replaceBase(metadata, retainSince);
@@ -218,6 +229,11 @@ export class OwnSnapshots {
   /** A chunk was sent to a follower at own time `at`. The snapshot is then kept for a while, because otherwise a slow transfer would never end. */
   noteSent(id: string, at: number): void {
     if (this.#kept.has(id)) this.#kept.set(id, at);
+  }
+
+  #storeFrom(index: Index): void {
+    this.#firstStored = index;
+    this.#isUnreadable = false;
   }
 
   /** Drops older snapshots, except those from which a follower asked for a chunk since `retainSince`. */
@@ -274,6 +290,7 @@ export class OwnSnapshots {
     this.#marks = this.#marks.filter(
       (mark) => mark.index === index || this.#bytes - mark.bytes <= storedBytes,
     );
-    return Math.min(index, Math.max(this.#marks[0]!.index, this.#neededAfter()));
+    const wanted = Math.min(index, Math.max(this.#marks[0]!.index, this.#neededAfter()));
+    return Math.max(wanted, this.#firstStored);
   }
 }

@@ -268,7 +268,7 @@ export class Snapshots {
     // The entries may also have been deleted while they were asked for. Then the core knows already, or will with the seal.
     if (messages !== null || this.base === null || !this.#own.keeps(from)) return;
     // They cannot be read: followers get a snapshot again.
-    this.#own.storedFrom = 0;
+    this.#own.noteUnreadable();
     this.#compact(this.base, this.#keep);
   }
 

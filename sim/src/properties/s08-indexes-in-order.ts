@@ -17,7 +17,7 @@ export class IndexesInOrder extends Rule implements Hooks {
     id: 'S8',
     name: 'Indexes in order',
     definition:
-      'commitIndex and lastApplied never go back, entries are applied in order, and purged <= snapshot <= applied <= commit <= last.',
+      'commitIndex and lastApplied never go back, entries are applied in order, and purged <= snapshot <= applied <= commit <= last. No member counts on entries that it has let its disk delete.',
     antecedent: 'steps in which commitIndex moved',
     catches: ['M11', 'M15', 'COMPACT-AHEAD'],
   };

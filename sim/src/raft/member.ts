@@ -213,6 +213,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
         replica.snapshotWritten(at, item as string, ordinal);
         return;
       case EventKind.SnapshotSealed:
+        this.store!.sealed(item as string);
         replica.snapshotSealed(at, item as string);
         return;
       case EventKind.SnapshotRead: {

@@ -1,6 +1,7 @@
 /**
  * What a member asks of its disk, on the way there. A disk that is used without need breaks no promise, but wears out or fills up: what is durable is not
- * written again, and a full disk is asked only now and then (S25); a snapshot that was replaced is deleted once no follower asks for it any more (S22).
+ * written again, and a full disk is asked only now and then (S25); a snapshot that was replaced is deleted once no follower asks for it any more (S22). A member
+ * does not count on entries that it has let the disk delete (S8).
  */
 import type { Configuration, Index, Persist, SnapshotMetadata } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';
@@ -35,6 +36,10 @@ export class WatchedStore implements Store {
   #base = '';
   #replacedAt = -Infinity;
   #lastDurable = 0;
+  /** The disk may have deleted the entries before this one. */
+  #storedFrom: Index = 0;
+  /** The same for each snapshot that is being sealed. */
+  readonly #sealing = new Map<string, Index>();
   /** True times of refusals since the first within a heartbeat. */
   #refusals: Micros[] = [];
   readonly #heartbeat: Micros;
@@ -52,6 +57,11 @@ export class WatchedStore implements Store {
     this.#lastDurable = seq;
   }
 
+  sealed(id: string): void {
+    this.#storedFrom = Math.max(this.#storedFrom, this.#sealing.get(id) ?? 0);
+    this.#sealing.delete(id);
+  }
+
   refused(code: string, now: Micros): void {
     if (code !== 'NO_SPACE' || this.#refusals.at(-1) === now) return;
     if (now - (this.#refusals[0] ?? 0) >= this.#heartbeat) this.#refusals = [];
@@ -64,7 +74,10 @@ export class WatchedStore implements Store {
     if (write.seq <= this.#lastDurable) {
       throw this.#violation('S25', `issues write ${write.seq} again, although it is durable`);
     }
-    if (write.snapshot !== null) this.#replace(write.snapshot.id);
+    if (write.snapshot !== null) {
+      this.#replace(write.snapshot.id);
+      this.#storedFrom = write.snapshot.lastIncludedIndex + 1;
+    }
     this.#store.persist(write);
   }
 
@@ -75,6 +88,13 @@ export class WatchedStore implements Store {
 
   sealSnapshot(metadata: SnapshotMetadata, compactTo: Index, storedFrom?: Index): void {
     this.#replace(metadata.id);
+    if (storedFrom !== undefined && storedFrom < this.#storedFrom) {
+      throw this.#violation(
+        'S8',
+        `counts on index ${storedFrom} on its disk, which it has given up`,
+      );
+    }
+    this.#sealing.set(metadata.id, Math.min(compactTo + 1, storedFrom ?? Infinity));
     this.#store.sealSnapshot(metadata, compactTo, storedFrom);
   }
 
