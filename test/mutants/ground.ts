@@ -4,7 +4,7 @@ import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { buildWith } from './build.ts';
 import { HOUSE } from './house.ts';
-import type { HuntResult, HuntTask, Place, ShrinkTask, Shrunk } from './hunt.ts';
+import type { HuntResult, HuntTask, Place, ProbeTask, ShrinkTask, Shrunk, Task } from './hunt.ts';
 import type { Planted } from './mutant.ts';
 
 /** A shipped scenario under these seeds. */
@@ -40,11 +40,15 @@ export class Ground {
     return this.#ask({ type: 'shrink', ...task });
   }
 
+  probe(task: Omit<ProbeTask, 'type'>): Promise<Record<string, string[]>> {
+    return this.#ask({ type: 'probe', ...task });
+  }
+
   async leave(): Promise<void> {
     await this.#worker.terminate();
   }
 
-  #ask<T>(task: HuntTask | ShrinkTask): Promise<T> {
+  #ask<T>(task: Task): Promise<T> {
     const worker = this.#worker;
     return new Promise((resolve, reject) => {
       const fail = (error: unknown): void => reject(error);

@@ -5,6 +5,7 @@
 import { parentPort } from 'node:worker_threads';
 import { parseScenario, shrinkRun } from 'seedraft';
 import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
+import { probes } from './probed.ts';
 
 export interface Place {
   readonly scenario: string;
@@ -29,6 +30,13 @@ export interface ShrinkTask {
   /** Milliseconds of wall time. */
   readonly patience: number;
 }
+
+export interface ProbeTask {
+  readonly type: 'probe';
+  readonly place: Place;
+}
+
+export type Task = HuntTask | ShrinkTask | ProbeTask;
 
 export interface Found {
   readonly rule: string;
@@ -119,6 +127,22 @@ function shrink({ scenario, text, seed, patience }: ShrinkTask): Shrunk | null {
   return { rawEvents, events: result.events, finished, seconds, kept };
 }
 
-parentPort?.on('message', (task: HuntTask | ShrinkTask) => {
-  parentPort?.postMessage(task.type === 'hunt' ? hunt(task) : shrink(task));
+/** By probe: the seeds that met it. What was met while the code was loaded counts for every seed. */
+function probe({ place: { scenario, text, seeds } }: ProbeTask): Record<string, string[]> {
+  const always = [...probes.met];
+  const met: Record<string, string[]> = {};
+  for (const seed of seeds) {
+    probes.met = new Set(always);
+    const { verdict, sentence, reason } = run(planOf(scenario, text, seed));
+    if (verdict !== 'pass' && verdict !== 'inconclusive') {
+      throw new Error(`${scenario}, seed ${seed}, fails without a mistake: ${sentence ?? reason}`);
+    }
+    for (const id of probes.met) met[id] = [...(met[id] ?? []), seed];
+  }
+  return met;
+}
+
+parentPort?.on('message', (task: Task) => {
+  if (task.type === 'probe') parentPort?.postMessage(probe(task));
+  else parentPort?.postMessage(task.type === 'hunt' ? hunt(task) : shrink(task));
 });

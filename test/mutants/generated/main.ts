@@ -7,11 +7,12 @@ import { inLanes } from '../lanes.ts';
 import { TypeChecker } from '../types.ts';
 import { isHarmless } from './harmless.ts';
 import { drawn, type Mistake, mistakesIn, ROOMS, type Room } from './mistakes.ts';
-import { type Fate, NOT_COMPILED, tryMistake } from './trial.ts';
+import { occasionsOf } from './probes.ts';
+import { ALIVE, type Fate, fateOf, NOT_COMPILED, tryMistake } from './trial.ts';
 
 const USAGE = `npm run mutants -- --generated [ID...] [options]
 
-  IDs             these mistakes; none: a sample
+  IDs             these mistakes, harmless ones too; none: a sample
   --sample N      number of mistakes to draw (default 60)
   --draw TEXT     the seed of the draw (default 1)
   --rooms NAMES   of ${Object.keys(ROOMS).join(',')} (default: all)
@@ -76,10 +77,17 @@ function known(file: string | undefined): Map<string, Fate> {
   return new Map(lines.map((line) => JSON.parse(line) as Fate).map((fate) => [fate.id, fate]));
 }
 
+function storyOf(fate: Fate): string {
+  const { rule, seed, occasions } = fate;
+  if (rule === NOT_COMPILED) return rule;
+  if (rule !== null) return `${rule} in seed ${seed}`;
+  if (isHarmless(fate)) return 'harmless';
+  return occasions === 0 ? 'ALIVE, no seed meets it' : `ALIVE, met in ${occasions} seeds`;
+}
+
 function lineOf(fate: Fate): string {
-  const { id, file, line, title, rule, seeds, seconds } = fate;
-  const end = rule ?? (isHarmless(fate) ? 'harmless' : 'ALIVE');
-  return `${id}  ${end.padEnd(9)} ${String(seeds).padStart(5)} seeds ${seconds} s  ${file}:${line}  ${title}`;
+  const { id, file, line, title, seconds } = fate;
+  return `${id}  ${storyOf(fate).padEnd(24)} ${seconds} s  ${file}:${line}  ${title}`;
 }
 
 function scoreOf(fates: readonly Fate[]): string[] {
@@ -100,22 +108,30 @@ async function main(): Promise<void> {
     console.log(USAGE);
     return;
   }
-  const before = known(values.results);
+  const fates = known(values.results);
   const seeds = positive('seeds', values.seeds);
+  const workers = positive('workers', values.workers);
+  const mistakes = await chosen();
+  const note = (fate: Fate): void => {
+    fates.set(fate.id, fate);
+    console.log(lineOf(fate));
+    if (values.results !== undefined) appendFileSync(values.results, `${JSON.stringify(fate)}\n`);
+  };
+  const open = (): Mistake[] => mistakes.filter(({ id }) => !fates.has(id));
+  // Whoever makes such a mistake also removes the names that it leaves unused.
+  const types = new TypeChecker(open(), { noUnusedLocals: false, noUnusedParameters: false });
+  for (const mistake of open()) {
+    if (types.errorsWith(mistake).length > 0)
+      note(fateOf(mistake, { rule: NOT_COMPILED, seed: 0 }));
+    else if (positionals.length === 0 && isHarmless(mistake)) note(fateOf(mistake, ALIVE));
+  }
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-mistakes-'));
   try {
-    const mistakes = await chosen();
-    // Whoever makes such a mistake also removes the names that it leaves unused.
-    const types = new TypeChecker(mistakes, { noUnusedLocals: false, noUnusedParameters: false });
-    const fates = await inLanes(mistakes, positive('workers', values.workers), async (mistake) => {
-      const old = before.get(mistake.id);
-      if (old !== undefined) return old;
-      const fate = await tryMistake(mistake, seeds, folder, types);
-      console.log(lineOf(fate));
-      if (values.results !== undefined) appendFileSync(values.results, `${JSON.stringify(fate)}\n`);
-      return fate;
+    const occasions = await occasionsOf(open(), seeds, folder);
+    await inLanes(open(), workers, async (mistake) => {
+      note(await tryMistake(mistake, occasions.get(mistake.id)!, folder));
     });
-    console.log(`\n${scoreOf(fates).join('\n')}`);
+    console.log(`\n${scoreOf(mistakes.map(({ id }) => fates.get(id)!)).join('\n')}`);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

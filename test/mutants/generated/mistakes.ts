@@ -23,6 +23,9 @@ export type Room = keyof typeof ROOMS;
 export interface Mistake extends Planted {
   readonly room: Room;
   readonly line: number;
+  readonly at: number;
+  /** `value`: an expression that may be wrapped in a call. */
+  readonly kind: 'block' | 'value' | 'other';
 }
 
 /** Only programs and tests use these files. */
@@ -91,6 +94,9 @@ async function mistakesOf(room: Room, file: string): Promise<Mistake[]> {
     const at = starts[start.line]! + start.column;
     const find = text.slice(at, starts[end.line]! + end.column);
     const isExpression = mutatorName !== 'BlockStatement' && !/^(case\b|default:|for\b)/.test(find);
+    const isLink = find.includes('?.') && /^\s*[.([!]/.test(text.slice(at + find.length));
+    const isValue = isExpression && !isLink && mutatorName !== 'OptionalChaining';
+    const kind = mutatorName === 'BlockStatement' ? 'block' : isValue ? 'value' : 'other';
     const replace = isExpression ? `(${replacement})` : replacement;
     const shown = [lines[start.line]!.trim(), shorten(find), shorten(replacement)] as const;
     const id = createHash('sha256')
@@ -98,7 +104,7 @@ async function mistakesOf(room: Room, file: string): Promise<Mistake[]> {
       .digest('hex')
       .slice(0, 10);
     const title = `${shown[1]} becomes ${shown[2]}`;
-    return { id, title, room, file, line: start.line + 1, find, replace, at };
+    return { id, title, room, file, line: start.line + 1, find, replace, at, kind };
   });
 }
 

@@ -1,12 +1,11 @@
 /** The trial of one small mistake: seeds of the swarm, one after another, until any rule is broken. */
-import { Ground, place, seedRange } from '../ground.ts';
-import type { TypeChecker } from '../types.ts';
+import { Ground, place } from '../ground.ts';
 import type { Mistake, Room } from './mistakes.ts';
 
-/** Seeds that are run before the clock is looked at. */
-const STRETCH = 10;
-/** Thirty times what a stretch takes on a quiet machine: then one of its runs never ends. */
-const LONGEST_MS = 120_000;
+/** Ten times what the longest seeds take on a quiet machine: then the run never ends. */
+const LONGEST_MS = 40_000;
+
+export const ALIVE = { rule: null, seed: 0 };
 
 /** The compiler refuses the mistake, so nobody could make it. */
 export const NOT_COMPILED = 'not compiled';
@@ -19,47 +18,50 @@ export interface Fate {
   readonly title: string;
   /** A rule's name; `never ends`, `ends the process` or `ERROR` if a run does so; `not compiled`; null: it lived. */
   readonly rule: string | null;
-  /** Number of seeds, the last one included. */
-  readonly seeds: number;
+  /** Number of seeds in which the mistake changes anything, as far as its probe can tell. */
+  readonly occasions: number;
+  /** The seed that found it; 0: none. */
+  readonly seed: number;
   readonly seconds: number;
+}
+
+type End = Pick<Fate, 'rule' | 'seed'>;
+
+export function fateOf(mistake: Mistake, end: End, occasions = 0, seconds = 0): Fate {
+  const { id, room, file, line, title } = mistake;
+  return { id, room, file, line, title, ...end, occasions, seconds };
 }
 
 export async function tryMistake(
   mistake: Mistake,
-  seeds: number,
+  seeds: readonly string[],
   folder: string,
-  types: TypeChecker,
 ): Promise<Fate> {
-  const { id, room, file, line, title } = mistake;
   const began = performance.now();
-  const { rule, tried } =
-    types.errorsWith(mistake).length > 0
-      ? { rule: NOT_COMPILED, tried: 0 }
-      : await hunted(mistake, seeds, folder);
-  const seconds = Math.round((performance.now() - began) / 100) / 10;
-  return { id, room, file, line, title, rule, seeds: tried, seconds };
+  const end = seeds.length === 0 ? ALIVE : await hunted(mistake, seeds, folder);
+  return fateOf(mistake, end, seeds.length, Math.round((performance.now() - began) / 100) / 10);
 }
 
-async function hunted(
-  mistake: Mistake,
-  seeds: number,
-  folder: string,
-): Promise<{ readonly rule: string | null; readonly tried: number }> {
+async function hunted(mistake: Mistake, seeds: readonly string[], folder: string): Promise<End> {
   const ground = await Ground.plant([mistake], folder);
-  let tried = 0;
   try {
-    while (tried < seeds) {
-      const places = [place('swarm', seedRange(tried + 1, Math.min(STRETCH, seeds - tried)))];
-      const result = await within(LONGEST_MS, ground.hunt({ rules: 'any', places }));
-      if (result === null) return { rule: 'never ends', tried };
-      tried += result.seeds;
-      if (result.found !== null) return { rule: result.found.rule, tried };
+    for (const seed of seeds) {
+      const rule = await ruleOf(ground, seed);
+      if (rule !== null) return { rule, seed: Number(seed) };
     }
-    return { rule: null, tried };
-  } catch {
-    return { rule: 'ends the process', tried };
+    return ALIVE;
   } finally {
     await ground.leave();
+  }
+}
+
+async function ruleOf(ground: Ground, seed: string): Promise<string | null> {
+  try {
+    const places = [place('swarm', [seed])];
+    const result = await within(LONGEST_MS, ground.hunt({ rules: 'any', places }));
+    return result === null ? 'never ends' : (result.found?.rule ?? null);
+  } catch {
+    return 'ends the process';
   }
 }
 

@@ -1,0 +1,83 @@
+/**
+ * Probes tell in which seeds a mistake would change anything. Runs are deterministic, so in all other seeds its run equals that of the correct code, and
+ * is left out. A wrong probe can only hide a find; it never makes one up.
+ */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { Ground, place, seedRange } from '../ground.ts';
+import { HOUSE } from '../house.ts';
+import type { Patch } from '../mutant.ts';
+import type { Mistake } from './mistakes.ts';
+
+/** By id: the seeds in which the mistake is reached and, as far as a probe can tell, gives another value. */
+export type Occasions = ReadonlyMap<string, readonly string[]>;
+
+interface Probe {
+  readonly mistake: Mistake;
+  readonly before: string;
+  readonly after: string;
+}
+
+const QUESTION = /\b(?:is|has|can)(?:[A-Z]\w*)?\(|\.(?:includes|at|min|max|termAt|entryAt)\(/g;
+const EFFECT = /[\w\]>.]\(|[^=!<>]=[^=]|\+\+|--|<<=|>>=|\b(?:await|yield|new|delete)\b/;
+
+/** Whether the expression can be computed twice, or not at all, without an effect. */
+const isPure = (code: string): boolean => !EFFECT.test(code.replace(QUESTION, ' ('));
+
+/** Null: no probe fits there, and all seeds count. */
+function probeFor(mistake: Mistake): Probe | null {
+  const { id, kind, find, replace } = mistake;
+  if (kind === 'block') return { mistake, before: `{ probes.reach('${id}');`, after: '}' };
+  if (kind === 'other') return null;
+  if (!isPure(find) || !isPure(replace)) {
+    return { mistake, before: `(probes.reach('${id}'), `, after: ')' };
+  }
+  return { mistake, before: `probes.compare('${id}', `, after: `, () => ${replace})` };
+}
+
+/** The whole file with its probes, of which one may lie inside another. */
+function patchOf(file: string, probes: readonly Probe[]): Patch {
+  const text = readFileSync(path.join(HOUSE, file), 'utf8');
+  const before = new Map<number, string>();
+  const after = new Map<number, string>();
+  const outerFirst = probes.toSorted((one, other) => sizeOf(other) - sizeOf(one));
+  for (const probe of outerFirst) {
+    const start = probe.mistake.at;
+    const end = start + sizeOf(probe);
+    before.set(start, (before.get(start) ?? '') + probe.before);
+    after.set(end, probe.after + (after.get(end) ?? ''));
+  }
+  const parts = text
+    .split('')
+    .map((sign, at) => (after.get(at) ?? '') + (before.get(at) ?? '') + sign);
+  const source = JSON.stringify(path.join(HOUSE, 'test/mutants/probed.ts'));
+  return { file, find: text, replace: `import { probes } from ${source};${parts.join('')}`, at: 0 };
+}
+
+const sizeOf = ({ mistake }: Probe): number => mistake.find.length;
+
+/** Runs the first `count` seeds of the swarm once, with a probe for each mistake. */
+export async function occasionsOf(
+  mistakes: readonly Mistake[],
+  count: number,
+  folder: string,
+): Promise<Occasions> {
+  const seeds = seedRange(1, count);
+  const occasions = new Map(mistakes.map(({ id }) => [id, seeds]));
+  const probes = mistakes.flatMap((mistake) => probeFor(mistake) ?? []);
+  const [first, ...also] = [...new Set(probes.map(({ mistake }) => mistake.file))].map((file) =>
+    patchOf(
+      file,
+      probes.filter(({ mistake }) => mistake.file === file),
+    ),
+  );
+  if (first === undefined) return occasions;
+  const ground = await Ground.plant([{ id: 'probes', title: 'probes', ...first, also }], folder);
+  try {
+    const met = await ground.probe({ place: place('swarm', seeds) });
+    for (const { mistake } of probes) occasions.set(mistake.id, met[mistake.id] ?? []);
+    return occasions;
+  } finally {
+    await ground.leave();
+  }
+}
