@@ -1,7 +1,9 @@
-/** A hunting ground: a worker that runs the house with bugs planted in it, asked one task at a time. */
+/** A hunting ground: a process that runs the house with bugs planted in it, asked one task at a time. No thread, since some bugs end V8 itself. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { Worker } from 'node:worker_threads';
+import { text } from 'node:stream/consumers';
 import { buildWith } from './build.ts';
 import { HOUSE } from './house.ts';
 import type { HuntResult, HuntTask, Place, ProbeTask, ShrinkTask, Shrunk, Task } from './hunt.ts';
@@ -19,10 +21,16 @@ export function seedRange(first: number, count: number): string[] {
 }
 
 export class Ground {
-  readonly #worker: Worker;
+  readonly #process: ChildProcess;
+  /** Resolves with what the process wrote to stderr. */
+  readonly #ended: Promise<string>;
 
   private constructor(file: string) {
-    this.#worker = new Worker(file, { resourceLimits: { maxOldGenerationSizeMb: 1024 } });
+    this.#process = fork(file, {
+      execArgv: ['--max-old-space-size=1024'],
+      stdio: ['ignore', 'inherit', 'pipe', 'ipc'],
+    });
+    this.#ended = text(this.#process.stderr!);
   }
 
   static async plant(mutants: readonly Planted[], folder: string): Promise<Ground> {
@@ -45,19 +53,15 @@ export class Ground {
   }
 
   async leave(): Promise<void> {
-    await this.#worker.terminate();
+    this.#process.kill('SIGKILL');
+    await this.#ended;
   }
 
-  #ask<T>(task: Task): Promise<T> {
-    const worker = this.#worker;
-    return new Promise((resolve, reject) => {
-      const fail = (error: unknown): void => reject(error);
-      worker.once('error', fail);
-      worker.once('message', (answer: T) => {
-        worker.off('error', fail);
-        resolve(answer);
-      });
-      worker.postMessage(task);
-    });
+  async #ask<T>(task: Task): Promise<T> {
+    const answered = once(this.#process, 'message') as Promise<[{ readonly answer: T }]>;
+    this.#process.send(task);
+    const first = await Promise.race([answered, this.#ended]);
+    if (typeof first === 'string') throw new Error(`the hunt has ended: ${first}`);
+    return first[0].answer;
   }
 }

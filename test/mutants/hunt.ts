@@ -1,8 +1,7 @@
 /**
- * Runs in a worker, bundled with a mutant (or with none): scenarios under seeds until the expected rule fires, one hunt at a time as the
+ * Runs in a process of its own, bundled with a mutant (or with none): scenarios under seeds until the expected rule fires, one hunt at a time as the
  * program asks. Also shrinks what it found, in the world in which the bug lives.
  */
-import { parentPort } from 'node:worker_threads';
 import { parseScenario, shrinkRun } from 'seedraft';
 import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
 import { probes } from './probed.ts';
@@ -142,7 +141,9 @@ function probe({ place: { scenario, text, seeds } }: ProbeTask): Record<string, 
   return met;
 }
 
-parentPort?.on('message', (task: Task) => {
-  if (task.type === 'probe') parentPort?.postMessage(probe(task));
-  else parentPort?.postMessage(task.type === 'hunt' ? hunt(task) : shrink(task));
-});
+function answerTo(task: Task): unknown {
+  if (task.type === 'probe') return probe(task);
+  return task.type === 'hunt' ? hunt(task) : shrink(task);
+}
+
+process.on('message', (task: Task) => process.send?.({ answer: answerTo(task) }));

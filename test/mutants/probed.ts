@@ -1,4 +1,4 @@
-/** What the probes of `generated/probes.ts` call, inside the worker. */
+/** What the probes of `generated/probes.ts` call, inside the hunting process. */
 export const probes = {
   /** Ids of the mistakes that would have changed something. */
   met: new Set<string>(),
