@@ -239,9 +239,12 @@ function feedUnacknowledging(raft: RaftState, progress: Progress, rpc: AppendEnt
 
 // ---------------------------------------------------------------------------------------------------------------- follower
 
-/** F2 AE.1: a leader of an older term is refused, and learns the current term from the reply. */
+/**
+ * F2 AE.1: a leader of an older term is refused, and learns the current term from the reply. The reply confirms no round: the sender may have restarted and
+ * lead the current term by now, with rounds that it counts anew.
+ */
 export function refuseStaleAppend(raft: RaftState, rpc: AppendEntries): void {
-  sendAppendReply(raft, rpc, false, 0);
+  sendAppendReply(raft, { ...rpc, round: 0 }, false, 0);
 }
 
 /** Handles an AppendEntries of this term: F2 AE.2 to F2 AE.5 in the paper's order. */
@@ -390,7 +393,7 @@ function sendAppendReply(
     lastIndex: log.lastIndex,
     promise: promisedTime(raft.config),
   };
-  if (rpc.term === raft.currentTerm && rpc.round > raft.echoedRound) raft.echoedRound = rpc.round;
+  if (rpc.round > raft.echoedRound) raft.echoedRound = rpc.round;
   if (message.matchIndex > raft.durableIndex) hold(raft, message);
   else send(raft, message);
 }
