@@ -52,6 +52,7 @@ function noteHighWater(raft: RaftState): void {
 export function truncateLog(raft: RaftState, index: Index): void {
   raft.log.truncateFrom(index);
   raft.truncatedFrom = index;
+  raft.compactedBytes = Math.min(raft.compactedBytes, raft.log.bytes);
   popConfigurations(raft, index);
   capDurable(raft, index - 1);
   event(raft, { type: 'Truncated', fromIndex: index });
