@@ -21,6 +21,44 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   '47b579eb83': 'A sentence for people names another place.',
   c9752f891f: 'Frames are the same, whether they are encoded once or for each follower.',
   dcabb16477: 'Stores return no more bytes than asked for.',
+  ed726833be: 'A quorum is counted over the voters, so a vote that is listed twice counts once.',
+  '703eafa1a8':
+    'Reads get an index only after the first commit of the term, so at that commit none has one.',
+  '48ab5b56f6': 'Members compare no digests of the core.',
+  ca80395c2e: 'A joint configuration always has outgoing voters, so the default is never used.',
+  '5e7ff0a9aa':
+    'A first term that begins at the base instead of after it gives the same answers: nothing is dropped from the base on, and only ends of terms are looked up.',
+  'f996495bd4-3': 'The only caller sends chunks at once, which sets the same flag.',
+  '97f6f7dcfd': 'An equal round is replaced by itself.',
+  baa7119876: 'The function tests again whether the removal is committed.',
+  '6aaa32d72d':
+    'Values that arrive were decoded before, and the codec throws no other errors for them.',
+  '931e7cf796': 'The only caller has returned before if a snapshot is being taken.',
+  '6ecb1138a4':
+    'The digest of the sessions is negated on every member alike, and is compared only between members of one version.',
+  '29dd337333': 'Only a tracer is told.',
+  '72bba8c861': 'A sentence for people has another beginning.',
+  e3f5d7f9c3: 'The member stops in both cases; only the sentence for people differs.',
+  '71865f61bd':
+    'A range that is full to the byte gets one more row, and readers take as many as they need.',
+  '3ac414a51b': 'A deadline that is never reached lies behind all others.',
+  b88fda6b57: 'An estimate of memory differs for values of one length.',
+  '9e099e43cc': 'Encoded values say their own length, so none is the beginning of another.',
+  '1f4d0a4c8f':
+    'Any start that differs from the share begins the loop, and a share of 1 has returned before.',
+  '5ecece9cc2': 'An array grows when its places are set.',
+  '9dfa7873ab': 'Only a hash with 32 leading zeros gets here: one element in four billion.',
+  '5350503a2c': 'No register reaches either rank before 10^14 elements.',
+  '2632937677':
+    'An own snapshot contains only entries that were appended or installed before, which have ended the repair.',
+  c2305b07a2: 'A sentence for people names an empty range too.',
+  '2ad36a5990': 'The queue is copied more often, with the same contents.',
+  b06502ff49: 'Aborted calls are swept sooner.',
+  e81b7e35f4: 'Every client begins with the first address instead of a random one.',
+  '91376aa097': 'A client without calls wakes up once for nothing.',
+  '44f2632b17': 'A sentence for people leaves out that a member is silent.',
+  '25ab07ac61':
+    'Followers that get one array of entries get them at one index, and messages without entries are not shared.',
 };
 
 export const isHarmless = ({ id, file }: { readonly id: string; readonly file: string }): boolean =>
