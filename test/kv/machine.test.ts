@@ -17,8 +17,8 @@ import {
   scan,
 } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
+import { show, Twin, withoutReasons } from '../../sim/src/properties/kv-twin.ts';
 import { command, key, MALFORMED, space } from './commands.ts';
-import { show, Twin } from './twin.ts';
 
 const at = (index: number, time = 0) => ({ index, time, sessionId: 0 });
 
@@ -74,13 +74,6 @@ function restored(chunks: readonly unknown[]): KvMachine {
   machine.apply(put('old', 'state', 'must go', { ttl: 1 }), at(1));
   machine.restore(chunks.map((chunk) => decodeOrThrow(encode(chunk))));
   return machine;
-}
-
-/** They are for people. */
-function withoutReasons(answer: KvResult): KvResult {
-  if (answer.status === 'refused') return { ...answer, reason: '' };
-  if (answer.status !== 'done') return answer;
-  return { ...answer, results: answer.results.map(withoutReasons) };
 }
 
 const digestText = (m: KvMachine) => JSON.stringify(m.digest());

@@ -16,7 +16,7 @@ import {
   watch,
 } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
-import { ringAfter } from './ring-twin.ts';
+import { ringAfter } from '../../sim/src/properties/ring-twin.ts';
 
 class Rings {
   readonly machine = new KvMachine();

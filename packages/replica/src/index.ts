@@ -11,7 +11,7 @@ export {
 } from './capture.ts';
 export { ClusterTime } from './cluster-time.ts';
 export { describeCommand } from './describe.ts';
-export { CLOSE_SESSION, COMMAND, decodeEnvelope, OPEN_SESSION, TICK } from './envelope.ts';
+export { BATCH, CLOSE_SESSION, COMMAND, decodeEnvelope, OPEN_SESSION, TICK } from './envelope.ts';
 export type { FoundingStatus, Meet } from './founding.ts';
 export { type About, aboutOldMember, type KnownPeers, type ProcessFacts } from './known-peers.ts';
 export { HIGHEST_LEVEL } from './levels.ts';

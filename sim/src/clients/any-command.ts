@@ -1,6 +1,6 @@
 /**
- * Any command or query of the key-value store, on a few keys of its own, which change their types. No model judges the answers: all members must give the same ones,
- * from states in memory and on disk, and must come to the same state.
+ * Any command or query of the key-value store, on a few keys of its own, which change their types. All members must give the
+ * answers of a twin (S28), from states in memory and on disk, and must come to the same state.
  */
 import * as kv from 'seedraft/kv';
 import {
@@ -17,7 +17,7 @@ import type { Stream } from '../time/random.ts';
 /** Several, so that namespaces come and go while others are used. */
 const NAMESPACES = ['any', 'any more', ''];
 /** Some begin with another one, and UTF-8 needs more bytes from U+0080 and from U+0800 on. */
-const KEYS = ['', 'a', 'ab', 'a\0', '\u0080', '\u0800', 'b', 'counter'];
+const KEYS = ['', 'a', 'ab', 'a\0', '\u0080', '\u0800a', 'b', 'counter'];
 /** With so many names of one key, answers reach the limit of the simulated machine. */
 const REPEATED = 40;
 
@@ -26,10 +26,15 @@ type Step = Exclude<KvCommand, readonly ['transact', ...unknown[]]>;
 class Some {
   readonly #stream: Stream;
   readonly #bytes: number;
+  /** Most commands of one transaction meet on two keys. */
+  readonly #namespace: string;
+  readonly #keys: readonly string[];
 
   constructor(stream: Stream, bytes: number) {
     this.#stream = stream;
     this.#bytes = bytes;
+    this.#namespace = this.of(NAMESPACES);
+    this.#keys = [this.of(KEYS), this.of(KEYS)];
   }
 
   of<T>(from: readonly T[]): T {
@@ -41,11 +46,15 @@ class Some {
   }
 
   get namespace(): string {
-    return this.of(NAMESPACES);
+    return this.#strays ? this.of(NAMESPACES) : this.#namespace;
   }
 
   get key(): string {
-    return this.of(KEYS);
+    return this.of(this.#strays ? KEYS : this.#keys);
+  }
+
+  get #strays(): boolean {
+    return this.#stream.chance(150_000);
   }
 
   get keys(): string[] {
@@ -86,47 +95,83 @@ class Some {
   }
 }
 
-const QUERIES: readonly ((some: Some) => KvQuery)[] = [
-  (some) => kv.get(some.namespace, some.key),
-  (some) => kv.getMany(some.namespace, some.keys),
-  (some) => kv.exists(some.namespace, some.keys),
-  (some) => kv.describe(some.namespace, some.key),
-  (some) => kv.scan(some.namespace, some.key, some.limit, some.of([null, some.key])),
-  (some) => kv.scan(some.namespace, '', some.limit),
-  (some) => kv.scan('default', 'k', some.limit),
-  (some) => kv.keys(some.namespace, some.of([0, 0x8000_0000]), some.limit),
-  (some) => kv.count(some.namespace),
-  (some) => kv.ring(some.namespace, some.key),
-  (some) => kv.hllCount(some.namespace, some.keys),
-  (some) => kv.bloomHas(some.namespace, some.key, some.elements),
-  (some) => kv.bloomInfo(some.namespace, some.key),
-];
+type Maker<T> = (some: Some) => T;
 
-const WRITES: readonly ((some: Some) => Step)[] = [
-  (some) => kv.put(some.namespace, some.key, some.value, { anyType: true, previous: true }),
-  (some) => kv.put(some.namespace, some.key, some.value, { keepTtl: true, ifPresent: true }),
-  (some) => kv.put(some.namespace, some.key, some.value, { ttl: some.ttl, ifAbsent: true }),
-  (some) => kv.cas(some.namespace, some.key, ['absent'], some.value, { ttl: some.ttl }),
-  (some) => kv.cas(some.namespace, some.key, ['value', some.value], some.value),
-  (some) => kv.cas(some.namespace, some.key, ['revision', 1], some.value),
-  (some) => kv.remove(some.namespace, some.key, { valueOnly: some.of([true, false]) }),
-  (some) => kv.removeMany(some.namespace, some.keys),
-  (some) => kv.flush(some.namespace),
-  (some) => kv.increment(some.namespace, some.key, some.of([1, -1, '9223372036854775807'])),
-  (some) => kv.append(some.namespace, some.key, some.of([some.text, new Uint8Array(3)])),
-  (some) => kv.expire(some.namespace, some.key, some.ttl),
-  (some) => kv.expire(some.namespace, some.key, some.ttl, some.of(['unset', 'set'])),
-  (some) => kv.expire(some.namespace, some.key, some.ttl, some.of(['later', 'earlier'])),
-  (some) => kv.persist(some.namespace, some.key),
-  (some) => kv.ringSize(some.namespace, some.key, 16, some.of(['continuous', 'minimal'])),
-  (some) => kv.ringAdd(some.namespace, some.key, some.key),
-  (some) => kv.ringRemove(some.namespace, some.key, some.key),
-  (some) => kv.hllAdd(some.namespace, some.key, some.elements),
-  (some) => kv.hllMerge(some.namespace, some.key, some.keys),
-  (some) => kv.bloomReserve(some.namespace, some.key, some.bloom),
-  (some) => kv.bloomAdd(some.namespace, some.key, some.elements),
-  (some) => kv.bloomMerge(some.namespace, some.key, some.keys),
-];
+/** Commands that belong to one type of value. */
+interface Family {
+  readonly queries: readonly Maker<KvQuery>[];
+  readonly writes: readonly Maker<Step>[];
+}
+
+const ANY_TYPE: Family = {
+  queries: [
+    (some) => kv.exists(some.namespace, some.keys),
+    (some) => kv.describe(some.namespace, some.key),
+    (some) => kv.scan(some.namespace, some.key, some.limit, some.of([null, some.key])),
+    (some) => kv.scan(some.namespace, '', some.limit),
+    (some) => kv.scan('default', 'k', some.limit),
+    (some) => kv.keys(some.namespace, some.of([0, 0x8000_0000]), some.limit),
+    (some) => kv.count(some.namespace),
+  ],
+  writes: [
+    (some) => kv.remove(some.namespace, some.key, { valueOnly: some.of([true, false]) }),
+    (some) => kv.removeMany(some.namespace, some.keys),
+    (some) => kv.flush(some.namespace),
+    (some) => kv.expire(some.namespace, some.key, some.ttl),
+    (some) => kv.expire(some.namespace, some.key, some.ttl, some.of(['unset', 'set'])),
+    (some) => kv.expire(some.namespace, some.key, some.ttl, some.of(['later', 'earlier'])),
+    (some) => kv.persist(some.namespace, some.key),
+  ],
+};
+
+const VALUES: Family = {
+  queries: [
+    (some) => kv.get(some.namespace, some.key),
+    (some) => kv.getMany(some.namespace, some.keys),
+  ],
+  writes: [
+    (some) => kv.put(some.namespace, some.key, some.value, { anyType: true, previous: true }),
+    (some) => kv.put(some.namespace, some.key, some.value, { anyType: true, ttl: some.ttl }),
+    (some) => kv.put(some.namespace, some.key, some.value, { keepTtl: true, ifPresent: true }),
+    (some) => kv.put(some.namespace, some.key, some.value, { ttl: some.ttl, ifAbsent: true }),
+    (some) => kv.cas(some.namespace, some.key, ['absent'], some.value, { ttl: some.ttl }),
+    (some) => kv.cas(some.namespace, some.key, ['value', some.value], some.value),
+    (some) => kv.cas(some.namespace, some.key, ['revision', 1], some.value),
+    (some) => kv.increment(some.namespace, some.key, some.of([1, -1, '9223372036854775807'])),
+    (some) => kv.append(some.namespace, some.key, some.of([some.text, new Uint8Array(3)])),
+  ],
+};
+
+const RINGS: Family = {
+  queries: [(some) => kv.ring(some.namespace, some.key)],
+  writes: [
+    (some) => kv.ringSize(some.namespace, some.key, 16, some.of(['continuous', 'minimal'])),
+    (some) => kv.ringAdd(some.namespace, some.key, some.key),
+    (some) => kv.ringRemove(some.namespace, some.key, some.key),
+  ],
+};
+
+const COUNTERS: Family = {
+  queries: [(some) => kv.hllCount(some.namespace, some.keys)],
+  writes: [
+    (some) => kv.hllAdd(some.namespace, some.key, some.elements),
+    (some) => kv.hllMerge(some.namespace, some.key, some.keys),
+  ],
+};
+
+const FILTERS: Family = {
+  queries: [
+    (some) => kv.bloomHas(some.namespace, some.key, some.elements),
+    (some) => kv.bloomInfo(some.namespace, some.key),
+  ],
+  writes: [
+    (some) => kv.bloomReserve(some.namespace, some.key, some.bloom),
+    (some) => kv.bloomAdd(some.namespace, some.key, some.elements),
+    (some) => kv.bloomMerge(some.namespace, some.key, some.keys),
+  ],
+};
+
+const FAMILIES = [VALUES, VALUES, VALUES, RINGS, COUNTERS, FILTERS];
 
 /** Commands that are nearly right, each in another way. */
 const MALFORMED: readonly unknown[] = [
@@ -175,15 +220,20 @@ const MALFORMED: readonly unknown[] = [
 /** `bytes`: the usual size of a value. */
 export function anyQuery(stream: Stream, bytes: number): KvQuery {
   const some = new Some(stream, bytes);
-  return some.of(QUERIES)(some);
+  return some.of(some.of([ANY_TYPE, some.of(FAMILIES)]).queries)(some);
 }
 
-/** Some are transactions, whose queries see the writes before them. */
+/** Half are transactions, whose commands build on each other: they keep to one type, and some begin with keys of their own. */
 export function anyCommand(stream: Stream, bytes: number): KvCommand {
   const some = new Some(stream, bytes);
-  const step = (): Step => some.of(some.of([WRITES, WRITES, QUERIES]))(some);
-  if (!stream.chance(300_000)) return step();
-  return ['transact', [], some.list(6, step)];
+  const family = some.of(FAMILIES);
+  const step = (): Step => {
+    const { writes, queries } = some.of([family, family, ANY_TYPE]);
+    return some.of<Maker<Step>>(some.of([writes, writes, queries]))(some);
+  };
+  if (stream.chance(500_000)) return step();
+  const clear = some.list(1, () => kv.removeMany(some.namespace, [some.key, some.key]));
+  return ['transact', [], [...clear, ...some.list(10, step)]];
 }
 
 export function malformedCommand(stream: Stream): unknown {

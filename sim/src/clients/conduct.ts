@@ -2,7 +2,8 @@
  * Rules for the engine of the production client, whatever happens to it: its limits hold (S22), it makes no useless work for members (S25), and it finds
  * those that answer (L2).
  */
-import { type Batching, verdictOn } from 'seedraft/client/engine';
+import { type Batching, type Call, verdictOn } from 'seedraft/client/engine';
+import { encode } from 'seedraft/codec';
 import type { ClientReply } from 'seedraft/replica';
 import type { RequestFrame } from 'seedraft/wire';
 import { type ClientOperation, Violation } from '../plan/observer.ts';
@@ -39,6 +40,7 @@ export class Conduct {
   /** Requests to each member in the current second without a useful answer. */
   readonly #vain = new Map<number, number>();
   #vainSince: Micros = Infinity;
+  readonly #lost = new Set<number>();
   readonly #refused = new Map<ClientOperation, number>();
 
   constructor(client: number, limits: Limits) {
@@ -81,12 +83,22 @@ export class Conduct {
     if (request.type !== 'Query' || request.mode !== 'stale') this.#counts(now, at.member);
   }
 
-  /** `size`: number of commands that share a request. */
-  groups(size: number): void {
-    const { maxCommands } = this.#limits.batching;
-    if (size > maxCommands) {
-      throw this.#broken('S22', `sends ${size} commands as one, above ${maxCommands}`);
+  /** The commands of these calls share a request. */
+  groups(calls: readonly Call[]): void {
+    if (calls.length <= 1) return;
+    const { maxCommands, maxBytes } = this.#limits.batching;
+    if (calls.length > maxCommands) {
+      throw this.#broken('S22', `sends ${calls.length} commands as one, above ${maxCommands}`);
     }
+    const { length } = encode(calls.map(({ ask }) => ('command' in ask ? ask.command : null)));
+    // The limit is rough: it counts a character as one byte.
+    if (length <= 3 * maxBytes) return;
+    throw this.#broken('S22', `sends ${length} bytes of commands as one, far above ${maxBytes}`);
+  }
+
+  /** A member has answered a request of this session by saying that it has expired. */
+  loses(sessionId: number): void {
+    this.#lost.add(sessionId);
   }
 
   /** `open`: the operations that use the session. */
@@ -118,7 +130,13 @@ export class Conduct {
   /** Members refuse commands of a session that has too many open. An empty batch, which keeps a session alive, needs no room. */
   #writes(now: Micros, request: Extract<RequestFrame['request'], { sequence: number }>): void {
     const { window, sessionTimeout } = this.#limits;
-    const { sequence, firstIncomplete } = request;
+    const { sessionId, sequence, firstIncomplete } = request;
+    if (this.#lost.has(sessionId)) {
+      throw this.#broken(
+        'S25',
+        `uses session ${sessionId}, although it was told that it has expired`,
+      );
+    }
     if (request.type === 'Command' || request.commands.length > 0) {
       this.#usedAt = now;
       if (sequence - firstIncomplete <= window) return;

@@ -217,6 +217,10 @@ export class ClientDriver implements Port {
       const isLatest = submission.operation?.member === connection.member;
       const operation = isLatest ? submission.operation : null;
       this.#conduct.answered(this.#world.now, request.type, operation, known);
+      const isLost = known.type === 'Refused' && known.code === 'SESSION_EXPIRED';
+      if (isLost && 'sequence' in request && this.#carriedBy(id, requestId).length > 0) {
+        this.#conduct.loses(request.sessionId);
+      }
       this.#receive(id, replyFrame(requestId, known));
     }
     this.turn();
@@ -319,10 +323,8 @@ export class ClientDriver implements Port {
     request: RequestFrame['request'],
   ): Asked | null {
     let first: Asked | null = null;
-    for (const asked of this.#asked) {
+    for (const asked of this.#carriedBy(id, requestId)) {
       const { unit } = asked.call;
-      const on = unit?.connection;
-      if (on?.id !== id || on.open.get(requestId) !== unit) continue;
       first ??= asked;
       asked.attempts += 1;
       const { operation } = asked;
@@ -333,10 +335,21 @@ export class ClientDriver implements Port {
       operation.trailing = unit!.calls.length - 1 - unit!.calls.indexOf(asked.call);
     }
     if (first !== null) {
-      this.#conduct.groups(first.call.unit!.calls.length);
+      this.#conduct.groups(first.call.unit!.calls);
       this.#forgetLeftOut(first.call.unit);
     }
     return first;
+  }
+
+  /** The operations for which the engine awaits the answer to this request. */
+  #carriedBy(connection: number, requestId: number): Asked[] {
+    const carried: Asked[] = [];
+    for (const asked of this.#asked) {
+      const { unit } = asked.call;
+      const on = unit?.connection;
+      if (on?.id === connection && on.open.get(requestId) === unit) carried.push(asked);
+    }
+    return carried;
   }
 
   /** After refusals a request goes under its old sequence without the writes that were given up: what happens to it does not happen to them. */

@@ -5,6 +5,7 @@
  */
 import type { Operation } from 'seedraft/check';
 import type { Ask } from 'seedraft/client/engine';
+import { encode } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 import {
   cas,
@@ -82,6 +83,11 @@ const SMALL_ENTRIES = 1_024;
 const TOO_LARGE = 20_000;
 /** Share (ppm) of operations that ask one member about itself, whether it runs or not. */
 const STATUS = 10_000;
+
+/** So few that clients reach the limit. Those that are judged ask for at most 30 values at a time. */
+export const ANSWER_BYTES = 20_000;
+/** What the store counts for an item besides its key and value. */
+const ITEM_BYTES = 64;
 
 const READ = { f: 'get', readOnly: true, mode: 'linearizable', isJudged: true } as const;
 
@@ -216,7 +222,7 @@ class KvWorkload implements ClientWorkload {
     }
   }
 
-  /** Of these, only the members compare the answers. */
+  /** Linearizability does not judge these: members compare their answers with each other and with a twin. */
   #any(): Intent {
     const { valueBytes } = this.#plan;
     if (this.#other.chance(100_000)) {
@@ -366,8 +372,13 @@ function outputOf(f: string, answer: unknown): unknown {
 
 function judgedByForm(f: 'any' | 'malformed', answer: KvResult): null {
   const isMalformed = answer.status === 'refused' && answer.code === 'BAD_COMMAND';
-  if (isMalformed === (f === 'malformed')) return null;
-  throw strange(f, isMalformed ? answer.reason : answer.status);
+  if (isMalformed !== (f === 'malformed')) {
+    throw strange(f, isMalformed ? answer.reason : answer.status);
+  }
+  const items = answer.status === 'items' ? answer.items.filter((item) => item !== null) : [];
+  const bytes = items.reduce((sum, { value }) => sum + ITEM_BYTES + encode(value).length, 0);
+  if (items.length <= 1 || bytes <= ANSWER_BYTES) return null;
+  throw new Violation('S22', `an answer has ${bytes} bytes of items, above ${ANSWER_BYTES}`);
 }
 
 export function pick<T>(from: readonly Weighted<T>[], stream: Stream): T | null {

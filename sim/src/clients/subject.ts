@@ -3,13 +3,13 @@ import type { StateMachine } from 'seedraft/replica';
 import { OwnMistake } from '../engine/ending.ts';
 import type { Plan } from '../plan/plan.ts';
 import { builtInSystem } from './built-in.ts';
-import { kvSubject, type Subject } from './kv-workload.ts';
+import { ANSWER_BYTES, kvSubject, type Subject } from './kv-workload.ts';
 import { onProbation } from './own-machine.ts';
 import type { OwnSystem } from './own-system.ts';
 import { ownSubject } from './own-workload.ts';
 
-/** So small that clients reach the limits. Those that are judged ask for at most 30 values at a time. */
-const SMALL: KvOptions = { answerBytes: 20_000, disk: { namespaces: 2, deadlines: 3 } };
+/** So small that clients reach the limits. */
+const SMALL: KvOptions = { answerBytes: ANSWER_BYTES, disk: { namespaces: 2, deadlines: 3 } };
 
 /**
  * The state machine of a plan, with its clients and its judge. `strange`: another state machine with the plan's workload, whose answers the built-in

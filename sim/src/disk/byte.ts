@@ -98,8 +98,8 @@ export class ByteDisk implements Disk, Engine {
     return this.#rows?.step ?? null;
   }
 
-  get rows(): RowStore | null {
-    return this.#rows?.store ?? null;
+  openRows(): RowStore | null {
+    return this.#rows?.open() ?? null;
   }
 
   get pending(): boolean {

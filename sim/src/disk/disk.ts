@@ -38,7 +38,7 @@ export type Recovery =
 
 export interface Disk extends Store {
   /** The rows of a state on disk; null unless the plan has members with one. */
-  readonly rows: RowStore | null;
+  openRows?(): RowStore | null;
   readonly rowStep: RowStep | null;
   /** Ends the process or the power supply: work in progress is lost, and unsynced data is kept, dropped or torn. */
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void;

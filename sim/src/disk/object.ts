@@ -89,8 +89,8 @@ class ObjectDisk implements Disk {
     return this.#rows?.step ?? null;
   }
 
-  get rows(): RowStore | null {
-    return this.#rows?.store ?? null;
+  openRows(): RowStore | null {
+    return this.#rows?.open() ?? null;
   }
 
   get pending(): boolean {

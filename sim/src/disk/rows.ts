@@ -209,7 +209,8 @@ export class SimulatedRows implements RowEngine {
     this.#table = writeBuffer === null ? new ObjectTable() : new LevelTable(host, writeBuffer);
   }
 
-  get store(): RowStore {
+  /** Once for each start: a store begins to free space at once. */
+  open(): RowStore {
     return new MemberRows(this, this.#host, this.#incarnation, CONTENTS);
   }
 

@@ -22,6 +22,16 @@ const MISTAKES = {
       voters.map(({ id }) => ({ type: 'remove', id })),
       'joint',
     ),
+  'remove the only voter': (voters) =>
+    voters.length === 1 ? change([{ type: 'remove', id: voters[0].id }]) : undefined,
+  'demote and remove a voter at once': ([{ id }]) =>
+    change(
+      [
+        { type: 'demote', id },
+        { type: 'remove', id },
+      ],
+      'joint',
+    ),
   'turn a voter into a learner by an update': ([first]) =>
     change([{ type: 'update', member: { ...first, role: 'learner' } }]),
   'move a member to another data directory': ([first]) =>

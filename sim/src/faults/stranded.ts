@@ -7,6 +7,7 @@ import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
+import { duration } from '../time/units.ts';
 import { defineFault } from './define.ts';
 import { planJointChange } from './joint-change.ts';
 import { resolveOne } from './target.ts';
@@ -26,17 +27,21 @@ export const stranded = defineFault({
     with: z.enum(POSSESSIONS).default('entries'),
     /** Number of entries. */
     count: z.int().min(1).max(1_000).default(50),
+    /** The leader's disk does nothing for so long, so that its entries may be overwritten while they are being written. */
+    stall: duration().default(0),
   }),
   subject: 'with',
   variants: POSSESSIONS,
   window: [400_000, 4_000_000],
   draw(draw, variant = draw.pick('variant', POSSESSIONS)) {
     const possession = POSSESSIONS.find((one) => one === variant)!;
-    return { with: possession, count: draw.pick('count', [5, 20, 100]) };
+    const stall = possession === 'term' ? 0 : draw.pick('stall', [0, 0, 2_000_000, 4_500_000]);
+    return { with: possession, count: draw.pick('count', [5, 20, 100]), stall };
   },
   inject(world: RaftFaultWorld, parameters, draw) {
     const leader = world.leader();
     if (leader === null || world.current.length < 2) return null;
+    if (parameters.stall > 0) world.disk(leader.id, { kind: 'stall', duration: parameters.stall });
     const classes = [`stranded:${parameters.with}`];
     const injected =
       parameters.with === 'change'

@@ -11,6 +11,7 @@ import type {
   MemberId,
   Message,
   Raft,
+  RaftConfig,
   SnapshotMetadata,
 } from 'seedraft/core';
 import type {
@@ -35,6 +36,8 @@ export interface MemberView {
   readonly machine?: StateMachine | null;
   /** = replica.raft */
   readonly raft: Raft | null;
+  /** Raft's settings in its latest boot. Default: those of the plan. */
+  readonly settings?: RaftConfig;
   readonly status: 'up' | 'down' | 'paused' | 'gone';
   /** Whether its disk was damaged between its previous and its latest boot. */
   readonly metDamage: boolean;
@@ -134,7 +137,7 @@ export interface Observer {
   onEnd?(): void;
 }
 
-/** Thrown by a rule, and ends the run. `rule` is S1..S22 or L1..L7; `sentence` describes the observation with members, terms and indexes. */
+/** Thrown by a rule, and ends the run. `rule` is S1..S28 or L1..L7; `sentence` describes the observation with members, terms and indexes. */
 export class Violation extends Error {
   readonly rule: string;
   constructor(rule: string, sentence: string) {

@@ -26,9 +26,9 @@ export function everySetting({ raft, mixed }: Settings): readonly RaftConfig[] {
   return mixed === undefined ? [raft] : mixed.map((own) => over(raft, own).raft);
 }
 
-/** Whether the software is upgraded or downgraded during the run. */
-export function mixesVersions({ mixed }: Settings): boolean {
-  return mixed?.some(({ level }) => level !== undefined && level < HIGHEST_LEVEL) ?? false;
+/** Whether members tell each other their versions. Otherwise the cluster stays at feature level 1. */
+export function hasVersions({ mixed }: Settings): boolean {
+  return mixed?.some(({ level }) => level !== undefined) ?? false;
 }
 
 export function longestTimeout(plan: Settings): number {

@@ -29,13 +29,16 @@ import { Bounds } from './s22-bounds.ts';
 import { AnswersAreTrue } from './s23-answers-are-true.ts';
 import { ExpiredGoes } from './s24-expired-goes.ts';
 import { NoIdleWork } from './s25-no-idle-work.ts';
+import { FairElections } from './s26-fair-elections.ts';
+import { ReasonsHold } from './s27-reasons-hold.ts';
+import { StoreFollowsTwin } from './s28-store-follows-twin.ts';
 
 interface RuleClass {
   readonly definition: RuleDefinition;
   new (ledger: Ledger): Rule & Hooks;
 }
 
-/** S1..S25. */
+/** S1..S28. */
 export const RULES: readonly RuleClass[] = [
   ElectionSafety,
   LeaderAppendOnly,
@@ -62,4 +65,7 @@ export const RULES: readonly RuleClass[] = [
   AnswersAreTrue,
   ExpiredGoes,
   NoIdleWork,
+  FairElections,
+  ReasonsHold,
+  StoreFollowsTwin,
 ];

@@ -10,10 +10,18 @@ interface Office {
   /** The latest round, and the step in which it began. */
   round: number;
   began: number;
+  /** The step in which it was first seen to lead. */
+  readonly first: number;
   /** By member: the highest round that it answered. */
   readonly answered: number[];
   /** By read: the first round that can confirm it. */
   readonly reads: Map<string, number>;
+  /** Reads without an answer, with the number of their copies. */
+  readonly open: Map<string, number>;
+  /** Those of them that arrived after the first commit of the term, oldest first. */
+  readonly ready: Set<string>;
+  /** It has told a follower to campaign, which overrides all promises. */
+  hasHandedOver: boolean;
 }
 
 export class Rounds {
@@ -31,15 +39,54 @@ export class Rounds {
     office.began = this.#step;
   }
 
-  answered(leader: MemberId, term: Term, by: MemberId, round: number): void {
+  /** False: it had answered this round before. */
+  answered(leader: MemberId, term: Term, by: MemberId, round: number): boolean {
     const { answered } = this.#office(leader, term);
-    if (round > (answered[by] ?? 0)) answered[by] = round;
+    if (round <= (answered[by] ?? 0)) return false;
+    answered[by] = round;
+    return true;
+  }
+
+  handedOver(leader: MemberId, term: Term): void {
+    this.#office(leader, term).hasHandedOver = true;
+  }
+
+  hasHandedOver(leader: MemberId, term: Term): boolean {
+    return this.#office(leader, term).hasHandedOver;
+  }
+
+  /** Whether a round other than the first began in this step, while no read waits. */
+  beginsIdly(leader: MemberId, term: Term): boolean {
+    const { began, first, open } = this.#office(leader, term);
+    return began === this.#step && first !== began && open.size === 0;
+  }
+
+  /** Whether the only read that waits has begun no round in this step. */
+  waitsIdly(leader: MemberId, term: Term, read: string): boolean {
+    const { began, open, ready } = this.#office(leader, term);
+    return began !== this.#step && open.size === 1 && open.get(read) === 1 && ready.has(read);
+  }
+
+  /** The oldest read that waits for nothing but a round. */
+  oldest(leader: MemberId, term: Term): string | undefined {
+    return this.#office(leader, term).ready.values().next().value;
+  }
+
+  ended(leader: MemberId, term: Term, read: string): void {
+    const { open, ready } = this.#office(leader, term);
+    const copies = open.get(read) ?? 0;
+    if (copies > 1) open.set(read, copies - 1);
+    else open.delete(read);
+    ready.delete(read);
   }
 
   /** Called after the messages of the step: the read may have begun a round. A request that is repeated counts from its first copy. */
-  asked(leader: MemberId, term: Term, read: string): void {
-    const { round, began, reads } = this.#office(leader, term);
-    if (!reads.has(read)) reads.set(read, began === this.#step ? round : round + 1);
+  asked(leader: MemberId, term: Term, read: string, hasCommitted: boolean): void {
+    const { round, began, reads, open, ready } = this.#office(leader, term);
+    open.set(read, (open.get(read) ?? 0) + 1);
+    if (reads.has(read)) return;
+    reads.set(read, began === this.#step ? round : round + 1);
+    if (hasCommitted) ready.add(read);
   }
 
   /** Whether a member has confirmed the leader since the read arrived; null: the read is not known. */
@@ -53,7 +100,10 @@ export class Rounds {
   #office(leader: MemberId, term: Term): Office {
     const known = this.#offices[leader];
     if (known?.term === term) return known;
-    const office: Office = { term, round: 0, began: -1, answered: [], reads: new Map() };
+    const office: Office = {
+      ...{ term, round: 0, began: -1, first: this.#step, answered: [], hasHandedOver: false },
+      ...{ reads: new Map(), open: new Map(), ready: new Set() },
+    };
     this.#offices[leader] = office;
     return office;
   }

@@ -7,7 +7,7 @@
  * A member that forgets a commit applies entries twice, and one that purges entries without a snapshot cannot help a follower any more. Counted:
  * steps in which commitIndex moved.
  */
-import type { Entry, SnapshotMetadata } from 'seedraft/core';
+import type { Compact, Entry, Index, SnapshotMetadata } from 'seedraft/core';
 import { Violation } from '../plan/observer.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -17,17 +17,19 @@ export class IndexesInOrder extends Rule implements Hooks {
     id: 'S8',
     name: 'Indexes in order',
     definition:
-      'commitIndex and lastApplied never go back, entries are applied in order, and purged <= snapshot <= applied <= commit <= last. No member counts on entries that it has let its disk delete.',
+      'commitIndex and lastApplied never go back, nor does the durable index while the log stays, entries are applied in order, and purged <= snapshot <= applied <= commit <= last. No member counts on entries that it has let its disk delete.',
     antecedent: 'steps in which commitIndex moved',
     catches: ['M11', 'M15', 'COMPACT-AHEAD'],
   };
   readonly #lastApplied: number[] = [];
+  readonly #durable: Index[] = [];
   /** First index of its log when everything before it could last be read. */
   readonly #firstIndex: number[] = [];
 
   onBoot(shadow: MemberShadow): void {
     this.#lastApplied[shadow.id] = 0;
     this.#firstIndex[shadow.id] = 1;
+    this.#durable[shadow.id] = 0;
   }
 
   onStep(step: Step): void {
@@ -44,6 +46,8 @@ export class IndexesInOrder extends Rule implements Hooks {
       if (lastApplied > commit) fail(shadow, `lastApplied ${lastApplied} above commit ${commit}`);
       this.#lastApplied[shadow.id] = lastApplied;
     }
+    this.#checkDurable(step);
+    if (step.message.type === 'Compact') this.#checkStored(step, step.message);
     const { lastIndex, firstIndex } = log;
     if (commit > lastIndex) fail(shadow, `commitIndex ${commit} above its last index ${lastIndex}`);
     const covered = snapshot === null ? 0 : snapshot.lastIncludedIndex;
@@ -54,6 +58,24 @@ export class IndexesInOrder extends Rule implements Hooks {
     } else if (step.member.diskFaults === 'none' || firstIndex > this.#firstIndex[shadow.id]!) {
       fail(shadow, `its log purged up to ${firstIndex - 1}, but its snapshot ends at ${covered}`);
     }
+  }
+
+  /** Otherwise committed entries would wait for a write that is long done. */
+  #checkDurable({ shadow, raft, effects }: Step): void {
+    const before = this.#durable[shadow.id]!;
+    const { durableIndex } = raft;
+    this.#durable[shadow.id] = durableIndex;
+    if (durableIndex >= before) return;
+    const { persist } = effects;
+    if (persist !== null && (persist.truncateFrom > 0 || persist.snapshot !== null)) return;
+    fail(shadow, `its durable index from ${before} back to ${durableIndex}, with the same log`);
+  }
+
+  /** A member that fails to read entries stops counting on its disk, and sends snapshots instead. */
+  #checkStored({ shadow, member, raft }: Step, { storedFrom, snapshot }: Compact): void {
+    if (storedFrom !== 0 || !this.ledger.world.plan.snapshot.storedBytes) return;
+    if (member.diskFaults !== 'none' || snapshot.id !== raft.snapshot?.id) return;
+    fail(shadow, 'given up the log on its disk, which has no fault');
   }
 
   onApply(shadow: MemberShadow, entry: Entry): void {

@@ -7,7 +7,7 @@
  * appended by a leader that change the voters.
  */
 import type { Entry, Persist, Raft } from 'seedraft/core';
-import { isSameConfiguration, quorumsIntersect, sameVoters } from './quorum.ts';
+import { incomingVoters, isSameConfiguration, quorumsIntersect, sameVoters } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { ConfigurationAt, MemberShadow } from './shadow.ts';
 
@@ -16,7 +16,7 @@ export class ConfigurationSafety extends Rule implements Hooks {
     id: 'S14',
     name: 'Configuration safety',
     definition:
-      'One uncommitted configuration change at a time, each configuration overlaps its predecessor in every quorum, single-server changes come after a commit in the own term, and the latest configuration in the log is in force.',
+      'One uncommitted configuration change at a time, each configuration overlaps its predecessor in every quorum, single-server changes come after a commit in the own term, the latest configuration in the log is in force, and only an operator promotes a member that was demoted for good.',
     antecedent: 'configuration entries appended by a leader that change who votes',
     catches: ['M19', 'M20', 'M21', 'HALF-FORGOTTEN'],
   };
@@ -70,6 +70,14 @@ export class ConfigurationSafety extends Rule implements Hooks {
     }
     if (sameVoters(previous.configuration, next)) return;
     this.checks += 1;
+    const promoted = previous.configuration.members.find(
+      ({ id, demoted }) => demoted && incomingVoters(next).includes(id),
+    );
+    if (promoted !== undefined && step.message.type !== 'ChangeMembership') {
+      throw this.violation(
+        `${who}, which promotes ${promoted.name}, although it was demoted for good`,
+      );
+    }
     if (!quorumsIntersect(previous.configuration, next)) {
       throw this.violation(
         `${who}, ${ledger.describe(next)}, which can decide without any member of a quorum of its predecessor at ${previous.index}, ${ledger.describe(previous.configuration)}`,

@@ -5,11 +5,12 @@
  * The order of events is that of true time, which only a simulator knows; a read begins when its client invokes it. The rule applies to both
  * read modes, ReadIndex and lease. In plans whose clocks exceed the drift bound of leases (`beyondDriftBound`), only lease reads are skipped.
  * A lease relies on promises of followers to vote for nobody else. A vote that breaks one is reported even if no read needed it. Without a lease, a
- * quorum must have confirmed the leader since the read arrived, even if nobody else led.
+ * quorum must have confirmed the leader since the read arrived, even if nobody else led. A round that no read needs, and a read that waits
+ * longer than for its round, only cost time, so no other rule would notice them.
  * Counted: reads served within two longest election timeouts of a change of leader, after something had been acknowledged.
  */
 
-import type { Index, Message, PeerMessage, Term } from 'seedraft/core';
+import type { AppendEntriesReply, Index, Message, PeerMessage, Term } from 'seedraft/core';
 import type { ReadMode } from 'seedraft/replica';
 import type { ClientOperation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
@@ -25,7 +26,7 @@ export class LinearizableReads extends Rule implements Hooks {
     id: 'S16',
     name: 'Linearizable reads in true time',
     definition:
-      'A linearizable read (ReadIndex, or lease within the drift bound) is served from a state that contains every commit acknowledged to any client before the read began, a leader serves one without a lease only after a quorum has confirmed it, and no member votes while it has promised its leader not to.',
+      'A linearizable read (ReadIndex, or lease within the drift bound) is served from a state that contains every commit acknowledged to any client before the read began, a leader serves one only under the promises of a quorum or after a quorum has confirmed it, then at once, and begins a round for a read that waits and for nothing else, a follower confirms only rounds that it got in this term, and no member votes while it has promised its leader not to.',
     antecedent: 'reads served within two election timeouts of a leader change',
     catches: [
       'M14',
@@ -41,15 +42,28 @@ export class LinearizableReads extends Rule implements Hooks {
       'LEASE-SETTINGS',
       'LEASE-RECALL',
       'LEASE-ALARM',
+      'ROUND-GOES-BACK',
+      'ROUND-OF-OLD-TERM',
     ],
   };
-  readonly sends = ['AppendEntries', 'AppendEntriesReply', 'ReadIndexReply'] as const;
-  readonly receives = ['AppendEntries', 'AppendEntriesReply', 'InstallSnapshotReply'] as const;
+  readonly sends = ['AppendEntries', 'AppendEntriesReply', 'ReadIndexReply', 'TimeoutNow'] as const;
+  readonly receives = [
+    'AppendEntries',
+    'InstallSnapshot',
+    'AppendEntriesReply',
+    'InstallSnapshotReply',
+  ] as const;
   readonly #rounds = new Rounds();
+  /** In this step a leader has heard an answer to a later round. */
+  #isAnswerNews = false;
+  /** Reads that a leader has answered in this step. */
+  readonly #ended: string[] = [];
   readonly #hasLeases: boolean;
   readonly #recent: Micros;
   /** By member: when it last heard the leader of which term, and until when it has promised to vote for nobody else. */
   readonly #heard: ({ readonly at: Micros; readonly term: Term } | undefined)[] = [];
+  /** By member: the highest round that the leader of its newest term has sent it. */
+  readonly #got: { term: Term; round: number }[] = [];
   readonly #promisedUntil: Micros[] = [];
   /** By operation: the highest acknowledged index when it was invoked. */
   readonly #floors = new Map<number, Index>();
@@ -65,19 +79,27 @@ export class LinearizableReads extends Rule implements Hooks {
 
   onReceive({ shadow, raft, term }: Step, message: PeerMessage): void {
     if (message.term !== term) return;
-    if (message.type === 'AppendEntries') {
+    if (message.type === 'AppendEntries' || message.type === 'InstallSnapshot') {
+      const got = this.#got[shadow.id];
+      if (got?.term !== term) this.#got[shadow.id] = { term, round: message.round };
+      else if (message.round > got.round) got.round = message.round;
+      if (message.type === 'InstallSnapshot') return;
       if (message.from === raft.leader) this.#heard[shadow.id] = { at: this.ledger.now, term };
       // The answer may also end its office: that of a leader which is removed.
     } else if (shadow.role === 'leader' && 'round' in message) {
-      this.#rounds.answered(shadow.id, term, message.from, message.round);
+      this.#isAnswerNews = this.#rounds.answered(shadow.id, term, message.from, message.round);
     }
   }
 
   onSend(step: Step, message: PeerMessage): void {
     const { id } = step.shadow;
+    if (message.type === 'AppendEntriesReply') this.#judgeEcho(step.shadow, message);
     if (message.type === 'AppendEntries') this.#rounds.sent(id, message.term, message.round);
+    else if (message.type === 'TimeoutNow') this.#rounds.handedOver(id, message.term);
     else if (message.type === 'ReadIndexReply') {
-      if (message.refusal === null) this.#judgeRounds(step, `${message.to}:${message.id}`);
+      const read = `${message.to}:${message.id}`;
+      if (message.refusal === null) this.#judgeRounds(step, read);
+      if (step.role === 'leader') this.#ended.push(read);
     } else if (message.type === 'AppendEntriesReply' && this.#hasLeases && message.promise > 0) {
       const heard = this.#heard[id];
       // The leader of an older term steps down when it gets the answer.
@@ -87,16 +109,68 @@ export class LinearizableReads extends Rule implements Hooks {
     }
   }
 
+  /** A leader counts its rounds anew after a restart, so the number of an older term may be one that is yet to come. */
+  #judgeEcho({ id, name }: MemberShadow, { term, round, to }: AppendEntriesReply): void {
+    const got = this.#got[id];
+    if (round === 0 || (got?.term === term && round <= got.round)) return;
+    throw this.violation(
+      `${name} confirms round ${round} of term ${term} to ${this.ledger.name(to)}, but has got no such round in this term`,
+    );
+  }
+
   onStep(step: Step): void {
-    const { message, role, term, shadow } = step;
-    if (role === 'leader' || shadow.role === 'leader') {
-      const read = readOf(message);
-      if (read !== null) this.#rounds.asked(shadow.id, term, read);
-      for (const { type, id, result } of step.effects.replies) {
-        if (type === 'ReadReply' && result.outcome === 'ready') this.#judgeRounds(step, `${id}`);
-      }
-    }
+    if (step.role === 'leader' || step.shadow.role === 'leader') this.#onLeader(step);
+    this.#isAnswerNews = false;
     this.#rounds.endStep();
+  }
+
+  #onLeader(step: Step): void {
+    const { message, term, shadow, effects } = step;
+    const rounds = this.#rounds;
+    const read = readOf(message);
+    if (read !== null) {
+      rounds.asked(shadow.id, term, read, shadow.claimed.termAt(shadow.commit) === term);
+    }
+    const isAlone = read !== null && rounds.waitsIdly(shadow.id, term, read);
+    // A leader without followers sends its rounds to nobody, until it appends a configuration.
+    const isUsual = message.type === 'Tick' || effects.persist !== null;
+    if (!isUsual && rounds.beginsIdly(shadow.id, term)) {
+      throw this.violation(`${shadow.name} begins a round in term ${term} that no read waits for`);
+    }
+    for (const { type, id, result } of effects.replies) {
+      if (type !== 'ReadReply') continue;
+      this.#ended.push(`${id}`);
+      if (result.outcome === 'ready' && !this.#isLeased(step, id)) this.#judgeRounds(step, `${id}`);
+    }
+    while (this.#ended.length > 0) rounds.ended(shadow.id, term, this.#ended.pop()!);
+    if (isAlone && step.role === 'leader' && rounds.waitsIdly(shadow.id, term, read)) {
+      throw this.violation(`${shadow.name} begins no round in term ${term} for a read that waits`);
+    }
+    if (this.#isAnswerNews && step.role === 'leader') this.#judgeDelay(step);
+  }
+
+  /** Whether the read may be answered as it arrives. Where true time says nothing about leases, the member is believed. */
+  #isLeased({ message, shadow, term }: Step, read: number): boolean {
+    if (message.type !== 'Read' || message.id !== read || message.mode !== 'lease') return false;
+    if (this.#rounds.hasHandedOver(shadow.id, term)) return false;
+    if (!this.#hasLeases) return true;
+    const { configuration } = shadow.configurations.latest!;
+    const { now } = this.ledger;
+    return isQuorum(
+      configuration,
+      (id) => id === shadow.id || now < (this.#promisedUntil[id] ?? 0),
+    );
+  }
+
+  #judgeDelay({ shadow, term, effects }: Step): void {
+    const read = this.#rounds.oldest(shadow.id, term);
+    // The answer may have been counted in the configuration before the one that this step appends.
+    if (read === undefined || effects.persist !== null) return;
+    const { configuration } = shadow.configurations.latest!;
+    if (!isQuorum(configuration, this.#rounds.confirming(shadow.id, term, read)!)) return;
+    throw this.violation(
+      `${shadow.name} lets a read wait in term ${term}, although a quorum has confirmed since it arrived that it still leads`,
+    );
   }
 
   #judgeRounds({ shadow, term, effects }: Step, read: string): void {
@@ -149,9 +223,9 @@ export class LinearizableReads extends Rule implements Hooks {
   }
 }
 
-/** The name of the read that arrives without a lease; null: this is no such read. */
+/** The name of the read that arrives; null: none does. */
 function readOf(message: Message): string | null {
-  if (message.type === 'Read') return message.mode === 'readIndex' ? `${message.id}` : null;
+  if (message.type === 'Read') return `${message.id}`;
   if (message.type !== 'Receive' || message.rpc.type !== 'ReadIndex') return null;
   return `${message.rpc.from}:${message.rpc.id}`;
 }

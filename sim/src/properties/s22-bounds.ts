@@ -9,6 +9,7 @@
  */
 import {
   type AppendEntries,
+  entrySize,
   type Index,
   InvariantError,
   type MemberId,
@@ -42,7 +43,7 @@ export class Bounds extends Rule implements Hooks {
     id: 'S22',
     name: 'Bounds hold',
     definition:
-      'Messages, appends in flight and the log stay within their configured limits, nothing piles up in memory or on the disk, a follower that has its snapshot gets entries at once, every frame arrives as it was sent, and no error escapes unhandled.',
+      'Messages, appends in flight and the log stay within their configured limits, snapshots are taken when they are due, nothing piles up in memory or on the disk, a follower that has its snapshot gets entries at once, every frame arrives as it was sent, and no error escapes unhandled.',
     antecedent: 'AppendEntries with entries and InstallSnapshots sent',
     catches: ['FRAME', 'HOLD-ALL', 'JOINED-FRAMES', 'LEVEL-GUESS', 'SNAPSHOT-AGAIN'],
   };
@@ -51,8 +52,12 @@ export class Bounds extends Rule implements Hooks {
   /** By leader, then by follower. */
   readonly #windows: (Window | undefined)[][] = [];
 
-  /** A disk that was damaged or set back no longer has what its member said. */
+  /** By member: bytes appended since its log last became shorter; -Infinity: it has asked for a snapshot since. */
+  readonly #grown: number[] = [];
+
   onBoot({ id, forgotten, repairUntil }: MemberShadow): void {
+    this.#grown[id] = 0;
+    // A disk that was damaged or set back no longer has what its member said.
     if (forgotten === 0 && repairUntil === 0) return;
     for (const followers of this.#windows) {
       const window = followers?.[id];
@@ -85,12 +90,33 @@ export class Bounds extends Rule implements Hooks {
     );
   }
 
-  onStep({ shadow, raft, message }: Step): void {
+  onStep(step: Step): void {
+    const { shadow, raft, message } = step;
+    this.#judgeGrowth(step);
     if (message.type !== 'Receive' || raft.heldMessages <= HELD_BY_CHANCE) return;
     const most = HELD_FOR_A_PEER * this.ledger.memberCount * (shadow.pending.length + 1);
     if (raft.heldMessages <= HELD_BY_CHANCE + most) return;
     throw this.violation(
       `${shadow.name} holds back ${raft.heldMessages} messages for ${shadow.pending.length} writes, above ${HELD_BY_CHANCE + most}`,
+    );
+  }
+
+  /** Only a leader can refuse entries, so every member must ask for a snapshot when half of its memory for the log is used. */
+  #judgeGrowth({ shadow, message, effects }: Step): void {
+    const { persist, events } = effects;
+    if (message.type === 'Compact' || persist?.snapshot) this.#grown[shadow.id] = 0;
+    let grown = this.#grown[shadow.id]!;
+    if (persist !== null) {
+      if (persist.truncateFrom > 0) grown = Math.min(0, grown);
+      for (const entry of persist.entries) grown += entrySize(entry);
+    }
+    if (events.length > 0 && events.some(({ type }) => type === 'SnapshotNeeded'))
+      grown = -Infinity;
+    this.#grown[shadow.id] = grown;
+    const { maxLogBytes } = this.ledger.world.plan.raft;
+    if (grown * 2 <= maxLogBytes) return;
+    throw this.violation(
+      `${shadow.name} has appended ${grown} bytes to a log of at most ${maxLogBytes}, and asks for no snapshot`,
     );
   }
 

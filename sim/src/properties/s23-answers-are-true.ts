@@ -8,6 +8,7 @@
  */
 import {
   type ChangeMembership,
+  type Configuration,
   incomingVoters,
   type MemberId,
   type PeerMessage,
@@ -20,14 +21,14 @@ import {
 import { longestTimeout } from '../plan/settings.ts';
 import type { Ledger } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
-import { isValidChange } from './valid-change.ts';
+import { rolesAfter } from './valid-change.ts';
 
 export class AnswersAreTrue extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S23',
     name: 'Answers are true',
     definition:
-      'A forwarded command is appended once, or not at all if it was rejected, a member to which leadership was transferred leads, a change of members is answered once its last configuration is committed, a valid change or transfer is not refused as impossible, and an impossible change is refused, the feature level is not answered as raised while a member holds it back, a malformed request is refused, a small command is not refused as too large, and no read waits for another member for longer than two election timeouts.',
+      'A forwarded command is appended once, or not at all if it was rejected, a member to which leadership was transferred leads, a change of members does what was asked and is answered once its last configuration is committed, a valid change or transfer is not refused as impossible, and an impossible change is refused, the feature level is not answered as raised while a member holds it back, a malformed request is refused, a small command is not refused as too large, no read waits for another member for longer than two election timeouts, and no request waits at a member that knows no leader.',
     antecedent:
       'forwarded commands rejected, transfers of leadership and changes of members answered as done',
     catches: [
@@ -56,11 +57,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
 
   onPersist(step: Step, { entries }: Persist): void {
     const { shadow, message, role } = step;
-    if (
-      message.type === 'ChangeMembership' &&
-      entries.some(({ kind }) => kind === 'configuration')
-    ) {
-      this.#judgeAcceptedChange(step, message);
+    if (message.type === 'ChangeMembership') {
+      const next = entries.find(({ kind }) => kind === 'configuration')?.configuration;
+      if (next) this.#judgeAcceptedChange(step, message, next);
     }
     if (message.type !== 'Receive' || message.rpc.type !== 'ForwardProposal') return;
     const { from, id } = message.rpc;
@@ -109,18 +108,27 @@ export class AnswersAreTrue extends Rule implements Hooks {
   #judgeRefusedChange({ shadow, raft, effects }: Step, change: ChangeMembership, code: string) {
     if (code !== 'INVALID_CHANGE' && code !== 'UNKNOWN_MEMBER') return;
     // A configuration that was appended in this step is not the one to which the change would have applied.
-    if (effects.persist !== null || !isValidChange(raft.configuration, change)) return;
+    if (effects.persist !== null || rolesAfter(raft.configuration, change) === null) return;
     throw this.violation(
       `${shadow.name} refuses a change of members with ${code}, but it is valid in ${this.ledger.describe(raft.configuration)}: ${described(change)}`,
     );
   }
 
-  #judgeAcceptedChange({ shadow }: Step, change: ChangeMembership): void {
+  #judgeAcceptedChange({ shadow }: Step, change: ChangeMembership, next: Configuration): void {
     const before = shadow.configurations.latest?.configuration;
-    if (before === undefined || change.changes.length === 0 || isValidChange(before, change))
+    if (before === undefined || change.changes.length === 0) return;
+    const roles = rolesAfter(before, change);
+    if (roles === null) {
+      throw this.violation(
+        `${shadow.name} accepts a change of members that is impossible in ${this.ledger.describe(before)}: ${described(change)}`,
+      );
+    }
+    const staying = next.members.filter(({ role }) => role !== 'leaving');
+    if (staying.length === roles.size && staying.every(({ id, role }) => roles.get(id) === role)) {
       return;
+    }
     throw this.violation(
-      `${shadow.name} accepts a change of members that is impossible in ${this.ledger.describe(before)}: ${described(change)}`,
+      `${shadow.name} turns ${this.ledger.describe(before)} into ${this.ledger.describe(next)}, but was asked for ${described(change)}`,
     );
   }
 

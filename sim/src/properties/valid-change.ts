@@ -1,11 +1,11 @@
-/** Which changes of members are valid (dissertation 4.1, 4.3), decided without the code of the core. */
+/** Which changes of members are valid (dissertation 4.1, 4.3), and what comes of them, decided without the code of the core. */
 import type { ChangeMembership, Configuration, Member, MemberId } from 'seedraft/core';
 
-/** `configuration` must not be joint. */
-export function isValidChange(
+/** The roles of the members that stay; null: the change is impossible. `configuration` must not be joint. */
+export function rolesAfter(
   { members, highestId }: Configuration,
   { changes, mode }: ChangeMembership,
-): boolean {
+): ReadonlyMap<MemberId, Member['role']> | null {
   const roles = new Map(members.map(({ id, role }) => [id, role]));
   const directories = new Map(members.map(({ id, incarnation }) => [id, incarnation]));
   const before = votersIn(roles);
@@ -14,28 +14,28 @@ export function isValidChange(
     const id = 'member' in change ? change.member.id : change.id;
     const role = roles.get(id);
     if (change.type === 'add') {
-      if (id <= highest) return false;
+      if (id <= highest) return null;
       highest = id;
       roles.set(id, change.member.role);
     } else if (change.type === 'update') {
       const { incarnation } = change.member;
-      if (role !== change.member.role) return false;
+      if (role !== change.member.role) return null;
       // An id stays with the data directory that first bore it.
-      if (![undefined, '', incarnation].includes(directories.get(id))) return false;
+      if (![undefined, '', incarnation].includes(directories.get(id))) return null;
     } else if (change.type === 'remove') {
-      if (!roles.delete(id)) return false;
+      if (!roles.delete(id)) return null;
       // A voter of the old half must go on to receive entries until the change is over.
-      if (mode !== 'single' && role === 'learner' && before.includes(id)) return false;
+      if (mode !== 'single' && role === 'learner' && before.includes(id)) return null;
     } else {
       const isPromotion = change.type === 'promote';
-      if (role !== (isPromotion ? 'learner' : 'voter')) return false;
+      if (role !== (isPromotion ? 'learner' : 'voter')) return null;
       roles.set(id, isPromotion ? 'voter' : 'learner');
     }
   }
   const after = votersIn(roles);
   const kept = before.filter((id) => after.includes(id)).length;
   const moved = before.length + after.length - 2 * kept;
-  return after.length > 0 && (mode !== 'single' || moved <= 1);
+  return after.length > 0 && (mode !== 'single' || moved <= 1) ? roles : null;
 }
 
 function votersIn(roles: ReadonlyMap<MemberId, Member['role']>): MemberId[] {

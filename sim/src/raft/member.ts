@@ -38,6 +38,7 @@ import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
+import { Chores } from './chores.ts';
 import { tryGreeting } from './greeting.ts';
 import { throughOldWire, type Versions } from './versions.ts';
 import type { WatchedStore } from './watched-store.ts';
@@ -83,6 +84,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   /** The disk was set back to an older state, and the member had acknowledged entries up to here. */
   forgotten = 0;
   boots = 0;
+  settings: RaftConfig;
   /** The feature level of the software that it runs, which also determines the messages that it can send and read. */
   level = HIGHEST_LEVEL;
   /** The member requires the newest version, and runs it from its next start on. */
@@ -98,12 +100,14 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   #own = 0;
   #bootedAt = 0;
   readonly #requests = new Map<number, Submission | Order>();
+  #chores: Chores | null = null;
   readonly #reception = new Reception();
   readonly #streams = new Map<string, Stream>();
 
   constructor(world: MemberWorld, id: MemberId, name: string, time: Clock) {
     super(world, id, name, time);
     this.#world = world;
+    this.settings = world.plan.raft;
   }
 
   get rowStep(): RowStep | null {
@@ -136,6 +140,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   started(replica: Replica, machine: StateMachine, recovered: RecoveredMember): void {
     this.replica = replica;
     this.machine = machine;
+    this.#chores = new Chores(this, this.#world.plan);
     this.busyUntil = this.#world.now;
     for (const observer of this.#world.observers.boot) observer.onBoot(this, recovered);
     this.rearm();
@@ -181,6 +186,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       replica.receive(at, incarnation, this.#asSpoken(message));
     } else if (kind === EventKind.Tick) {
       replica.tick(at);
+      this.#chores!.judge(replica, this.#requests);
     } else if (kind === EventKind.Persisted) {
       this.store!.persisted(ordinal);
       replica.persisted(at, ordinal);
@@ -210,6 +216,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
         replica.persistFailed(at, ordinal, item as string);
         return;
       case EventKind.SnapshotWritten:
+        this.store!.written();
         replica.snapshotWritten(at, item as string, ordinal);
         return;
       case EventKind.SnapshotSealed:

@@ -10,7 +10,7 @@ import type { Fault } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
 import { currentVoters } from '../faults/target.ts';
 import type { ClientOperation, DiskFault, MemberView } from '../plan/observer.ts';
-import { mixesVersions } from '../plan/settings.ts';
+import { hasVersions } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
@@ -99,7 +99,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     if (!this.#world.roster.boot(member)) {
       this.lose(member);
       this.#operators.rejoin(id, NOTICE);
-    } else if (mixesVersions(this.#world.plan)) this.#operators.raiseLevel();
+    } else if (hasVersions(this.#world.plan)) this.#operators.raiseLevel();
   }
 
   wipe(id: MemberId, rejoinAfter: Micros): void {

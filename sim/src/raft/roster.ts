@@ -14,7 +14,7 @@ import {
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';
 import { type CrashFate, type DiskFault, Violation } from '../plan/observer.ts';
-import { mixesVersions, settingsAt } from '../plan/settings.ts';
+import { hasVersions, settingsAt } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock, type Micros } from '../time/clock.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
@@ -80,7 +80,7 @@ export class Roster {
     for (const { clock } of world.plan.members) earliest = Math.min(earliest, clock.offset);
     this.#clockOrigin = -earliest;
     this.bootstrap = bootstrapConfiguration(world.plan, world.randomness);
-    this.#versions = mixesVersions(world.plan) ? new Versions(world, this.members) : null;
+    this.#versions = hasVersions(world.plan) ? new Versions(world, this.members) : null;
   }
 
   /** Boots the planned members. */
@@ -203,11 +203,12 @@ export class Roster {
       this.#world.tell('recovery', `${member.name} must repair its log: ${recovery.sentence}`);
     }
     const machine = this.createMachine();
-    const { rows } = member.disk;
+    const rows = member.disk.openRows?.();
     const { raft, level } = settingsAt(this.#world.plan, member.id, member.boots);
     member.level = member.isUpgraded ? HIGHEST_LEVEL : level;
     const recovered = recalling(recovery.member, member.recall(raft));
     member.boots += 1;
+    member.settings = raft;
     member.startedAt = this.#world.now;
     member.store = new WatchedStore(member.disk, member, this.#world.plan);
     const replica = new Replica({

@@ -36,6 +36,8 @@ export class WatchedStore implements Store {
   #base = '';
   #replacedAt = -Infinity;
   #lastDurable = 0;
+  /** Writes and seals of snapshots whose success the member has not heard of. */
+  awaited = 0;
   /** The disk may have deleted the entries before this one. */
   #storedFrom: Index = 0;
   /** The same for each snapshot that is being sealed. */
@@ -57,7 +59,12 @@ export class WatchedStore implements Store {
     this.#lastDurable = seq;
   }
 
+  written(): void {
+    this.awaited -= 1;
+  }
+
   sealed(id: string): void {
+    this.awaited -= 1;
     this.#storedFrom = Math.max(this.#storedFrom, this.#sealing.get(id) ?? 0);
     this.#sealing.delete(id);
   }
@@ -82,11 +89,13 @@ export class WatchedStore implements Store {
   }
 
   writeSnapshot(id: string, offset: number, bytes: Uint8Array): void {
+    this.awaited += 1;
     this.#used.set(id, this.#user.clock());
     this.#store.writeSnapshot(id, offset, bytes);
   }
 
   sealSnapshot(metadata: SnapshotMetadata, compactTo: Index, storedFrom?: Index): void {
+    this.awaited += 1;
     this.#replace(metadata.id);
     if (storedFrom !== undefined && storedFrom < this.#storedFrom) {
       throw this.#violation(

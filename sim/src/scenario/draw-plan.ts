@@ -441,7 +441,7 @@ export function knobClassesOf(plan: Plan): KnobClass[] {
     sessionless: workload.sessionless > 0,
     learners: plan.members.some(({ learner }) => learner),
     turns: plan.turn > 0,
-    'mixed-settings': plan.mixed !== undefined,
+    'mixed-settings': (plan.mixed?.length ?? 0) > 1,
     unbound: plan.unbound === true,
     'state-on-disk': plan.state !== undefined,
   };

@@ -5,6 +5,7 @@
  */
 
 import type { RaftConfig } from 'seedraft/core';
+import { HIGHEST_LEVEL } from 'seedraft/replica';
 import type { KnobClass } from '../faults/index.ts';
 import type { DiskKnobs, MemberPlan, NetworkKnobs, Plan, WorkloadPlan } from '../plan/plan.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
@@ -130,9 +131,9 @@ export function drawRaft(draw: Draw, switches: Switches, pace: Pace): RaftConfig
     maxAppendBytes: tiny('tiny-batch', 'append bytes', [64, 512, 8_192], 262_144),
     maxEntryBytes: tiny('tiny-entries', 'entry bytes', [256, 1_024, 1_048_576], 1_048_576),
     maxUncommittedBytes: tiny('tiny-entries', 'uncommitted', [256, 2_048, 65_536], 16_777_216),
-    maxLogBytes: tiny('tiny-entries', 'log bytes', [8_192, 16_384, 65_536], 67_108_864),
+    maxLogBytes: tiny('tiny-entries', 'log bytes', [4_096, 16_384, 65_536], 67_108_864),
     snapshotChunkBytes: tiny('tiny-entries', 'snapshot chunk', [32, 256, 4_096], 65_536),
-    autoPromote: draw.chance('auto-promote', 200_000),
+    autoPromote: draw.chance('auto-promote', switches.has('demote') ? 400_000 : 200_000),
     forwardProposals: draw.chance('forward', 300_000),
   };
 }
@@ -166,7 +167,11 @@ function drawTimeouts(draw: Draw, tight: boolean, trip: number) {
 
 /** Draws a rolling restart: some members get longer timeouts, some no leases, and some the previous version. */
 export function drawMixed(draw: Draw, switches: Switches, raft: RaftConfig): Plan['mixed'] {
-  if (!isOn(switches, 'mixed-settings')) return undefined;
+  if (!isOn(switches, 'mixed-settings')) {
+    // Only a demotion depends on the feature level.
+    const isRaised = switches.has('demote') && draw.chance('highest level', 500_000);
+    return isRaised ? [{ level: HIGHEST_LEVEL }] : undefined;
+  }
   const versions = draw.chance('mixed versions', 500_000);
   return [0, 1, 2].map((n) => {
     const factor = n === 0 ? 1 : draw.between(`mixed timeout ${n}`, 1, 4);
@@ -180,7 +185,7 @@ export function drawMixed(draw: Draw, switches: Switches, raft: RaftConfig): Pla
 }
 
 export function drawSnapshot(draw: Draw, switches: Switches): Plan['snapshot'] {
-  const stored = draw.chance('stored log', 250_000)
+  const stored = draw.chance('stored log', isOn(switches, 'tiny-entries') ? 600_000 : 250_000)
     ? { storedBytes: draw.pick('stored bytes', [1_000, 20_000, 1_000_000]) }
     : {};
   if (!isOn(switches, 'tiny-snapshot-threshold')) {

@@ -45,6 +45,16 @@ export const reads: readonly Mutant[] = [
       'dissertation, section 6.4, step 1; etcd-io/etcd issue 7331 (ReadIndex may read stale value, 2017)',
   },
   {
+    id: 'ROUND-OF-OLD-TERM',
+    title: 'the refusal of a message from an older term confirms its round in the new term',
+    file: 'packages/core/src/replication.ts',
+    find: '{ ...rpc, round: 0 }',
+    replace: '{ ...rpc, round: rpc.round }',
+    expectedRule: 'S16',
+    scenarios: ['regressions/round-of-an-older-term'],
+    source: 'seedraft 0.1.0: a leader counts its rounds anew after a restart',
+  },
+  {
     id: 'OLD-ROUND',
     title: 'a read is confirmed by echoes of a round that began before it',
     file: 'packages/core/src/read.ts',

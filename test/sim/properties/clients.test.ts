@@ -1,5 +1,7 @@
 /** S16..S21 and LIN: what clients and state machines may see; hand-made violations, and the nearest things that are allowed. */
+
 import type { Operation } from 'seedraft/check';
+import type { PeerMessage } from 'seedraft/core';
 import { judgeHistory } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
 import {
@@ -24,24 +26,25 @@ function serving(only?: string[], beyondDriftBound = false): FakeCluster {
 }
 
 describe('S16 linearizable reads in true time', () => {
-  /** n1 leads and begins a round for a read; members answer, and it serves the read. */
+  /** n1 leads and begins a round for a read; members answer, and with the last answer it serves the read. */
   const serve = (mode: 'readIndex' | 'lease', answers: readonly (readonly [number, number])[]) => {
     const cluster = new FakeCluster({ only: ['S16'], voters: 5 });
     cluster.elect(1, 1);
+    cluster.settle(1);
     const leader = cluster.member(1);
     const round = (number: number) =>
       [2, 3].map((to) => append({ from: 1, to, term: 1, round: number }));
     leader.step({ send: round(7) });
     leader.step({ message: { type: 'Read', at: 0, id: 5, mode }, send: round(8) });
-    for (const [from, number] of answers) {
-      leader.receive(appended({ from, to: 1, term: 1, round: number }));
+    const replies = [{ type: 'ReadReply', id: 5, result: { outcome: 'ready', index: 1 } }] as const;
+    for (const [place, [from, number]] of answers.entries()) {
+      const answer = appended({ from, to: 1, term: 1, round: number });
+      leader.receive(answer, place === answers.length - 1 ? { replies } : {});
     }
-    leader.step({
-      replies: [{ type: 'ReadReply', id: 5, result: { outcome: 'ready', index: 1 } }],
-    });
+    if (answers.length === 0) leader.step({ replies });
   };
 
-  it('catches a read that no quorum has confirmed since it arrived, and accepts one with a lease', () => {
+  it('catches a read that no quorum has confirmed since it arrived', () => {
     const unconfirmed = 'no quorum of {n1, n2, n3, n4, n5} has confirmed';
     expectViolation('S16', unconfirmed, () => serve('readIndex', []));
     expectViolation('S16', unconfirmed, () =>
@@ -50,11 +53,38 @@ describe('S16 linearizable reads in true time', () => {
         [3, 7],
       ]),
     );
+    expectViolation('S16', unconfirmed, () => serve('lease', []));
     serve('readIndex', [
       [2, 8],
       [3, 8],
     ]);
-    serve('lease', []);
+  });
+
+  it('catches a read that waits although a quorum has confirmed it', () => {
+    const answers = [2, 3, 4].map((from) => [from, 8] as const);
+    expectViolation('S16', 'lets a read wait', () => serve('readIndex', answers));
+  });
+
+  it('accepts a read with a lease only under the promises of a quorum, and not after a handover', () => {
+    const leased = (promisers: readonly number[], send: readonly PeerMessage[] = []): void => {
+      const cluster = serving(['S16']);
+      const leader = cluster.member(1);
+      for (const from of promisers) {
+        const follower = cluster.member(from);
+        follower.raft.leader = 1;
+        const answer = appended({ from, to: 1, term: 1, promise: 100 });
+        follower.receive(append({ from: 1, to: from, term: 1 }), { send: [answer] });
+      }
+      leader.step({ send });
+      leader.step({
+        message: { type: 'Read', at: 0, id: 5, mode: 'lease' },
+        replies: [{ type: 'ReadReply', id: 5, result: { outcome: 'ready', index: 1 } }],
+      });
+    };
+    leased([2]);
+    expectViolation('S16', 'no quorum', () => leased([]));
+    const handover = { type: 'TimeoutNow', from: 1, to: 2, term: 1 } as const;
+    expectViolation('S16', 'no quorum', () => leased([2], [handover]));
   });
 
   function read(cluster: FakeCluster, mode: 'linearizable' | 'lease' | 'stale', at: number): void {

@@ -24,6 +24,7 @@ import {
   type Digest,
   type MemberView,
   type Plan,
+  RULES,
   Rulebook,
   type RulebookOptions,
   type WorldView,
@@ -116,6 +117,7 @@ export interface Doing {
   write?: Partial<Omit<Persist, 'seq'>>;
   send?: readonly PeerMessage[];
   replies?: readonly Reply[];
+  events?: Effects['events'];
   configurationIndex?: number;
 }
 
@@ -129,6 +131,8 @@ interface FakeRaft {
   leader: MemberId;
   commitIndex: number;
   lastApplied: number;
+  durableIndex: number;
+  repairUntil: number;
   configuration: Configuration;
   configurationIndex: number;
   snapshot: SnapshotMetadata | null;
@@ -165,6 +169,8 @@ export class FakeMember {
       leader: 0,
       commitIndex: 0,
       lastApplied: 0,
+      durableIndex: 0,
+      repairUntil: 0,
       configuration: bootstrap,
       configurationIndex: 0,
       snapshot: null,
@@ -196,6 +202,7 @@ export class FakeMember {
       snapshot?: SnapshotMetadata | null;
       incarnation?: string;
       repairUntil?: number;
+      promised?: number;
     } = {},
   ): void {
     const { raft } = this;
@@ -221,6 +228,7 @@ export class FakeMember {
         configuration: first.configuration,
         applied: raft.commitIndex,
         repairUntil: more.repairUntil ?? 0,
+        promised: more.promised ?? 0,
       },
     });
   }
@@ -246,7 +254,7 @@ export class FakeMember {
       commits: [],
       replies: doing.replies ?? [],
       snapshotChunk: null,
-      events: [],
+      events: doing.events ?? [],
     };
     this.#cluster.rulebook.onStep(this.view, message, effects);
   }
@@ -322,6 +330,11 @@ export interface ClusterOptions extends RulebookOptions {
   plan?: Partial<Plan>;
 }
 
+/** Fakes keep no timers and report no events, unless a test of these two rules makes them. */
+const WITHOUT_TIMERS = RULES.map(({ definition }) => definition.id).filter(
+  (id) => id !== 'S26' && id !== 'S27',
+);
+
 export class FakeCluster {
   now = 0;
   readonly rulebook: Rulebook;
@@ -337,7 +350,8 @@ export class FakeCluster {
     const raft = { ...CONFIG, ...options.raft };
     const snapshot = { everyEntries: 1000, keep: 0 };
     const network = { reorder: 0, duplicate: 0 };
-    const plan = { beyondDriftBound: false, raft, snapshot, network, faults: [], ...options.plan };
+    const given = { beyondDriftBound: false, raft, snapshot, network, workload: { mix: {} } };
+    const plan = { ...given, faults: [], ...options.plan };
     const { members } = this;
     const now = () => this.now;
     this.world = {
@@ -350,7 +364,7 @@ export class FakeCluster {
       },
       member: (id) => this.member(id).view,
     };
-    this.rulebook = new Rulebook(this.world, options);
+    this.rulebook = new Rulebook(this.world, { only: options.only ?? WITHOUT_TIMERS });
     for (const id of ids) this.members.push(new FakeMember(this, id, this.bootstrap));
     for (const member of members) member.boot();
   }

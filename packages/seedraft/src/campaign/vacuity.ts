@@ -35,11 +35,14 @@ export function leavesAllToTheSeed(scenario: Scenario): boolean {
   );
 }
 
+/** Only the built-in store has a twin. */
+const OF_OWN_MACHINE = { ...EVERYTHING, rules: EVERYTHING.rules.filter((id) => id !== 'S28') };
+
 /** Everything that runs of this system must exercise. */
 export function expectedFrom(own: RunOptions['own']): Expected {
   if (own === undefined) return EVERYTHING;
   if (isPrograms(own)) return expectedOfPrograms(own);
-  return isProtocol(own) ? expectedOf(own) : EVERYTHING;
+  return isProtocol(own) ? expectedOf(own) : OF_OWN_MACHINE;
 }
 
 /** `free`: number of the campaign's scenarios that leave everything to the seed. */

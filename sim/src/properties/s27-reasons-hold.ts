@@ -1,0 +1,130 @@
+/**
+ * S27, reasons hold: a refusal of the core names a cause that is there, and its events tell what has happened. Clients decide by the cause whether to wait
+ * or to ask elsewhere, and the events become logs, metrics and back-pressure. Counted: refusals.
+ */
+import { type Event, entrySize, type Index, type Raft, type Reply } from 'seedraft/core';
+import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
+import type { MemberShadow } from './shadow.ts';
+
+type Refused = Extract<Reply['result'], { outcome: 'rejected' }>;
+
+/** These carry the refusals of another member. */
+const RELAYED: ReadonlySet<string> = new Set([
+  'ForwardProposalReply',
+  'ReadIndexReply',
+  'TimeoutNowReply',
+]);
+
+export class ReasonsHold extends Rule implements Hooks {
+  static override readonly definition: RuleDefinition = {
+    id: 'S27',
+    name: 'Reasons hold',
+    definition:
+      'A refusal names a cause that is there: another leader or none, a full log or disk, a change in flight. A member reports each change of its role and each truncation, and a leader reports high and low water by turns, at three quarters and at half of its limit for uncommitted entries.',
+    antecedent: 'requests that a member refused',
+    catches: ['FULL-TOO-SOON'],
+  };
+  /** By leader: whether its last report in this term was of high water. */
+  readonly #isHigh: boolean[] = [];
+
+  onBoot({ id }: MemberShadow): void {
+    this.#isHigh[id] = false;
+  }
+
+  onTransition({ shadow, role, term, effects }: Step): void {
+    if (role === shadow.role) return;
+    const told = effects.events.findLast(({ type }) => type === 'BecameRole');
+    if (told?.type === 'BecameRole' && told.role === role && told.term === term) return;
+    throw this.violation(`${shadow.name} becomes ${role} in term ${term}, and does not report it`);
+  }
+
+  onStep(step: Step): void {
+    const { message, effects } = step;
+    const { events, replies, persist } = effects;
+    for (let i = 0; i < events.length; i += 1) this.#judgeEvent(step, events[i]!);
+    if (persist !== null && persist.truncateFrom > 0 && persist.snapshot === null) {
+      this.#judgeTruncation(step, persist.truncateFrom);
+    }
+    if (replies.length === 0 || (message.type === 'Receive' && RELAYED.has(message.rpc.type)))
+      return;
+    for (const reply of replies) {
+      if (reply.result.outcome === 'rejected') this.#judgeRefusal(step, reply, reply.result);
+    }
+  }
+
+  #judgeRefusal(step: Step, reply: Reply, { code }: Refused): void {
+    this.checks += 1;
+    if (this.#holds(step, reply, code)) return;
+    const { shadow, role, term, raft } = step;
+    throw this.violation(
+      `${shadow.name} refuses request ${reply.id} with ${code}, which does not hold: it is ${role} in term ${term}, its leader is ${this.ledger.name(raft.leader)}, and it has committed index ${shadow.commit} of ${raft.log.lastIndex}`,
+    );
+  }
+
+  #holds(step: Step, { type, id }: Reply, code: Refused['code']): boolean {
+    const { shadow, raft, member, message } = step;
+    const { maxUncommittedBytes, maxLogBytes } = this.ledger.world.plan.raft;
+    switch (code) {
+      case 'NOT_LEADER':
+        return step.role !== 'leader' && (type === 'ReadReply' || raft.leader !== 0);
+      case 'NO_LEADER':
+        // A read that has waited in vain gets the same answer.
+        return (
+          raft.leader === 0 ||
+          (type === 'ReadReply' && (message.type !== 'Read' || message.id !== id))
+        );
+      case 'TRANSFER_TIMEOUT':
+        return raft.leader === 0 || raft.leader === shadow.id;
+      case 'NO_SPACE':
+      case 'STOPPED':
+        return member.diskFaults !== 'none';
+      case 'NO_COMMIT_IN_TERM':
+        return shadow.claimed.termAt(shadow.commit) !== step.term;
+      case 'CHANGE_IN_FLIGHT':
+        return raft.configurationIndex > shadow.commit || raft.configuration.outgoing !== null;
+      case 'UNCOMMITTED_LIMIT':
+      case 'LOG_LIMIT': {
+        if (message.type !== 'Propose') return false;
+        const { data } = message.proposals.find((proposal) => proposal.id === id)!;
+        const size = entrySize({ ...EMPTY, data });
+        if (code === 'LOG_LIMIT') return bytesAfter(raft, 0) + size > maxLogBytes;
+        const waiting = bytesAfter(raft, shadow.commit);
+        return waiting > 0 && waiting + size > maxUncommittedBytes;
+      }
+      default:
+        return true;
+    }
+  }
+
+  #judgeTruncation({ shadow, effects }: Step, from: Index): void {
+    if (effects.events.some((event) => event.type === 'Truncated' && event.fromIndex === from))
+      return;
+    throw this.violation(
+      `${shadow.name} drops its log from index ${from} on, and does not report it`,
+    );
+  }
+
+  #judgeEvent({ shadow }: Step, event: Event): void {
+    if (event.type === 'BecameRole') this.#isHigh[shadow.id] = false;
+    if (event.type !== 'HighWater' && event.type !== 'LowWater') return;
+    const isHigh = event.type === 'HighWater';
+    const share = event.uncommittedBytes / this.ledger.world.plan.raft.maxUncommittedBytes;
+    const isNews = this.#isHigh[shadow.id] !== isHigh;
+    this.#isHigh[shadow.id] = isHigh;
+    if (isNews && (isHigh ? share >= 0.75 : share <= 0.5)) return;
+    throw this.violation(
+      `${shadow.name} reports ${event.type}${isNews ? '' : ' again'} with ${event.uncommittedBytes} uncommitted bytes`,
+    );
+  }
+}
+
+const EMPTY = { index: 0, term: 0, kind: 'command', checksum: 0, configuration: null } as const;
+
+/** Size of the entries in memory after `index`. */
+function bytesAfter({ log }: Raft, index: Index): number {
+  let bytes = 0;
+  for (let at = Math.max(index + 1, log.firstIndex); at <= log.lastIndex; at += 1) {
+    bytes += entrySize(log.entryAt(at)!);
+  }
+  return bytes;
+}

@@ -1,0 +1,117 @@
+/** S26 and S27: hand-made violations, and the nearest things that are allowed. */
+import type { Event, PeerMessage, RefusalCode } from 'seedraft/core';
+import { describe, it } from 'vitest';
+import { append, FakeCluster, type FakeMember, requestVote, voted } from './fake-cluster.ts';
+import { expectViolation } from './violates.ts';
+
+describe('S26 elections are neither forced nor held up', () => {
+  const member = (options = {}): FakeMember =>
+    new FakeCluster({ voters: 5, only: ['S26'], ...options }).member(1);
+  const becomes = (role: 'pre-candidate' | 'candidate', term: number) => ({
+    role,
+    events: [{ type: 'BecameRole', role, term, reason: '' } as const],
+  });
+  const preVoted = (from: number) =>
+    ({ type: 'PreVoteReply', from, to: 1, term: 1, voteGranted: true }) as PeerMessage;
+
+  function hearing(wait: number): FakeMember {
+    const n1 = member();
+    n1.at = 1000;
+    n1.raft.leader = 2;
+    n1.raft.electionDeadline = 1000 + wait;
+    n1.receive(append({ from: 2, term: 1 }), { term: 1 });
+    return n1;
+  }
+
+  it('wants a follower to wait for an election timeout', () => {
+    hearing(150);
+    hearing(300);
+    expectViolation('S26', 'will wait 149 ms for it, not 150 to 300', () => hearing(149));
+    expectViolation('S26', 'will wait 301 ms', () => hearing(301));
+  });
+
+  it('wants no vote while the leader is heard, and every vote after that', () => {
+    const ask = (at: number, doing: object): void => {
+      const n1 = hearing(200);
+      n1.at = at;
+      n1.receive(requestVote({ from: 3, term: 2 }), doing);
+    };
+    ask(1149, {});
+    ask(1150, { term: 2, vote: 3 });
+    expectViolation('S26', 'bound to a leader', () => ask(1149, { term: 2, vote: 3 }));
+    expectViolation('S26', 'refuses n3 its vote for term 2', () => ask(1150, { term: 2 }));
+  });
+
+  it('wants a campaign exactly when a quorum of pre-votes is there', () => {
+    const campaign = { ...becomes('candidate', 1), term: 1, vote: 1 };
+    const asking = (): FakeMember => {
+      const n1 = member();
+      n1.step(becomes('pre-candidate', 0));
+      return n1;
+    };
+    const answered = (doing: object): void => {
+      const n1 = asking();
+      n1.receive(preVoted(2));
+      n1.receive(preVoted(3), doing);
+    };
+    answered(campaign);
+    expectViolation('S26', 'stays pre-candidate', () => answered({}));
+    expectViolation('S26', 'without the pre-votes', () => asking().receive(preVoted(2), campaign));
+  });
+
+  it('wants a quorum of votes to make a leader', () => {
+    const n1 = member({ raft: { preVote: false } });
+    n1.step({ ...becomes('candidate', 1), term: 1, vote: 1 });
+    n1.receive(voted({ from: 2, term: 1, voteGranted: true }));
+    expectViolation('S26', 'stays candidate', () =>
+      n1.receive(voted({ from: 3, term: 1, voteGranted: true })),
+    );
+  });
+
+  it('lets no learner campaign, and nobody before its promises have run out', () => {
+    const learner = new FakeCluster({ learners: 1, only: ['S26'] }).member(4);
+    expectViolation('S26', 'n4 is no voter', () => learner.step(becomes('pre-candidate', 0)));
+    const restarted = (at: number): void => {
+      const n1 = member({ voters: 1 });
+      n1.crash();
+      n1.boot({ promised: 300 });
+      n1.at = at;
+      n1.step({ ...becomes('candidate', 1), term: 1, vote: 1 });
+    };
+    restarted(300);
+    expectViolation('S26', 'promises of its earlier starts', () => restarted(299));
+  });
+});
+
+describe('S27 reasons hold', () => {
+  const member = (): FakeMember => new FakeCluster({ only: ['S27'] }).member(1);
+
+  function refuse(code: RefusalCode, leader: number): void {
+    const n1 = member();
+    n1.raft.leader = leader;
+    const result = { outcome: 'rejected', code, leader } as const;
+    n1.step({ replies: [{ type: 'ProposalReply', id: 7, result }] });
+  }
+
+  it('tells a missing leader from another one, and believes in no full disk without a fault', () => {
+    refuse('NO_LEADER', 0);
+    refuse('NOT_LEADER', 2);
+    expectViolation('S27', 'with NO_LEADER, which does not hold', () => refuse('NO_LEADER', 2));
+    expectViolation('S27', 'with NOT_LEADER', () => refuse('NOT_LEADER', 0));
+    expectViolation('S27', 'with NO_SPACE', () => refuse('NO_SPACE', 2));
+  });
+
+  it('wants high and low water by turns, at their marks', () => {
+    const high = (uncommittedBytes: number): Event => ({ type: 'HighWater', uncommittedBytes });
+    const low = (uncommittedBytes: number): Event => ({ type: 'LowWater', uncommittedBytes });
+    const report = (...events: Event[]) => member().step({ events });
+    report(high(7500), low(5000), high(9000));
+    expectViolation('S27', 'HighWater with 7499', () => report(high(7499)));
+    expectViolation('S27', 'HighWater again', () => report(high(7500), high(8000)));
+    expectViolation('S27', 'LowWater with 5001', () => report(high(7500), low(5001)));
+  });
+
+  it('wants a change of role to be reported', () => {
+    expectViolation('S27', 'does not report it', () => member().step({ role: 'pre-candidate' }));
+  });
+});
