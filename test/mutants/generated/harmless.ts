@@ -4,8 +4,9 @@
  */
 export const HARMLESS: Readonly<Record<string, string>> = {
   'packages/core/src/digest.ts': 'Members compare no digests of the core: `explore` does.',
-  'packages/core/src/status.ts': 'Members only show their status to people.',
   'packages/replica/src/invalid-change.ts': 'Its sentences are for people.',
+  a48289d560: 'Only a sentence of the status changes, which is for people.',
+  '5c280405a3': 'Only a sentence of the status changes, which is for people.',
   bdf03eb30c: 'Members compare no digests of the core.',
   '2a69cc808e': 'Nothing is copied from a piece that ends before the part.',
   fc4954e60c: 'A limit that is reached exactly may refuse as well.',
@@ -34,13 +35,8 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   '6aaa32d72d':
     'Values that arrive were decoded before, and the codec throws no other errors for them.',
   '931e7cf796': 'The only caller has returned before if a snapshot is being taken.',
-  '6ecb1138a4':
-    'The digest of the sessions is negated on every member alike, and is compared only between members of one version.',
   '29dd337333': 'Only a tracer is told.',
   '72bba8c861': 'A sentence for people has another beginning.',
-  e3f5d7f9c3: 'The member stops in both cases; only the sentence for people differs.',
-  '71865f61bd':
-    'A range that is full to the byte gets one more row, and readers take as many as they need.',
   '3ac414a51b': 'A deadline that is never reached lies behind all others.',
   b88fda6b57: 'An estimate of memory differs for values of one length.',
   '9e099e43cc': 'Encoded values say their own length, so none is the beginning of another.',
