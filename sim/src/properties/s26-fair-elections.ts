@@ -188,8 +188,9 @@ export class FairElections extends Rule implements Hooks {
       if (isBound && !isAlarmed) {
         throw this.violation(`${shadow.name} grants ${what}, although it is bound to a leader`);
       }
-      // Other rules judge real votes.
-      if (rpc.type === 'RequestVote' || mayGrant(step, rpc)) return;
+      // Other rules judge real votes. A leader may append in any step, after it has answered.
+      if (rpc.type === 'RequestVote' || step.effects.persist !== null || mayGrant(step, rpc))
+        return;
       throw this.violation(`${shadow.name} grants ${what}, although it could not grant the vote`);
     }
     // A member whose disk has failed answers nobody.

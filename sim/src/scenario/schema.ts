@@ -60,7 +60,7 @@ const clusterSchema = z.strictObject({
         .pick({ electionTimeout: true, leaseReads: true })
         .extend({ level: z.int().min(1).max(HIGHEST_LEVEL).optional() }),
     )
-    .min(2)
+    .min(1)
     .max(10)
     .optional(),
   snapshot: z

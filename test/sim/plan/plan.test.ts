@@ -33,14 +33,14 @@ describe('a drawn plan', () => {
     });
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "96861aa d93c3619",
+        "b7a662bd 8e1cbde8",
         "d0030b1f db15868e",
-        "c35c7a0e b34d0891",
-        "799f7c7d 42a665c3",
-        "4836e16e ea04a5c0",
-        "c5352dee 3e96cc37",
-        "41b2f75c e1bfb32a",
-        "5d861345 9e57fc79",
+        "12ab4ca7 9c3d2480",
+        "6861e277 dadb7a0c",
+        "ebe75499 852314a9",
+        "3f5ad12e 3dcb4a4f",
+        "3ac3fd3f e9522dd",
+        "d6af6740 c9f35458",
       ]
     `);
   });
