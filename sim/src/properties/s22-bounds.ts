@@ -153,10 +153,13 @@ export class Bounds extends Rule implements Hooks {
   }
 
   onEnd(): void {
-    for (const { name, raft } of this.ledger.world.members) {
+    for (const { id, name, raft } of this.ledger.world.members) {
       for (const [list, items] of Object.entries(raft?.state() ?? {})) {
         // Answered proposals leave their list many at a time.
         if (!Array.isArray(items) || items.length <= LISTED || list === 'proposals') continue;
+        // A disk may still be stalled.
+        const writing = this.ledger.shadowOf(id)!.pending.length;
+        if (list === 'outstanding' && items.length - writing <= LISTED) continue;
         throw this.violation(`${name} still keeps ${items.length} ${list} at the end of the run`);
       }
     }
