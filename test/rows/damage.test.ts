@@ -63,9 +63,11 @@ async function withTables(size: number, isCompacted = true): Promise<void> {
   await until('one state', () => agree(client));
   // The rows are written then.
   for (const { client: address } of cluster.members) await client.snapshot({ address });
-  // The next write deletes the log before the snapshots.
-  await client.kv().put('last', 1);
-  await until('one state', () => agree(client));
+  // The next write gives up the log before the snapshots, and the one after it deletes it.
+  for (const last of [1, 2]) {
+    await client.kv().put('last', last);
+    await until('one state', () => agree(client));
+  }
   await client.close();
   await stop();
   exits.length = 0;
