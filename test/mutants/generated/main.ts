@@ -16,7 +16,7 @@ const USAGE = `npm run mutants -- --generated [ID...] [options]
   --sample N      number of mistakes to draw (default 60)
   --draw TEXT     the seed of the draw (default 1)
   --rooms NAMES   of ${Object.keys(ROOMS).join(',')} (default: all)
-  --seeds N       seeds of the swarm that look for each (default 240: about a minute of one core)
+  --seeds N       seeds of the swarm that look for each (default 240: at most a minute of one core)
   --workers N     mistakes at a time (default 2)
   --shard I/N     the i-th of n parts of the sample, for several machines
   --results FILE  appends a JSON object a line for each mistake, and skips those that FILE has; put files together with cat
