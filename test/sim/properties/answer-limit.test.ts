@@ -1,0 +1,15 @@
+/** S22: the simulated clients notice an answer above the store's limit. The swarm seldom asks for one. */
+import { expect, it } from 'vitest';
+import { ANSWER_BYTES, kvSubject } from '../../../sim/src/clients/kv-workload.ts';
+
+function answer(...sizes: number[]): void {
+  const items = sizes.map((size) => ({ key: '', value: 'x'.repeat(size) }));
+  const intent = { f: 'any', input: null, readOnly: true, mode: 'stale', isJudged: false } as const;
+  kvSubject.outputOf(intent, { status: 'items', items });
+}
+
+it('accepts one item of any size, and several only within the limit', () => {
+  answer(2 * ANSWER_BYTES);
+  answer(ANSWER_BYTES / 4, ANSWER_BYTES / 4);
+  expect(() => answer(ANSWER_BYTES / 2, ANSWER_BYTES / 2)).toThrow(`above ${ANSWER_BYTES}`);
+});
