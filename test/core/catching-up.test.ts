@@ -57,6 +57,16 @@ test('late answers repeat no chunks', () => {
   expect(stored(0)).toEqual([0, 2, 4]);
 });
 
+test('an answer from before a restart of the follower misleads the leader for one round only', () => {
+  const { subject, stored, offsets } = sending();
+  expect(stored(2)).toEqual([6]);
+  expect(stored(0)).toEqual([0, 2, 4]);
+  expect(stored(6)).toEqual([6, 8]);
+  expect(stored(2)).toEqual([]);
+  expect(offsets(subject.wait(100))).toEqual([6, 8]);
+  expect(stored(2)).toEqual([2, 4, 6]);
+});
+
 test.each([
   ['learner', false],
   ['voter', true],

@@ -122,9 +122,13 @@ export function handleInstallSnapshotReply(
   if (progress.snapshotSent < windowEnd(raft, progress)) sendSnapshotChunks(raft, progress);
 }
 
-/** A follower moves on, or begins again at 0. Other answers are older than what the leader knows, and would make it repeat chunks. */
+/**
+ * Late answers would make the leader repeat chunks. Within one round a follower moves on, or begins again at 0. In a later round any offset counts: what
+ * the leader knows may come from a late answer itself, which the follower gave before it began again.
+ */
 function isLate({ snapshotOffset, refusedRound }: Progress, rpc: InstallSnapshotReply): boolean {
-  return rpc.offset < snapshotOffset && (rpc.offset > 0 || rpc.round < refusedRound);
+  if (rpc.offset >= snapshotOffset || rpc.round > refusedRound) return false;
+  return rpc.offset > 0 || rpc.round < refusedRound;
 }
 
 /** Either the member's own snapshot cannot be read, and is no longer sent to anyone, or an incoming one failed its checksum, and its sender starts again. */
