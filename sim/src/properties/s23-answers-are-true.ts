@@ -59,7 +59,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
     const { shadow, message, role } = step;
     if (message.type === 'ChangeMembership') {
       const next = entries.find(({ kind }) => kind === 'configuration')?.configuration;
-      if (next) this.#judgeAcceptedChange(step, message, next);
+      // After a refusal the leader may append a configuration for a reason of its own.
+      const isRefused = step.effects.replies.some(({ id }) => id === message.id);
+      if (next && !isRefused) this.#judgeAcceptedChange(step, message, next);
     }
     if (message.type !== 'Receive' || message.rpc.type !== 'ForwardProposal') return;
     const { from, id } = message.rpc;
