@@ -390,6 +390,14 @@ it('writes nothing after a failed write, not even deletions', () => {
   expect(keysOf('')).toEqual(before);
 });
 
+it('deletes the chunks of a snapshot that was dropped while they waited for their write', () => {
+  for (const offset of [0, 1, 2]) store.writeSnapshot('given up', offset, snapshotBytes(1));
+  store.dropSnapshot('given up');
+  engine.settle();
+  persist(write(99, 1, []));
+  expect(keysOf('chunk/')).toEqual([]);
+});
+
 it('a long log that was kept for a follower is verified, and read again instead of staying in memory', () => {
   engine = new MemoryEngine();
   engine.format(createDirectory(bootstrap, INCARNATION));

@@ -210,7 +210,10 @@ export class MemberStore implements Store {
     if (flight.base !== null) {
       for (const key of this.#chain.moveBase(flight.base)) this.#garbage.add(key);
     }
-    for (const operation of flight.operations) this.#planBase(operation);
+    for (const operation of flight.operations) {
+      if (operation.kind === 'chunk') this.#discardIfUnknown(operation.id, operation.offset);
+      else this.#planBase(operation);
+    }
     this.#reclaim(flight.batch.deletes);
     const seq = lastSeqOf(flight);
     if (seq !== null) this.#events.durable(seq);
@@ -397,6 +400,12 @@ export class MemberStore implements Store {
       this.#garbage.add(chunkKey(id, offset));
     }
     this.#snapshots.delete(id);
+  }
+
+  /** The snapshot may have been dropped, or begun again, while this chunk waited for its write. */
+  #discardIfUnknown(id: string, offset: number): void {
+    const last = this.#snapshots.get(id)?.extents.at(-1)?.offset ?? -1;
+    if (offset > last) this.#garbage.add(chunkKey(id, offset));
   }
 
   /** Deletes dropped snapshots, except one on which the durable chain still depends. */
