@@ -6,7 +6,7 @@ export { describeDefect } from './engine.ts';
 export { createDirectory, type FreshDirectory } from './fresh.ts';
 export { isIntact } from './integrity.ts';
 export { assertStore, StoreInvariantError } from './invariant.ts';
-export { bytesOfKey } from './keys.ts';
+export { bytesOfKey, parseKey } from './keys.ts';
 export { type Directory, readWhole } from './leveldb/directory.ts';
 export * from './leveldb/log-format.ts';
 export { readLog } from './leveldb/log-reader.ts';
@@ -43,12 +43,13 @@ export {
   type RowEngine,
   recoverRows,
 } from './rows.ts';
-export type { Place } from './sealed-row.ts';
+export { lengthOfWhole, type Place } from './sealed-row.ts';
 export type { StoreEvents } from './store-events.ts';
 export { describeRanges, type IndexRange } from './stretch.ts';
 export { rowsInForce, withRows } from './without-bytes.ts';
 export {
   encodeWitness,
+  openWitness,
   SLOT_BYTES,
   SLOT_OFFSETS,
   type Slot,

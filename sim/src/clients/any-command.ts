@@ -2,6 +2,7 @@
  * Any command or query of the key-value store, on a few keys of its own, which change their types. All members must give the
  * answers of a twin (S28), from states in memory and on disk, and must come to the same state.
  */
+import { encode } from 'seedraft/codec';
 import * as kv from 'seedraft/kv';
 import {
   type BloomOptions,
@@ -18,8 +19,16 @@ import type { Stream } from '../time/random.ts';
 const NAMESPACES = ['any', 'any more', ''];
 /** Some begin with another one, and UTF-8 needs more bytes from U+0080 and from U+0800 on. */
 const KEYS = ['', 'a', 'ab', 'a\0', '\u0080', '\u0800a', 'b', 'counter'];
-/** With so many names of one key, answers reach the limit of the simulated machine. */
+/** Names of one key in some lists. */
 const REPEATED = 40;
+
+/** The limit of the simulated machine. Clients that are judged ask for at most 30 values at a time, which fit. */
+export const ANSWER_BYTES = 20_000;
+
+/** What the store counts for an item of an answer. */
+export function bytesOfItem(key: string, value: KvValue): number {
+  return 64 + 3 * key.length + encode(value).length;
+}
 
 type Step = Exclude<KvCommand, readonly ['transact', ...unknown[]]>;
 
@@ -231,9 +240,18 @@ export function anyCommand(stream: Stream, bytes: number): KvCommand {
     const { writes, queries } = some.of([family, family, ANY_TYPE]);
     return some.of<Maker<Step>>(some.of([writes, writes, queries]))(some);
   };
+  if (stream.chance(30_000)) return atTheLimit(some);
   if (stream.chance(500_000)) return step();
   const clear = some.list(1, () => kv.removeMany(some.namespace, [some.key, some.key]));
   return ['transact', [], [...clear, ...some.list(10, step)]];
+}
+
+/** Reads a value as often as an answer can hold it, or once more. */
+function atTheLimit(some: Some): KvCommand {
+  const { namespace, key, text } = some;
+  const times = Math.floor(ANSWER_BYTES / bytesOfItem(key, text)) + some.of([0, 1]);
+  const put = kv.put(namespace, key, text, { anyType: true });
+  return ['transact', [], [put, kv.getMany(namespace, Array<string>(times).fill(key))]];
 }
 
 export function malformedCommand(stream: Stream): unknown {

@@ -17,6 +17,8 @@ export interface Client {
   operation: Mutable<Invocation> | null;
   nextArrival: Micros;
   readonly visits: Micros;
+  /** Decides when a watch begins and ends; null: this client does not watch. */
+  readonly watching: Stream | null;
   token: number;
   /** Increased after each `info`: Jepsen's rule that a process with an unknown outcome must not continue. */
   process: number;

@@ -15,6 +15,7 @@ import { type Completion, markOf } from '../engine/tally.ts';
 import { type ClientOperation, Violation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
+import type { Stream } from '../time/random.ts';
 import type { Client } from './client.ts';
 import type { Submission, Submitted } from './connection.ts';
 import { ClientDriver, type Manner } from './driver.ts';
@@ -22,12 +23,27 @@ import type { Invocation } from './history.ts';
 import { Invocations } from './invocations.ts';
 import type { Intent, Subject } from './kv-workload.ts';
 import { Pace } from './pace.ts';
+import { Watches } from './watches.ts';
 
 /** Clients that come and go use short sessions, and are away for eight times as long as these last. */
 const ABSENCE = 12;
 
+/** In ms, as in the production client. Newcomers close unused connections sooner. */
+const IDLE = 30_000;
+
+/** Share (ppm) of a watcher's operations with which it ends its watch. */
+const WATCH_ENDS = 50_000;
+
 /** Bytes that an entry has at most in addition to the input of its operation. */
 const ENVELOPE = 150;
+
+/** How a client was drawn; callers that share one have the same. */
+interface Nature {
+  readonly hasSession: boolean;
+  readonly isVisitor: boolean;
+  readonly isStranger: boolean;
+  readonly isNewcomer: boolean;
+}
 
 export class Clients extends Invocations implements ClientsDoor {
   readonly #world: Engine<Process>;
@@ -35,6 +51,7 @@ export class Clients extends Invocations implements ClientsDoor {
   readonly #pace: Pace;
   /** Number of processes that share a client, as callers in one program do. */
   readonly #callers: number;
+  readonly #watches: Watches;
   #retired = false;
   #fresh = 0;
 
@@ -42,6 +59,7 @@ export class Clients extends Invocations implements ClientsDoor {
     const { kind, clients, rate } = world.plan.workload;
     super(world, subject, clients);
     this.#world = world;
+    this.#watches = new Watches(subject.watched);
     world.network.onClientLoss = (message, loss) =>
       this.#lost(message as Submission | Submitted, loss);
     const active = kind !== 'none' && rate > 0;
@@ -64,17 +82,22 @@ export class Clients extends Invocations implements ClientsDoor {
     const isVisitor = drawn('client.visitor', owner, plan.workload.visitors ?? 0);
     // The first is not, or in some runs nobody would be served.
     const isStranger = owner > 0 && drawn('client.stranger', owner, plan.workload.strangers ?? 0);
+    const isNewcomer = owner > 0 && drawn('client.newcomer', owner, plan.workload.newcomers ?? 0);
+    const canWatch = index === owner && this.subject.watched !== undefined;
+    const isWatcher = canWatch && drawn('client.watcher', index, plan.workload.watchers ?? 0);
+    const nature = { hasSession, isVisitor, isStranger, isNewcomer };
     const driver =
       this.#clients[owner]?.driver ??
-      new ClientDriver(this.#world, index, this.#manner(core, hasSession, isVisitor, isStranger));
+      new ClientDriver(this.#world, index, this.#manner(index, core, nature));
     const client: Client = {
       index,
-      workload: this.subject.client(plan, randomness, index, { hasSession, isReader }),
+      workload: this.subject.client(plan, randomness, index, { hasSession, isReader, isWatcher }),
       driver,
       arrival: randomness.stream('client.arrival', index),
       operation: null,
       nextArrival: 0,
       visits: isVisitor ? ABSENCE * longestTimeout(plan) * 1000 : 0,
+      watching: isWatcher ? randomness.stream('client.watch', index) : null,
       token: 0,
       process: index,
       core,
@@ -84,12 +107,8 @@ export class Clients extends Invocations implements ClientsDoor {
     return client;
   }
 
-  #manner(
-    core: readonly MemberId[] | null,
-    hasSession: boolean,
-    isVisitor: boolean,
-    isStranger: boolean,
-  ): Manner {
+  #manner(index: number, core: readonly MemberId[] | null, nature: Nature): Manner {
+    const { hasSession, isVisitor, isStranger, isNewcomer } = nature;
     const { plan } = this.#world;
     const { timeout, sessionTimeout, duplicates } = plan.workload;
     const members = plan.members.map((_, place) => place + 1);
@@ -99,7 +118,9 @@ export class Clients extends Invocations implements ClientsDoor {
       const timeouts = { silence: Math.ceil(timeout / 1000), search: Infinity };
       const own = isVisitor ? longest : ofSession;
       const session = hasSession ? own : null;
-      return { members, ...timeouts, sessionTimeout: session, duplicates, isStranger };
+      const given = isNewcomer ? [members[index % members.length]!] : members;
+      const idle = isNewcomer ? longest : IDLE;
+      return { members: given, ...timeouts, idle, sessionTimeout: session, duplicates, isStranger };
     }
     return {
       // The others are silent.
@@ -109,6 +130,7 @@ export class Clients extends Invocations implements ClientsDoor {
       search: 0.9 * longest,
       // A session that expires within a round trip would be opened again and again.
       sessionTimeout: Math.max(longest, ofSession),
+      idle: IDLE,
       duplicates: 0,
       isStranger,
     };
@@ -128,7 +150,17 @@ export class Clients extends Invocations implements ClientsDoor {
     const intent = client.workload.next(id);
     if (intent === null) this.#idle(client);
     else this.#invoke(client, intent);
+    if (client.watching !== null) this.#watch(client, client.watching);
     client.driver.turn();
+  }
+
+  #watch({ index, driver }: Client, watching: Stream): void {
+    if (!driver.isWatching) driver.watch(this.#watches.begin(index), this.#patience);
+    else if (watching.chance(WATCH_ENDS)) driver.endWatch();
+  }
+
+  onEnd(): void {
+    this.#watches.judge(this.operations);
   }
 
   answered(index: number, submitted: Submitted): void {
@@ -174,9 +206,14 @@ export class Clients extends Invocations implements ClientsDoor {
     this.#ask(client, client.operation);
   }
 
-  #ask(client: Client, operation: Invocation): void {
+  /** In ms: after this time an ordinary client gives up. */
+  get #patience(): number {
     const { timeout, retries } = this.#world.plan.workload;
-    const within = client.core === null ? Math.ceil((timeout * (retries + 1)) / 1000) : Infinity;
+    return Math.ceil((timeout * (retries + 1)) / 1000);
+  }
+
+  #ask(client: Client, operation: Invocation): void {
+    const within = client.core === null ? this.#patience : Infinity;
     const ask = this.subject.askFor(operation.intent);
     client.driver.ask(operation, ask, within, (outcome) => this.#settled(client, outcome));
   }

@@ -2,7 +2,13 @@
  * Rules for the engine of the production client, whatever happens to it: its limits hold (S22), it makes no useless work for members (S25), and it finds
  * those that answer (L2).
  */
-import { type Batching, type Call, verdictOn } from 'seedraft/client/engine';
+import {
+  type Ask,
+  type Batching,
+  type Call,
+  type Outcome,
+  verdictOn,
+} from 'seedraft/client/engine';
 import { encode } from 'seedraft/codec';
 import type { ClientReply } from 'seedraft/replica';
 import type { RequestFrame } from 'seedraft/wire';
@@ -80,6 +86,7 @@ export class Conduct {
       throw this.#broken('S25', `repeats operation ${operation.id}, which was refused for good`);
     }
     if ('sequence' in request) this.#writes(now, request);
+    if (request.type === 'Watch') return;
     if (request.type !== 'Query' || request.mode !== 'stale') this.#counts(now, at.member);
   }
 
@@ -94,6 +101,13 @@ export class Conduct {
     // The limit is rough: it counts a character as one byte.
     if (length <= 3 * maxBytes) return;
     throw this.#broken('S22', `sends ${length} bytes of commands as one, far above ${maxBytes}`);
+  }
+
+  /** Reads, and writes in a session, can be repeated. A member that was named may not be there. */
+  settles({ id, readOnly, sessionId }: ClientOperation, ask: Ask, outcome: Outcome): void {
+    if (outcome.ok || !['CONNECTION_LOST', 'UNKNOWN_OUTCOME'].includes(outcome.code)) return;
+    if (readOnly ? 'address' in ask && ask.address !== null : sessionId === 0) return;
+    throw this.#broken('S25', `gives up operation ${id} with ${outcome.code}, and could repeat it`);
   }
 
   /** A member has answered a request of this session by saying that it has expired. */
@@ -111,7 +125,7 @@ export class Conduct {
 
   answered(
     now: Micros,
-    request: RequestFrame['request']['type'] | 'hello',
+    request: string,
     operation: ClientOperation | null,
     reply: ClientReply,
   ): void {

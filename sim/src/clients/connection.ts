@@ -4,11 +4,14 @@
  */
 
 import type { Index, MemberId, Raft } from 'seedraft/core';
-import type { ClientReply, ClientRequest } from 'seedraft/replica';
+import type { ClientReply, ClientRequest, Replica, StateMachine } from 'seedraft/replica';
 import {
+  type Cancel,
   type ClusterNews,
+  type EventFrame,
   type Goodbye,
   type Hello,
+  type NodeRequest,
   type Welcome,
   WIRE_VERSION,
 } from 'seedraft/wire';
@@ -36,7 +39,11 @@ export interface Submission {
   readonly operation: ClientOperation | null;
   /** Counted per operation. */
   readonly attempt: number;
-  readonly request: ClientRequest | Hello | { readonly type: 'Status' };
+  readonly request:
+    | ClientRequest
+    | Hello
+    | Cancel
+    | Extract<NodeRequest, { type: 'Status' | 'Watch' }>;
   /** Null: nobody waits for the answer on a connection. */
   readonly connection: Connection | null;
   readonly requestId: number;
@@ -48,7 +55,18 @@ export interface Submission {
 
 export interface Submitted {
   readonly submission: Submission;
-  readonly reply: ClientReply | Welcome | ClusterNews | Goodbye | { readonly type: 'reset' };
+  readonly reply:
+    | ClientReply
+    | Welcome
+    | ClusterNews
+    | Goodbye
+    | EventFrame
+    | { readonly type: 'reset' };
+}
+
+/** The part of a member's status that clients read. */
+export interface Status {
+  readonly configuration: { readonly members: readonly { readonly clientAddress: string }[] };
 }
 
 /** The member that a connection leads to. */
@@ -56,6 +74,8 @@ interface Accepting {
   readonly id: MemberId;
   readonly epoch: number;
   readonly raft: Raft | null;
+  readonly replica: Replica | null;
+  readonly machine: StateMachine | null;
 }
 
 /** By the member's id and epoch: usually more than a client needs, sometimes so few that it has to wait. */
@@ -65,46 +85,88 @@ export const CLUSTER = 'simulated';
 
 /** A member's end of its connections. */
 export class Reception {
+  readonly #member: Accepting;
+  readonly #tell: (submitted: Submitted) => void;
   /** The hello of each connection since the member started. */
   #hellos: Submission[] = [];
+  /** With the function that ends each. */
+  readonly #watches = new Map<Submission, () => void>();
   #leader: MemberId = 0;
   #configurationIndex: Index = 0;
 
-  /** The answer to a request that does not need the replica; null: the request is for the replica. */
-  answer({ id, epoch, raft }: Accepting, submission: Submission): Submitted['reply'] | null {
+  constructor(member: Accepting, tell: (submitted: Submitted) => void) {
+    this.#member = member;
+    this.#tell = tell;
+  }
+
+  /** Handles a request that does not need the replica. False: it is for the replica. */
+  takes(submission: Submission): boolean {
     const { connection, request } = submission;
-    if (connection === null) return null;
-    const { leader, configuration, lastApplied } = raft!;
-    if (request.type === 'hello') {
-      if (!['', CLUSTER].includes(request.clusterId)) {
-        return { type: 'goodbye', code: 'WRONG_CLUSTER', reason: '' };
-      }
-      connection.epoch = epoch;
-      connection.credits = CREDITS[(id + epoch) % CREDITS.length]!;
-      this.#hellos.push(submission);
-      return {
-        type: 'welcome',
-        version: WIRE_VERSION,
-        clusterId: CLUSTER,
-        id,
-        leader,
-        leaderAddress: addressOf(leader),
-        credits: connection.credits,
-      };
+    if (connection === null) return false;
+    if (request.type === 'hello') this.#reply(submission, this.#greet(submission, request));
+    else if (connection.epoch !== this.#member.epoch) this.#reply(submission, { type: 'reset' });
+    else if (request.type === 'Status') this.#reply(submission, this.#status());
+    else if (request.type === 'Watch') this.#watch(submission, request.query);
+    else if (request.type === 'cancel') this.#cancel(connection, request.requestId);
+    else return false;
+    return true;
+  }
+
+  #greet(hello: Submission, { clusterId }: Hello): Welcome | Goodbye {
+    if (!['', CLUSTER].includes(clusterId)) {
+      return { type: 'goodbye', code: 'WRONG_CLUSTER', reason: '' };
     }
-    if (connection.epoch !== epoch) return { type: 'reset' };
-    if (request.type !== 'Status') return null;
-    const members = configuration.members.map((member) => ({
-      clientAddress: addressOf(member.id),
-    }));
-    return { type: 'Ok', index: lastApplied, value: { configuration: { members } } };
+    const { id, epoch, raft } = this.#member;
+    const credits = CREDITS[(id + epoch) % CREDITS.length]!;
+    Object.assign(hello.connection!, { epoch, credits });
+    this.#hellos.push(hello);
+    const { leader } = raft!;
+    const about = { clusterId: CLUSTER, id, leader, leaderAddress: addressOf(leader) };
+    return { type: 'welcome', version: WIRE_VERSION, ...about, credits };
+  }
+
+  #status(): ClientReply {
+    const { configuration, lastApplied } = this.#member.raft!;
+    const members = configuration.members.map(({ id }) => ({ clientAddress: addressOf(id) }));
+    const value: Status = { configuration: { members } };
+    return { type: 'Ok', index: lastApplied, value };
+  }
+
+  #watch(submission: Submission, query: unknown): void {
+    const { replica, machine } = this.#member;
+    const { requestId, connection } = submission;
+    const send = (index: Index, value: unknown): void => {
+      if (connection!.isBroken) this.#forget(submission);
+      else this.#reply(submission, { type: 'event', requestId, index, value });
+    };
+    this.#watches.set(submission, machine!.watch!(query, send)!);
+    send(replica!.appliedIndex, null);
+  }
+
+  #cancel(connection: Connection, requestId: number): void {
+    for (const watch of this.#watches.keys()) {
+      if (watch.connection !== connection || watch.requestId !== requestId) continue;
+      this.#forget(watch);
+      this.#reply(watch, { type: 'Ok', index: this.#member.replica!.appliedIndex, value: null });
+    }
+  }
+
+  /** A snapshot has replaced the state, so nobody knows which changes there were. */
+  loseWatches(): void {
+    for (const watch of this.#watches.keys()) {
+      this.#forget(watch);
+      this.#reply(watch, { type: 'Refused', code: 'WATCH_LOST', leader: this.#leader });
+    }
+  }
+
+  #forget(watch: Submission): void {
+    this.#watches.get(watch)?.();
+    this.#watches.delete(watch);
   }
 
   /** Tells all clients about another leader or configuration. */
-  tellNews(
-    { leader, configuration, configurationIndex }: Raft,
-    tell: (client: number, news: Submitted) => void,
-  ): void {
+  tellNews(): void {
+    const { leader, configuration, configurationIndex } = this.#member.raft!;
     if (leader === this.#leader && configurationIndex === this.#configurationIndex) return;
     this.#leader = leader;
     this.#configurationIndex = configurationIndex;
@@ -112,13 +174,18 @@ export class Reception {
     if (this.#hellos.length === 0) return;
     const addresses = configuration.members.map((member) => addressOf(member.id));
     const leaderAddress = addressOf(leader);
-    const reply = { type: 'cluster', leader, leaderAddress, addresses } as const;
-    for (const submission of this.#hellos) tell(submission.client, { submission, reply });
+    const news = { type: 'cluster', leader, leaderAddress, addresses } as const;
+    for (const hello of this.#hellos) this.#reply(hello, news);
   }
 
   /** The member has stopped. */
   close(): void {
     this.#hellos = [];
+    this.#watches.clear();
+  }
+
+  #reply(submission: Submission, reply: Submitted['reply']): void {
+    this.#tell({ submission, reply });
   }
 }
 

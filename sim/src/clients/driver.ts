@@ -35,9 +35,11 @@ import {
   CLUSTER,
   type Connection,
   memberAt,
+  type Status,
   type Submission,
   type Submitted,
 } from './connection.ts';
+import { Diligence } from './diligence.ts';
 import type { Invocation } from './history.ts';
 import { passed } from './passage.ts';
 
@@ -68,6 +70,8 @@ export interface Manner {
   readonly duplicates: number;
   /** In ms: within this time it must reach a member that answers; Infinity: there may be none. */
   readonly search: number;
+  /** In ms: an unused connection is closed after this time. */
+  readonly idle: number;
   /** It belongs to another cluster. */
   readonly isStranger: boolean;
 }
@@ -83,6 +87,7 @@ export class ClientDriver implements Port {
   readonly #client: number;
   readonly #manner: Manner;
   readonly #conduct: Conduct;
+  readonly #diligence: Diligence;
   readonly #choice: Stream;
   readonly #carelessness: Stream | null;
   readonly #impatience: Stream | null;
@@ -90,6 +95,7 @@ export class ClientDriver implements Port {
   readonly #connections = new Map<number, Connection>();
   #dialed: number[] = [];
   readonly #asked = new Set<Asked>();
+  #watch: Call | null = null;
   /** Writes whose caller gave up, by the request that they were part of. */
   readonly #givenUp = new Map<Call['unit'], Asked[]>();
   /** The engine was asked since the last turn. */
@@ -113,6 +119,7 @@ export class ClientDriver implements Port {
       maxBytes: draw.pick('bytes of a batch', [100, 65_536]),
     };
     this.#conduct = new Conduct(client, { ...manner, window, batching });
+    this.#diligence = new Diligence(client, { ...manner, batching, backoff: BACKOFF });
     const isCareless = draw.chance('careless', 250_000);
     this.#carelessness = isCareless ? world.randomness.stream('client.malformed', client) : null;
     const isImpatient = draw.chance('impatient', 250_000);
@@ -125,6 +132,7 @@ export class ClientDriver implements Port {
       random: () => chance.uint32() / 0x1_0000_0000,
       patience: { dial: 2 * manner.silence, silence: manner.silence },
       backoff: BACKOFF,
+      idle: manner.idle,
       sessionTimeout: manner.sessionTimeout,
       window,
       maxCalls: Infinity,
@@ -159,12 +167,27 @@ export class ClientDriver implements Port {
       if (!outcome.ok) {
         this.#givenUp.set(call.unit, [...(this.#givenUp.get(call.unit) ?? []), asked]);
       }
+      this.#conduct.settles(operation, ask, outcome);
       onSettled(outcome);
     });
     const asked: Asked = { call, operation, attempts: 0 };
     this.#asked.add(asked);
     if (this.#connections.size === 0) this.#conduct.searches(this.#world.now);
     this.#engine.ask(this.#now, call);
+  }
+
+  get isWatching(): boolean {
+    return this.#watch?.open === true;
+  }
+
+  /** `within`: ms until its first event. */
+  watch(ask: Ask, within: number): void {
+    this.#watch = new Call(ask, this.#now + within, () => {});
+    this.#engine.ask(this.#now, this.#watch);
+  }
+
+  endWatch(): void {
+    this.#engine.abort(this.#watch!);
   }
 
   /** No operation will follow. */
@@ -210,8 +233,17 @@ export class ClientDriver implements Port {
       this.#conduct.welcomed(this.#world.now);
       this.#receive(id, reply);
     } else if (reply.type === 'cluster' || reply.type === 'goodbye') this.#receive(id, reply);
+    else if (reply.type === 'event') {
+      // The first event returns the credit of a watch.
+      if (reply.value === null) connection.open -= 1;
+      this.#receive(id, reply);
+    } else if (request.type === 'Watch') this.#receive(id, replyFrame(requestId, reply));
     else {
       connection.open -= 1;
+      if (request.type === 'Status' && reply.type === 'Ok' && submission.operation === null) {
+        const { members } = (reply.value as Status).configuration;
+        this.#diligence.learns(members.map(({ clientAddress }) => clientAddress));
+      }
       const known = reply.type === 'Refused' && isDoubled ? IN_DOUBT : reply;
       // If the request has gone to another member since, only that answer counts.
       const isLatest = submission.operation?.member === connection.member;
@@ -228,6 +260,7 @@ export class ClientDriver implements Port {
 
   #receive(id: number, frame: ClientFrame): void {
     const { bytes } = this.#world.plan;
+    this.#diligence.hears(this.#now, id, frame);
     this.#engine.received(this.#now, id, bytes ? passed(frame) : frame);
   }
 
@@ -237,12 +270,16 @@ export class ClientDriver implements Port {
 
   #onClosed(id: number, reason: string): void {
     this.#connections.delete(id);
+    this.#diligence.loses(this.#now, id);
     this.#engine.closed(this.#now, id, reason);
   }
 
   /** Lets the engine do what its inputs demand. */
   turn(): void {
     const at = this.#now;
+    // When the network is healed, which closes clients, a frame may overtake an earlier one.
+    const diligence = this.#isClosing ? null : this.#diligence;
+    diligence?.beginsTurn(at);
     if (this.#impatience?.chance(IMPATIENT) === true) this.#abortOne();
     do {
       this.#isAsking = false;
@@ -257,8 +294,18 @@ export class ClientDriver implements Port {
       this.#dialed = [];
       for (const id of dialed) this.#engine.opened(id);
     }
+    diligence?.endsTurn(at, this.#waiting());
     this.#due = Math.max(this.#engine.deadline(at), at + 1) * 1000;
     this.#setTimer();
+  }
+
+  /** The calls that wait for a member's answer, oldest first. */
+  #waiting(): Call[] {
+    const calls: Call[] = [];
+    for (const { call } of this.#asked) calls.push(call);
+    const watch = this.#watch;
+    if (watch?.open && !watch.unit?.connection) calls.push(watch);
+    return calls;
   }
 
   #abortOne(): void {
@@ -281,6 +328,7 @@ export class ClientDriver implements Port {
   dial(id: number, address: string): void {
     const member = memberAt(address);
     this.#connections.set(id, { id, member, ...NEW });
+    this.#diligence.dials(this.#now, id, member);
     this.#dialed.push(id);
   }
 
@@ -297,7 +345,8 @@ export class ClientDriver implements Port {
 
   #deliver(id: number, frame: ClientFrame): void {
     const connection = this.#connections.get(id)!;
-    if (frame.type === 'hello') this.#submit(connection, 0, frame, null);
+    this.#diligence.sends(this.#now, id, frame);
+    if (frame.type === 'hello' || frame.type === 'cancel') this.#submit(connection, 0, frame, null);
     else if (frame.type === 'request') {
       const { requestId, request } = frame;
       const first = this.#note(connection, requestId, request);
@@ -314,6 +363,7 @@ export class ClientDriver implements Port {
     const connection = this.#connections.get(id);
     if (connection !== undefined) connection.isBroken = true;
     this.#connections.delete(id);
+    this.#diligence.loses(this.#now, id);
   }
 
   /** Notes how the operations of a request are sent, and returns the first one; null: the request is the engine's own. */
@@ -336,6 +386,10 @@ export class ClientDriver implements Port {
     }
     if (first !== null) {
       this.#conduct.groups(first.call.unit!.calls);
+      if (first.attempts === 1) {
+        const next = this.#waiting().find(({ unit }) => unit === null);
+        this.#diligence.groups(first.call.unit!.calls, next);
+      }
       this.#forgetLeftOut(first.call.unit);
     }
     return first;

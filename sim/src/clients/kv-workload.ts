@@ -5,7 +5,6 @@
  */
 import type { Operation } from 'seedraft/check';
 import type { Ask } from 'seedraft/client/engine';
-import { encode } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 import {
   cas,
@@ -24,7 +23,13 @@ import { Violation } from '../plan/observer.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { type HistoryVerdict, judgeHistory } from '../properties/history.ts';
 import type { Randomness, Stream } from '../time/random.ts';
-import { anyCommand, anyQuery, malformedCommand } from './any-command.ts';
+import {
+  ANSWER_BYTES,
+  anyCommand,
+  anyQuery,
+  bytesOfItem,
+  malformedCommand,
+} from './any-command.ts';
 import { addressOf } from './connection.ts';
 import { entryBearing, type Invocation } from './history.ts';
 
@@ -41,6 +46,7 @@ export interface Intent {
 export interface ClientTraits {
   readonly hasSession: boolean;
   readonly isReader: boolean;
+  readonly isWatcher?: boolean;
 }
 
 /** Chooses the operations of one client, and keeps its state. */
@@ -68,6 +74,8 @@ export interface Subject {
   readsBack(operations: readonly Invocation[]): ReadonlyMap<string, Intent>;
   /** The index at which each write with an unknown outcome outside a session took effect, by id; without an entry it had no effect. */
   claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): ReadonlyMap<number, number>;
+  /** The query that watches all keys that clients put; absent: they cannot watch. */
+  readonly watched?: unknown;
   /** Whether inputs in the history contain the cluster time at which the operation took effect. */
   readonly timed: boolean;
 }
@@ -81,13 +89,9 @@ const NAMESPACE = 'default';
 /** Where entries may have so few bytes, this share (ppm) of the values is larger. */
 const SMALL_ENTRIES = 1_024;
 const TOO_LARGE = 20_000;
-/** Share (ppm) of operations that ask one member about itself, whether it runs or not. */
+/** Share (ppm) of operations that ask one member about itself, whether it runs or not. Watchers ask any member, and more often. */
 const STATUS = 10_000;
-
-/** So few that clients reach the limit. Those that are judged ask for at most 30 values at a time. */
-export const ANSWER_BYTES = 20_000;
-/** What the store counts for an item besides its key and value. */
-const ITEM_BYTES = 64;
+const STATUS_OF_WATCHERS = 100_000;
 
 const READ = { f: 'get', readOnly: true, mode: 'linearizable', isJudged: true } as const;
 
@@ -96,6 +100,7 @@ export const kvSubject: Subject = {
   machine: () => new KvMachine(),
   judge: (history, blackBox) => judgeHistory(history, { blackBox }),
   timed: false,
+  watched: ['watch', NAMESPACE, ''],
   client: (plan, randomness, index, traits) => new KvWorkload(plan, randomness, index, traits),
   askFor,
   outputOf: ({ f }, answer) => outputOf(f, answer),
@@ -143,6 +148,7 @@ class KvWorkload implements ClientWorkload {
   readonly #other: Stream;
   readonly #size: Stream;
   readonly #members: number;
+  readonly #isWatcher: boolean;
   /** Bytes; 0: no value is too large. */
   readonly #tooLarge: number;
   readonly #keys: number;
@@ -153,7 +159,7 @@ class KvWorkload implements ClientWorkload {
     plan: Plan,
     randomness: Randomness,
     client: number,
-    { hasSession, isReader }: ClientTraits,
+    { hasSession, isReader, isWatcher = false }: ClientTraits,
   ) {
     const { mix } = plan.workload;
     this.#plan = plan.workload;
@@ -182,6 +188,7 @@ class KvWorkload implements ClientWorkload {
     this.#other = randomness.stream('client.any', client);
     this.#size = randomness.stream('client.size', client);
     this.#members = plan.members.length;
+    this.#isWatcher = isWatcher;
     const { maxEntryBytes } = plan.raft;
     this.#tooLarge = maxEntryBytes <= SMALL_ENTRIES ? maxEntryBytes : 0;
   }
@@ -191,8 +198,8 @@ class KvWorkload implements ClientWorkload {
     const f = pick(this.#mix, this.#kind);
     if (f === null) return null;
     const key = drawKey({ keys: this.#keys, skew: this.#plan.skew }, this.#key);
-    if (this.#size.chance(STATUS)) {
-      const input = { member: 1 + this.#size.below(this.#members) };
+    if (this.#size.chance(this.#isWatcher ? STATUS_OF_WATCHERS : STATUS)) {
+      const input = { member: this.#isWatcher ? 0 : 1 + this.#size.below(this.#members) };
       return { f: 'status', input, readOnly: true, mode: 'stale', isJudged: false };
     }
     const isTooLarge = this.#tooLarge > 0 && this.#size.chance(TOO_LARGE);
@@ -234,7 +241,10 @@ class KvWorkload implements ClientWorkload {
       return { ...write('any', { command }), isJudged: false };
     }
     const query = anyQuery(this.#other, valueBytes);
-    const mode = pick(this.#modes, this.#mode) ?? 'linearizable';
+    // A stale read takes another way through a member.
+    const mode = this.#other.chance(300_000)
+      ? 'stale'
+      : (pick(this.#modes, this.#mode) ?? 'linearizable');
     return { f: 'any', input: { query }, readOnly: true, mode, isJudged: false };
   }
 
@@ -298,7 +308,7 @@ function askFor(intent: Intent): OperationAsk {
     if (!intent.readOnly) return { type: 'command', command: input.command, apart: null };
     return { type: 'query', mode: intent.mode as ReadMode, query: input.query };
   }
-  if (intent.f === 'status') return { type: 'status', address: addressOf(input.member) };
+  if (intent.f === 'status') return { type: 'status', address: addressOf(input.member) || null };
   if (intent.readOnly) {
     return { type: 'query', mode: intent.mode as ReadMode, query: get(NAMESPACE, input.key) };
   }
@@ -375,8 +385,10 @@ function judgedByForm(f: 'any' | 'malformed', answer: KvResult): null {
   if (isMalformed !== (f === 'malformed')) {
     throw strange(f, isMalformed ? answer.reason : answer.status);
   }
-  const items = answer.status === 'items' ? answer.items.filter((item) => item !== null) : [];
-  const bytes = items.reduce((sum, { value }) => sum + ITEM_BYTES + encode(value).length, 0);
+  const items = (answer.status === 'done' ? answer.results : [answer])
+    .flatMap((one) => (one.status === 'items' ? one.items : []))
+    .filter((item) => item !== null);
+  const bytes = items.reduce((sum, { key, value }) => sum + bytesOfItem(key, value), 0);
   if (items.length <= 1 || bytes <= ANSWER_BYTES) return null;
   throw new Violation('S22', `an answer has ${bytes} bytes of items, above ${ANSWER_BYTES}`);
 }

@@ -2,8 +2,9 @@ import { KvMachine, type KvOptions } from 'seedraft/kv';
 import type { StateMachine } from 'seedraft/replica';
 import { OwnMistake } from '../engine/ending.ts';
 import type { Plan } from '../plan/plan.ts';
+import { ANSWER_BYTES } from './any-command.ts';
 import { builtInSystem } from './built-in.ts';
-import { ANSWER_BYTES, kvSubject, type Subject } from './kv-workload.ts';
+import { kvSubject, type Subject } from './kv-workload.ts';
 import { onProbation } from './own-machine.ts';
 import type { OwnSystem } from './own-system.ts';
 import { ownSubject } from './own-workload.ts';
@@ -34,5 +35,11 @@ export function subjectOf(
       ? { ...kvSubject, machine: () => new KvMachine({ chunkBytes, ...SMALL }) }
       : ownSubject(system);
   if (strange === undefined) return subject;
-  return { ...subject, machine: strange, outputOf: (_, answer) => answer, judge: null };
+  return {
+    ...subject,
+    machine: strange,
+    outputOf: (_, answer) => answer,
+    judge: null,
+    watched: undefined,
+  };
 }

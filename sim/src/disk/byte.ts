@@ -32,9 +32,11 @@ import type { RowStep } from '../plan/observer.ts';
 import { type DiskFault, Violation } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
 import { SimulatedFiles } from './files.ts';
+import { flipped } from './flipped.ts';
 import { Hindrance, resolveCrash } from './hindrance.ts';
 import { SimulatedLevel } from './leveldb.ts';
 import { SimulatedRows } from './rows.ts';
+import { Thrift } from './thrift.ts';
 
 /** Delay after which an unsynced change of the witness file is synced, as in the production engine. */
 const WITNESS_DELAY = 100_000;
@@ -72,6 +74,13 @@ export class ByteDisk implements Disk, Engine {
   readonly #rows: SimulatedRows | null;
   #level: SimulatedLevel | null = null;
   #store: MemberStore | null = null;
+  #thrift!: Thrift;
+  /** A fault may have stopped the store, or kept it from deleting. */
+  #isTroubled = false;
+  /** A bit will flip in the next entry with data. */
+  #isSpoiling = false;
+  /** The store was told to sync its witness file. */
+  #isAskedToSync = false;
   #tainted = false;
   /** A crash lost the last change of the witness file, and recovery has not run since. */
   #exposed = false;
@@ -113,14 +122,25 @@ export class ByteDisk implements Disk, Engine {
   // ------------------------------------------------------------------------------------------------------- calls of the store
 
   persist(write: Persist): void {
-    this.#running.persist(write);
+    this.#running.persist(this.#isSpoiling ? this.#spoilt(write) : write);
+  }
+
+  #spoilt(write: Persist): Persist {
+    const at = write.entries.findLastIndex(({ data }) => data.length > 0);
+    if (at < 0) return write;
+    this.#isSpoiling = false;
+    const entry = write.entries[at]!;
+    const data = flipped(entry.data, this.#host.draw('disk/bit'));
+    return { ...write, entries: write.entries.with(at, { ...entry, data }) };
   }
 
   writeSnapshot(id: string, offset: number, bytes: Uint8Array): void {
+    this.#thrift.begins(id);
     this.#running.writeSnapshot(id, offset, bytes);
   }
 
   sealSnapshot(metadata: SnapshotMetadata, compactTo: number, storedFrom?: number): void {
+    this.#thrift.seals(metadata.id, Math.min(compactTo, (storedFrom ?? Infinity) - 1));
     this.#running.sealSnapshot(metadata, compactTo, storedFrom);
   }
 
@@ -133,7 +153,13 @@ export class ByteDisk implements Disk, Engine {
   }
 
   dropSnapshot(id: string): void {
+    this.#thrift.drops(id);
     this.#running.dropSnapshot(id);
+    this.#judgeAtRest();
+  }
+
+  #judgeAtRest(): void {
+    if (!this.#isTroubled && !this.pending) this.#thrift.judgeSnapshots();
   }
 
   writeBootstrap(configuration: Configuration): void {
@@ -158,6 +184,7 @@ export class ByteDisk implements Disk, Engine {
     this.#level = null;
     this.#isWorking = false;
     this.#isFlushing = false;
+    this.#isSpoiling = false;
   }
 
   recover(): Recovery {
@@ -208,6 +235,7 @@ export class ByteDisk implements Disk, Engine {
 
   #serve(resumption: Resumption): void {
     const durability = this.#durability;
+    this.#thrift = new Thrift(resumption, BATCHES);
     this.#store = new MemberStore({
       ...{ engine: this, events: this.#host, resumption, durability },
       policy: BATCHES,
@@ -230,9 +258,17 @@ export class ByteDisk implements Disk, Engine {
   }
 
   inject(fault: DiskFault): boolean {
+    this.#isTroubled = true;
     switch (fault.kind) {
       case 'bit-rot':
         return this.#damage(() => this.#rotRow() || this.files.rot((names) => this.#pick(names)));
+      case 'record-rot':
+        return this.#damage(() => this.#rotRecord());
+      case 'state-rot':
+        return this.#damage(() => this.#rows?.rotAnything() ?? false);
+      case 'memory-rot':
+        this.#isSpoiling = this.#store !== null;
+        return this.#isSpoiling;
       case 'misdirected-write':
         return !this.#tainted && this.#forge(() => this.files.armMisdirected());
       case 'stale-read':
@@ -249,6 +285,20 @@ export class ByteDisk implements Disk, Engine {
   #rotRow(): boolean {
     if (this.#rows === null || this.#host.draw('disk/rows') % 2 === 0) return false;
     this.#rows.rot();
+    return true;
+  }
+
+  /** Writing the damaged value again has the effect of a merge. No other write may be on its way then, or this sync would be its sync too. */
+  #rotRecord(): boolean {
+    if (this.#level === null || this.pending) return false;
+    const keys = [...this.#level.keys()];
+    const key = keys[this.#host.draw('disk/record') % keys.length];
+    const value = key === undefined ? null : this.#level.read(key);
+    if (!(value instanceof Uint8Array)) return false;
+    const puts = [{ key: key!, value: flipped(value, this.#host.draw('disk/bit')) }];
+    this.#level.append({ deletes: [], puts });
+    this.#level.syncLog();
+    this.files.syncNames();
     return true;
   }
 
@@ -291,7 +341,10 @@ export class ByteDisk implements Disk, Engine {
         this.#live.syncLog();
         // The log file may be new.
         this.files.syncNames();
+        this.#thrift.wrote(batch);
         this.#running.written(token);
+        this.#thrift.judgeLog();
+        this.#judgeAtRest();
         this.#work();
       }
     });
@@ -304,6 +357,7 @@ export class ByteDisk implements Disk, Engine {
       this.#running.witnessWritten(token);
       return;
     }
+    this.#thrift.syncsWitness(bytes, this.#isAskedToSync || this.#durability === 'paranoid');
     this.#later(this.#hindrance.fsyncDelay(), () => {
       if (this.#hindrance.takeFsyncFailure()) {
         this.files.failFsync(WITNESS_FILE);
@@ -329,6 +383,7 @@ export class ByteDisk implements Disk, Engine {
 
   /** The simulated LevelDB frees space in its own time, but what is still needed must not be compacted again and again. */
   reclaim(first: string, last: string): void {
+    this.#thrift.reclaims(first, last);
     const [kept] = this.#live.keys(first, last);
     if (kept === undefined) return;
     throw new Violation(
@@ -358,7 +413,9 @@ export class ByteDisk implements Disk, Engine {
     this.#isFlushing = true;
     this.#host.after(WITNESS_DELAY, () => {
       this.#isFlushing = false;
+      this.#isAskedToSync = true;
       if (!this.#running.flush()) this.#flushSoon();
+      this.#isAskedToSync = false;
     });
   }
 

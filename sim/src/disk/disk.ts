@@ -20,6 +20,10 @@ export interface DiskHost extends StoreEvents {
 /** Descriptions for people, for a disk of member `name`. */
 export const DISK_FAULT_SENTENCES = {
   'bit-rot': (name: string) => `a bit flips on the disk of ${name}`,
+  'record-rot': (name: string) =>
+    `a bit flips in a record of ${name}, and LevelDB gives it new checksums`,
+  'state-rot': (name: string) => `a bit flips in the state on the disk of ${name}`,
+  'memory-rot': (name: string) => `a bit will flip in an entry that ${name} is about to write`,
   'misdirected-write': (name: string) => `a write of ${name} lands in the wrong place`,
   'stale-read': (name: string) => `${name} will read an older version of a block`,
   'short-read': (name: string) => `a read of ${name} comes back short`,

@@ -18,10 +18,12 @@ import {
   type WriteFailure,
 } from 'seedraft/store';
 import type { RowStep } from '../plan/observer.ts';
+import { ContentTable } from './contents.ts';
 import type { DiskHost, DiskOptions } from './disk.ts';
 import { SimulatedFiles } from './files.ts';
 import type { Hindrance } from './hindrance.ts';
 import { SimulatedLevel } from './leveldb.ts';
+import { broken } from './thrift.ts';
 
 type Done = (failure: WriteFailure | null) => void;
 
@@ -142,45 +144,6 @@ class LevelTable implements Table {
   }
 }
 
-/** Contents by the places at which they were written. */
-class ContentTable {
-  #parts: readonly { readonly place: number; readonly bytes: Uint8Array }[] = [];
-  #isFlying = false;
-
-  /** The returned function makes the contents durable. */
-  append(place: number, bytes: Uint8Array): () => void {
-    this.#parts = [...this.#parts.filter((part) => part.place < place), { place, bytes }];
-    this.#isFlying = true;
-    return () => {
-      this.#isFlying = false;
-    };
-  }
-
-  at({ place, length }: Place): Uint8Array | null {
-    const part = this.#parts.findLast((one) => one.place <= place);
-    const at = place - (part?.place ?? 0);
-    return part === undefined || at + length > part.bytes.length
-      ? null
-      : part.bytes.slice(at, at + length);
-  }
-
-  copy(): () => void {
-    const parts = this.#parts;
-    return () => {
-      this.#parts = parts;
-    };
-  }
-
-  drop(before: number): void {
-    this.#parts = this.#parts.filter(({ place, bytes }) => place + bytes.length > before);
-  }
-
-  crash(fate: 'kept' | 'dropped' | 'torn'): void {
-    if (this.#isFlying && fate !== 'kept') this.#parts = this.#parts.slice(0, -1);
-    this.#isFlying = false;
-  }
-}
-
 /** Small, so that short runs have contents that are apart, and free their space. */
 const CONTENTS = { shortest: 12, spare: 500, rows: 20, movedBytes: 300, pageBytes: 1000 };
 
@@ -235,8 +198,8 @@ export class SimulatedRows implements RowEngine {
 
   /** Null: there is no state in the rows. `givenTo` must follow. */
   recover(): RecoveredMember['rows'] | null {
-    // A start verifies all tables.
-    const isWhole = !this.#isRotten && this.#table.open();
+    // A start verifies all tables and contents.
+    const isWhole = !this.#isRotten && this.#contents.areWhole && this.#table.open();
     const rows = isWhole ? recoverRows(this.#found(), this.#incarnation) : null;
     return rows;
   }
@@ -250,6 +213,14 @@ export class SimulatedRows implements RowEngine {
 
   rot(): void {
     this.#isRotten = true;
+  }
+
+  /** Damages a row or a content. False: the state is not here. */
+  rotAnything(): boolean {
+    if (this.#table.get(HEAD_KEY) === null) return false;
+    const draw = (purpose: string): number => this.#host.draw(`rows/${purpose}`);
+    if (draw('rot') % 2 === 0 || !this.#contents.rot(draw('part'), draw('bit'))) this.rot();
+    return true;
   }
 
   #empty(): void {
@@ -286,6 +257,10 @@ export class SimulatedRows implements RowEngine {
       return;
     }
     this.step = this.#stepOf(batch);
+    const isCollecting = this.step === 'contents-moving' && batch.deletes.length === 0;
+    if (isCollecting && this.#contents.end <= CONTENTS.spare) {
+      throw broken('S25', `frees the space of contents, which take ${this.#contents.end} bytes`);
+    }
     const settle = this.#table.write(batch);
     this.#later(this.#hindrance.writeDelay() + this.#hindrance.fsyncDelay(), () => {
       settle();
@@ -316,6 +291,10 @@ export class SimulatedRows implements RowEngine {
     places: readonly Place[],
     done: (contents: readonly (Uint8Array | null)[]) => void,
   ): void {
+    const bytes = places.reduce((sum, { length }) => sum + length, 0);
+    if (places.length > 1 && bytes > CONTENTS.pageBytes) {
+      throw broken('S22', `reads ${bytes} bytes of contents at once, above ${CONTENTS.pageBytes}`);
+    }
     this.#later(this.#hindrance.readDelay(), () =>
       done(places.map((place) => this.#contents.at(place))),
     );

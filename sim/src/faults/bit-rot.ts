@@ -5,3 +5,19 @@
 import { damageFault } from './disk-damage.ts';
 
 export const bitRot = damageFault('bit-rot', 'a stored bit flips');
+
+/** LevelDB merges tables without verifying them. Afterwards only the record's own checksum shows the damage. */
+export const recordRot = damageFault(
+  'record-rot',
+  "a bit flips in a record, and LevelDB's checksums do not show it",
+);
+
+/** The member runs on for a while, so that it may read the row itself. */
+export const stateRot = damageFault('state-rot', 'a bit flips in the state on disk', 2_000_000);
+
+/** The member must stop and write nothing, so its disk stays intact, and a restart must find it so. */
+export const memoryRot = damageFault(
+  'memory-rot',
+  'a bit flips in an entry on its way to the disk',
+  300_000,
+);

@@ -4,7 +4,7 @@ import type { Fault } from '../engine/fault.ts';
 import { add } from './add.ts';
 import { amnesia } from './amnesia.ts';
 import { backup } from './backup.ts';
-import { bitRot } from './bit-rot.ts';
+import { bitRot, memoryRot, recordRot, stateRot } from './bit-rot.ts';
 import { campaign } from './campaign.ts';
 import { clientStorm } from './client-storm.ts';
 import { clientsCut } from './clients-cut.ts';
@@ -69,6 +69,9 @@ export const FAULTS: readonly Fault[] = [
   fsyncFailure,
   shortRead,
   bitRot,
+  recordRot,
+  stateRot,
+  memoryRot,
   misdirectedWrite,
   staleRead,
   oldCopy,

@@ -48,6 +48,7 @@ const MISTAKES = {
 >;
 type Mistake = keyof typeof MISTAKES;
 const NAMES = Object.keys(MISTAKES) as [Mistake, ...Mistake[]];
+const ALL = 'do all that is impossible' as const;
 
 function change(
   changes: readonly MemberChange[],
@@ -62,13 +63,13 @@ export const mistakenRequest = defineFault({
   summary: 'an operator asks a member for what it must refuse',
   schema: z.strictObject({
     target: target().default('leader'),
-    request: z.enum(NAMES).default(NAMES[0]),
+    request: z.enum([...NAMES, ALL]).default(NAMES[0]),
   }),
   subject: 'request',
   draw(draw) {
     return {
       target: draw.pick('target', ['leader', 'leader', 'leader', 'random']),
-      request: draw.pick('request', NAMES),
+      request: draw.chance('all', 500_000) ? ALL : draw.pick('request', NAMES),
     };
   },
   inject(world: RaftFaultWorld, parameters, draw) {
@@ -77,9 +78,10 @@ export const mistakenRequest = defineFault({
     const [first, ...others] = draw.shuffle('voters', voters);
     if (member === null || first === undefined) return null;
     const unknown = Number.MAX_SAFE_INTEGER;
-    const request = MISTAKES[parameters.request]([first, ...others], unknown);
-    if (request === undefined) return null;
-    world.ask(member.id, request);
+    const names = parameters.request === ALL ? NAMES : [parameters.request];
+    const requests = names.flatMap((name) => MISTAKES[name]([first, ...others], unknown) ?? []);
+    if (requests.length === 0) return null;
+    for (const request of requests) world.ask(member.id, request);
     return { sentence: `${member.name} is asked by mistake to ${parameters.request}` };
   },
 });

@@ -8,17 +8,26 @@ export const snapshot = defineFault({
   name: 'snapshot',
   group: 'membership',
   summary: 'a member takes a snapshot now',
-  schema: z.strictObject({ target: target().default('random') }),
+  schema: z.strictObject({
+    target: target().default('random'),
+    /** Orders that arrive together. */
+    times: z.int().min(1).max(100).optional(),
+  }),
   subject: 'target',
   draw(draw) {
-    return { target: draw.pick('target', ['leader', 'follower', 'all', 'lagging follower']) };
+    return {
+      target: draw.pick('target', ['leader', 'follower', 'all', 'lagging follower']),
+      ...(draw.chance('again', 500_000) && { times: 3 }),
+    };
   },
   inject(world: RaftFaultWorld, parameters, draw) {
     const members = resolve(world, parameters.target, draw).filter(
       (member) => member.status === 'up',
     );
     if (members.length === 0) return null;
-    for (const member of members) world.ask(member.id, { type: 'Snapshot' });
+    for (let left = parameters.times ?? 1; left > 0; left -= 1) {
+      for (const member of members) world.ask(member.id, { type: 'Snapshot' });
+    }
     return { sentence: `${names(members)} ${members.length > 1 ? 'are' : 'is'} told to snapshot` };
   },
 });

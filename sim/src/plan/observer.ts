@@ -149,6 +149,9 @@ export class Violation extends Error {
 
 export type DiskFault =
   | { readonly kind: 'bit-rot' }
+  | { readonly kind: 'record-rot' }
+  | { readonly kind: 'state-rot' }
+  | { readonly kind: 'memory-rot' }
   | { readonly kind: 'misdirected-write' }
   | { readonly kind: 'stale-read' }
   | { readonly kind: 'short-read' }

@@ -86,6 +86,10 @@ export interface WorkloadPlan {
   readonly visitors?: number;
   /** Share (ppm) of clients that ask a cluster that is not theirs, and are refused; absent: 0. */
   readonly strangers?: number;
+  /** Share of the clients that are given one address, and must learn the others. */
+  readonly newcomers?: number;
+  /** Share of the clients of the key-value store that also watch its keys. */
+  readonly watchers?: number;
   readonly sessionTimeout: number;
 }
 

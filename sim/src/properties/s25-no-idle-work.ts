@@ -29,7 +29,7 @@ export class NoIdleWork extends Rule implements Hooks {
     id: 'S25',
     name: 'Work makes progress',
     definition:
-      'Within a heartbeat a leader sends a follower the same entries only a few times, and within an election timeout the same part of a snapshot. A follower sends no answer that says nothing new. A member issues no durable write again, and asks a full disk only now and then. A client keeps a session while it has writes for it, and not for long after.',
+      'Within a heartbeat a leader sends a follower the same entries only a few times, and within an election timeout the same part of a snapshot. A follower sends no answer that says nothing new. A member issues no durable write again, asks a full disk only now and then, and syncs, moves or reads its whole state only with a reason. A client keeps a session while it has writes for it, and not for long after; it waits only with a reason, tries every member that it knows of, repeats what can be repeated, and sends writes together that wait together.',
     antecedent: 'snapshots that a leader began to send',
     catches: ['IDLE-SESSION', 'SNAPSHOT-LOOP'],
   };

@@ -31,6 +31,9 @@ interface Elector {
   /** The most voters that any of its configurations preferred to it, and the last configuration that was counted. */
   rank: number;
   ranked: Configuration | null;
+  /** Its election timer after the last step, and how often that has run out since it heard a leader. */
+  deadline: number;
+  timeouts: number;
   /** Who granted it a vote or a pre-vote in its present attempt. */
   granted: MemberId[];
   /** It was asked to hand over, and has not yet told its successor to campaign. */
@@ -45,7 +48,7 @@ export class FairElections extends Rule implements Hooks {
     id: 'S26',
     name: 'Elections are neither forced nor held up',
     definition:
-      'A follower waits for its leader for an election timeout, neither shorter nor longer, and only a voter with a whole log then starts an election. With PreVote a member campaigns only when a quorum would vote for it, and a quorum of votes takes effect at once. A member grants every vote that it may grant, none while it hears its leader (with CheckQuorum), and none before the promises of its earlier starts have run out. A leader that hands over tells its successor to campaign as soon as that has the whole log.',
+      'A follower waits for its leader for an election timeout, neither shorter nor longer, and only a voter with a whole log starts an election. With PreVote a member campaigns only when a quorum would vote for it, and a quorum of votes takes effect at once. A member grants every vote that it may grant, none while it hears its leader (with CheckQuorum), and none before the promises of its earlier starts have run out. A leader that hands over tells its successor to campaign as soon as that has the whole log.',
     antecedent: 'requests for a vote or a pre-vote received',
     catches: ['ONE-PRE-VOTE'],
   };
@@ -57,6 +60,7 @@ export class FairElections extends Rule implements Hooks {
       config: view.settings ?? this.ledger.world.plan.raft,
       ...{ boundUntil: now + (core.promised ?? 0), now, heardAt: -Infinity, isAlarmed: false },
       ...{ rank: 0, ranked: null, granted: [], isHandingOver: false },
+      ...{ deadline: view.raft!.electionDeadline, timeouts: 0 },
     };
     this.#rank(this.#electors[id], id, view.raft!.configuration);
   }
@@ -66,11 +70,13 @@ export class FairElections extends Rule implements Hooks {
     const elector = this.#electors[shadow.id]!;
     if (message.at > elector.now) elector.now = message.at;
     if (raft.configuration !== elector.ranked) this.#rank(elector, shadow.id, raft.configuration);
+    if (elector.now >= elector.deadline) elector.timeouts += 1;
     if (message.type === 'Receive') this.#received(step, elector, message.rpc);
     else if (message.type === 'PeerDown') this.#judgeAlarm(step, elector, message.id);
     else if (message.type === 'TransferLeadership') elector.isHandingOver ||= !isRefused(step);
     if (elector.isHandingOver) this.#judgeTransfer(step, elector);
     if (step.role === 'candidate' && step.term !== shadow.term) this.#judgeCampaign(step, elector);
+    elector.deadline = raft.electionDeadline;
     const { events } = step.effects;
     for (let i = 0; i < events.length; i += 1) {
       if (events[i]!.type !== 'BecameRole') continue;
@@ -87,7 +93,7 @@ export class FairElections extends Rule implements Hooks {
     const { configurations, commit, id } = shadow;
     const possible = [configurations.at(commit), ...configurations.above(commit)];
     if (possible.some((one) => !one || votersEver(one.configuration).includes(id))) return;
-    throw this.violation(`${shadow.name} is no voter, and starts an election at its timeout`);
+    throw this.violation(`${shadow.name} is no voter, and starts an election`);
   }
 
   #rank(elector: Elector, id: MemberId, configuration: Configuration): void {
@@ -104,6 +110,7 @@ export class FairElections extends Rule implements Hooks {
     if (rpc.type === 'AppendEntries' || rpc.type === 'InstallSnapshot') {
       if (rpc.term === step.term && rpc.from === step.raft.leader) this.#judgeTimer(step, elector);
     } else if (rpc.type === 'RequestVote' || rpc.type === 'PreVote') {
+      if (rpc.term < term) this.#judgeLateRequest(step, elector, rpc);
       this.#judgeRequest(step, elector, rpc);
     } else if (rpc.type === 'RequestVoteReply' || rpc.type === 'PreVoteReply') {
       const isAwaited =
@@ -118,6 +125,7 @@ export class FairElections extends Rule implements Hooks {
     const { now, rank, boundUntil, config } = elector;
     elector.heardAt = now;
     elector.isAlarmed = false;
+    elector.timeouts = 0;
     const wait = raft.electionDeadline - now;
     const least = config.electionTimeoutMin;
     const most = Math.max(config.electionTimeoutMax + rank * least, boundUntil - now);
@@ -163,7 +171,10 @@ export class FairElections extends Rule implements Hooks {
 
   #judgeCampaign(step: Step, elector: Elector): void {
     const { shadow, message, term } = step;
-    if (message.type === 'Receive' && message.rpc.type === 'TimeoutNow') return;
+    if (message.type === 'Receive' && message.rpc.type === 'TimeoutNow') {
+      this.#judgeRight(step);
+      return;
+    }
     const campaigns = `${shadow.name} campaigns in term ${term}`;
     if (elector.now < elector.boundUntil) {
       throw this.violation(`${campaigns} before the promises of its earlier starts have run out`);
@@ -171,6 +182,15 @@ export class FairElections extends Rule implements Hooks {
     if (!elector.config.preVote || hasQuorum(step, elector)) return;
     throw this.violation(
       `${campaigns} without the pre-votes of a quorum of ${this.ledger.describe(step.raft.configuration)}`,
+    );
+  }
+
+  /** Only after several elections in vain does a member give way to a candidate of an older term. */
+  #judgeLateRequest({ shadow, raft }: Step, elector: Elector, rpc: RequestVote | PreVote): void {
+    const { timeouts, deadline, now } = elector;
+    if (timeouts > 1 || now >= deadline || raft.electionDeadline <= deadline) return;
+    throw this.violation(
+      `${shadow.name} puts off its election for ${this.ledger.name(rpc.from)}, which asks for the older term ${rpc.term}`,
     );
   }
 

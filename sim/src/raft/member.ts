@@ -8,6 +8,7 @@ import type {
   Entry,
   MemberId,
   Message,
+  PeerMessage,
   Raft,
   RaftConfig,
   SnapshotMetadata,
@@ -26,7 +27,7 @@ import {
   type Tracer,
   type Transport,
 } from 'seedraft/replica';
-import { Reception, type Submission, type Submitted } from '../clients/connection.ts';
+import { Reception, type Submission } from '../clients/connection.ts';
 import type { Disk, DiskHost } from '../disk/disk.ts';
 import type { Flight } from '../engine/link.ts';
 import type { Network } from '../engine/network.ts';
@@ -41,6 +42,7 @@ import type { Stream } from '../time/random.ts';
 import { Chores } from './chores.ts';
 import { tryGreeting } from './greeting.ts';
 import { throughOldWire, type Versions } from './versions.ts';
+import type { WatchedRows } from './watched-rows.ts';
 import type { WatchedStore } from './watched-store.ts';
 import type { World } from './world.ts';
 
@@ -66,12 +68,15 @@ export type MemberWorld = ProcessWorld &
     | 'scheduleDisk'
   > & { readonly network: Pick<Network, 'sendPeer' | 'sendReply'> };
 
+const isSnapshot = ({ type }: PeerMessage): boolean => type === 'InstallSnapshot';
+
 export class SimMember extends Process implements MemberView, Transport, Tracer, DiskHost {
   readonly #world: MemberWorld;
   incarnation = '';
   disk: Disk | null = null;
   /** The disk as the replica uses it. */
   store: WatchedStore | null = null;
+  rows: WatchedRows | null = null;
   replica: Replica | null = null;
   machine: StateMachine | null = null;
   /** The member is permanently lost, because its disk is lost or it ran with an empty one. Its id will not return. */
@@ -101,7 +106,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   #bootedAt = 0;
   readonly #requests = new Map<number, Submission | Order>();
   #chores: Chores | null = null;
-  readonly #reception = new Reception();
+  readonly #reception = new Reception(this, (submitted) =>
+    this.#world.network.sendReply(this.id, submitted.submission.client, submitted),
+  );
   readonly #streams = new Map<string, Stream>();
 
   constructor(world: MemberWorld, id: MemberId, name: string, time: Clock) {
@@ -280,16 +287,11 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   /** Null: the member answered without its replica. */
   #open(asked: Submission | Order): ClientsRequest | null {
-    if ('client' in asked) {
-      const reply = this.#reception.answer(this, asked);
-      if (reply !== null) {
-        this.#world.network.sendReply(this.id, asked.client, { submission: asked, reply });
-        return null;
-      }
-    }
+    if ('client' in asked && this.#reception.takes(asked)) return null;
     const requestId = this.#world.nextRequestId();
     this.#requests.set(requestId, asked);
     if (!('client' in asked)) {
+      if (asked.request.type === 'Capture') this.rows?.wanted('backup');
       for (const observer of this.#world.observers.order) observer.onOrder(this, asked.request);
     }
     return { requestId, request: asked.request as ClientRequest };
@@ -327,12 +329,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#world.hosting -= 1;
   }
 
-  readonly #tellClient = (client: number, news: Submitted): void =>
-    this.#world.network.sendReply(this.id, client, news);
-
   onStep(message: Message, effects: Effects): void {
     this.#world.hosting += 1;
-    this.#reception.tellNews(this.raft!, this.#tellClient);
+    this.#reception.tellNews();
+    if (this.rows !== null && effects.messages.some(isSnapshot)) this.rows.wanted('follower');
     if (effects.commits.length > 0) this.#world.committed(effects.commits);
     this.versions?.noteProposals(message, this.raft!.configuration);
     const watching = this.#world.observers.step;
@@ -349,6 +349,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   onRestore(snapshot: SnapshotMetadata, digest: Digest): void {
     this.#world.hosting += 1;
+    this.#reception.loseWatches();
     for (const observer of this.#world.observers.restore) {
       observer.onRestore(this, snapshot, digest);
     }
@@ -357,6 +358,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   onReset(): void {
     this.#world.hosting += 1;
+    this.#reception.loseWatches();
     for (const observer of this.#world.observers.reset) observer.onReset(this);
     this.#world.hosting -= 1;
   }

@@ -20,6 +20,7 @@ import { Clock, type Micros } from '../time/clock.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
 import { type MemberWorld, SimMember } from './member.ts';
 import { Versions } from './versions.ts';
+import { WatchedRows } from './watched-rows.ts';
 import { WatchedStore } from './watched-store.ts';
 import type { World } from './world.ts';
 
@@ -43,6 +44,8 @@ const ROWS = {
 /** Faults that may destroy the disk's content; the others only delay operations, or are reported in time. */
 const DAMAGING: ReadonlySet<DiskFault['kind']> = new Set([
   'bit-rot',
+  'record-rot',
+  'state-rot',
   'misdirected-write',
   'stale-read',
   'short-read',
@@ -204,6 +207,8 @@ export class Roster {
     }
     const machine = this.createMachine();
     const rows = member.disk.openRows?.();
+    const isUsed = !!rows && this.#isOnDisk(member);
+    member.rows = rows ? new WatchedRows(rows, member.name, isUsed) : null;
     const { raft, level } = settingsAt(this.#world.plan, member.id, member.boots);
     member.level = member.isUpgraded ? HIGHEST_LEVEL : level;
     const recovered = recalling(recovery.member, member.recall(raft));
@@ -221,7 +226,7 @@ export class Roster {
       machine,
       transport: member,
       store: member.store,
-      ...(rows && { rows: { store: rows, isUsed: this.#isOnDisk(member), ...ROWS } }),
+      ...(member.rows && { rows: { store: member.rows, isUsed, ...ROWS } }),
       tracer: member,
       maxStateBytes: MAX_STATE_BYTES,
       maxOpenRequests: MAX_OPEN_REQUESTS,

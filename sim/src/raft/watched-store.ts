@@ -9,6 +9,7 @@ import { Violation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
+import type { WatchedRows } from './watched-rows.ts';
 
 /** A transfer that was broken off leaves a snapshot behind until the next one. */
 const LEFT = 1;
@@ -22,6 +23,7 @@ interface User {
   readonly name: string;
   /** Whether its disk may have lost what it should delete. */
   readonly diskFaults: 'none' | 'hindered' | 'damaged';
+  readonly rows?: WatchedRows | null;
   clock(): number;
 }
 
@@ -97,6 +99,7 @@ export class WatchedStore implements Store {
   sealSnapshot(metadata: SnapshotMetadata, compactTo: Index, storedFrom?: Index): void {
     this.awaited += 1;
     this.#replace(metadata.id);
+    this.#user.rows?.sealed(metadata.id);
     if (storedFrom !== undefined && storedFrom < this.#storedFrom) {
       throw this.#violation(
         'S8',
@@ -114,6 +117,7 @@ export class WatchedStore implements Store {
 
   dropSnapshot(id: string): void {
     this.#used.delete(id);
+    this.#user.rows?.dropped(id);
     // It was given up, and has replaced nothing.
     if (id === this.#base) this.#replacedAt = -Infinity;
     this.#store.dropSnapshot(id);

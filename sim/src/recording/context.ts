@@ -80,6 +80,8 @@ const LASTING: ReadonlySet<string> = new Set([
 /** Disk damage stays, and no member's state shows it. */
 const DAMAGE: ReadonlySet<string> = new Set([
   'bit-rot',
+  'record-rot',
+  'state-rot',
   'misdirected-write',
   'stale-read',
   'short-read',

@@ -238,6 +238,8 @@ export function drawWorkload(
     readers: draw.pick('readers', [0, 300_000, 600_000]),
     visitors: draw.pick('visitors', [0, 150_000, 300_000]),
     strangers: draw.pick('strangers', [0, 0, 50_000]),
+    newcomers: draw.pick('newcomers', [0, 0, 300_000]),
+    watchers: draw.pick('watchers', [0, 0, 200_000]),
     sessionTimeout: draw.pick('session timeout', [3_000_000, 10_000_000, 60_000_000]),
   };
 }

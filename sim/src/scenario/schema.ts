@@ -137,6 +137,8 @@ const workloadSchema = z.strictObject({
   sessionless: ratio().optional(),
   visitors: ratio().optional(),
   strangers: ratio().optional(),
+  newcomers: ratio().optional(),
+  watchers: ratio().optional(),
   readers: ratio().optional(),
   sessionTimeout: duration().optional(),
   /** Duration of the safety phase, before the check of liveness. */

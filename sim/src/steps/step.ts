@@ -79,6 +79,9 @@ export type ScheduleStep =
 
 export const DISK_STEPS = [
   'bit-rot',
+  'record-rot',
+  'state-rot',
+  'memory-rot',
   'misdirected-write',
   'stale-read',
   'short-read',
@@ -131,6 +134,9 @@ export function formatStep(step: ScheduleStep): string {
     case 'spawn':
     case 'wipe':
     case 'bit-rot':
+    case 'record-rot':
+    case 'state-rot':
+    case 'memory-rot':
     case 'misdirected-write':
     case 'stale-read':
     case 'short-read':

@@ -166,6 +166,9 @@ export class StepsSystem implements System {
       case 'wipe':
         return world.wipe(member);
       case 'bit-rot':
+      case 'record-rot':
+      case 'state-rot':
+      case 'memory-rot':
       case 'misdirected-write':
       case 'stale-read':
       case 'short-read':

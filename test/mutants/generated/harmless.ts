@@ -53,6 +53,15 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   e81b7e35f4: 'Every client begins with the first address instead of a random one.',
   '91376aa097': 'A client without calls wakes up once for nothing.',
   '44f2632b17': 'A sentence for people leaves out that a member is silent.',
+  '839ebc5cd6':
+    'A write in doubt fails with the same code when its turn comes, and no other request of a session is ever in doubt when it is answered.',
+  fb4fbb5716: 'Members never step a copy of their core: `explore` does.',
+  '9b16166bda': 'The wire refuses negative offsets.',
+  d6507e7a91:
+    'The correction is 0 until a register reaches the highest rank, which none does before 10^14 elements.',
+  '436d5aafda':
+    'Sessions with one deadline end with the same entry, and only a tracer sees their order.',
+  '109ed508f1': 'A record with another length fails its checksum, and is damaged too.',
   '25ab07ac61':
     'Followers that get one array of entries get them at one index, and messages without entries are not shared.',
 };

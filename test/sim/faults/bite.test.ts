@@ -56,7 +56,8 @@ function planOf(name: string, seed: string): Plan {
   const bytes = found.group === 'disk';
   const before = PREPARED[name];
   const prepared = { id: 0, at: 1_200_000, duration: 0, fault: '', parameters: {}, ...before };
-  return { ...plan, bytes, faults: before === undefined ? [strike] : [strike, prepared] };
+  const state = name === 'state-rot' && { state: 'disk' as const };
+  return { ...plan, ...state, bytes, faults: before === undefined ? [strike] : [strike, prepared] };
 }
 
 describe('every fault class bites', () => {

@@ -33,14 +33,14 @@ describe('a drawn plan', () => {
     });
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "b7a662bd 8e1cbde8",
-        "d0030b1f db15868e",
-        "12ab4ca7 9c3d2480",
-        "6861e277 dadb7a0c",
-        "ebe75499 852314a9",
-        "3f5ad12e 3dcb4a4f",
-        "3ac3fd3f e9522dd",
-        "d6af6740 c9f35458",
+        "e6810825 44b48e57",
+        "cc732db9 155a07ac",
+        "e70b92ce c2089958",
+        "86a10db f024000",
+        "d0876eca 5451bfdd",
+        "a23a477e 468780c6",
+        "6487b2b8 e890b678",
+        "d8f2f635 35b2d45c",
       ]
     `);
   });

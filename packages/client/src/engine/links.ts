@@ -26,11 +26,12 @@ export interface LinkOptions {
   readonly random: () => number;
   readonly patience: Patience;
   readonly backoff: Backoff;
+  /** An unused connection is closed after this time, ms. Default: 30 s. */
+  readonly idle?: number;
 }
 
 /** Number of turns without a delay. */
 const IMMEDIATE = 3;
-/** An unused connection is closed after this time, ms. */
 const IDLE_MS = 30_000;
 
 export class Links {
@@ -227,7 +228,8 @@ export class Links {
 
   #idleAt(connection: Connection): number {
     const isSpare = connection !== this.current && connection.state === 'ready';
-    return isSpare && connection.isIdle ? connection.quietSince + IDLE_MS : Infinity;
+    const { idle = IDLE_MS } = this.#options;
+    return isSpare && connection.isIdle ? connection.quietSince + idle : Infinity;
   }
 
   /** Ignores a silent leader, since followers continue to name it until the next election. */

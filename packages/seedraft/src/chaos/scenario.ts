@@ -108,6 +108,7 @@ export function refusalsOf(scenario: Scenario): string[] {
 }
 const OF_CLIENTS = [
   ...(['retries', 'duplicates', 'sessionless', 'readers', 'visitors', 'strangers'] as const),
+  ...(['newcomers', 'watchers'] as const),
   'sessionTimeout',
 ] as const;
 const NOT_MIXED = [

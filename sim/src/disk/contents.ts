@@ -1,0 +1,57 @@
+import { lengthOfWhole, type Place } from 'seedraft/store';
+import { flipped } from './flipped.ts';
+
+/** Contents by the places at which they were written. */
+export class ContentTable {
+  #parts: readonly { readonly place: number; readonly bytes: Uint8Array }[] = [];
+  #isFlying = false;
+  /** The highest place that was ever written. */
+  end = 0;
+
+  /** The returned function makes the contents durable. */
+  append(place: number, bytes: Uint8Array): () => void {
+    this.#parts = [...this.#parts.filter((part) => part.place < place), { place, bytes }];
+    this.end = Math.max(this.end, place + bytes.length);
+    this.#isFlying = true;
+    return () => {
+      this.#isFlying = false;
+    };
+  }
+
+  at({ place, length }: Place): Uint8Array | null {
+    const part = this.#parts.findLast((one) => one.place <= place);
+    const at = place - (part?.place ?? 0);
+    return part === undefined || at + length > part.bytes.length
+      ? null
+      : part.bytes.slice(at, at + length);
+  }
+
+  get areWhole(): boolean {
+    return this.#parts.every(({ place, bytes }) => lengthOfWhole(place, bytes) === bytes.length);
+  }
+
+  /** False: there are none. */
+  rot(part: number, bit: number): boolean {
+    if (this.#parts.length === 0) return false;
+    const at = part % this.#parts.length;
+    const { place, bytes } = this.#parts[at]!;
+    this.#parts = this.#parts.with(at, { place, bytes: flipped(bytes, bit) });
+    return true;
+  }
+
+  copy(): () => void {
+    const parts = this.#parts;
+    return () => {
+      this.#parts = parts;
+    };
+  }
+
+  drop(before: number): void {
+    this.#parts = this.#parts.filter(({ place, bytes }) => place + bytes.length > before);
+  }
+
+  crash(fate: 'kept' | 'dropped' | 'torn'): void {
+    if (this.#isFlying && fate !== 'kept') this.#parts = this.#parts.slice(0, -1);
+    this.#isFlying = false;
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * What the production store asks of its storage engine in one boot. Waste loses no data, so no other rule notices it: the store syncs only with a reason
+ * (S25), and gives back the space of what it no longer needs (S22).
+ */
+import type { HardState, Index } from 'seedraft/core';
+import {
+  type Batch,
+  type BatchPolicy,
+  openWitness,
+  parseKey,
+  type Resumption,
+} from 'seedraft/store';
+import { Violation } from '../plan/observer.ts';
+
+/** Deleted groups of one batch that are worth a word to the engine, and the batches without deletions after which it must have come. */
+const RECLAIMED = 4;
+const PATIENCE = 2;
+
+export class Thrift {
+  readonly #chain: Resumption['chain'];
+  readonly #policy: BatchPolicy;
+  #synced: HardState;
+  /** By snapshot: the keys of its chunks on the disk. */
+  readonly #chunks = new Map<string, Set<string>>();
+  readonly #dropped = new Set<string>();
+  readonly #deletedChunks = new Set<string>();
+  /** Batches without deletions since groups were deleted of which the engine has not heard; -1: there are none. */
+  #unreported = -1;
+  #sealing: { readonly id: string; readonly compactTo: Index } | null = null;
+  /** The next batch must give up the groups before this one. */
+  #firstNeeded = 0;
+
+  constructor({ chain }: Resumption, policy: BatchPolicy) {
+    this.#chain = chain;
+    this.#policy = policy;
+    this.#synced = chain.hardState;
+  }
+
+  begins(snapshot: string): void {
+    this.#dropped.delete(snapshot);
+  }
+
+  seals(id: string, compactTo: Index): void {
+    this.#sealing = { id, compactTo };
+  }
+
+  drops(snapshot: string): void {
+    this.#dropped.add(snapshot);
+  }
+
+  /** The batch is durable, and the store is about to hear of it. */
+  wrote({ deletes, puts }: Batch): void {
+    if (deletes.length + puts.length === 0) throw broken('S25', 'syncs a batch with nothing in it');
+    let groups = 0;
+    for (const key of deletes) {
+      const parsed = parseKey(key);
+      if (parsed?.kind === 'group') groups += 1;
+      else if (parsed?.kind === 'chunk') {
+        this.#chunks.get(parsed.id)?.delete(key);
+        this.#deletedChunks.add(key);
+      }
+    }
+    for (const { key } of puts) if (key.startsWith('chunk/')) this.#noteChunk(key);
+    if (groups >= RECLAIMED) this.#unreported = 0;
+    else if (deletes.length === 0 && this.#unreported >= 0) this.#unreported += 1;
+    if (this.#unreported > PATIENCE)
+      throw broken('S22', 'does not free the space of deleted groups');
+  }
+
+  #noteChunk(key: string): void {
+    const { id } = parseKey(key) as { readonly id: string };
+    this.#chunks.set(id, (this.#chunks.get(id) ?? new Set<string>()).add(key));
+    this.#deletedChunks.delete(key);
+  }
+
+  /** The store has heard that a batch is durable. */
+  judgeLog(): void {
+    const chain = this.#chain;
+    if (chain.base.firstSeq < this.#firstNeeded) {
+      throw broken('S22', `keeps group ${chain.base.firstSeq}, which a snapshot has replaced`);
+    }
+    const sealing = this.#sealing;
+    if (sealing === null || sealing.id !== chain.snapshot?.id) return;
+    this.#sealing = null;
+    this.#firstNeeded = chain.baseFor(sealing.compactTo)?.firstSeq ?? 0;
+  }
+
+  /** The store has nothing more to write. A few deletions may wait for the next batch. */
+  judgeSnapshots(): void {
+    let left = 0;
+    for (const id of this.#dropped) {
+      const chunks = this.#chunks.get(id)?.size ?? 0;
+      if (chunks === 0) this.#dropped.delete(id);
+      else if (id !== this.#chain.snapshot?.id) left += chunks;
+    }
+    if (left < this.#policy.deletes) return;
+    throw broken('S22', `keeps ${left} chunks of snapshots that were dropped`);
+  }
+
+  /** `isAsked`: by the durability of the disk, or because the last change is some time ago. */
+  syncsWitness(bytes: Uint8Array, isAsked: boolean): void {
+    const opened = openWitness(bytes);
+    if (opened.status !== 'intact') throw broken('S22', 'writes a witness that cannot be read');
+    const { term, votedFor } = this.#synced;
+    const next = opened.witness.hardState;
+    this.#synced = next;
+    if (isAsked || next.term !== term || next.votedFor !== votedFor) return;
+    throw broken('S25', 'syncs its witness file, although term and vote are the same');
+  }
+
+  /** The engine compacts the range at once, and writes wait meanwhile. Chunks that were deleted earlier may lie in between. */
+  reclaims(first: string, last: string): void {
+    if (parseKey(first)?.kind === 'group') this.#unreported = -1;
+    const chunks = [...this.#deletedChunks].filter((key) => key >= first && key <= last);
+    for (const key of chunks) this.#deletedChunks.delete(key);
+    if (chunks.length <= 2 * this.#policy.reclaimedChunks) return;
+    throw broken('S22', `has ${chunks.length} chunks compacted at once`);
+  }
+}
+
+export function broken(rule: string, what: string): Violation {
+  return new Violation(rule, `a member's store ${what}`);
+}

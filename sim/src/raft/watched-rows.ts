@@ -1,0 +1,104 @@
+/**
+ * What a member asks of its rows in one boot, on the way there. A state on disk may be larger than anything else, so it is read as a whole only for
+ * somebody (S25). Frozen views and dropped rows take space until they are given up (S22).
+ */
+import type { RowBatch, RowStore } from 'seedraft/replica';
+import { Violation } from '../plan/observer.ts';
+
+/** Batches that may name a dropped prefix before its rows are looked for. */
+const MOST_UNSWEPT = 2;
+
+export class WatchedRows implements RowStore {
+  readonly #rows: RowStore;
+  readonly #name: string;
+  /** Whether a follower or a backup has needed the whole state. */
+  #isWanted: boolean;
+  /** The view of a backup cannot be told from that of a snapshot. */
+  #hasBackups = false;
+  readonly #views = new Set<number>();
+  /** The last view that belongs to no snapshot yet; 0: none. */
+  #newest = 0;
+  readonly #viewOf = new Map<string, number>();
+  /** Views of snapshots that were dropped. */
+  #ended: number[] = [];
+  /** Batches with dropped prefixes before the first of their rows were read. */
+  readonly #unswept = new Set<RowBatch>();
+  #isSweeping = false;
+
+  /** `isUsed`: false if the state leaves the rows. */
+  constructor(rows: RowStore, name: string, isUsed: boolean) {
+    this.#rows = rows;
+    this.#name = name;
+    this.#isWanted = !isUsed;
+  }
+
+  wanted(by: 'follower' | 'backup'): void {
+    this.#isWanted = true;
+    this.#hasBackups ||= by === 'backup';
+  }
+
+  sealed(snapshot: string): void {
+    this.#viewOf.set(snapshot, this.#newest);
+    this.#newest = 0;
+    if (!this.#hasBackups && this.#ended.some((view) => this.#views.has(view))) {
+      throw this.#violation('S22', 'keeps the frozen view of a snapshot that it has dropped');
+    }
+    this.#ended = [];
+  }
+
+  dropped(snapshot: string): void {
+    this.#ended.push(this.#viewOf.get(snapshot) ?? 0);
+    this.#viewOf.delete(snapshot);
+  }
+
+  freeze(): number {
+    if (!this.#isWanted) throw this.#violation('S25', 'reads its whole state, which nobody needs');
+    this.#newest = this.#rows.freeze();
+    this.#views.add(this.#newest);
+    return this.#newest;
+  }
+
+  release(view: number): void {
+    this.#views.delete(view);
+    this.#rows.release(view);
+  }
+
+  write(token: number, batch: RowBatch): void {
+    const prefix = batch.saved?.dropped[0];
+    if (prefix === undefined) {
+      this.#isSweeping = false;
+      this.#unswept.clear();
+    } else if (!this.#isSweeping && this.#unswept.add(batch).size > MOST_UNSWEPT) {
+      throw this.#violation('S22', `does not delete the dropped rows ${JSON.stringify(prefix)}`);
+    }
+    this.#rows.write(token, batch);
+  }
+
+  read(...asked: Parameters<RowStore['read']>): void {
+    const [, , , , , withContents] = asked;
+    // Only rows that are to be deleted are read without their contents.
+    this.#isSweeping ||= withContents === false;
+    this.#rows.read(...asked);
+  }
+
+  clear(token: number): void {
+    this.#unswept.clear();
+    this.#rows.clear(token);
+  }
+
+  get(name: string): Uint8Array | undefined {
+    return this.#rows.get(name);
+  }
+
+  content(name: string): Uint8Array | undefined {
+    return this.#rows.content(name);
+  }
+
+  prefetch(names: readonly string[]): void {
+    this.#rows.prefetch?.(names);
+  }
+
+  #violation(rule: string, what: string): Violation {
+    return new Violation(rule, `${this.#name} ${what}`);
+  }
+}

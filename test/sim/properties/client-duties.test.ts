@@ -1,0 +1,90 @@
+/** S23 and S25: the rules for watches and for a client's delays accept what a correct client does, and name what a wrong one does. */
+import { Call } from 'seedraft/client/engine';
+import { describe, expect, it } from 'vitest';
+import { Diligence } from '../../../sim/src/clients/diligence.ts';
+import { Watches } from '../../../sim/src/clients/watches.ts';
+
+describe('a watch', () => {
+  /** Hears these indexes after its first event at index 2, while key k is put at 2 to 5. */
+  function watching(...indexes: number[]): void {
+    const watches = new Watches(null);
+    const ask = watches.begin(0);
+    if (ask.type !== 'watch') throw new Error('no watch');
+    ask.onEvent(2, null);
+    for (const index of indexes) ask.onEvent(index, { key: 'k' });
+    const puts = [2, 3, 4, 5].map((id) => ({ id, index: id, f: 'put', outcome: 'ok', input: { key: 'k' } }));
+    watches.judge(puts as never);
+  }
+
+  it('may end anywhere', () => {
+    expect(() => watching(3, 4)).not.toThrow();
+  });
+
+  it('misses no change', () => {
+    expect(() => watching(3, 5)).toThrow('misses operation 4 at index 4, and goes on to 5');
+  });
+
+  it('hears nothing old', () => {
+    expect(() => watching(2)).toThrow('hears of index 2 after index 2');
+    expect(() => watching(4, 3)).toThrow('hears of index 3 after index 4');
+  });
+});
+
+describe('a client', () => {
+  const duties = {
+    ...{ members: [1], silence: 500, idle: 1000 },
+    ...{ batching: { maxCommands: 64, maxBytes: 65_536 }, backoff: { initial: 10, max: 100 } },
+  };
+  const put = (key: string) => new Call({ type: 'command', command: key, apart: key }, 0, () => {});
+
+  function connected(...members: number[]): Diligence {
+    const diligence = new Diligence(0, duties);
+    for (const id of members) {
+      diligence.dials(0, id, id);
+      diligence.hears(0, id, { type: 'welcome', credits: 8 } as never);
+    }
+    return diligence;
+  }
+
+  it('waits no longer than its longest delay', () => {
+    const diligence = connected(1);
+    diligence.endsTurn(0, [put('a')]);
+    diligence.beginsTurn(100);
+    expect(() => diligence.beginsTurn(101)).toThrow('has asked nobody for 101 ms');
+  });
+
+  it('stops waiting when it hears of a leader', () => {
+    const diligence = connected(1);
+    diligence.hears(5, 1, { type: 'cluster', leader: 2, leaderAddress: 'n2:1', addresses: [] });
+    expect(() => diligence.endsTurn(5, [put('a')])).toThrow('is told that n2 leads');
+  });
+
+  it('asks a silent member for a sign of life', () => {
+    const diligence = connected(1);
+    diligence.sends(0, 1, { type: 'request', requestId: 1, request: { type: 'Snapshot' } });
+    diligence.beginsTurn(500);
+    expect(() => diligence.beginsTurn(501)).toThrow('asks for no sign of life');
+  });
+
+  it('tries the members that it was told of', () => {
+    const diligence = connected();
+    diligence.learns(['n1:1', 'n2:1']);
+    const dialsForEver = () => {
+      for (let id = 1; id < 20; id += 1) {
+        diligence.dials(id, id, 1);
+        diligence.loses(id, id);
+      }
+    };
+    expect(dialsForEver).toThrow('never tries n2');
+  });
+
+  it('keeps one unused connection at most', () => {
+    connected(1).endsTurn(2000, []);
+    expect(() => connected(1, 2).endsTurn(2000, [])).toThrow('keeps 2 connections');
+  });
+
+  it('sends writes together unless they have one key', () => {
+    connected().groups([put('a')], put('a'));
+    expect(() => connected().groups([put('a')], put('b'))).toThrow('although they waited together');
+  });
+});
