@@ -1,10 +1,22 @@
 /** How a campaign ends: one exit code, the worst first, and never a pass for what was not shown. */
-import { defineScenario, EVERYTHING, VACUITY_RUNS } from 'seedraft/sim';
+import {
+  defineScenario,
+  EVERYTHING,
+  KNOB_CLASSES,
+  knobClassesOf,
+  scenarioToPlan,
+  VACUITY_RUNS,
+} from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import type { CampaignResult } from '../../packages/seedraft/src/campaign/campaign.ts';
 import { CampaignTally } from '../../packages/seedraft/src/campaign/tally.ts';
 import type { UnitVerdict } from '../../packages/seedraft/src/campaign/unit.ts';
-import { judgeVacuity, leavesAllToTheSeed } from '../../packages/seedraft/src/campaign/vacuity.ts';
+import {
+  expectedFrom,
+  judgeVacuity,
+  leavesAllToTheSeed,
+  RARE_RUNS,
+} from '../../packages/seedraft/src/campaign/vacuity.ts';
 import { campaignVerdict } from '../../packages/seedraft/src/campaign/verdict.ts';
 import { unitResult } from './unit-results.ts';
 
@@ -91,7 +103,25 @@ describe('vacuity', () => {
     expect(half).toMatchObject({ runs: VACUITY_RUNS - 1, judged: false });
     const { judged, gaps } = judgeVacuity(1, 1, enough.tally, EVERYTHING);
     expect(judged).toBe(true);
-    expect(gaps).toContain('the fault wipe never occurred');
-    expect(gaps).not.toContain('the fault crash never occurred');
+    expect(gaps).toContain('no member ever handled a message of type TimeoutNow');
+  });
+
+  test("demands a cluster's faults only of so many runs that chance misses none", () => {
+    const gapsOf = (units: number) =>
+      judgeVacuity(1, 1, { ...enough.tally, units }, EVERYTHING).gaps;
+    expect(gapsOf(RARE_RUNS - 1).join()).not.toContain('the fault');
+    expect(gapsOf(RARE_RUNS)).toContain('the fault wipe never occurred');
+    expect(gapsOf(RARE_RUNS)).not.toContain('the fault crash never occurred');
+  });
+
+  test('demands of a machine of your own only what seeds draw for it', () => {
+    const drawn = new Set<string>();
+    for (let seed = 1; seed <= 200; seed += 1) {
+      const plan = scenarioToPlan(swarm, `${seed}`, { own: true });
+      for (const name of knobClassesOf(plan)) drawn.add(name);
+    }
+    const { faults } = expectedFrom({ machine: () => null } as never);
+    expect(KNOB_CLASSES.filter((name) => faults.includes(name) !== drawn.has(name))).toEqual([]);
+    expect(faults).not.toContain('state-rot');
   });
 });

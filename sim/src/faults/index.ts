@@ -141,5 +141,5 @@ export const KNOB_GROUPS = {
 export type KnobClass = keyof typeof KNOB_GROUPS;
 export const KNOB_CLASSES = Object.keys(KNOB_GROUPS) as readonly KnobClass[];
 
-/** All classes that must occur in a campaign of at least 64 seeds. */
+/** All classes that must occur in a large campaign. */
 export const FAULT_CLASSES: readonly string[] = [...FAULTS.flatMap(classesOf), ...KNOB_CLASSES];

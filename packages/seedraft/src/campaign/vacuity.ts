@@ -35,8 +35,15 @@ export function leavesAllToTheSeed(scenario: Scenario): boolean {
   );
 }
 
-/** Only the built-in store has a twin. */
-const OF_OWN_MACHINE = { ...EVERYTHING, rules: EVERYTHING.rules.filter((id) => id !== 'S28') };
+/** Only the built-in store has a twin, and only for it does a seed put the state on disk. */
+const OF_OWN_MACHINE = {
+  ...EVERYTHING,
+  faults: EVERYTHING.faults.filter((name) => name !== 'state-on-disk' && name !== 'state-rot'),
+  rules: EVERYTHING.rules.filter((id) => id !== 'S28'),
+};
+
+/** A cluster has so many kinds of faults and rare situations that fewer runs often miss one by chance. The rarest occurs in one run of a hundred. */
+export const RARE_RUNS = 1024;
 
 /** Everything that runs of this system must exercise. */
 export function expectedFrom(own: RunOptions['own']): Expected {
@@ -53,5 +60,7 @@ export function judgeVacuity(
   expected: Expected,
 ): Vacuity {
   const runs = (free * tally.units) / scenarios;
-  return { runs, judged: runs >= VACUITY_RUNS, gaps: runs > 0 ? vacuityGaps(tally, expected) : [] };
+  const isCluster = EVERYTHING.sometimes.some((point) => expected.sometimes.includes(point));
+  const due = isCluster && runs < RARE_RUNS ? { ...expected, faults: [], sometimes: [] } : expected;
+  return { runs, judged: runs >= VACUITY_RUNS, gaps: runs > 0 ? vacuityGaps(tally, due) : [] };
 }
