@@ -243,6 +243,13 @@ function asVersion(record: Uint8Array, key: string): Uint8Array {
 const SNAPSHOT = metadata(6, 3, snapshotBytes(500));
 
 describe('repair', () => {
+  it('is not forgotten when the only record that tells of it is damaged', () => {
+    serve(recover(without(keysOf('group/')[0]!)));
+    const [only, ...others] = keysOf('group/');
+    expect(others).toEqual([]);
+    expect(repairable(recover(rotted(only!))).member.core.repairUntil).toBe(8);
+  });
+
   it('is not forgotten by a crash, and is over once a leader’s entries reach its end', () => {
     const gap = recover(without(keysOf('group/')[2]!));
     serve(gap);

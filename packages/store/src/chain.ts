@@ -170,7 +170,7 @@ export function witnessOf(chain: Chain): Witness {
     seq: chain.nextSeq - 1,
     hash: chain.previous,
     hardState: chain.hardState,
-    lastIndex: chain.lastIndex,
+    lastIndex: Math.max(chain.lastIndex, chain.repairUntil),
   };
 }
 

@@ -28,6 +28,7 @@ export interface Witness {
   readonly seq: number;
   readonly hash: Digest;
   readonly hardState: HardState;
+  /** During a repair, the index that the log must reach again: the groups that say so may be damaged too. */
   readonly lastIndex: Index;
 }
 
