@@ -111,6 +111,7 @@ export class Replica {
     const disk = rows?.isUsed ? new StateOnDisk(rows.store, machine.disk!, saved, rows) : null;
     const { configuration } = core;
     this.#state = new ReplicatedState(machine, time, configuration, tracer, highestLevel, disk);
+    this.#state.isBootstrapDoubted = core.snapshot === null && !this.#isUnchanged;
     if (disk !== null && saved !== null) this.#state.resume(recovered.rows!, at);
     this.#member = new Member(this.raft, config, this.#state, transport, store, tracer, at);
     this.#backlog = new Backlog(this.#member);
@@ -393,6 +394,17 @@ export class Replica {
     if (commits.length > 0) this.#commit(commits);
     if (events.length > 0) this.#onEvents(events);
     if (this.raft.leader === 0) this.#clients.forsake();
+    if (this.#state.isBootstrapDoubted && this.#isUnchanged) this.#trustBootstrap();
+  }
+
+  /** Whether the log is whole and has no change of members, so that no snapshot had one. */
+  get #isUnchanged(): boolean {
+    return this.raft.repairUntil === 0 && this.raft.configurationIndex === 0;
+  }
+
+  #trustBootstrap(): void {
+    this.#state.isBootstrapDoubted = false;
+    if (this.#state.isComplete && this.#snapshots.isReady) this.#onStateChanged();
   }
 
   #persist(write: Persist): void {

@@ -62,6 +62,8 @@ export class ReplicatedState {
   /** The configuration in force at `index`, which a snapshot must contain; the log may already hold a later one. */
   configuration: Configuration;
   configurationIndex: Index = 0;
+  /** The configuration that it started with may be a later one than that of index 0: a repair takes the one of the snapshot that was lost. */
+  isBootstrapDoubted = false;
   /**
    * State on disk: an entry that waits for its rows has begun, with these results so far, or a snapshot is being read. Before that, the state had this
    * digest.
@@ -98,7 +100,8 @@ export class ReplicatedState {
    * which configuration it belongs to.
    */
   get isComplete(): boolean {
-    return this.index > 0 && this.configuration.members.length > 0;
+    const isKnown = this.configurationIndex > 0 || !this.isBootstrapDoubted;
+    return this.index > 0 && this.configuration.members.length > 0 && isKnown;
   }
 
   /** Approximate size of the state machine in bytes; 0 if it does not implement `size`. */
@@ -316,6 +319,7 @@ export class ReplicatedState {
     this.term = snapshot.lastIncludedTerm;
     this.configuration = snapshot.configuration;
     this.configurationIndex = snapshot.configurationIndex;
+    this.isBootstrapDoubted = false;
   }
 
   /** Runs before the entry's own command, which must no longer see what expired at its time. False: it waits for rows. */

@@ -199,7 +199,7 @@ class Recovery {
     const repairUntil = isWhole
       ? repairBefore
       : Math.max(lastIndex, repairBefore, witness.lastIndex);
-    // Without a snapshot, the configuration of the lost one replaces the bootstrap configuration until the repair is complete.
+    // Without a snapshot, the configuration of the lost one replaces the bootstrap configuration, so that the member knows where the others are.
     const known = this.#newestSealedConfiguration();
     const isFromStart = snapshot !== null || isGrounded;
     return this.#rewritten(

@@ -43,7 +43,9 @@ export class Chores {
     if (id !== this.#base.id) this.#base = { id, applied: appliedIndex };
     const entries = appliedIndex - (raft.snapshot?.lastIncludedIndex ?? 0);
     const isDue = entries >= everyEntries && appliedIndex > this.#base.applied;
-    if (!isDue || member.diskFaults !== 'none' || member.store!.awaited > 0) return;
+    // Without a snapshot, a member may wait for its first change of members: only that tells it the configuration for certain.
+    const waits = raft.snapshot === null && raft.configurationIndex > appliedIndex;
+    if (!isDue || waits || member.diskFaults !== 'none' || member.store!.awaited > 0) return;
     throw new Violation(
       'S22',
       `${member.name} has applied ${entries} entries since its snapshot and takes none, although one is due after ${everyEntries}`,
