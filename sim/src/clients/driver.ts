@@ -96,6 +96,8 @@ export class ClientDriver implements Port {
   #dialed: number[] = [];
   readonly #asked = new Set<Asked>();
   #watch: Call | null = null;
+  /** Watches that have not been answered at all, and so take a credit. */
+  readonly #starting = new Set<Submission>();
   /** Writes whose caller gave up, by the request that they were part of. */
   readonly #givenUp = new Map<Call['unit'], Asked[]>();
   /** The engine was asked since the last turn. */
@@ -233,12 +235,10 @@ export class ClientDriver implements Port {
       this.#conduct.welcomed(this.#world.now);
       this.#receive(id, reply);
     } else if (reply.type === 'cluster' || reply.type === 'goodbye') this.#receive(id, reply);
-    else if (reply.type === 'event') {
-      // The first event returns the credit of a watch.
-      if (reply.value === null) connection.open -= 1;
-      this.#receive(id, reply);
-    } else if (request.type === 'Watch') this.#receive(id, replyFrame(requestId, reply));
-    else {
+    else if (reply.type === 'event' || request.type === 'Watch') {
+      if (this.#starting.delete(submission)) connection.open -= 1;
+      this.#receive(id, reply.type === 'event' ? reply : replyFrame(requestId, reply));
+    } else {
       connection.open -= 1;
       if (request.type === 'Status' && reply.type === 'Ok' && submission.operation === null) {
         const { members } = (reply.value as Status).configuration;
@@ -425,6 +425,7 @@ export class ClientDriver implements Port {
     const attempt = asked?.attempts ?? 0;
     const isDoubled = operation !== null && operation.sessionId > 0 && this.#isDoubled();
     const submission = { client, operation, attempt, request, connection, requestId, isDoubled };
+    if (request.type === 'Watch') this.#starting.add(submission);
     network.sendRequest(client, connection.member, submission);
     this.#err(connection, submission);
     if (!isDoubled) return;
