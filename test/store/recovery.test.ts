@@ -244,7 +244,7 @@ const SNAPSHOT = metadata(6, 3, snapshotBytes(500));
 
 describe('repair', () => {
   it('is not forgotten when the only record that tells of it is damaged', () => {
-    serve(recover(without(keysOf('group/')[0]!)));
+    serve(recover(without(keysOf('group/')[2]!)));
     const [only, ...others] = keysOf('group/');
     expect(others).toEqual([]);
     expect(repairable(recover(rotted(only!))).member.core.repairUntil).toBe(8);
