@@ -14,15 +14,16 @@ export function versionFor(snapshot: SnapshotMetadata | null): number | undefine
 }
 
 /**
- * The rows of a directory, if its log knows their state. Rows that were filled from a snapshot bear its id, and are complete before the log names it:
- * `named` are the snapshots in the log.
+ * The rows of a directory, if its log knows their state. Rows that were filled from a snapshot bear its id, and are complete before the log names it.
+ * `named` are the snapshots in the log: any at that index will do, since an own one may have replaced the received one.
  */
 export function rowsInForce<T extends SnapshotMetadata | null | undefined>(
   rows: T,
   named: readonly SnapshotMetadata[],
 ): T | null {
   const isOwn = !rows || rows.id.endsWith(OWN_ROWS);
-  return isOwn || named.some(({ id }) => id === rows.id) ? rows : null;
+  const isKnown = isOwn || named.some((one) => one.lastIncludedIndex === rows.lastIncludedIndex);
+  return isKnown ? rows : null;
 }
 
 /** The member starts from the state in its rows, unless a snapshot has a newer one. */
