@@ -12,7 +12,13 @@ describe('a watch', () => {
     if (ask.type !== 'watch') throw new Error('no watch');
     ask.onEvent(2, null);
     for (const index of indexes) ask.onEvent(index, { key: 'k' });
-    const puts = [2, 3, 4, 5].map((id) => ({ id, index: id, f: 'put', outcome: 'ok', input: { key: 'k' } }));
+    const puts = [2, 3, 4, 5].map((id) => ({
+      id,
+      index: id,
+      f: 'put',
+      outcome: 'ok',
+      input: { key: 'k' },
+    }));
     watches.judge(puts as never);
   }
 
