@@ -347,7 +347,7 @@ test('as many keys as a request holds are deleted, counted and read at once; KEY
     await peer.ask('MSET', ...names.slice(at, at + 3000).flatMap((name) => [name, 1]));
   }
   expect(await peer.ask('KEYS', 'k*')).toMatch(/^\*10500\r\n/);
-  expect(await peer.ask('EXISTS', ...names, 'k1')).toBe(':10501\r\n');
+  expect(await peer.ask('EXISTS', ...names, ...names)).toBe(':21000\r\n');
   expect(await peer.ask('MGET', ...names)).toMatch(/^\*10500\r\n\$1\r\n1\r\n/);
   expect(await peer.ask('DEL', ...names, 'k1')).toBe(':10500\r\n');
   await peer.ask('SELECT', '0');

@@ -108,9 +108,9 @@ export const BLINDINGS: readonly Blinding[] = [
     find: '    if (appliedIndex >= floor) return;',
     replace: '    if (appliedIndex >= 0) return;',
     golden: {
-      mutant: 'LEASE-TRANSFER',
+      mutant: 'M27',
       rule: 'S16',
-      scenario: 'reads/lease-and-transfer',
+      scenario: 'reads/new-leader',
     },
   },
   {
