@@ -16,7 +16,6 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   '6ea9c23400': 'Answered proposals leave the list earlier.',
   '16a6693ae0': 'Members send chunks with their bytes, and transports drop damaged frames.',
   cf2f731832: 'No clock shows 0 when leadership is handed over.',
-  '41a4c8ff4e': 'A snapshot waits for one more write of the same rows.',
   '17739cffcd':
     'LevelDB is told of one deleted record less, and frees its space whenever it merges the records beside it.',
   '47b579eb83': 'A sentence for people names another place.',
@@ -28,12 +27,10 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   '48ab5b56f6': 'Members compare no digests of the core.',
   ca80395c2e: 'A joint configuration always has outgoing voters, so the default is never used.',
   '5e7ff0a9aa':
-    'A first term that begins at the base instead of after it gives the same answers: nothing is dropped from the base on, and only ends of terms are looked up.',
+    'A first term that begins at the base is that of the base, so all lookups give the same answers, also when a truncation leaves it empty.',
   'f996495bd4-3': 'The only caller sends chunks at once, which sets the same flag.',
   '97f6f7dcfd': 'An equal round is replaced by itself.',
   baa7119876: 'The function tests again whether the removal is committed.',
-  '6aaa32d72d':
-    'Values that arrive were decoded before, and the codec throws no other errors for them.',
   '931e7cf796': 'The only caller has returned before if a snapshot is being taken.',
   '29dd337333': 'Only a tracer is told.',
   '72bba8c861': 'A sentence for people has another beginning.',
@@ -53,14 +50,12 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   e81b7e35f4: 'Every client begins with the first address instead of a random one.',
   '91376aa097': 'A client without calls wakes up once for nothing.',
   '44f2632b17': 'A sentence for people leaves out that a member is silent.',
-  '839ebc5cd6':
-    'A write in doubt fails with the same code when its turn comes, and no other request of a session is ever in doubt when it is answered.',
   fb4fbb5716: 'Members never step a copy of their core: `explore` does.',
   '9b16166bda': 'The wire refuses negative offsets.',
   d6507e7a91:
-    'The correction is 0 until a register reaches the highest rank, which none does before 10^14 elements.',
+    'The correction is 0 unless a register has the highest rank (2^-50 for each element), and even then changes only counts from about 10^10 on.',
   '436d5aafda':
-    'Sessions with one deadline end with the same entry, and only a tracer sees their order.',
+    'Sessions with one deadline end with the same entry; their order shows only to a tracer and among the deletions of one atomic batch.',
   '109ed508f1': 'A record with another length fails its checksum, and is damaged too.',
   '25ab07ac61':
     'Followers that get one array of entries get them at one index, and messages without entries are not shared.',
