@@ -11,6 +11,7 @@ import { SnapshotWriter } from './snapshot-stream.ts';
 export class LeftRows {
   readonly #store: RowStore;
   readonly #reads: RowReads;
+  readonly #pieces: FrozenRows;
   readonly #writer: SnapshotWriter;
   readonly #chunks: Uint8Array[] = [];
   readonly #done: (bytes: Uint8Array) => void;
@@ -26,13 +27,19 @@ export class LeftRows {
     this.#store = store;
     this.#reads = new RowReads(store);
     this.#done = done;
-    const pieces = new FrozenRows(store, this.#reads, machine, saved);
-    pieces.onMore = () => this.#gather();
-    this.#writer = new SnapshotWriter(pieces, chunkBytes);
+    this.#pieces = new FrozenRows(store, this.#reads, machine, saved);
+    this.#pieces.onMore = () => this.#gather();
+    this.#writer = new SnapshotWriter(this.#pieces, chunkBytes);
   }
 
   read(token: number, page: readonly Row[], isLast: boolean): void {
     this.#reads.arrived(token, page, isLast);
+  }
+
+  /** `done` is not called any more. */
+  stopReading(): void {
+    this.#pieces.return();
+    this.#chunks.length = 0;
   }
 
   delete(): void {

@@ -228,6 +228,9 @@ export class Snapshots {
     const { snapshot } = this.#installing;
     this.#installing = null;
     this.#wanted = false;
+    // The rows hold an older state.
+    this.#left?.stopReading();
+    this.#isTurning = false;
     this.#own.installed(snapshot, this.#retainSince());
     if (snapshot.size > 0) {
       this.#read(snapshot);
