@@ -172,6 +172,8 @@ export class Bounds extends Rule implements Hooks {
   ): void {
     if (role !== 'leader' || match >= raft.log.lastIndex) return;
     if (match < Math.max(snapshot, raft.log.firstIndex - 1)) return;
+    // Its answer may have ended a joint change that removes it.
+    if (!raft.configuration.members.some(({ id }) => id === from)) return;
     const isFed = effects.messages.some(
       (sent) => sent.type === 'AppendEntries' && sent.to === from && sent.entries.length > 0,
     );

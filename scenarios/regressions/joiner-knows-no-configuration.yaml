@@ -1,0 +1,18 @@
+# A new member has applied entries, but has not got one with a configuration. S22 demanded a snapshot, which it cannot take yet.
+# Failed under seeds 1977~37.
+name: joiner knows no configuration
+story: A snapshot needs a configuration.
+cluster: { voters: 1, raft: { preVote: false, maxAppendBytes: 64 }, snapshot: { everyEntries: 1 } }
+liveness: false
+schedule:
+  - tick n1
+  - persisted n1
+  - persisted n1
+  - spawn n2
+  - single add learner n2 at n1
+  - deliver n1->n2 AppendEntries#0
+  - persisted n2
+  - deliver n2->n1 AppendEntriesReply#0
+  - deliver n1->n2 AppendEntries#1
+  - persisted n2
+  - tick n2
