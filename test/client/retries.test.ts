@@ -184,11 +184,25 @@ describe('a write that certainly did nothing', () => {
     expect(asked.outcome).toMatchObject({ code: 'TIMEOUT', outcome: 'not applied' });
   });
 
-  test('cannot be encoded: its caller hears it, its company does not', () => {
+  const family = { children: [] as unknown[] };
+  family.children.push({ family }, { family }, { family });
+
+  test.each<[string, unknown]>([
+    ['not a number', Number.NaN],
+    ['several cycles', family],
+    [
+      'a getter that throws',
+      {
+        get x() {
+          throw new Error('not loaded');
+        },
+      },
+    ],
+  ])('cannot be encoded (%s): its caller hears it, its company does not', (_, unfit) => {
     const s = new Script();
     const connection = s.withSession();
     s.cut(connection);
-    const asked = [s.command(Number.NaN, 'x'), s.command('y', 'y')];
+    const asked = [s.command(unfit, 'x'), s.command('y', 'y')];
     s.welcome();
     s.ok(s.next(), 'ry');
     expect(asked[0]!.outcome).toMatchObject({ code: 'BAD_REQUEST', outcome: 'not applied' });

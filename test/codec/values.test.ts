@@ -250,6 +250,17 @@ describe('refusals', () => {
     ['a function', () => 1, 'UNSUPPORTED'],
     ['a symbol', Symbol.iterator, 'UNSUPPORTED'],
     ['a bigint', 5n, 'UNSUPPORTED'],
+    [
+      'a getter that throws',
+      [
+        {
+          get x() {
+            throw new Error('not loaded');
+          },
+        },
+      ],
+      'UNSUPPORTED',
+    ],
     ['a Date', new Date(0), 'UNSUPPORTED'],
     ['a Map', new Map(), 'UNSUPPORTED'],
     ['a Float64Array', new Float64Array(1), 'UNSUPPORTED'],

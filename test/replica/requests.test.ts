@@ -181,11 +181,21 @@ describe('commands', () => {
     });
   });
 
-  test('what the codec cannot carry is a bad request, and no entry', () => {
+  test.each<[string, unknown]>([
+    ['not a number', { add: Number.NaN }],
+    [
+      'a getter that throws',
+      {
+        get add() {
+          throw new Error('not loaded');
+        },
+      },
+    ],
+  ])('what the codec cannot carry (%s) is a bad request, and no entry', (_, unfit) => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
     const before = cluster.replica(leader).raft.log.lastIndex;
-    const reply = cluster.call(leader, { ...command(0, 0, 1), command: { add: Number.NaN } });
+    const reply = cluster.call(leader, { ...command(0, 0, 1), command: unfit });
     expect(reply).toMatchObject({ type: 'Refused', code: 'BAD_REQUEST' });
     expect(cluster.replica(leader).raft.log.lastIndex).toBe(before);
   });

@@ -20,7 +20,7 @@ export function encode(value: unknown): Uint8Array {
 
 /** Like `encode`, with `headroom` zero bytes in front, where a frame header can be written without another copy. */
 export function encodeAfter(headroom: number, value: unknown): Uint8Array {
-  return encodeBy(headroom, write, value);
+  return encodeBy(headroom, putValue, value);
 }
 
 /**
@@ -99,7 +99,14 @@ export function putBytes(bytes: Uint8Array): void {
 
 /** Writes any value as `encode` does. */
 export function putValue(value: unknown): void {
-  write(value);
+  try {
+    write(value);
+  } catch (thrown) {
+    if (thrown instanceof CodecError) throw thrown;
+    // A getter or Proxy of the caller: its error must not end the member or client that carries the value.
+    const cause = thrown instanceof Error ? `: ${thrown.message}` : '';
+    throw new CodecError('UNSUPPORTED', `reading the value throws an error${cause}`);
+  }
 }
 
 function reserve(length: number): number {

@@ -4,6 +4,7 @@
  * Invariants: commands of one group touch different data (`apart`), so that each has the same answer and effect as alone, and no two versions of the
  * same data have the same index; commands are sent in the order of their calls.
  */
+import { MAX_DEPTH } from 'seedraft/codec';
 import type { Call } from './call.ts';
 import type { Fifo } from './fifo.ts';
 
@@ -46,18 +47,25 @@ function apartOf({ ask }: Call): string | null {
   return ask.type === 'command' ? ask.apart : null;
 }
 
+/** Infinity: the command has a cycle or a getter that throws. It is sent alone, and the codec says why it refuses it. */
 function sizeOf({ ask }: Call): number {
-  return ask.type === 'command' ? roughBytes(ask.command, 0) : 0;
+  try {
+    return ask.type === 'command' ? roughBytes(ask.command, 0) : 0;
+  } catch {
+    return Infinity;
+  }
 }
 
-/** Text counts one byte per UTF-16 unit, other simple values eight bytes; the codec refuses cycles and the like. */
+/** Text counts one byte per UTF-16 unit, other simple values eight bytes. */
 function roughBytes(value: unknown, depth: number): number {
   if (typeof value === 'string') return value.length + 3;
-  if (typeof value !== 'object' || value === null || depth > 64) return 8;
+  if (typeof value !== 'object' || value === null) return 8;
+  if (depth > MAX_DEPTH) return Infinity;
   if (value instanceof Uint8Array) return value.length + 5;
   let bytes = 8;
   for (const part of Array.isArray(value) ? value : Object.values(value)) {
     bytes += roughBytes(part, depth + 1);
+    if (bytes === Infinity) break;
   }
   return bytes;
 }
