@@ -15,17 +15,17 @@ cluster:
         snapshotChunkBytes: 256,
         forwardProposals: true,
         transferTimeout: 800,
-        electionTimeout: [ 200, 400 ]
+        electionTimeout: [200, 400],
       },
     mixed:
       [
-        { leaseReads: false, electionTimeout: [ 200, 400 ] },
-        { leaseReads: false, electionTimeout: [ 600, 1200 ] },
-        { leaseReads: false, electionTimeout: [ 600, 1200 ] }
+        { leaseReads: false, electionTimeout: [200, 400] },
+        { leaseReads: false, electionTimeout: [600, 1200] },
+        { leaseReads: false, electionTimeout: [600, 1200] },
       ],
     snapshot: { everyEntries: 5, keep: 1, storedBytes: 1000000 },
     state: mixed,
-    unbound: true
+    unbound: true,
   }
 network:
   {
@@ -35,14 +35,14 @@ network:
     reorder: 1%,
     reorderWindow: 2ms,
     truncate: 3991ppm,
-    capacity: 6
+    capacity: 6,
   }
 disk:
   {
     write: { distribution: exponential, minimum: 2us, mean: 10us },
     fsync: { distribution: exponential, minimum: 20us, mean: 100us },
     read: { distribution: exponential, minimum: 10us, mean: 50us },
-    crash: { kept: 3, dropped: 3, torn: 1 }
+    crash: { kept: 3, dropped: 3, torn: 1 },
   }
 workload:
   {
@@ -64,7 +64,7 @@ workload:
     sessionTimeout: 10s,
     clients: 11,
     rate: 44,
-    for: 4s
+    for: 4s,
   }
 faults:
   - { at: 1449793us, disk-error: { target: follower, restart: 569106us } }
@@ -74,11 +74,11 @@ faults:
   - {
       at: 3343095us,
       for: 656905us,
-      partition: { shape: minority-third, types: [ InstallSnapshot ], clients: true }
+      partition: { shape: minority-third, types: [InstallSnapshot], clients: true },
     }
   - { at: 3019150us, for: 438185us, network: { truncate: 38241ppm } }
   - { at: 3060257us, for: 939743us, partition: { shape: minority-third } }
   - {
       at: 3983293us,
-      interrupt-joint: { add: [ new ], remove: [ follower ], when: committed, restart: 766547us }
+      interrupt-joint: { add: [new], remove: [follower], when: committed, restart: 766547us },
     }

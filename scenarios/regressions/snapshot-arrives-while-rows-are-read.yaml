@@ -18,19 +18,19 @@ cluster:
         maxLogBytes: 16384,
         snapshotChunkBytes: 4096,
         transferTimeout: 174,
-        electionTimeout: [ 69, 87 ],
-        clockDriftBound: 20%
+        electionTimeout: [69, 87],
+        clockDriftBound: 20%,
       },
     mixed:
       [
-        { leaseReads: true, electionTimeout: [ 69, 87 ] },
-        { level: 1, leaseReads: true, electionTimeout: [ 69, 87 ] },
-        { level: 1, leaseReads: false, electionTimeout: [ 207, 261 ] }
+        { leaseReads: true, electionTimeout: [69, 87] },
+        { level: 1, leaseReads: true, electionTimeout: [69, 87] },
+        { level: 1, leaseReads: false, electionTimeout: [207, 261] },
       ],
     snapshot: { everyEntries: 20, keep: 0 },
     turn: 5ms,
     state: mixed,
-    unbound: true
+    unbound: true,
   }
 network:
   {
@@ -42,14 +42,14 @@ network:
     reorderWindow: 10ms,
     corrupt: 3229ppm,
     truncate: 9952ppm,
-    capacity: 13
+    capacity: 13,
   }
 disk:
   {
     write: { distribution: bimodal, minimum: 400us, mean: 2ms },
     fsync: { distribution: bimodal, minimum: 4ms, mean: 20ms },
     read: { distribution: bimodal, minimum: 2ms, mean: 10ms },
-    crash: { kept: 2, dropped: 3, torn: 1 }
+    crash: { kept: 2, dropped: 3, torn: 1 },
   }
 clocks:
   {
@@ -58,7 +58,7 @@ clocks:
     n3: { offset: 4465103us, drift: -197176ppm },
     n4: { offset: 2726159us, drift: 20% },
     n5: { offset: 7539045us, drift: -47395ppm },
-    n6: { offset: 2981311us, drift: 107142ppm }
+    n6: { offset: 2981311us, drift: 107142ppm },
   }
 workload:
   {
@@ -76,7 +76,7 @@ workload:
     newcomers: 0%,
     watchers: 20%,
     rate: 34,
-    for: 3850ms
+    for: 3850ms,
   }
 liveness: false
 faults:

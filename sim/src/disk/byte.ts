@@ -32,7 +32,7 @@ import type { RowStep } from '../plan/observer.ts';
 import { type DiskFault, Violation } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
 import { SimulatedFiles } from './files.ts';
-import { flipped } from './flipped.ts';
+import { flipBit } from './flip-bit.ts';
 import { Hindrance, resolveCrash } from './hindrance.ts';
 import { SimulatedLevel } from './leveldb.ts';
 import { SimulatedRows } from './rows.ts';
@@ -130,7 +130,7 @@ export class ByteDisk implements Disk, Engine {
     if (at < 0) return write;
     this.#isSpoiling = false;
     const entry = write.entries[at]!;
-    const data = flipped(entry.data, this.#host.draw('disk/bit'));
+    const data = flipBit(entry.data, this.#host.draw('disk/bit'));
     return { ...write, entries: write.entries.with(at, { ...entry, data }) };
   }
 
@@ -295,7 +295,7 @@ export class ByteDisk implements Disk, Engine {
     const key = keys[this.#host.draw('disk/record') % keys.length];
     const value = key === undefined ? null : this.#level.read(key);
     if (!(value instanceof Uint8Array)) return false;
-    const puts = [{ key: key!, value: flipped(value, this.#host.draw('disk/bit')) }];
+    const puts = [{ key: key!, value: flipBit(value, this.#host.draw('disk/bit')) }];
     this.#level.append({ deletes: [], puts });
     this.#level.syncLog();
     this.files.syncNames();

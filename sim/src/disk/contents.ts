@@ -1,5 +1,5 @@
 import { lengthOfWhole, type Place } from 'seedraft/store';
-import { flipped } from './flipped.ts';
+import { flipBit } from './flip-bit.ts';
 
 /** Contents by the places at which they were written. */
 export class ContentTable {
@@ -35,7 +35,7 @@ export class ContentTable {
     if (this.#parts.length === 0) return false;
     const at = part % this.#parts.length;
     const { place, bytes } = this.#parts[at]!;
-    this.#parts = this.#parts.with(at, { place, bytes: flipped(bytes, bit) });
+    this.#parts = this.#parts.with(at, { place, bytes: flipBit(bytes, bit) });
     return true;
   }
 

@@ -120,3 +120,8 @@ export abstract class Rule {
 export function seconds(micros: number): string {
   return `${(micros / 1e6).toFixed(3)} s`;
 }
+
+/** For requests that take a while if they are accepted: whether this one was answered in its own step. */
+export function isRefused({ message, effects }: Step): boolean {
+  return effects.replies.some(({ id }) => 'id' in message && id === message.id);
+}

@@ -20,7 +20,7 @@ import {
 } from 'seedraft/core';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Ledger } from './ledger.ts';
-import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
+import { type Hooks, isRefused, Rule, type RuleDefinition, type Step } from './rule.ts';
 import { rolesAfter } from './valid-change.ts';
 
 export class AnswersAreTrue extends Rule implements Hooks {
@@ -60,8 +60,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     if (message.type === 'ChangeMembership') {
       const next = entries.find(({ kind }) => kind === 'configuration')?.configuration;
       // After a refusal the leader may append a configuration for a reason of its own.
-      const isRefused = step.effects.replies.some(({ id }) => id === message.id);
-      if (next && !isRefused) this.#judgeAcceptedChange(step, message, next);
+      if (next && !isRefused(step)) this.#judgeAcceptedChange(step, message, next);
     }
     if (message.type !== 'Receive' || message.rpc.type !== 'ForwardProposal') return;
     const { from, id } = message.rpc;

@@ -15,7 +15,7 @@ import {
 } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
 import { isQuorum, votersEver } from './quorum.ts';
-import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
+import { type Hooks, isRefused, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
 /** A member in one boot. */
@@ -73,6 +73,7 @@ export class FairElections extends Rule implements Hooks {
     if (elector.now >= elector.deadline) elector.timeouts += 1;
     if (message.type === 'Receive') this.#received(step, elector, message.rpc);
     else if (message.type === 'PeerDown') this.#judgeAlarm(step, elector, message.id);
+    // After a refusal an earlier transfer may go on.
     else if (message.type === 'TransferLeadership') elector.isHandingOver ||= !isRefused(step);
     if (elector.isHandingOver) this.#judgeTransfer(step, elector);
     if (step.role === 'candidate' && step.term !== shadow.term) this.#judgeCampaign(step, elector);
@@ -186,9 +187,15 @@ export class FairElections extends Rule implements Hooks {
   }
 
   /** Only after several elections in vain does a member give way to a candidate of an older term. */
-  #judgeLateRequest({ shadow, raft }: Step, elector: Elector, rpc: RequestVote | PreVote): void {
+  #judgeLateRequest(
+    { shadow, raft, effects }: Step,
+    elector: Elector,
+    rpc: RequestVote | PreVote,
+  ): void {
     const { timeouts, deadline, now } = elector;
     if (timeouts > 1 || now >= deadline || raft.electionDeadline <= deadline) return;
+    // The new deadline is that of an election which it begins now.
+    if (effects.messages.some(({ type }) => type === 'PreVote' || type === 'RequestVote')) return;
     throw this.violation(
       `${shadow.name} puts off its election for ${this.ledger.name(rpc.from)}, which asks for the older term ${rpc.term}`,
     );
@@ -217,11 +224,6 @@ export class FairElections extends Rule implements Hooks {
     if (isBound || member.diskFaults !== 'none' || !mayGrant(step, rpc)) return;
     throw this.violation(`${shadow.name} refuses ${what} without a reason`);
   }
-}
-
-/** Then an earlier transfer may go on. */
-function isRefused({ message, effects }: Step): boolean {
-  return effects.replies.some(({ id }) => 'id' in message && id === message.id);
 }
 
 function hasQuorum({ shadow, raft }: Step, { granted }: Elector): boolean {
