@@ -1,14 +1,7 @@
 /** `.seedraft/cluster.json`: the addresses of the local cluster in this directory, so that other commands need none. */
-import {
-  accessSync,
-  constants,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { accessSync, constants, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import { replaceFile } from '../replace-file.ts';
 
 export interface ClusterMember {
   readonly id: number;
@@ -44,9 +37,7 @@ export function prepareClusterFile(folder = process.cwd()): void {
 export function writeClusterFile(file: ClusterFile, folder = process.cwd()): string {
   const target = path.join(folder, CLUSTER_FILE);
   // Another command may be reading the file.
-  const draft = `${target}.${process.pid}`;
-  writeFileSync(draft, `${JSON.stringify(file, null, 2)}\n`);
-  renameSync(draft, target);
+  replaceFile(target, `${JSON.stringify(file, null, 2)}\n`);
   return target;
 }
 

@@ -2,8 +2,9 @@
  * Facts about a local cluster with saved data that its next start needs: its name, which is in every data directory, and its ports. The members'
  * log contains these ports, so with new ones the members would not find each other.
  */
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { replaceFile } from '../replace-file.ts';
 
 export interface KeptCluster {
   readonly version: 1;
@@ -34,8 +35,5 @@ export function readKeptCluster(folder: string): KeptCluster | null {
 
 export function writeKeptCluster(folder: string, kept: KeptCluster): void {
   mkdirSync(folder, { recursive: true });
-  const file = path.join(folder, KEPT_FILE);
-  const draft = `${file}.${process.pid}`;
-  writeFileSync(draft, `${JSON.stringify(kept)}\n`);
-  renameSync(draft, file);
+  replaceFile(path.join(folder, KEPT_FILE), `${JSON.stringify(kept)}\n`);
 }

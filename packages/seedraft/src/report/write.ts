@@ -1,12 +1,13 @@
 /** Writes report.html, for `report`, and automatically for short failures. */
-import { renameSync, writeFileSync } from 'node:fs';
+
 import path from 'node:path';
 import type { RunOptions } from 'seedraft/sim';
 import type { Report, ReportedRun } from '#viewer';
 import { buildIdentity } from '../build-identity.ts';
 import { UsageError } from '../exit-codes.ts';
+import { replaceFile } from '../replace-file.ts';
 import { commandLine, shownPath } from '../shell.ts';
-import { removeRest, writeProblem } from '../write-problem.ts';
+import { writeProblem } from '../write-problem.ts';
 import { pageOf, readTemplate } from './page.ts';
 import { recordRun, type ShownRun } from './report-of.ts';
 
@@ -29,12 +30,9 @@ export function writeReport(file: string, runs: readonly ReportedRun[]): Written
     throw new UsageError('the page of reports has not been built yet: npm run build.');
   }
   const { html, report } = pageOf({ format: 1, version: buildIdentity().version, runs }, template);
-  const partial = `${file}.partial`;
   try {
-    writeFileSync(partial, html);
-    renameSync(partial, file);
+    replaceFile(file, html);
   } catch (error) {
-    removeRest(partial);
     throw new UsageError(`${file} ${writeProblem(error)}.`);
   }
   return { bytes: Buffer.byteLength(html), report };
