@@ -100,6 +100,7 @@ export {
   type ScenarioResult,
 } from './scenario/scenario.ts';
 export { type Scenario, type ScenarioInput, SWARM_GROUPS } from './scenario/schema.ts';
+export { variedSeed } from './scenario/variation.ts';
 export {
   type Failure,
   failureOf,

@@ -44,7 +44,8 @@ export class Chores {
     const entries = appliedIndex - (raft.snapshot?.lastIncludedIndex ?? 0);
     const isDue = entries >= everyEntries && appliedIndex > this.#base.applied;
     // Without a snapshot, a member may wait for its first change of members: only that tells it the configuration for certain.
-    const isUnknown = raft.configurationIndex > appliedIndex || raft.configuration.members.length === 0;
+    const isUnknown =
+      raft.configurationIndex > appliedIndex || raft.configuration.members.length === 0;
     const waits = raft.snapshot === null && isUnknown;
     if (!isDue || waits || member.diskFaults !== 'none' || member.store!.awaited > 0) return;
     throw new Violation(

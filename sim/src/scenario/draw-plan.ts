@@ -38,6 +38,7 @@ import {
 } from './knobs.ts';
 import type { Scenario } from './schema.ts';
 import { drawFaults, drawMood, drawOwnFaults, drawSwitches, touchesDisk } from './swarm.ts';
+import { type FaultDealer, lineageOf, variedFaults } from './variation.ts';
 
 export interface PlanOptions {
   /** The plan is for a user's state machine, and all its operations come from there. */
@@ -72,7 +73,8 @@ function beginPlan(
   seed: string,
   sensible?: Parameters<typeof drawSwitches>[3],
 ) {
-  const root = expandSeed(seed);
+  const [first, ...variations] = lineageOf(seed);
+  const root = expandSeed(first!);
   const randomness = new Randomness(root);
   const draw = randomness.draw('plan', 0);
   const mood = drawMood(draw);
@@ -80,7 +82,7 @@ function beginPlan(
   const switches = new Set(swarm);
   const leaves = (group: Scenario['swarm'][number]): boolean => groups.includes(group);
   return {
-    ...{ randomness, draw, mood, switches, leaves },
+    ...{ randomness, draw, mood, switches, leaves, variations },
     head: { version: 1, scenario: name, seed, root, swarm } as const,
     network: {
       ...(leaves('network') ? drawNetwork(draw, switches) : CALM_NETWORK),
@@ -92,7 +94,7 @@ function beginPlan(
 
 function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
   const begun = beginPlan(scenario, seed);
-  const { head, randomness, draw, mood, switches, leaves, network, disk } = begun;
+  const { head, draw, switches, leaves, network, disk } = begun;
   const onDisk = !own && leaves('cluster') && switches.has('state-on-disk');
   const state = scenario.cluster.state ?? (onDisk ? 'mixed' : 'memory');
   const unbound = scenario.cluster.unbound ?? (leaves('cluster') && switches.has('unbound'));
@@ -109,7 +111,7 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
     scenario.workload.for ?? (leaves('clients') ? drawClusterDuration(draw) : DEFAULTS.duration);
   const honest = draw.chance('honest clocks', 500_000);
   // Faults of the scenario are always kept, whatever they do to clocks.
-  const faults = planFaults(scenario, randomness, mood, switches, duration).filter(
+  const faults = planFaults(scenario, begun, duration).filter(
     (planned, place) => place < scenario.faults.length || !(honest && straysBeyond(planned, raft)),
   );
   return {
@@ -198,7 +200,7 @@ function planProtocol(scenario: Scenario, seed: string, protocol: Peers, fewer =
   const members = planPeers(scenario, draw, switches, protocol);
   const words = protocol.leads === undefined ? LEADERLESS : LEADING;
   const told = scenario.faults.length;
-  const faults = planFaults(scenario, randomness, mood, switches, duration).map((planned, place) =>
+  const faults = planFaults(scenario, begun, duration).map((planned, place) =>
     place < told ? planned : spokenOf(planned, words, protocol, randomness),
   );
   if (scenario.swarm.length > 0) {
@@ -369,9 +371,7 @@ function planMembers(
 /** The scenario's own faults come first. Their ids are their positions in the file, unless they have explicit ones. */
 function planFaults(
   scenario: Scenario,
-  randomness: Randomness,
-  mood: Parameters<typeof drawFaults>[1],
-  switches: Switches,
+  { randomness, mood, switches, variations }: ReturnType<typeof beginPlan>,
   duration: number,
 ): FaultPlan[] {
   const told = scenario.faults.map(
@@ -384,7 +384,10 @@ function planFaults(
     }),
   );
   const firstFree = told.reduce((most, { id }) => Math.max(most, id + 1), told.length);
-  return [...told, ...drawFaults(randomness, mood, switches, duration, firstFree)];
+  const deal: FaultDealer = (from, firstId) => drawFaults(from, mood, switches, duration, firstId);
+  let drawn = deal(randomness, firstFree);
+  for (const variation of variations) drawn = variedFaults(drawn, variation, { duration, deal });
+  return [...told, ...drawn];
 }
 
 /** Whether this fault makes a clock drift further than leases assume. */
