@@ -4,11 +4,18 @@
  */
 import { availableParallelism } from 'node:os';
 import { Piscina } from 'piscina';
-import { failedUnit } from './runner.ts';
+import type { Coverage } from '../steering/coverage.ts';
+import { failedUnit, seedOf } from './runner.ts';
 import { type SeedRange, seedsIn } from './seeds.ts';
 import { CampaignTally } from './tally.ts';
-import type { CampaignTask, CampaignWork, ScenarioSource, WatchedWork } from './task.ts';
-import { isFailure, type UnitResult } from './unit.ts';
+import type {
+  CampaignTask,
+  CampaignWork,
+  ScenarioSource,
+  WatchedWork,
+  WorkerData,
+} from './task.ts';
+import { isFailure, type MeasuredResult, type UnitResult } from './unit.ts';
 import { UnitWatch, type WatchedTask, type WatchOptions } from './watch.ts';
 
 /** Options of `runCampaign`. */
@@ -31,6 +38,15 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly onProgress: (progress: CampaignProgress) => void;
   /** Called for each complete seed, in order, with its results for all scenarios. */
   readonly onSeed?: (seed: number, results: readonly UnitResult[]) => void;
+  /** Chooses the seeds, and is told the coverage of each run. */
+  readonly guide?: Guide;
+}
+
+export interface Guide {
+  /** Gives the same answer until the unit has ended. */
+  seedOf(unit: number): string;
+  /** A run that ended in an error has no coverage. */
+  take(result: UnitResult, coverage: Coverage | undefined): void;
 }
 
 /** Totals over all finished runs. */
@@ -75,7 +91,7 @@ export const defaultWorkers = (): number => availableParallelism();
  * ```
  */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignResult> {
-  const { scenarios, root, seeds, forMilliseconds, workers, signal, config } = options;
+  const { scenarios, root, seeds, forMilliseconds, workers, signal, config, guide } = options;
   const work: CampaignWork = { scenarios, root, ...(config && { config }) };
   const began = performance.now();
   const wallSeconds = (): number => (performance.now() - began) / 1000;
@@ -100,11 +116,12 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     const isLate = wallSeconds() * 1000 >= forMilliseconds && hasOne;
     return signal.aborted || isLate || unfinished.length > 0;
   };
-  const pool = new Piscina<WatchedWork, UnitResult[]>({
+  const seedFor = (unit: number): string => guide?.seedOf(unit) ?? seedOf(work, unit);
+  const pool = new Piscina<WatchedWork, MeasuredResult[]>({
     filename: new URL('./worker.js', import.meta.url).href,
     minThreads: lanes,
     maxThreads: lanes,
-    workerData: work,
+    workerData: { campaign: work, measures: guide !== undefined } satisfies WorkerData,
   });
   const watch = new UnitWatch({ ...options, isOver });
 
@@ -117,21 +134,20 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   };
 
   /** If a worker dies (out of memory), its task is repeated unit by unit, to find the one that causes it. */
-  const perform = async (task: CampaignTask): Promise<readonly UnitResult[]> => {
+  const perform = async (task: CampaignTask): Promise<readonly MeasuredResult[]> => {
     if (signal.aborted) return [];
+    const units = Array.from({ length: task.to - task.from }, (_, place) => task.from + place);
+    const seeds = units.map(seedFor);
     const watched = watch.begin(task);
     try {
       const { pulse } = watched;
-      return await pool.run({ ...task, pulse }, { signal: watched.signal });
+      return await pool.run({ ...task, pulse, seeds }, { signal: watched.signal });
     } catch (error) {
       if (signal.aborted) return [];
       if (watched.overdue !== null) return await giveUp(watched, watched.overdue);
-      if (task.to - task.from === 1) {
-        return [failedUnit(work, task.from, `its worker died: ${String(error)}`)];
-      }
-      return await oneByOne(
-        Array.from({ length: task.to - task.from }, (_, place) => task.from + place),
-      );
+      if (units.length > 1) return await oneByOne(units);
+      const died = { unit: task.from, seed: seeds[0]! };
+      return [failedUnit(work, died, `its worker died: ${String(error)}`)];
     } finally {
       watch.end(watched);
     }
@@ -143,7 +159,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     unit: number,
   ): Promise<readonly UnitResult[]> => {
     const sentence = `it had not ended after ${seconds} s of wall time, and was given up`;
-    unfinished.push(failedUnit(work, unit, sentence, 'unfinished'));
+    unfinished.push(failedUnit(work, { unit, seed: seedFor(unit) }, sentence, 'unfinished'));
     counts.failed += 1;
     return oneByOne(ended);
   };
@@ -154,7 +170,8 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     return results;
   };
 
-  const finish = (result: UnitResult): void => {
+  const finish = ({ coverage, ...result }: MeasuredResult): void => {
+    guide?.take(result, coverage);
     finished.set(result.unit, result);
     counts.units += 1;
     counts.events += result.events;

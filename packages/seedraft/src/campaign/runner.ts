@@ -14,9 +14,11 @@ import {
   scenarioToPlan,
 } from 'seedraft/sim';
 import { parseScenario } from '../scenario-file.ts';
+import type { CoverageMeter } from '../steering/coverage.ts';
+import { steeredSeed } from '../steering/steered-seed.ts';
 import { seedText } from './seeds.ts';
 import type { CampaignWork, ScenarioSource } from './task.ts';
-import { notReproduced, type UnitResult, type UnitVerdict } from './unit.ts';
+import { type MeasuredResult, notReproduced, type UnitResult, type UnitVerdict } from './unit.ts';
 
 /** Each scenario runs twice for one seed in this many. */
 const TWICE_EVERY = 32;
@@ -32,48 +34,62 @@ export class UnitRunner {
   readonly #work: CampaignWork;
   readonly #execute: Execute;
   readonly #options: PlanOptions;
+  readonly #meter: CoverageMeter | null;
   readonly #parsed = new Map<ScenarioSource, Scenario>();
 
   /** `execute` is the simulator, with the user's state machine or protocol if there is one; `options` are the facts about it that plans need. */
-  constructor(work: CampaignWork, execute: Execute = run, options: PlanOptions = {}) {
+  constructor(
+    work: CampaignWork,
+    execute: Execute = run,
+    options: PlanOptions = {},
+    meter: CoverageMeter | null = null,
+  ) {
     this.#work = work;
     this.#execute = execute;
     this.#options = options;
+    this.#meter = meter;
   }
 
-  /** Units [from, to). Those that run twice run first, and again after all others. `mark` is called before and after each run. */
-  runAll(from: number, to: number, mark: (unit: number) => void = () => {}): UnitResult[] {
+  /** Units [from, to). Those that run twice run first, and again after all others. `mark` is called before and after each run. `seeds`: one for each unit, in place of their own. */
+  runAll(
+    from: number,
+    to: number,
+    mark: (unit: number) => void = () => {},
+    seeds: readonly string[] = [],
+  ): MeasuredResult[] {
     const marked = (unit: number, action: () => UnitResult): UnitResult => {
       mark(unit);
       const result = action();
       mark(unit);
       return result;
     };
-    const run = (unit: number): UnitResult => marked(unit, () => this.run(unit));
+    const run = (unit: number): UnitResult =>
+      marked(unit, () => this.run(unit, seeds[unit - from]));
     const units = Array.from({ length: to - from }, (_, place) => from + place);
     const twice = units.filter((unit) => this.#isDueTwice(unit)).map(run);
     const once = units.filter((unit) => !this.#isDueTwice(unit)).map(run);
     return [...once, ...twice.map((first) => marked(first.unit, () => this.again(first)))];
   }
 
-  run(unit: number): UnitResult {
+  run(unit: number, seed = seedOf(this.#work, unit)): MeasuredResult {
     try {
-      const plan = this.#planOf(unit);
-      return summary(unit, plan, this.#execute(plan));
+      const plan = this.#planOf(unit, seed);
+      const result = summary(unit, plan, this.#execute(plan));
+      return this.#meter === null ? result : { ...result, coverage: this.#meter.take(result) };
     } catch (error) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      return failedUnit(this.#work, unit, text);
+      return failedUnit(this.#work, { unit, seed }, text);
     }
   }
 
   /** Runs a unit for the second time, and compares the results. */
   again(first: UnitResult): UnitResult {
     if (first.verdict === 'error') return first;
-    const second = this.run(first.unit);
+    const second = this.run(first.unit, first.seed);
     if (second.hash === first.hash && second.verdict === first.verdict) {
       return { ...first, twice: true };
     }
-    const plan = this.#planOf(first.unit);
+    const plan = this.#planOf(first.unit, first.seed);
     const runner = (options: RunOptions): RunResult => this.#execute(plan, options);
     const divergence = firstDivergence(runner, runner);
     const difference = differenceOf(first, second, divergence);
@@ -85,11 +101,9 @@ export class UnitRunner {
     return isRunTwice(seed, scenario);
   }
 
-  #planOf(unit: number): Plan {
-    const { seed, scenario } = placeOf(this.#work, unit);
-    const source = this.#work.scenarios[scenario]!;
-    const text = seedText(this.#work.root, seed);
-    return scenarioToPlan(this.#scenarioOf(source), text, this.#options);
+  #planOf(unit: number, seed: string): Plan {
+    const source = this.#work.scenarios[placeOf(this.#work, unit).scenario]!;
+    return scenarioToPlan(this.#scenarioOf(source), seed, this.#options);
   }
 
   #scenarioOf(source: ScenarioSource): Scenario {
@@ -98,6 +112,8 @@ export class UnitRunner {
     const loaded = parseScenario(source.text, source.members);
     if (!loaded.ok) throw new Error(`${source.file} was valid when the campaign began`);
     this.#parsed.set(source, loaded.scenario);
+    // Loading code and scenarios is no merit of the first run.
+    this.#meter?.reset();
     return loaded.scenario;
   }
 }
@@ -113,6 +129,13 @@ function differenceOf(first: UnitResult, second: UnitResult, found: Divergence |
 export function placeOf(work: CampaignWork, unit: number): { seed: number; scenario: number } {
   const count = work.scenarios.length;
   return { seed: Math.floor(unit / count), scenario: unit % count };
+}
+
+export function seedOf(work: CampaignWork, unit: number): string {
+  const { seed, scenario } = placeOf(work, unit);
+  const { learned } = work.scenarios[scenario]!;
+  const plain = seedText(work.root, seed);
+  return learned === undefined ? plain : steeredSeed(learned, seed, plain);
 }
 
 function summary(unit: number, plan: Plan, result: RunResult): UnitResult {
@@ -142,15 +165,14 @@ function summary(unit: number, plan: Plan, result: RunResult): UnitResult {
 /** A unit without a result, because the tool failed or the unit was given up. */
 export function failedUnit(
   work: CampaignWork,
-  unit: number,
+  { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
   sentence: string,
   verdict: UnitVerdict = 'error',
 ): UnitResult {
-  const { seed, scenario } = placeOf(work, unit);
   return {
     unit,
-    scenario: work.scenarios[scenario]!.file,
-    seed: seedText(work.root, seed),
+    scenario: work.scenarios[placeOf(work, unit).scenario]!.file,
+    seed,
     verdict,
     rule: null,
     sentence,

@@ -1,5 +1,6 @@
 /** The data that workers receive: the campaign once, then one task after another. */
 import type { Bundle } from '../config/bundle.ts';
+import type { Learned } from '../steering/steered-seed.ts';
 
 export interface ScenarioSource {
   /** A path, or the name of a shipped scenario, as `seedraft run` accepts it. */
@@ -9,6 +10,8 @@ export interface ScenarioSource {
   readonly origin?: string;
   /** The members that it may name, if the config's system decides that. */
   readonly members?: readonly string[];
+  /** Steers the campaign: these seeds run first, and are then varied. */
+  readonly learned?: Learned;
 }
 
 /** The same for every task of a campaign. */
@@ -17,6 +20,12 @@ export interface CampaignWork {
   readonly root: string;
   /** The user's system, if the runs are about one. */
   readonly config?: Pick<Bundle, 'file' | 'module'>;
+}
+
+export interface WorkerData {
+  readonly campaign: CampaignWork;
+  /** Whether results come with their coverage. */
+  readonly measures: boolean;
 }
 
 /** Units [from, to), numbered over all seeds of the family: the same unit has the same number in every campaign with these scenarios. */
@@ -28,4 +37,6 @@ export interface CampaignTask {
 /** A task with the shared memory in which its worker records its progress (watch.ts). */
 export interface WatchedWork extends CampaignTask {
   readonly pulse: Int32Array;
+  /** One for each unit. */
+  readonly seeds: readonly string[];
 }

@@ -3,6 +3,7 @@
  * the same work on one machine, with many workers, or in many shards.
  */
 import type { Divergence, RunResult } from 'seedraft/sim';
+import type { Coverage } from '../steering/coverage.ts';
 
 /** A campaign can also find that a run was not reproducible, or exceeded its time limit. */
 export type UnitVerdict = RunResult['verdict'] | 'nondeterminism' | 'unfinished';
@@ -23,6 +24,11 @@ export interface UnitResult
   readonly twice: boolean;
   /** Where the two runs differ, if that was found. */
   readonly divergence: Divergence | null;
+}
+
+/** As a worker returns it. Only a campaign that learns measures coverage. */
+export interface MeasuredResult extends UnitResult {
+  readonly coverage?: Coverage;
 }
 
 export const isFailure = ({ verdict }: Pick<UnitResult, 'verdict'>): boolean =>

@@ -39,7 +39,7 @@ export function campaignLine(
     config: bundle?.hash ?? null,
     scenarios: scenarios.map((source) => ({
       file: source.file,
-      hash: digest(source.text),
+      hash: digest([source.text, ...(source.learned?.seeds ?? [])].join('\n')),
       leavesAllToTheSeed: leavesAllToTheSeed(loadScenario(source)),
     })),
     expected: expectedFrom(systemOf(config)),
@@ -129,7 +129,7 @@ const campaign = z
     root: z.string(),
     /** Hash of the user's bundled config; null: the built-in state machine. */
     config: z.string().nullable(),
-    /** `file`: the argument for `seedraft run`; `hash`: of its text. */
+    /** `file`: the argument for `seedraft run`; `hash`: of its text and its learned seeds. */
     scenarios: z
       .array(z.strictObject({ file: z.string(), hash, leavesAllToTheSeed: z.boolean() }))
       .min(1),

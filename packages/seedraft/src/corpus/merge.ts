@@ -113,7 +113,7 @@ function differenceBetween(a: CampaignLine, b: CampaignLine): string {
   const found = parts.filter(([, left, right]) => left !== right);
   const what =
     found.length === 0
-      ? 'other scenarios'
+      ? 'other scenarios or learned seeds'
       : found.map(([name, left, right]) => `other ${name}: ${left} and ${right}`).join('; ');
   return `These are results of different campaigns (${what}), which do not add up.`;
 }

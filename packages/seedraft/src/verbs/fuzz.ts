@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { type CampaignResult, defaultWorkers, runCampaign } from '../campaign/campaign.ts';
 import { type DetailedFailure, detailed, listed } from '../campaign/failure-detail.ts';
-import { placeOf } from '../campaign/runner.ts';
-import { formatSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
+import { placeOf, seedOf } from '../campaign/runner.ts';
+import { formatSeeds, type SeedRange, seedsIn } from '../campaign/seeds.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { UnitResult } from '../campaign/unit.ts';
 import { expectedFrom, judgeVacuity, leavesAllToTheSeed } from '../campaign/vacuity.ts';
@@ -14,6 +14,7 @@ import { systemOf } from '../config/define.ts';
 import { type ConfigInForce, findConfig, subjectOf } from '../config/load.ts';
 import { campaignLine } from '../corpus/line.ts';
 import { CorpusRecorder } from '../corpus/recorder.ts';
+import { UsageError } from '../exit-codes.ts';
 import { TOP } from '../installation.ts';
 import type { CampaignReport } from '../reporters/campaign-report.ts';
 import { campaignProgress } from '../reporters/campaign-text.ts';
@@ -21,6 +22,7 @@ import { statusLine } from '../reporters/status-line.ts';
 import { assertWritable } from '../run-folder/write.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
 import { commandLine, shownPath } from '../shell.ts';
+import { Learning, steeredBy } from '../steering/learning.ts';
 import { parseWorkers, seedRange } from './arguments.ts';
 import { interruptible } from './interrupt.ts';
 import { note, warn } from './output.ts';
@@ -40,6 +42,8 @@ interface FuzzFlags extends PublishFlags, ScenarioFlags {
   readonly root: string;
   readonly results?: string;
   readonly shrink?: boolean;
+  readonly learn?: string;
+  readonly steer?: string;
 }
 
 /** Run folders and stories for this many failures; all are listed. */
@@ -75,6 +79,11 @@ export function addFuzz(program: Verb): void {
       'gives the same seed numbers other runs; "random" chooses a text and prints it',
       '',
     )
+    .option(
+      '--learn <file>',
+      'measure the coverage of each run, and keep the seeds that reach the most in this file',
+    )
+    .option('--steer <file>', 'run the seeds that --learn has kept first, then variations of them')
     .option('--out <dir>', 'directory for the run folders of failures', 'runs')
     .option('--shrink', 'shrink the shortest failure, as `shrink` does')
     .option('--results <file>', 'append the results, one JSON object a line, for `corpus merge`')
@@ -87,6 +96,8 @@ export function addFuzz(program: Verb): void {
       ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'one of three machines'],
       ['fuzz members --seeds 20', 'three members as you run them, with their sockets and disks'],
       ['fuzz --root random --for 8h', 'new runs, all night'],
+      ['fuzz swarm --learn seeds.json --root random --for 1h', 'learn which seeds reach the most'],
+      ['fuzz swarm --steer seeds.json', 'those seeds first'],
     )
     .runs((names: string[], flags: FuzzFlags) => fuzz(names, flags));
 }
@@ -108,12 +119,14 @@ interface Request {
 const MEMBERS = 'members';
 
 async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<Request> {
+  refuseConflicts(flags);
   const isMembers = given[0] === MEMBERS && !existsSync(MEMBERS);
   const names = isMembers ? given.slice(1) : given;
   const members = path.join(TOP, 'packages/seedraft/dist/members/config.js');
   const isOpenEnded = flags.seeds === undefined;
   const time = flags.for ?? (isOpenEnded ? CAMPAIGN_TIME : null);
   const inForce = await findConfig(isMembers ? shownPath(members) : flags.config);
+  const found = findScenarios(names, inForce);
   const request = {
     inForce,
     seeds: seedRange(flags.seeds, flags.shard),
@@ -123,7 +136,7 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
       flags.unitTimeout === '0' ? Infinity : parseTime('--unit-timeout', flags.unitTimeout),
     workers: parseWorkers(flags.workers),
     root: flags.root === 'random' ? randomBytes(6).toString('hex') : flags.root,
-    scenarios: findScenarios(names, inForce),
+    scenarios: flags.steer === undefined ? found : steeredBy(flags.steer, found),
     flags,
   };
   assertWritable(flags.out);
@@ -131,12 +144,25 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
   return request;
 }
 
+function refuseConflicts({ learn, steer, results }: FuzzFlags): void {
+  if (learn === undefined) return;
+  if (steer !== undefined) {
+    throw new UsageError('--learn is steered by its own file. Leave out --steer.');
+  }
+  if (results !== undefined) {
+    throw new UsageError(
+      '--learn chooses other seeds each time, so its results cannot be merged. Leave out --results.',
+    );
+  }
+}
+
 async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number> {
   const request = await readRequest(names, flags);
   if (flags.root === 'random') note(`root: ${request.root} (repeat with --root ${request.root})`);
   const recorder = recorderFor(request);
-  const result = await perform(request, recorder);
-  const lost = recorder?.problem ? [recorder.problem] : [];
+  const learning = flags.learn === undefined ? null : new Learning(flags.learn, request);
+  const result = await perform(request, recorder, learning);
+  const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
   const report = reportOf(request, result);
   const shortest = flags.shrink ? shortestOf(report) : undefined;
   if (shortest === undefined) return await publish(report, flags, lost);
@@ -181,7 +207,11 @@ function withShrunk(
 const canBeShrunk = ({ verdict, rule }: UnitResult): boolean =>
   (verdict === 'violation' || verdict === 'liveness') && rule !== 'EXPECT';
 
-function perform(request: Request, recorder: CorpusRecorder | null): Promise<CampaignResult> {
+function perform(
+  request: Request,
+  recorder: CorpusRecorder | null,
+  learning: Learning | null,
+): Promise<CampaignResult> {
   const { flags, seeds, scenarios, inForce } = request;
   const runs = request.isOpenEnded ? Infinity : seedsIn(seeds) * scenarios.length;
   const quiet = flags.json === true && !process.stderr.isTTY;
@@ -192,14 +222,20 @@ function perform(request: Request, recorder: CorpusRecorder | null): Promise<Cam
       return await runCampaign({
         ...request,
         ...(inForce.bundle && { config: inForce.bundle }),
+        ...(learning && { guide: learning }),
         signal,
         onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
         onSeed: (seed, results) => recorder?.take(seed, results),
-        onLong: (unit, seconds) => status.say(longLine(request, unit, seconds)),
+        onLong: (unit, seconds) => {
+          const seed = learning?.seedOf(unit) ?? seedOf(request, unit);
+          status.say(longLine(request, { unit, seed }, seconds));
+        },
       });
     } finally {
       status.stop();
       recorder?.flush();
+      const kept = learning?.finish();
+      if (!quiet && learning?.problem === null) note(`${flags.learn} has the best ${kept} seeds`);
     }
   });
 }
@@ -214,12 +250,14 @@ function firstLine(request: Request): string {
 }
 
 /** One that never ends, in a machine's `apply` for instance, is found by this line alone. */
-function longLine({ scenarios, root, inForce }: Request, unit: number, seconds: number): string {
-  const { seed, scenario } = placeOf({ scenarios, root }, unit);
-  const text = seedText(root, seed);
-  const { file } = scenarios[scenario]!;
-  const line = commandLine('run', file, '--seed', text, ...inForce.words);
-  return `${file}, seed ${text} has been running for ${seconds} s: ${line}`;
+function longLine(
+  request: Request,
+  { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
+  seconds: number,
+): string {
+  const { file } = request.scenarios[placeOf(request, unit).scenario]!;
+  const line = commandLine('run', file, '--seed', seed, ...request.inForce.words);
+  return `${file}, seed ${seed} has been running for ${seconds} s: ${line}`;
 }
 
 function recorderFor({ flags, scenarios, root, inForce }: Request): CorpusRecorder | null {
