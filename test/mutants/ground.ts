@@ -6,7 +6,16 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { buildWith } from './build.ts';
 import { HOUSE } from './house.ts';
-import type { HuntResult, HuntTask, Place, ProbeTask, ShrinkTask, Shrunk, Task } from './hunt.ts';
+import type {
+  HuntResult,
+  HuntTask,
+  Place,
+  Probed,
+  ProbeTask,
+  ShrinkTask,
+  Shrunk,
+  Task,
+} from './hunt.ts';
 import type { Planted } from './mutant.ts';
 
 /** A shipped scenario under these seeds. */
@@ -48,7 +57,7 @@ export class Ground {
     return this.#ask({ type: 'shrink', ...task });
   }
 
-  probe(task: Omit<ProbeTask, 'type'>): Promise<Record<string, string[]>> {
+  probe(task: Omit<ProbeTask, 'type'>): Promise<Probed> {
     return this.#ask({ type: 'probe', ...task });
   }
 

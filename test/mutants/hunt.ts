@@ -32,7 +32,10 @@ export interface ShrinkTask {
 
 export interface ProbeTask {
   readonly type: 'probe';
-  readonly place: Place;
+  /** They take turns, so that a machine whose speed changes favours none. */
+  readonly places: readonly Place[];
+  /** CPU time after which the further seeds of a place are left out. */
+  readonly secondsEach?: number;
 }
 
 export type Task = HuntTask | ShrinkTask | ProbeTask;
@@ -53,6 +56,13 @@ export interface HuntResult {
   readonly seconds: number;
   /** Other rules that fired on the way, with how often. */
   readonly others: Readonly<Record<string, number>>;
+}
+
+export interface Probed {
+  /** By probe: the seeds that met it. */
+  readonly met: Readonly<Record<string, readonly string[]>>;
+  /** By seed: the CPU time of its run. */
+  readonly seconds: Readonly<Record<string, number>>;
 }
 
 export interface Shrunk {
@@ -126,19 +136,33 @@ function shrink({ scenario, text, seed, patience }: ShrinkTask): Shrunk | null {
   return { rawEvents, events: result.events, finished, seconds, kept };
 }
 
-/** By probe: the seeds that met it. What was met while the code was loaded counts for every seed. */
-function probe({ place: { scenario, text, seeds } }: ProbeTask): Record<string, string[]> {
-  const always = [...probes.met];
+/** What was met while the code was loaded counts for every seed. */
+const always = [...probes.met];
+
+function probe({ places, secondsEach = Infinity }: ProbeTask): Probed {
   const met: Record<string, string[]> = {};
-  for (const seed of seeds) {
+  const seconds: Record<string, number> = {};
+  const measure = ({ scenario, text }: Place, seed: string): number => {
     probes.met = new Set(always);
-    const { verdict, sentence, reason } = run(planOf(scenario, text, seed));
+    const plan = planOf(scenario, text, seed);
+    const before = process.cpuUsage();
+    const { verdict, sentence, reason } = run(plan);
+    const { user, system } = process.cpuUsage(before);
     if (verdict !== 'pass' && verdict !== 'inconclusive') {
       throw new Error(`${scenario}, seed ${seed}, fails without a mistake: ${sentence ?? reason}`);
     }
     for (const id of probes.met) met[id] = [...(met[id] ?? []), seed];
+    return (user + system) / 1e6;
+  };
+  const lanes = places.map((place) => ({ place, waiting: [...place.seeds], spent: 0 }));
+  for (;;) {
+    const open = lanes.filter(({ waiting, spent }) => waiting.length > 0 && spent < secondsEach);
+    const [lane] = open.sort((one, other) => one.spent - other.spent);
+    if (lane === undefined) return { met, seconds };
+    const seed = lane.waiting.shift()!;
+    seconds[seed] ??= measure(lane.place, seed);
+    lane.spent += seconds[seed];
   }
-  return met;
 }
 
 function answerTo(task: Task): unknown {

@@ -3,11 +3,16 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'n
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { UsageError } from 'seedraft';
 import { inLanes } from '../lanes.ts';
+import type { Planted } from '../mutant.ts';
+import { MUTANTS } from '../mutants.ts';
 import { TypeChecker } from '../types.ts';
 import { isHarmless } from './harmless.ts';
 import { drawn, type Mistake, mistakesIn, ROOMS, type Room } from './mistakes.ts';
-import { occasionsOf } from './probes.ts';
+import { occasionsOf, type Search } from './probes.ts';
+import { type Race, race } from './race.ts';
+import { swarmSeeds } from './seeds.ts';
 import { ALIVE, type Fate, fateOf, NOT_COMPILED, tryMistake } from './trial.ts';
 
 const USAGE = `npm run mutants -- --generated [ID...] [options]
@@ -17,9 +22,13 @@ const USAGE = `npm run mutants -- --generated [ID...] [options]
   --draw TEXT     the seed of the draw (default 1)
   --rooms NAMES   of ${Object.keys(ROOMS).join(',')} (default: all)
   --seeds N       seeds of the swarm that look for each (default 240: at most a minute of one core)
+  --seconds N     in place of --seeds: as many as one core runs in this time (default with --race: 30)
   --workers N     mistakes at a time (default 2)
   --shard I/N     the i-th of n parts of the sample, for several machines
   --results FILE  appends a JSON object a line for each mistake, and skips those that FILE has; put files together with cat
+  --steer FILE    the swarm is steered by the seeds that \`seedraft fuzz swarm --learn FILE\` has kept
+  --race FILE     compares the CPU times of the plain swarm and of one steered by FILE; repeat it for medians over several ranges.
+                  For the IDs, planted bugs too, or else for the quarter of the sample that was found last according to --results
 `;
 
 const { values, positionals } = parseArgs({
@@ -31,43 +40,47 @@ const { values, positionals } = parseArgs({
     draw: { type: 'string', default: '1' },
     rooms: { type: 'string', default: Object.keys(ROOMS).join(',') },
     seeds: { type: 'string', default: '240' },
+    seconds: { type: 'string' },
     workers: { type: 'string', default: '2' },
     shard: { type: 'string', default: '1/1' },
     results: { type: 'string' },
+    steer: { type: 'string' },
+    race: { type: 'string', multiple: true, default: [] },
   },
 });
 
-class Misuse extends Error {}
+/** More seeds than any core runs in a second. */
+const MOST_PER_SECOND = 200;
 
 function positive(name: string, text: string): number {
   const value = Number(text);
   if (Number.isSafeInteger(value) && value > 0) return value;
-  throw new Misuse(`--${name} takes a whole number from 1 on, not ${text}`);
+  throw new UsageError(`--${name} takes a whole number from 1 on, not ${text}`);
 }
 
 function roomsOf(text: string): Room[] {
   return text.split(',').map((name) => {
     if (Object.hasOwn(ROOMS, name)) return name as Room;
-    throw new Misuse(`--rooms takes some of ${Object.keys(ROOMS).join(',')}, not ${name}`);
+    throw new UsageError(`--rooms takes some of ${Object.keys(ROOMS).join(',')}, not ${name}`);
   });
 }
 
 function shardOf(sample: readonly Mistake[], text: string): Mistake[] {
   const [part = 0, parts = 0] = text.split('/').map(Number);
   if (!(Number.isSafeInteger(parts) && Number.isSafeInteger(part) && part >= 1 && part <= parts)) {
-    throw new Misuse(`--shard takes a part and the number of parts, such as 2/3, not ${text}`);
+    throw new UsageError(`--shard takes a part and the number of parts, such as 2/3, not ${text}`);
   }
   return sample.filter((_, place) => place % parts === part - 1);
 }
 
-async function chosen(): Promise<Mistake[]> {
+async function chosen(ids: readonly string[]): Promise<Mistake[]> {
   const sample = positive('sample', values.sample);
   const all = await mistakesIn(roomsOf(values.rooms));
   if (positionals.length === 0) return shardOf(drawn(all, sample, values.draw), values.shard);
-  return positionals.map((id) => {
+  return ids.map((id) => {
     const mistake = all.find((known) => known.id === id);
     if (mistake !== undefined) return mistake;
-    throw new Misuse(`no mistake ${id}: its line has changed, or it is in another room`);
+    throw new UsageError(`no mistake ${id}: its line has changed, or it is in another room`);
   });
 }
 
@@ -103,15 +116,25 @@ function scoreOf(fates: readonly Fate[]): string[] {
   });
 }
 
-async function main(): Promise<void> {
-  if (values.help) {
-    console.log(USAGE);
-    return;
-  }
+async function racers(): Promise<Planted[]> {
+  const planted = MUTANTS.filter(({ id }) => positionals.includes(id));
+  const mistakes = await chosen(positionals.filter((id) => !planted.some((one) => one.id === id)));
+  if (positionals.length > 0) return [...planted, ...mistakes];
   const fates = known(values.results);
-  const seeds = positive('seeds', values.seeds);
-  const workers = positive('workers', values.workers);
-  const mistakes = await chosen();
+  const seedOf = ({ id }: Mistake): number => fates.get(id)?.seed ?? 0;
+  const found = mistakes.filter((mistake) => seedOf(mistake) > 0);
+  if (found.length === 0) throw new UsageError('--race needs IDs, or the --results of this sample');
+  return found
+    .sort((one, other) => seedOf(other) - seedOf(one))
+    .slice(0, Math.ceil(found.length / 4));
+}
+
+type Options = Pick<Race, 'seeds' | 'workers'> & Omit<Search, 'lists'>;
+
+async function score({ seeds: count, workers, ...search }: Options): Promise<string[]> {
+  const fates = known(values.results);
+  const seeds = swarmSeeds(count, '', values.steer);
+  const mistakes = await chosen(positionals);
   const note = (fate: Fate): void => {
     fates.set(fate.id, fate);
     console.log(lineOf(fate));
@@ -125,13 +148,33 @@ async function main(): Promise<void> {
       note(fateOf(mistake, { rule: NOT_COMPILED, seed: 0 }));
     else if (positionals.length === 0 && isHarmless(mistake)) note(fateOf(mistake, ALIVE));
   }
+  const occasions = await occasionsOf(open(), { lists: [seeds], ...search });
+  await inLanes(open(), workers, async (mistake) => {
+    note(
+      await tryMistake(mistake, { seeds, met: occasions.seeds.get(mistake.id)! }, search.folder),
+    );
+  });
+  return scoreOf(mistakes.map(({ id }) => fates.get(id)!));
+}
+
+async function main(): Promise<void> {
+  if (values.help) {
+    console.log(USAGE);
+    return;
+  }
+  const isRace = values.race.length > 0;
+  const time = values.seconds ?? (isRace ? '30' : undefined);
+  const secondsEach = time === undefined ? undefined : positive('seconds', time);
+  const seeds =
+    secondsEach === undefined ? positive('seeds', values.seeds) : secondsEach * MOST_PER_SECOND;
+  const workers = positive('workers', values.workers);
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-mistakes-'));
   try {
-    const occasions = await occasionsOf(open(), seeds, folder);
-    await inLanes(open(), workers, async (mistake) => {
-      note(await tryMistake(mistake, occasions.get(mistake.id)!, folder));
-    });
-    console.log(`\n${scoreOf(mistakes.map(({ id }) => fates.get(id)!)).join('\n')}`);
+    const options = { seeds, workers, folder };
+    const lines = isRace
+      ? await race(await racers(), { ...options, files: values.race, secondsEach: secondsEach! })
+      : await score({ ...options, ...(secondsEach && { secondsEach }) });
+    console.log(`\n${lines.join('\n')}`);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -140,7 +183,7 @@ async function main(): Promise<void> {
 try {
   await main();
 } catch (thrown) {
-  if (!(thrown instanceof Misuse)) throw thrown;
+  if (!(thrown instanceof UsageError)) throw thrown;
   console.error(thrown.message);
   process.exitCode = 64;
 }

@@ -6,11 +6,15 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Ground, place, seedRange } from '../ground.ts';
 import { HOUSE } from '../house.ts';
-import type { Patch } from '../mutant.ts';
+import type { Patch, Planted } from '../mutant.ts';
 import type { Mistake } from './mistakes.ts';
 
-/** By id: the seeds in which the mistake is reached and, as far as a probe can tell, gives another value. */
-export type Occasions = ReadonlyMap<string, readonly string[]>;
+export interface Occasions {
+  /** By id: the seeds in which the mistake is reached and, as far as a probe can tell, gives another value. */
+  readonly seeds: ReadonlyMap<string, readonly string[]>;
+  /** By seed: the CPU time of its run; only those that ran. */
+  readonly seconds: Readonly<Record<string, number>>;
+}
 
 interface Probe {
   readonly mistake: Mistake;
@@ -56,27 +60,39 @@ function patchOf(file: string, probes: readonly Probe[]): Patch {
 
 const sizeOf = ({ mistake }: Probe): number => mistake.find.length;
 
-/** Runs the first `count` seeds of the swarm once, with a probe for each mistake. */
+export interface Search {
+  /** Lists of seeds of the swarm. */
+  readonly lists: readonly (readonly string[])[];
+  /** CPU time of each list, in a process that is warm; absent: no limit. */
+  readonly secondsEach?: number;
+  readonly folder: string;
+}
+
+const WARM_UP = place('swarm', seedRange(1_000_001, 40));
+
+/** Runs the seeds once, with a probe for each mistake that a machine has made. */
 export async function occasionsOf(
-  mistakes: readonly Mistake[],
-  count: number,
-  folder: string,
+  mistakes: readonly (Mistake | Planted)[],
+  { lists, secondsEach, folder }: Search,
 ): Promise<Occasions> {
-  const seeds = seedRange(1, count);
-  const occasions = new Map(mistakes.map(({ id }) => [id, seeds]));
-  const probes = mistakes.flatMap((mistake) => probeFor(mistake) ?? []);
+  if (mistakes.length === 0) return { seeds: new Map(), seconds: {} };
+  const probes = mistakes.flatMap((mistake) => ('kind' in mistake && probeFor(mistake)) || []);
   const [first, ...also] = [...new Set(probes.map(({ mistake }) => mistake.file))].map((file) =>
     patchOf(
       file,
       probes.filter(({ mistake }) => mistake.file === file),
     ),
   );
-  if (first === undefined) return occasions;
-  const ground = await Ground.plant([{ id: 'probes', title: 'probes', ...first, also }], folder);
+  const planted = first === undefined ? [] : [{ id: 'probes', title: 'probes', ...first, also }];
+  const ground = await Ground.plant(planted, folder);
   try {
-    const met = await ground.probe({ place: place('swarm', seeds) });
-    for (const { mistake } of probes) occasions.set(mistake.id, met[mistake.id] ?? []);
-    return occasions;
+    if (secondsEach !== undefined) await ground.probe({ places: [WARM_UP] });
+    const places = lists.map((seeds) => place('swarm', seeds));
+    const { met, seconds } = await ground.probe({ places, ...(secondsEach && { secondsEach }) });
+    const all = lists.flat().filter((seed) => seed in seconds);
+    const seeds = new Map(mistakes.map(({ id }): [string, readonly string[]] => [id, all]));
+    for (const { mistake } of probes) seeds.set(mistake.id, met[mistake.id] ?? []);
+    return { seeds, seconds };
   } finally {
     await ground.leave();
   }

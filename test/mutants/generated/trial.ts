@@ -1,9 +1,13 @@
 /** The trial of one small mistake: seeds of the swarm, one after another, until any rule is broken. */
 import { Ground, place } from '../ground.ts';
+import type { Planted } from '../mutant.ts';
 import type { Mistake, Room } from './mistakes.ts';
 
 /** Ten times what the longest seeds take on a quiet machine: then the run never ends. */
 const LONGEST_MS = 40_000;
+
+const NEVER_ENDS = 'never ends';
+const ENDS_THE_PROCESS = 'ends the process';
 
 export const ALIVE = { rule: null, seed: 0 };
 
@@ -20,7 +24,7 @@ export interface Fate {
   readonly rule: string | null;
   /** Number of seeds in which the mistake changes anything, as far as its probe can tell. */
   readonly occasions: number;
-  /** The seed that found it; 0: none. */
+  /** The number of the seed that found it; 0: none. */
   readonly seed: number;
   readonly seconds: number;
 }
@@ -32,26 +36,44 @@ export function fateOf(mistake: Mistake, end: End, occasions = 0, seconds = 0): 
   return { id, room, file, line, title, ...end, occasions, seconds };
 }
 
+/** `seeds`: all that look for it, in their order; `met`: those of them in which it changes anything. */
 export async function tryMistake(
   mistake: Mistake,
-  seeds: readonly string[],
+  { seeds, met }: Readonly<Record<'seeds' | 'met', readonly string[]>>,
   folder: string,
 ): Promise<Fate> {
   const began = performance.now();
-  const end = seeds.length === 0 ? ALIVE : await hunted(mistake, seeds, folder);
-  return fateOf(mistake, end, seeds.length, Math.round((performance.now() - began) / 100) / 10);
+  const hunter = new Hunter(mistake, folder);
+  const find = await hunter.firstFind(met);
+  await hunter.leave();
+  const end = find === null ? ALIVE : { rule: find.rule, seed: seeds.indexOf(find.seed) + 1 };
+  return fateOf(mistake, end, met.length, Math.round((performance.now() - began) / 100) / 10);
 }
 
-async function hunted(mistake: Mistake, seeds: readonly string[], folder: string): Promise<End> {
-  const ground = await Ground.plant([mistake], folder);
-  try {
+/** Runs seeds with one mistake, in a process that it starts when it needs one. */
+export class Hunter {
+  readonly mistake: Planted;
+  readonly #folder: string;
+  #ground: Ground | null = null;
+
+  constructor(mistake: Planted, folder: string) {
+    this.mistake = mistake;
+    this.#folder = folder;
+  }
+
+  async firstFind(seeds: readonly string[]): Promise<{ rule: string; seed: string } | null> {
     for (const seed of seeds) {
-      const rule = await ruleOf(ground, seed);
-      if (rule !== null) return { rule, seed: Number(seed) };
+      this.#ground ??= await Ground.plant([this.mistake], this.#folder);
+      const rule = await ruleOf(this.#ground, seed);
+      if (rule === NEVER_ENDS || rule === ENDS_THE_PROCESS) await this.leave();
+      if (rule !== null) return { rule, seed };
     }
-    return ALIVE;
-  } finally {
-    await ground.leave();
+    return null;
+  }
+
+  async leave(): Promise<void> {
+    await this.#ground?.leave();
+    this.#ground = null;
   }
 }
 
@@ -59,9 +81,9 @@ async function ruleOf(ground: Ground, seed: string): Promise<string | null> {
   try {
     const places = [place('swarm', [seed])];
     const result = await within(LONGEST_MS, ground.hunt({ rules: 'any', places }));
-    return result === null ? 'never ends' : (result.found?.rule ?? null);
+    return result === null ? NEVER_ENDS : (result.found?.rule ?? null);
   } catch {
-    return 'ends the process';
+    return ENDS_THE_PROCESS;
   }
 }
 
