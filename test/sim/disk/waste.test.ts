@@ -1,0 +1,111 @@
+/** Each kind of waste of a store or of rows is a finding, and the same with a reason is not. */
+import { encodeWitness } from 'seedraft/store';
+import { describe, it } from 'vitest';
+import { chunkKey, groupKey } from '../../../packages/store/src/keys.ts';
+import { Thrift } from '../../../sim/src/disk/thrift.ts';
+import { WatchedRows } from '../../../sim/src/raft/watched-rows.ts';
+import { expectViolation } from '../properties/violates.ts';
+
+describe('a store', () => {
+  const hardState = { term: 1, votedFor: 0 };
+  const chunks = [0, 1, 2].map((offset) => chunkKey('s', offset));
+  const putting = (...keys) => ({ puts: keys.map((key) => ({ key })), deletes: [] });
+  const deleting = (...deletes) => ({ puts: [], deletes });
+
+  function store() {
+    const chain = {
+      hardState,
+      base: { firstSeq: 1 },
+      snapshot: null,
+      baseFor: () => ({ firstSeq: 5 }),
+    };
+    return { chain, thrift: new Thrift({ chain }, { deletes: 3, reclaimedChunks: 1 }) };
+  }
+
+  it('syncs no empty batch, and its witness only with a reason', () => {
+    const { thrift } = store();
+    const witness = (term) =>
+      encodeWitness({
+        incarnation: '',
+        seq: 1,
+        hash: { hi: 0, lo: 0 },
+        hardState: { ...hardState, term },
+        lastIndex: 0,
+      });
+    thrift.syncsWitness(witness(1), true);
+    thrift.syncsWitness(witness(2), false);
+    expectViolation('S25', 'term and vote are the same', () =>
+      thrift.syncsWitness(witness(2), false),
+    );
+    expectViolation('S25', 'nothing in it', () => thrift.wrote(putting()));
+  });
+
+  it('frees the space of deleted groups within two batches', () => {
+    const { thrift } = store();
+    const deleteAndGoOn = () => {
+      thrift.wrote(deleting(...[1, 2, 3, 4].map(groupKey)));
+      for (const seq of [5, 6]) thrift.wrote(putting(groupKey(seq)));
+    };
+    deleteAndGoOn();
+    thrift.reclaims(groupKey(1), groupKey(4));
+    thrift.wrote(putting(groupKey(7)));
+    deleteAndGoOn();
+    expectViolation('S22', 'does not free', () => thrift.wrote(putting(groupKey(7))));
+  });
+
+  it('gives up the groups that a snapshot has replaced with the next batch', () => {
+    const { thrift, chain } = store();
+    thrift.seals('s', 40);
+    chain.snapshot = { id: 's' };
+    thrift.judgeLog();
+    expectViolation('S22', 'keeps group 1', () => thrift.judgeLog());
+    chain.base.firstSeq = 5;
+    thrift.judgeLog();
+  });
+
+  it('deletes the chunks of a dropped snapshot, and has few compacted at once', () => {
+    const { thrift } = store();
+    thrift.wrote(putting(...chunks));
+    thrift.judgeSnapshots();
+    thrift.drops('s');
+    expectViolation('S22', 'keeps 3 chunks', () => thrift.judgeSnapshots());
+    thrift.wrote(deleting(...chunks));
+    thrift.judgeSnapshots();
+    expectViolation('S22', '3 chunks compacted at once', () =>
+      thrift.reclaims(chunks[0], chunks[2]),
+    );
+  });
+});
+
+describe('rows', () => {
+  function watched() {
+    let views = 0;
+    const ignore = () => {};
+    const rows = { freeze: () => ++views, release: ignore, write: ignore, read: ignore };
+    return new WatchedRows(rows, 'n1', true);
+  }
+
+  it('are frozen only for somebody, and released with their snapshot', () => {
+    const rows = watched();
+    expectViolation('S25', 'nobody needs', () => rows.freeze());
+    rows.wanted('follower');
+    const take = (snapshot) => {
+      const view = rows.freeze();
+      rows.sealed(snapshot);
+      rows.dropped(snapshot);
+      return view;
+    };
+    rows.release(take('a'));
+    take('b');
+    expectViolation('S22', 'keeps the frozen view', () => take('c'));
+  });
+
+  it('that were dropped are looked for within two batches', () => {
+    const write = (rows) => rows.write(1, { saved: { dropped: ['p'] } });
+    const [idle, sweeping] = [watched(), watched()];
+    for (const rows of [idle, sweeping, idle, sweeping]) write(rows);
+    sweeping.read(2, 0, 'p', 'q', 10, false);
+    write(sweeping);
+    expectViolation('S22', 'does not delete the dropped rows', () => write(idle));
+  });
+});
