@@ -3,11 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
 import { coverageOf } from '../../packages/seedraft/src/steering/coverage.ts';
 import { Learner } from '../../packages/seedraft/src/steering/learner.ts';
+import { newSeedsOf } from '../../packages/seedraft/src/steering/new-seeds.ts';
 import { ranked } from '../../packages/seedraft/src/steering/ranking.ts';
-import { steeredSeed } from '../../packages/seedraft/src/steering/steered-seed.ts';
 import { seedraft } from '../tools/ended.ts';
 
 const range = (startOffset: number, endOffset: number, count: number) => ({
@@ -57,7 +58,7 @@ describe('ranking', () => {
 
 describe('a learner', () => {
   test('runs the old seeds first, loses none that it has not measured, and drops the worst for better ones', () => {
-    const learner = new Learner({ seeds: ['x', 'y'], varies: true }, 2);
+    const learner = new Learner(['x', 'y'], 2, (best, number) => `${number} after ${best}`);
     const take = (seed: string, names: string): void => {
       learner.take(seed, calling(seed, names).coverage);
       learner.rank();
@@ -68,14 +69,19 @@ describe('a learner', () => {
     take('x', 'abc');
     take('4', 'de');
     expect(learner.seeds).toEqual(['x', '4']);
-    expect(learner.next(5, '5')).toMatch(/^[x4]\+vary\d+$/);
-    expect(learner.next(6, '6')).toBe('6');
+    expect(learner.next(5, '5')).toBe('5 after x,4');
   });
+});
 
-  test('a scenario that draws no faults gets new seeds in place of variations', () => {
-    const seeds = [1, 2, 3].map((n) => steeredSeed({ seeds: ['x'], varies: false }, n, `${n}`));
-    expect(seeds).toEqual(['x', '2', '3']);
-  });
+test.each(['none', 'all'] as const)('new seeds repeat no learned run, with swarm: %s', (swarm) => {
+  const scenario = defineScenario({ name: 'short', swarm, workload: { for: '3s' } });
+  const best = Array.from({ length: 20 }, (_, n) => `${2 * n}`);
+  const newSeed = newSeedsOf(scenario, {});
+  const seeds = Array.from({ length: 60 }, (_, n) => newSeed(best, n, `${n}`));
+  const planOf = (seed: string) => JSON.stringify({ ...scenarioToPlan(scenario, seed), seed: '' });
+  const known = new Set(best.map(planOf));
+  expect(seeds.filter((seed) => known.has(planOf(seed)))).toEqual([]);
+  expect(seeds.some((seed) => seed.includes('+vary'))).toBe(swarm === 'all');
 });
 
 describe('the command', () => {
@@ -98,7 +104,8 @@ describe('the command', () => {
       [['--learn', 'notes.json'], /is no file of learned seeds/],
       [['--learn', 'missing/seeds.json'], /its folder does not exist/],
       [['--learn', 'a.json', '--results', 'r'], /Leave out --results/],
-      [['--steer', 'a.json'], /does not exist\. Run this command with --learn/],
+      [['--steer', 'a.json'], /does not exist\. Learn seeds first/],
+      [['--steer', 'other.json', '--junit', './other.json'], /would destroy the learned seeds/],
       [['--steer', 'other.json'], /has no seeds for these scenarios/],
     ] as const;
     for (const [args, sentence] of refusals) {

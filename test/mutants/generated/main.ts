@@ -50,7 +50,7 @@ const { values, positionals } = parseArgs({
 });
 
 /** More seeds than any core runs in a second. */
-const MOST_PER_SECOND = 200;
+const MOST_PER_SECOND = 50;
 
 function positive(name: string, text: string): number {
   const value = Number(text);

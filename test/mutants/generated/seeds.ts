@@ -1,11 +1,11 @@
 /** The seeds that look for mistakes, as `seedraft fuzz swarm` runs them. */
 import { seedOf } from '#command/campaign/runner';
-import { steeredBy } from '#command/steering/learning';
+import { Steering } from '#command/steering/steering';
 import { place } from '../ground.ts';
 
 /** `steer`: a file of learned seeds. */
 export function swarmSeeds(count: number, root: string, steer?: string): string[] {
-  const plain = [{ file: 'swarm', text: place('swarm', []).text }];
-  const scenarios = steer === undefined ? plain : steeredBy(steer, plain);
-  return Array.from({ length: count }, (_, n) => seedOf({ scenarios, root }, n + 1));
+  const work = { scenarios: [{ file: 'swarm', text: place('swarm', []).text }], root };
+  const guide = steer === undefined ? null : new Steering(steer, work);
+  return Array.from({ length: count }, (_, n) => guide?.seedOf(n + 1) ?? seedOf(work, n + 1));
 }

@@ -38,15 +38,15 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly onProgress: (progress: CampaignProgress) => void;
   /** Called for each complete seed, in order, with its results for all scenarios. */
   readonly onSeed?: (seed: number, results: readonly UnitResult[]) => void;
-  /** Chooses the seeds, and is told the coverage of each run. */
+  /** Chooses the seeds in place of their numbers. */
   readonly guide?: Guide;
 }
 
 export interface Guide {
   /** Gives the same answer until the unit has ended. */
   seedOf(unit: number): string;
-  /** A run that ended in an error has no coverage. */
-  take(result: UnitResult, coverage: Coverage | undefined): void;
+  /** With this, runs are measured. One that ended in an error has no coverage. */
+  take?(result: UnitResult, coverage: Coverage | undefined): void;
 }
 
 /** Totals over all finished runs. */
@@ -121,7 +121,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     filename: new URL('./worker.js', import.meta.url).href,
     minThreads: lanes,
     maxThreads: lanes,
-    workerData: { campaign: work, measures: guide !== undefined } satisfies WorkerData,
+    workerData: { campaign: work, measures: guide?.take !== undefined } satisfies WorkerData,
   });
   const watch = new UnitWatch({ ...options, isOver });
 
@@ -171,7 +171,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   };
 
   const finish = ({ coverage, ...result }: MeasuredResult): void => {
-    guide?.take(result, coverage);
+    guide?.take?.(result, coverage);
     finished.set(result.unit, result);
     counts.units += 1;
     counts.events += result.events;

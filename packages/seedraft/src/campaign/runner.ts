@@ -15,7 +15,6 @@ import {
 } from 'seedraft/sim';
 import { parseScenario } from '../scenario-file.ts';
 import type { CoverageMeter } from '../steering/coverage.ts';
-import { steeredSeed } from '../steering/steered-seed.ts';
 import { seedText } from './seeds.ts';
 import type { CampaignWork, ScenarioSource } from './task.ts';
 import { type MeasuredResult, notReproduced, type UnitResult, type UnitVerdict } from './unit.ts';
@@ -131,12 +130,9 @@ export function placeOf(work: CampaignWork, unit: number): { seed: number; scena
   return { seed: Math.floor(unit / count), scenario: unit % count };
 }
 
-export function seedOf(work: CampaignWork, unit: number): string {
-  const { seed, scenario } = placeOf(work, unit);
-  const { learned } = work.scenarios[scenario]!;
-  const plain = seedText(work.root, seed);
-  return learned === undefined ? plain : steeredSeed(learned, seed, plain);
-}
+/** Unless a guide chooses another. */
+export const seedOf = (work: CampaignWork, unit: number): string =>
+  seedText(work.root, placeOf(work, unit).seed);
 
 function summary(unit: number, plan: Plan, result: RunResult): UnitResult {
   const { verdict, rule, definition, hash, events, simulatedMicros } = result;

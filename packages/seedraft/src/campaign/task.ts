@@ -1,6 +1,5 @@
 /** The data that workers receive: the campaign once, then one task after another. */
 import type { Bundle } from '../config/bundle.ts';
-import type { Learned } from '../steering/steered-seed.ts';
 
 export interface ScenarioSource {
   /** A path, or the name of a shipped scenario, as `seedraft run` accepts it. */
@@ -10,8 +9,6 @@ export interface ScenarioSource {
   readonly origin?: string;
   /** The members that it may name, if the config's system decides that. */
   readonly members?: readonly string[];
-  /** Steers the campaign: these seeds run first, and are then varied. */
-  readonly learned?: Learned;
 }
 
 /** The same for every task of a campaign. */

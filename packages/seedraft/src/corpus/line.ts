@@ -32,14 +32,15 @@ export function campaignLine(
   scenarios: readonly ScenarioSource[],
   root: string,
   { config, bundle }: ConfigInForce,
+  learned: readonly (readonly string[])[] = [],
 ): CampaignLine {
   const identity: CampaignIdentity = {
     ...buildIdentity(),
     root,
     config: bundle?.hash ?? null,
-    scenarios: scenarios.map((source) => ({
+    scenarios: scenarios.map((source, place) => ({
       file: source.file,
-      hash: digest([source.text, ...(source.learned?.seeds ?? [])].join('\n')),
+      hash: digest([source.text, ...(learned[place] ?? [])].join('\n')),
       leavesAllToTheSeed: leavesAllToTheSeed(loadScenario(source)),
     })),
     expected: expectedFrom(systemOf(config)),

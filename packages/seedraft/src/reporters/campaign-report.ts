@@ -14,6 +14,9 @@ export interface CampaignReport {
   readonly verdict: CampaignVerdict;
   readonly scenarios: number;
   readonly root: string;
+  /** The file of learned seeds, under the name of its option. */
+  readonly learn?: string;
+  readonly steer?: string;
   /** `1..640`, or several ranges; null: no complete seed. */
   readonly seeds: string | null;
   /** Requested seeds that are missing. */

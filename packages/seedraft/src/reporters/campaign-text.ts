@@ -50,9 +50,12 @@ function failureLines({ unit, ...detail }: DetailedFailure, place: number): stri
   return `${pc.red('also failed:')} ${harmlessLine(`${rule ?? verdict} ${scenario}, seed ${seed}`)}: ${detail.replay}`;
 }
 
-function coverage({ scenarios, root, seeds, missing, result }: CampaignReport): string {
-  const rootFlag = root === '' ? '' : `--root ${shellWord(root)} `;
-  const range = seeds === null ? 'no whole seed' : `${rootFlag}--seeds ${seeds}`;
+function coverage(report: CampaignReport): string {
+  const { scenarios, seeds, missing, result } = report;
+  const flags = (['learn', 'steer', 'root'] as const).map((flag) =>
+    report[flag] ? `--${flag} ${shellWord(report[flag])} ` : '',
+  );
+  const range = seeds === null ? 'no whole seed' : `${flags.join('')}--seeds ${seeds}`;
   const left = missing === null ? '' : ` (not reached: --seeds ${missing})`;
   return `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${range}${left}`;
 }

@@ -30,7 +30,7 @@ export interface Part {
   readonly ranges: readonly Range[];
 }
 
-/** V8 counts only in code that is loaded after this was made. That code then runs about a third slower. */
+/** V8 counts only in code that is loaded after this was made. That code then runs more slowly. */
 export class CoverageMeter {
   readonly #session = new Session();
 

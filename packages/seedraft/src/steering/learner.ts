@@ -3,8 +3,8 @@
  * that were learned before run first, and are measured again.
  */
 import type { Coverage } from './coverage.ts';
+import type { NewSeed } from './new-seeds.ts';
 import { ranked } from './ranking.ts';
-import { type Learned, newSeed } from './steered-seed.ts';
 
 interface Measured {
   readonly seed: string;
@@ -15,7 +15,7 @@ interface Measured {
 const RUNS_PER_RANKING = 50;
 
 export class Learner {
-  readonly #varies: boolean;
+  readonly #newSeed: NewSeed;
   readonly #most: number;
   readonly #notBegun: string[];
   readonly #notMeasured: Set<string>;
@@ -23,8 +23,8 @@ export class Learner {
   readonly #unranked = new Map<string, Measured>();
 
   /** Keeps `most` seeds, or as many as were learned before. */
-  constructor({ seeds, varies }: Learned, most: number) {
-    this.#varies = varies;
+  constructor(seeds: readonly string[], most: number, newSeed: NewSeed) {
+    this.#newSeed = newSeed;
     this.#most = Math.max(most, seeds.length);
     this.#notBegun = [...seeds];
     this.#notMeasured = new Set(seeds);
@@ -32,8 +32,7 @@ export class Learner {
 
   /** The seed to run in place of `plain`, which has this number. */
   next(number: number, plain: string): string {
-    const seeds = this.#best.map(({ seed }) => seed);
-    return this.#notBegun.shift() ?? newSeed({ seeds, varies: this.#varies }, number, plain);
+    return this.#notBegun.shift() ?? this.#newSeed(this.seeds, number, plain);
   }
 
   /** True: the seeds were ranked anew. */

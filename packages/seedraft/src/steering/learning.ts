@@ -1,37 +1,21 @@
-/** `fuzz --learn`: a learner for each scenario, and the file that they keep up to date. `fuzz --steer`: what that file says. */
+/** `fuzz --learn`: a learner for each scenario, and the file that they keep up to date. */
 import { existsSync, statSync } from 'node:fs';
+import type { PlanOptions } from 'seedraft/sim';
 import type { Guide } from '../campaign/campaign.ts';
 import { placeOf, seedOf } from '../campaign/runner.ts';
-import type { CampaignWork, ScenarioSource } from '../campaign/task.ts';
+import type { CampaignWork } from '../campaign/task.ts';
 import type { UnitResult } from '../campaign/unit.ts';
 import { UsageError } from '../exit-codes.ts';
 import { loadScenario } from '../scenarios.ts';
 import { writeProblem } from '../write-problem.ts';
 import type { Coverage } from './coverage.ts';
 import { Learner } from './learner.ts';
+import { newSeedsOf } from './new-seeds.ts';
 import { readSeedsFile, type SeedsByScenario, writeSeedsFile } from './seeds-file.ts';
-import type { Learned } from './steered-seed.ts';
 
 /** Seeds that are kept for all scenarios together, and the fewest for each. */
 const KEPT = 200;
 const KEPT_OF_EACH = 4;
-
-function learnedOf(source: ScenarioSource, known: SeedsByScenario): Learned {
-  const { name, swarm } = loadScenario(source);
-  return { seeds: known.get(name) ?? [], varies: swarm.length > 0 };
-}
-
-/** The scenarios with their learned seeds. Throws UsageError. */
-export function steeredBy(file: string, scenarios: readonly ScenarioSource[]): ScenarioSource[] {
-  const remedy = 'Run this command with --learn in place of --steer first.';
-  if (file !== '-' && !existsSync(file)) {
-    throw new UsageError(`--steer ${file} does not exist. ${remedy}`);
-  }
-  const known = readSeedsFile('--steer', file);
-  const steered = scenarios.map((source) => ({ ...source, learned: learnedOf(source, known) }));
-  if (steered.some(({ learned }) => learned.seeds.length > 0)) return steered;
-  throw new UsageError(`--steer ${file} has no seeds for these scenarios. ${remedy}`);
-}
 
 export class Learning implements Guide {
   readonly #file: string;
@@ -46,7 +30,7 @@ export class Learning implements Guide {
   problem: string | null = null;
 
   /** Throws UsageError if the file has other contents, or cannot be written. */
-  constructor(file: string, work: CampaignWork) {
+  constructor(file: string, work: CampaignWork, options: PlanOptions) {
     const found = existsSync(file) ? statSync(file) : null;
     if (file === '-' || found?.isFile() === false) {
       throw new UsageError(`--learn ${file} is not a regular file. Name one, such as seeds.json.`);
@@ -54,10 +38,12 @@ export class Learning implements Guide {
     this.#file = file;
     this.#work = work;
     this.#known = found === null || found.size === 0 ? new Map() : readSeedsFile('--learn', file);
-    this.#names = work.scenarios.map((source) => loadScenario(source).name);
+    const scenarios = work.scenarios.map((source) => loadScenario(source));
+    this.#names = scenarios.map(({ name }) => name);
     const most = Math.max(KEPT_OF_EACH, Math.floor(KEPT / work.scenarios.length));
-    for (const [place, source] of work.scenarios.entries()) {
-      this.#learners.set(this.#names[place]!, new Learner(learnedOf(source, this.#known), most));
+    for (const scenario of scenarios) {
+      const seeds = this.#known.get(scenario.name) ?? [];
+      this.#learners.set(scenario.name, new Learner(seeds, most, newSeedsOf(scenario, options)));
     }
     this.#save();
     if (this.problem !== null) throw new UsageError(this.problem);

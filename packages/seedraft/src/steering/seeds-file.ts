@@ -1,7 +1,8 @@
 /** The file of learned seeds (docs/formats.md). */
-import { existsSync, realpathSync } from 'node:fs';
+import { appendFileSync, realpathSync } from 'node:fs';
 import { z } from 'zod';
 import { UsageError } from '../exit-codes.ts';
+import { harmlessLine } from '../harmless.ts';
 import { readText } from '../read-text.ts';
 import { replaceFile } from '../replace-file.ts';
 
@@ -19,29 +20,37 @@ const schema = z.strictObject({
 /** `flag`: the option that names the file. Throws UsageError. */
 export function readSeedsFile(flag: string, file: string): SeedsByScenario {
   const name = `${flag} ${file}`;
-  const value = parsed(readText(file, { name, mostMebibytes: LARGEST_MEBIBYTES }));
-  const { data } = schema.safeParse(value);
+  const value = parsed(name, readText(file, { name, mostMebibytes: LARGEST_MEBIBYTES }));
+  const { data, error } = schema.safeParse(value);
   if (data !== undefined) {
     return new Map(data.scenarios.map((one) => [one.name, [...new Set(one.seeds)]]));
   }
   const format = (value as { learnedSeeds?: unknown } | null)?.learnedSeeds;
-  const cause =
-    typeof format === 'number' && format > FORMAT
-      ? `has format ${format}, and this seedraft reads ${FORMAT}`
-      : 'is no file of learned seeds, or is damaged';
-  throw new UsageError(`${name} ${cause}. Learn them anew, with --learn and a new file.`);
+  if (typeof format === 'number' && format > FORMAT) {
+    throw new UsageError(
+      `${name} has format ${format}; this seedraft reads ${FORMAT}. Upgrade it.`,
+    );
+  }
+  throw refusal(name, z.prettifyError(error).replace('✖ ', '').split('\n', 2).join(''));
 }
 
-function parsed(text: string): unknown {
+function parsed(name: string, text: string): unknown {
   try {
     return JSON.parse(text);
-  } catch {
-    return null;
+  } catch (error) {
+    throw refusal(name, (error as Error).message);
   }
 }
+
+const refusal = (name: string, why: string): UsageError =>
+  new UsageError(
+    `${name} is no file of learned seeds (${harmlessLine(why)}). Name a new file after --learn, such as seeds.json.`,
+  );
 
 export function writeSeedsFile(file: string, learned: SeedsByScenario): void {
   const scenarios = [...learned].map(([name, seeds]) => ({ name, seeds }));
   const text = `${JSON.stringify({ learnedSeeds: FORMAT, scenarios }, null, 2)}\n`;
-  replaceFile(existsSync(file) ? realpathSync(file) : file, text);
+  // Fails for a file that is read-only, and creates the one that a link names.
+  appendFileSync(file, '');
+  replaceFile(realpathSync(file), text);
 }

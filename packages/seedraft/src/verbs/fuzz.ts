@@ -10,11 +10,10 @@ import type { ScenarioSource } from '../campaign/task.ts';
 import type { UnitResult } from '../campaign/unit.ts';
 import { expectedFrom, judgeVacuity, leavesAllToTheSeed } from '../campaign/vacuity.ts';
 import { campaignVerdict } from '../campaign/verdict.ts';
-import { systemOf } from '../config/define.ts';
+import { planOptions, systemOf } from '../config/define.ts';
 import { type ConfigInForce, findConfig, subjectOf } from '../config/load.ts';
 import { campaignLine } from '../corpus/line.ts';
 import { CorpusRecorder } from '../corpus/recorder.ts';
-import { UsageError } from '../exit-codes.ts';
 import { TOP } from '../installation.ts';
 import type { CampaignReport } from '../reporters/campaign-report.ts';
 import { campaignProgress } from '../reporters/campaign-text.ts';
@@ -22,17 +21,24 @@ import { statusLine } from '../reporters/status-line.ts';
 import { assertWritable } from '../run-folder/write.ts';
 import { findScenarios, loadScenario } from '../scenarios.ts';
 import { commandLine, shownPath } from '../shell.ts';
-import { Learning, steeredBy } from '../steering/learning.ts';
+import { Learning } from '../steering/learning.ts';
+import { Steering } from '../steering/steering.ts';
 import { parseWorkers, seedRange } from './arguments.ts';
 import { interruptible } from './interrupt.ts';
 import { note, warn } from './output.ts';
 import { type PublishFlags, prepareJunit, publish } from './publish.ts';
 import { addScenarioFlags, type ScenarioFlags } from './scenario-flags.ts';
 import { shrinkFolder } from './shrink.ts';
+import {
+  addSteeringFlags,
+  guideOf,
+  refuseConflicts,
+  type SteeringFlags,
+} from './steering-flags.ts';
 import { CAMPAIGN_TIME, parseTime } from './time.ts';
 import type { Verb } from './verb.ts';
 
-interface FuzzFlags extends PublishFlags, ScenarioFlags {
+interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags {
   readonly seeds?: string;
   readonly for?: string;
   readonly workers?: string;
@@ -40,10 +46,7 @@ interface FuzzFlags extends PublishFlags, ScenarioFlags {
   readonly shard?: string;
   readonly out: string;
   readonly root: string;
-  readonly results?: string;
   readonly shrink?: boolean;
-  readonly learn?: string;
-  readonly steer?: string;
 }
 
 /** Run folders and stories for this many failures; all are listed. */
@@ -79,11 +82,7 @@ export function addFuzz(program: Verb): void {
       'gives the same seed numbers other runs; "random" chooses a text and prints it',
       '',
     )
-    .option(
-      '--learn <file>',
-      'measure the coverage of each run, and keep the seeds that reach the most in this file',
-    )
-    .option('--steer <file>', 'run the seeds that --learn has kept first, then variations of them')
+    .use(addSteeringFlags)
     .option('--out <dir>', 'directory for the run folders of failures', 'runs')
     .option('--shrink', 'shrink the shortest failure, as `shrink` does')
     .option('--results <file>', 'append the results, one JSON object a line, for `corpus merge`')
@@ -112,6 +111,7 @@ interface Request {
   readonly unitMilliseconds: number;
   readonly workers: number;
   readonly inForce: ConfigInForce;
+  readonly guide: Learning | Steering | null;
   readonly flags: FuzzFlags;
 }
 
@@ -126,7 +126,6 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
   const isOpenEnded = flags.seeds === undefined;
   const time = flags.for ?? (isOpenEnded ? CAMPAIGN_TIME : null);
   const inForce = await findConfig(isMembers ? shownPath(members) : flags.config);
-  const found = findScenarios(names, inForce);
   const request = {
     inForce,
     seeds: seedRange(flags.seeds, flags.shard),
@@ -136,31 +135,20 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
       flags.unitTimeout === '0' ? Infinity : parseTime('--unit-timeout', flags.unitTimeout),
     workers: parseWorkers(flags.workers),
     root: flags.root === 'random' ? randomBytes(6).toString('hex') : flags.root,
-    scenarios: flags.steer === undefined ? found : steeredBy(flags.steer, found),
+    scenarios: findScenarios(names, inForce),
     flags,
   };
   assertWritable(flags.out);
   prepareJunit(flags);
-  return request;
-}
-
-function refuseConflicts({ learn, steer, results }: FuzzFlags): void {
-  if (learn === undefined) return;
-  if (steer !== undefined) {
-    throw new UsageError('--learn is steered by its own file. Leave out --steer.');
-  }
-  if (results !== undefined) {
-    throw new UsageError(
-      '--learn chooses other seeds each time, so its results cannot be merged. Leave out --results.',
-    );
-  }
+  return { ...request, guide: guideOf(flags, request, planOptions(inForce.config)) };
 }
 
 async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number> {
   const request = await readRequest(names, flags);
-  if (flags.root === 'random') note(`root: ${request.root} (repeat with --root ${request.root})`);
+  if (flags.root === 'random' && flags.learn === undefined)
+    note(`root: ${request.root} (repeat with --root ${request.root})`);
   const recorder = recorderFor(request);
-  const learning = flags.learn === undefined ? null : new Learning(flags.learn, request);
+  const learning = request.guide instanceof Learning ? request.guide : null;
   const result = await perform(request, recorder, learning);
   const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
   const report = reportOf(request, result);
@@ -212,6 +200,7 @@ function perform(
   recorder: CorpusRecorder | null,
   learning: Learning | null,
 ): Promise<CampaignResult> {
+  const { guide, ...options } = request;
   const { flags, seeds, scenarios, inForce } = request;
   const runs = request.isOpenEnded ? Infinity : seedsIn(seeds) * scenarios.length;
   const quiet = flags.json === true && !process.stderr.isTTY;
@@ -220,14 +209,14 @@ function perform(
     if (!quiet) note(firstLine(request));
     try {
       return await runCampaign({
-        ...request,
+        ...options,
         ...(inForce.bundle && { config: inForce.bundle }),
-        ...(learning && { guide: learning }),
+        ...(guide && { guide }),
         signal,
         onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
         onSeed: (seed, results) => recorder?.take(seed, results),
         onLong: (unit, seconds) => {
-          const seed = learning?.seedOf(unit) ?? seedOf(request, unit);
+          const seed = guide?.seedOf(unit) ?? seedOf(request, unit);
           status.say(longLine(request, { unit, seed }, seconds));
         },
       });
@@ -235,7 +224,7 @@ function perform(
       status.stop();
       recorder?.flush();
       const kept = learning?.finish();
-      if (!quiet && learning?.problem === null) note(`${flags.learn} has the best ${kept} seeds`);
+      if (!quiet && learning?.problem === null) note(`seeds kept in ${flags.learn}: ${kept}`);
     }
   });
 }
@@ -260,9 +249,10 @@ function longLine(
   return `${file}, seed ${seed} has been running for ${seconds} s: ${line}`;
 }
 
-function recorderFor({ flags, scenarios, root, inForce }: Request): CorpusRecorder | null {
+function recorderFor({ flags, scenarios, root, inForce, guide }: Request): CorpusRecorder | null {
   if (flags.results === undefined) return null;
-  return new CorpusRecorder(flags.results, campaignLine(scenarios, root, inForce));
+  const learned = guide instanceof Steering ? guide.learned : [];
+  return new CorpusRecorder(flags.results, campaignLine(scenarios, root, inForce, learned));
 }
 
 function reportOf(request: Request, result: CampaignResult): CampaignReport {
@@ -287,6 +277,8 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
     verdict,
     scenarios: scenarios.length,
     root,
+    ...(flags.learn !== undefined && { learn: flags.learn }),
+    ...(flags.steer !== undefined && { steer: flags.steer }),
     seeds: formatSeeds(result.seeds),
     // Open-ended: as many seeds as the time allowed, none is missing.
     missing: request.isOpenEnded ? null : formatSeeds(rest),
