@@ -243,7 +243,8 @@ export class Snapshots {
 
   /** Entries were committed. If a snapshot is arriving for an empty state, they begin with the first one, and take its place. */
   committed(): void {
-    if (this.#arriving.isUnderWay && this.#installing === null) this.#incoming.abandon();
+    const { id } = this.#incoming;
+    if (id !== null && this.#arriving.isUnderWay && this.#installing === null) this.#refuse(id);
   }
 
   /** Sends a chunk for the core, once its bytes have been read. */
@@ -277,9 +278,13 @@ export class Snapshots {
 
   /** Stores a chunk that the core received. */
   store(chunk: SnapshotChunk): void {
-    if (this.#incoming.store(chunk)) return;
+    if (!this.#incoming.store(chunk)) this.#refuse(chunk.snapshot.id);
+  }
+
+  /** The core must hear of it: it answers no chunk while it waits for the write of one. */
+  #refuse(id: string): void {
     this.#incoming.abandon();
-    this.#tellUnavailable(chunk.snapshot.id);
+    this.#tellUnavailable(id);
   }
 
   /** The core knows that the snapshot is complete: it has ordered its installation, or does not need it any more. */
@@ -350,10 +355,9 @@ export class Snapshots {
         this.#retryAt = this.#member.now + this.#member.config.electionTimeoutMax;
       return true;
     }
-    if (this.#incoming.isReceiving(id)) {
+    if (this.#incoming.id === id) {
       this.#stopIfStoreEnded(code);
-      this.#incoming.abandon();
-      this.#tellUnavailable(id);
+      this.#refuse(id);
     } else if (this.#outgoing.abandon(id)) {
       // No follower can be brought up to date with a snapshot that cannot be read. The core will ask for a new one, which is taken from memory.
       this.#own.forget(id);

@@ -119,8 +119,9 @@ export class IncomingSnapshot {
     this.#state = state;
   }
 
-  isReceiving(id: string): boolean {
-    return this.#metadata?.id === id;
+  /** Null: none is being received. */
+  get id(): string | null {
+    return this.#metadata?.id ?? null;
   }
 
   /** False: the chunk does not continue the stored bytes, and the transfer must start again. */
