@@ -54,6 +54,8 @@ export class Network {
   readonly #members: MemberId[] = [];
   readonly #clients: number;
 
+  /** When all messages that were sent so far are due. */
+  lastArrival: Micros = 0;
   /** Number of messages that arrived, by type number. */
   readonly delivered: Float64Array;
   /** Statistics of all links. */
@@ -241,6 +243,7 @@ export class Network {
     if (!link.isClient && link.flights.length >= knobs.capacity) this.#evictOne(link, key);
     flight.position = link.flights.length;
     link.flights.push(flight);
+    if (arrival > this.lastArrival) this.lastArrival = arrival;
     this.trace?.onSend(flight, arrival);
     this.#host.launch(flight, arrival);
   }

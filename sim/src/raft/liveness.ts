@@ -30,9 +30,9 @@ export interface LivenessHost extends CoreWorld {
    * Heals the core permanently. Links between its members, and between them and the clients: no block, no clog (clogged messages are delivered), no
    * drop, duplicate, reordering, corruption or capacity limit, latency uniform in [latency / 2, latency]. Its members: not slow, clock within `drift`
    * of true time (no freeze, no further step), turns of at most `latency`, disk working (no stall, not full, no scheduled error) with every operation
-   * taking at most `latency`. Existing damage to their data remains.
+   * taking at most `latency`. Existing damage to their data remains. Returns when the messages that are under way have arrived.
    */
-  healCore(core: readonly MemberId[], calm: Calm): void;
+  healCore(core: readonly MemberId[], calm: Calm): Micros;
   /**
    * A write by a separate client, which knows all members and can reach only the core. `first` is the first address that the client is given. It is added to the history like any other. Its `outcome` remains 'open' until the client knows the result; the client never gives up
    * before.
@@ -158,6 +158,8 @@ class LivenessPhase {
   #oneWay: MemberView[] = [];
   readonly #timeout: Micros;
   #latency: Micros = 0;
+  /** Until then messages from before the healing arrive, such as an order to campaign. */
+  #lateUntil: Micros = 0;
   readonly #checks: Record<string, number> = { L1: 1, L2: 1, L3: 1, L4: 0, L5: 0, L6: 0, L7: 0 };
 
   constructor(world: LivenessHost, ledger: Ledger) {
@@ -171,7 +173,7 @@ class LivenessPhase {
     world.freezeFaults();
     this.#core = pickCore(world, this.#ledger);
     this.#failOthers();
-    world.healCore(this.#core, this.#calm());
+    this.#lateUntil = world.healCore(this.#core, this.#calm());
     for (const id of this.#core) this.#checks.L7 = (this.#checks.L7 ?? 0) + world.unanswered(id);
     const bound = this.#bound();
     const within = `${Math.ceil(bound / this.#timeout)} election timeouts`;
@@ -384,7 +386,9 @@ class LivenessPhase {
       const priority = configuration.members.find(({ id }) => id === raft.id)?.priority ?? 0;
       if (priority <= former) return false;
       const lost = () => raft.role !== 'leader' || raft.currentTerm !== term;
+      const isEarly = this.#world.now <= this.#lateUntil;
       if (!(yield* this.#runUntil(lost, TENURE * this.#timeout))) return true;
+      if (isEarly && this.#world.now <= this.#lateUntil + this.#timeout) continue;
       const isVoter = votersEver(raft.configuration).includes(raft.id);
       former = isVoter ? priority : -1;
     }

@@ -212,7 +212,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     }
   }
 
-  healCore(core: readonly MemberId[], { latency, drift }: Calm): void {
+  healCore(core: readonly MemberId[], { latency, drift }: Calm): Micros {
     this.#core = core;
     for (const observer of this.#world.observers.liveness) observer.onLiveness(core);
     this.#world.network.heal([...core, 0], latency);
@@ -227,6 +227,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
       member.disk?.heal?.(latency);
       this.#world.hastenDisk(member, latency);
     }
+    return this.#world.network.lastArrival;
   }
 
   submitFresh(core: readonly MemberId[], first: MemberId): ClientOperation {

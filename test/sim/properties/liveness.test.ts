@@ -51,7 +51,10 @@ function phase(cluster: FakeCluster, script: Script): LivenessVerdict {
     freezeFaults: () => {},
     revive: (id: MemberId) => !(script.dead ?? []).includes(id),
     messagesUnderWay: () => script.underWay ?? [],
-    healCore: (core: readonly MemberId[]) => healed.push([...core]),
+    healCore: (core: readonly MemberId[]) => {
+      healed.push([...core]);
+      return -1;
+    },
     block: (from: MemberId, to: MemberId) => blocked.add(`${from} ${to}`),
     crash: () => {},
     impaired: script.impaired ?? [],
