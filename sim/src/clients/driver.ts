@@ -245,12 +245,12 @@ export class ClientDriver implements Port {
         this.#diligence.learns(members.map(({ clientAddress }) => clientAddress));
       }
       const known = reply.type === 'Refused' && isDoubled ? IN_DOUBT : reply;
-      // If the request has gone to another member since, only that answer counts.
-      const isLatest = submission.operation?.member === connection.member;
-      const operation = isLatest ? submission.operation : null;
+      // The refusal of a member that the client has left for its silence does not count.
+      const isAwaited = known.type === 'Refused' && this.#carriedBy(id, requestId).length > 0;
+      const operation = isAwaited ? submission.operation : null;
       this.#conduct.answered(this.#world.now, request.type, operation, known);
       const isLost = known.type === 'Refused' && known.code === 'SESSION_EXPIRED';
-      if (isLost && 'sequence' in request && this.#carriedBy(id, requestId).length > 0) {
+      if (isLost && isAwaited && 'sequence' in request) {
         this.#conduct.loses(request.sessionId);
       }
       this.#receive(id, replyFrame(requestId, known));
