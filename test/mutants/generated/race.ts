@@ -51,7 +51,8 @@ export async function race(mistakes: readonly Planted[], options: Race): Promise
     const laps: BySwarm<Lap[]> = { plain: [], steered: [] };
     const hunter = new Hunter(mistake, folder);
     for (const range of ranges) {
-      for (const swarm of SWARMS) laps[swarm].push(await lapOf(hunter, range[swarm], occasions));
+      for (const swarm of SWARMS)
+        laps[swarm].push(await lapOf(hunter, range[swarm], occasions, secondsEach));
     }
     await hunter.leave();
     const told = SWARMS.map(
@@ -63,12 +64,19 @@ export async function race(mistakes: readonly Planted[], options: Race): Promise
   return summaryOf(results);
 }
 
-async function lapOf(hunter: Hunter, list: readonly string[], occasions: Occasions): Promise<Lap> {
+async function lapOf(
+  hunter: Hunter,
+  list: readonly string[],
+  occasions: Occasions,
+  mostSeconds: number,
+): Promise<Lap> {
   const seeds = list.filter((seed) => seed in occasions.seconds);
   const met = new Set(occasions.seeds.get(hunter.mistake.id));
   const find = await hunter.firstFind(seeds.filter((seed) => met.has(seed)));
   const needed = find === null ? seeds : seeds.slice(0, seeds.indexOf(find.seed) + 1);
-  return { seconds: sum(needed.map((seed) => occasions.seconds[seed]!)), isFound: find !== null };
+  const seconds = sum(needed.map((seed) => occasions.seconds[seed]!));
+  // The last seed may run far beyond the limit.
+  return { seconds: Math.min(seconds, mostSeconds), isFound: find !== null };
 }
 
 function summaryOf(results: readonly BySwarm<readonly Lap[]>[]): string[] {
