@@ -8,7 +8,7 @@ export const disks: readonly Mutant[] = [
     find: '      head === this.#found.newestSeq && head >= base.firstSeq && head >= witness.seq;',
     replace: '      head === this.#found.newestSeq && head >= base.firstSeq;',
     expectedRule: 'S11',
-    scenarios: ['disks/bit-rot'],
+    scenarios: ['disks/rotten-tail'],
     source:
       'LevelDB reopens without an error when the last synced record of its log has rotted; Protocol-Aware Recovery (Alagappan et al., FAST 2018)',
   },

@@ -123,7 +123,7 @@ export const elections: readonly Mutant[] = [
         replace: '  return raft.now < 0 && isBoundToALeader(raft);',
       },
     ],
-    expectedRule: 'L6',
+    expectedRule: 'S26',
     scenarios: ['elections/flapping-follower', 'paper/disruptive-server'],
     source:
       'dissertation, sections 4.2.3 and 9.6; Cloudflare, "A Byzantine failure in the real world" (2020): etcd under a partial partition',
