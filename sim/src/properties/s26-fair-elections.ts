@@ -50,7 +50,7 @@ export class FairElections extends Rule implements Hooks {
     definition:
       'A follower waits for its leader for an election timeout, neither shorter nor longer, and only a voter with a whole log starts an election. With PreVote a member campaigns only when a quorum would vote for it, and a quorum of votes takes effect at once. A member grants every vote that it may grant, none while it hears its leader (with CheckQuorum), and none before the promises of its earlier starts have run out. A leader that hands over tells its successor to campaign as soon as that has the whole log.',
     antecedent: 'requests for a vote or a pre-vote received',
-    catches: ['ONE-PRE-VOTE', 'M34'],
+    catches: ['ONE-PRE-VOTE', 'M34', 'LEASE-ALARM'],
   };
   readonly #electors: Elector[] = [];
 

@@ -146,7 +146,7 @@ export const machine: readonly Mutant[] = [
     find: 'for (let from = 0; from < sessions.length; from += SESSIONS_PER_PIECE) {',
     replace: 'for (let from = 0; from < Math.min(1, sessions.length); from += 1) {',
     expectedRule: 'S19',
-    scenarios: [],
+    scenarios: ['sessions/a-crowd'],
     source: 'a limit on the size of a part that is taken for one on the whole',
   },
   {

@@ -146,7 +146,7 @@ export const reads: readonly Mutant[] = [
     file: 'packages/core/src/election.ts',
     find: "raft.role === 'leader' || leaseReads || !preVote",
     replace: "raft.role === 'leader' || (leaseReads && raft.id < 0) || !preVote",
-    expectedRule: 'S16',
+    expectedRule: 'S26',
     scenarios: ['reads/lease-and-false-alarms'],
     source:
       'failure detectors are only suspicions (Chandra and Toueg, 1996); a lease needs a promise',
