@@ -17,11 +17,11 @@ cluster:
         maxLogBytes: 65536,
         snapshotChunkBytes: 256,
         transferTimeout: 218,
-        electionTimeout: [ 66, 109 ]
+        electionTimeout: [66, 109],
       },
     snapshot: { everyEntries: 200, storedBytes: 1000000 },
     state: mixed,
-    unbound: true
+    unbound: true,
   }
 network:
   {
@@ -32,14 +32,14 @@ network:
     reorderWindow: 2ms,
     corrupt: 2602ppm,
     truncate: 8507ppm,
-    capacity: 35
+    capacity: 35,
   }
 disk:
   {
     write: { minimum: 100us, mean: 500us },
     fsync: { minimum: 1ms, mean: 5ms },
     read: { minimum: 500us, mean: 2500us },
-    crash: { kept: 1, dropped: 0, torn: 1 }
+    crash: { kept: 1, dropped: 0, torn: 1 },
   }
 clocks: { n1: { drift: -1000ppm }, n2: { drift: 419ppm }, n3: { drift: 1000ppm } }
 workload:
@@ -59,7 +59,7 @@ workload:
     watchers: 0%,
     clients: 9,
     rate: 32,
-    for: 4345ms
+    for: 4345ms,
   }
 bytes: true
 blackBox: false
@@ -68,5 +68,5 @@ faults:
   - {
       at: 1983753us,
       for: 2361247us,
-      network: { latency: { distribution: exponential, minimum: 20ms, mean: 200ms } }
+      network: { latency: { distribution: exponential, minimum: 20ms, mean: 200ms } },
     }
