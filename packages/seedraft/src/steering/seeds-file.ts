@@ -44,7 +44,7 @@ function parsed(name: string, text: string): unknown {
 
 const refusal = (name: string, why: string): UsageError =>
   new UsageError(
-    `${name} is no file of learned seeds (${harmlessLine(why)}). Name a new file after --learn, such as seeds.json.`,
+    `${name} is no file of learned seeds (${harmlessLine(why)}). Learn into a new file: use --learn new-seeds.json in place of this option.`,
   );
 
 export function writeSeedsFile(file: string, learned: SeedsByScenario): void {

@@ -56,7 +56,9 @@ export function guideOf(
   const unknown = work.scenarios.filter((_, place) => steering.learned[place]!.length === 0);
   if (unknown.length > 0) {
     const more = unknown.length > 1 ? ` and ${unknown.length - 1} more` : '';
-    warn(`--steer ${steer} has no seeds for ${unknown[0]!.file}${more}. Add them with --learn.`);
+    warn(
+      `--steer ${steer} has no seeds for ${unknown[0]!.file}${more}. To add them, use --learn in place of --steer.`,
+    );
   }
   return steering;
 }
