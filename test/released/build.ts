@@ -1,5 +1,5 @@
 /**
- * The released version's folder, built by test/tools/released.mjs. A machine that cannot build it skips the tests that need it and says why;
+ * A released version's folder, built by test/tools/released.mjs. A machine that cannot build it skips the tests that need it and says why;
  * SEEDRAFT_REQUIRE=released makes that a failure.
  */
 import { execFile } from 'node:child_process';
@@ -10,9 +10,9 @@ import { promisify } from 'node:util';
 const TOOL = fileURLToPath(new URL('../tools/released.mjs', import.meta.url));
 
 /** Null: it cannot be had here. */
-export async function releasedBuild(): Promise<string | null> {
+export async function releasedBuild(version: '0.1.0' | '0.2.0' = '0.1.0'): Promise<string | null> {
   try {
-    const { stdout } = await promisify(execFile)(process.execPath, [TOOL]);
+    const { stdout } = await promisify(execFile)(process.execPath, [TOOL, version]);
     return stdout.trim();
   } catch (error) {
     const said = (error as { stderr: string }).stderr.trim();

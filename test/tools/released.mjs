@@ -1,6 +1,7 @@
 #!/usr/bin/env node
-// The released version, to run beside this one: taken from the repository's own history, installed and compiled once, and kept in the user's cache
-// folder. Prints its folder. Exits with 3 and one line when it cannot be had here (no history, no registry).
+// node released.mjs [VERSION]: a released version (default 0.1.0), to run beside this one. It is
+// taken from the repository's history, compiled once, and kept in the user's cache folder. Prints
+// its folder. Exits with 3 and one line when it cannot be had here (no history, no registry).
 import { execFileSync } from 'node:child_process';
 import {
   existsSync,
@@ -16,7 +17,15 @@ import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
-const COMMIT = 'cd545c33b1da1215e9a00adf64385cf3db92e858';
+const RELEASES = {
+  '0.1.0': 'cd545c33b1da1215e9a00adf64385cf3db92e858',
+  '0.2.0': 'a116c6b51546419a02f8ed8ab863270a41b8bf4a',
+};
+const COMMIT = RELEASES[process.argv[2] ?? '0.1.0'];
+if (COMMIT === undefined) {
+  console.error(`${process.argv[2]} is not one of ${Object.keys(RELEASES).join(', ')}`);
+  process.exit(2);
+}
 const top = fileURLToPath(new URL('../..', import.meta.url));
 const cache = path.join(
   process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'),
