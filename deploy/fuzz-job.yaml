@@ -29,7 +29,7 @@ spec:
       containers:
         - name: fuzz
           # Made by deploy/Dockerfile. With a tag, Kubernetes takes an image that the node has already.
-          image: seedraft:0.2.0
+          image: seedraft:0.3.0
           command: [sh, -c]
           args:
             - >-

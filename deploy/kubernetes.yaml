@@ -59,7 +59,7 @@ spec:
                 }
       containers:
         - name: member
-          image: seedraft:0.2.0
+          image: seedraft:0.3.0
           command: [sh, -c]
           args:
             - >-

@@ -13,7 +13,7 @@ import type { Identity } from './storage.ts';
 import { describeUpgrade } from './upgrade.ts';
 
 /** Version of the software, the same in all packages. */
-export const VERSION = '0.2.0';
+export const VERSION = '0.3.0';
 
 export function statusOf(
   identity: Identity,
