@@ -123,6 +123,7 @@ export class Bounds extends Rule implements Hooks {
   onSend(step: Step, message: PeerMessage): void {
     if (message.type === 'AppendEntries') {
       if (message.entries.length > 0) this.#onAppend(step, message);
+      else if (message.stored) this.#window(step.shadow.id, message.to, message.term).snapshot = 0;
     } else if (message.type === 'InstallSnapshot') {
       this.checks += 1;
       const window = this.#window(step.shadow.id, message.to, message.term);
@@ -174,10 +175,7 @@ export class Bounds extends Rule implements Hooks {
     if (match < Math.max(snapshot, raft.log.firstIndex - 1)) return;
     // Its answer may have ended a joint change that removes it.
     if (!raft.configuration.members.some(({ id }) => id === from)) return;
-    const isFed = effects.messages.some(
-      (sent) => sent.type === 'AppendEntries' && sent.to === from && sent.entries.length > 0,
-    );
-    if (isFed) return;
+    if (effects.messages.some((sent) => sent.to === from && hasEntries(sent))) return;
     throw this.violation(
       `${shadow.name} sends ${this.ledger.name(from)} no entries, which says that it has all up to ${match}: the snapshot up to ${snapshot} is there`,
     );
@@ -225,6 +223,12 @@ export class Bounds extends Rule implements Hooks {
       `${step.shadow.name} sends ${this.ledger.name(message.to)} ${message.type} with ${what}`,
     );
   }
+}
+
+/** The core leaves it to the replica to fill in entries from the disk. */
+function hasEntries(message: PeerMessage): boolean {
+  if (message.type !== 'AppendEntries') return false;
+  return message.entries.length > 0 || message.stored === true;
 }
 
 /**

@@ -48,6 +48,21 @@ describe('S22 bounds', () => {
     for (let index = 4; index <= 7; index += 1) send(patient, index, index);
   });
 
+  it('demands entries at the end of a snapshot, and counts those from the disk', () => {
+    const answer = (fromDisk: boolean): void => {
+      const cluster = leading();
+      const leader = cluster.member(1);
+      leader.stepDurably({ write: { entries: [2, 3, 4, 5].map((index) => entry(index, 1)) } });
+      const snapshot = snapshotAt(3, 1, cluster.bootstrap);
+      leader.step({ send: [installing({ from: 1, to: 2, term: 1, snapshot })] });
+      const stored = append({ from: 1, to: 2, term: 1, prevLogIndex: 3, stored: true });
+      if (fromDisk) leader.step({ send: [stored] });
+      leader.receive(appended({ from: 2, to: 1, term: 1, matchIndex: 4 }));
+    };
+    expectViolation('S22', 'n1 sends n2 no entries', () => answer(false));
+    answer(true);
+  });
+
   it('makes a finding of an error that escaped', () => {
     const violation = unhandledError('n2', new TypeError('x is not a function'));
     expect(violation.rule).toBe('S22');
