@@ -329,6 +329,8 @@ const OTHER_VARIABLES = [
   'SEEDRAFT_TLS_CA',
   'SEEDRAFT_CONFIG',
   'SEEDRAFT_REQUIRE',
+  'SEEDRAFT_LOCK_TOKEN',
+  'SEEDRAFT_JOB',
 ];
 
 export interface Sources {

@@ -32,6 +32,7 @@ import { type ApiWish, parseApi } from '../serve/settings.ts';
 import { commandLine, shownPath } from '../shell.ts';
 import { writeProblem } from '../write-problem.ts';
 import { type HeldBackup, holdBackup } from './held-backup.ts';
+import { ENDING_SIGNALS } from './interrupt.ts';
 import { note, out } from './output.ts';
 import { addEndpointOption, addLatestOption, type S3Flags } from './s3-flags.ts';
 import type { Verb } from './verb.ts';
@@ -361,10 +362,10 @@ async function refuseTakenPorts(
 function untilInterrupted(): Promise<void> {
   return new Promise((resolve) => {
     const stop = (): void => {
-      for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.off(name, stop);
+      for (const name of ENDING_SIGNALS) process.off(name, stop);
       resolve();
     };
-    for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, stop);
+    for (const name of ENDING_SIGNALS) process.on(name, stop);
   });
 }
 

@@ -1,18 +1,22 @@
-/** Handles Ctrl-C and SIGTERM: the first one requests a partial result, and the second one ends the process, because the handlers are then removed. */
+/** Handles the signals that ask a command to end. */
 
-const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
+/** Ctrl-C, a supervisor, a closed terminal, and Ctrl-\. */
+export const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 
-/** Runs the action with a signal that is aborted by an interruption. */
+/**
+ * Runs the action with a signal that is aborted by an interruption. A second interruption ends the
+ * process, because the handlers are then removed.
+ */
 export async function interruptible<T>(action: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const abort = new AbortController();
   const release = (): void => {
-    for (const name of SIGNALS) process.removeListener(name, interrupt);
+    for (const name of ENDING_SIGNALS) process.removeListener(name, interrupt);
   };
   const interrupt = (): void => {
     release();
     abort.abort();
   };
-  for (const name of SIGNALS) process.on(name, interrupt);
+  for (const name of ENDING_SIGNALS) process.on(name, interrupt);
   try {
     return await action(abort.signal);
   } finally {

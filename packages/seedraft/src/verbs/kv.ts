@@ -5,6 +5,7 @@ import type { Client } from 'seedraft/client';
 import type { KvItem, KvValue } from 'seedraft/kv';
 import { EXIT, UsageError } from '../exit-codes.ts';
 import { shellWord } from '../shell.ts';
+import { ENDING_SIGNALS } from './interrupt.ts';
 import { jsonText, note, out } from './output.ts';
 import { addReachOptions, type ReachFlags, reach } from './reach.ts';
 import { parseTime } from './time.ts';
@@ -196,8 +197,7 @@ const ALIVE_EVERY = 5000;
 function watch(prefix: string, flags: KvFlags): Action {
   return async (client: Client) => {
     const stop = (): void => void client.close({ within: 0 });
-    process.once('SIGINT', stop);
-    process.once('SIGTERM', stop);
+    for (const name of ENDING_SIGNALS) process.once(name, stop);
     const kv = client.kv(flags.namespace);
     note(`first everything that is there: the namespace has ${await kv.count()} keys`);
     const alive = setInterval(() => note('still reads what is there ...'), ALIVE_EVERY);

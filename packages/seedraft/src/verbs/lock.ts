@@ -1,15 +1,17 @@
 /** `seedraft lock` and `seedraft elect`: run a command on one machine at a time, or only on the elected one. */
-import { type ChildProcess, spawn } from 'node:child_process';
 import { type Client, type Lock, SeedraftError } from 'seedraft/client';
 import type { KvValue } from 'seedraft/kv';
 import { EXIT, UsageError } from '../exit-codes.ts';
+import { runLocked } from '../job/run-locked.ts';
+import { listenForStopSignals } from '../job/stop-signals.ts';
 import { interruptible } from './interrupt.ts';
 import { note, out } from './output.ts';
-import { addReachOptions, type ReachFlags, reach } from './reach.ts';
+import { addReachOptions, DEFAULT_TIMEOUT, type ReachFlags, reach } from './reach.ts';
 import { parseTime } from './time.ts';
 import type { Verb } from './verb.ts';
 
-interface LockFlags extends ReachFlags {
+interface LockFlags extends Omit<ReachFlags, 'timeout'> {
+  readonly timeout?: string;
   readonly ttl: string;
 }
 
@@ -17,17 +19,22 @@ interface ElectFlags extends LockFlags {
   readonly watch?: boolean;
 }
 
-/** Time for a command to end after SIGTERM when its lock is lost, ms. */
-const GRACE = 5000;
+/** A lock that could not be released in this time expires by itself, ms. */
+const RELEASE_TIMEOUT = 5000;
+/** Time for taking the lock even if connecting has used up --timeout, ms. */
+const MIN_ATTEMPT = 2000;
 
 export function addLock(program: Verb): void {
-  holding(program, 'lock')
+  holding(program, 'lock', addReachOptions)
     .description(
-      'Waits for the lock, runs the command, and releases the lock when it ends. Without a ' +
-        'command it holds the lock until Ctrl-C. SEEDRAFT_LOCK_TOKEN in its environment grows ' +
-        'with each holder, so that databases and devices can refuse smaller ones. If the lock is ' +
-        'lost (the cluster could not be reached for --ttl), the command gets SIGTERM. Exits with ' +
-        '1 if another holder keeps the lock until --timeout.',
+      'Waits for the lock, runs the command, and releases the lock when all processes of the ' +
+        'command have ended. Without a command it holds the lock until Ctrl-C. ' +
+        'SEEDRAFT_LOCK_TOKEN in its environment grows with each holder, so that databases and ' +
+        'devices can refuse smaller ones. On SIGINT, SIGTERM, SIGHUP or SIGQUIT these processes ' +
+        'get SIGTERM, and on a second signal SIGKILL. If the lock is lost (the cluster could not ' +
+        'be reached for --ttl), they get SIGTERM and soon SIGKILL. Exits with the code of the ' +
+        'command (128 plus a signal that ended it); with 1 if another holder keeps the lock until ' +
+        '--timeout, 69 if the lock was lost, and 130 if interrupted while it waits.',
     )
     .argument('<name>')
     .argument('[command...]')
@@ -39,10 +46,10 @@ export function addLock(program: Verb): void {
 }
 
 export function addElect(program: Verb): void {
-  holding(program, 'elect')
+  holding(program, 'elect', (verb) => addReachOptions(verb, 'a candidate waits until elected'))
     .description(
       'With a value, waits to be elected, publishes the value, and runs the command (or prints ' +
-        'the token, until Ctrl-C). See `lock --help`. Without a value, prints the value ' +
+        'the token, until Ctrl-C) as `lock --help` describes. Without a value, prints the value ' +
         'of the elected machine; --watch also prints each change.',
     )
     .argument('<name>')
@@ -60,10 +67,10 @@ export function addElect(program: Verb): void {
     });
 }
 
-function holding(program: Verb, verb: string): Verb {
+function holding(program: Verb, verb: string, addOptions: (verb: Verb) => Verb): Verb {
   return program
     .command(verb)
-    .use(addReachOptions)
+    .use(addOptions)
     .option('--ttl <time>', 'time after which others get the lock if this machine fails', '15s');
 }
 
@@ -75,66 +82,69 @@ function hold(
 ): Promise<number> {
   const ttl = parseTime('--ttl', flags.ttl);
   if (ttl < 1000) throw new UsageError(`--ttl ${flags.ttl}: give at least 1s.`);
-  return reach(flags, (client, timeout) =>
-    interruptible(async (signal) => {
-      const lock = await taken(client, name, { ttl, value, timeout, signal });
-      if (lock === null) return { text: '', json: { name, held: false }, code: EXIT.missing };
-      try {
-        const code = await (command.length > 0 ? run(command, lock, signal) : wait(lock, signal));
-        return { text: '', json: { name, held: true, token: lock.token, exitCode: code }, code };
-      } finally {
-        await lock.release();
-      }
-    }),
-  );
+  const limit = flags.timeout === undefined ? Infinity : parseTime('--timeout', flags.timeout);
+  const deadline = performance.now() + limit;
+
+  const stop = listenForStopSignals();
+  // An attempt to connect cannot be aborted, and leaves nothing to clean up.
+  const exit = (): never => process.exit(EXIT.interrupted);
+  stop.first.addEventListener('abort', exit);
+
+  const action = async (client: Client) => {
+    stop.first.removeEventListener('abort', exit);
+    const options = { ttl, value, timeout: limit, signal: stop.first };
+    const lock = await acquire(client, name, options, deadline);
+    if (lock === null) {
+      const code = stop.first.aborted ? EXIT.interrupted : EXIT.missing;
+      return { text: '', json: { name, held: false }, code };
+    }
+    try {
+      const code = await (command.length > 0
+        ? runLocked(command, lock, ttl, stop)
+        : wait(lock, stop.first));
+      return { text: '', json: { name, held: true, token: lock.token, exitCode: code }, code };
+    } finally {
+      await release(lock, ttl);
+    }
+  };
+  return reach({ timeout: DEFAULT_TIMEOUT, ...flags }, action, deadline);
 }
 
-/** Null: somebody else holds the lock, which is printed. */
-async function taken(
+/** A lock that is held. Null: interrupted, or somebody else holds it, which is printed. */
+async function acquire(
   client: Client,
   name: string,
-  options: Parameters<Client['lock']>[1],
+  options: { ttl: number; value: KvValue; timeout: number; signal: AbortSignal },
+  deadline: number,
 ): Promise<Lock | null> {
+  const { ttl, signal } = options;
   try {
-    return await client.lock(name, options);
+    for (;;) {
+      const timeout = Math.max(MIN_ATTEMPT, Math.ceil(deadline - performance.now()));
+      const lock = await client.lock(name, {
+        ...options,
+        timeout: Math.min(timeout, options.timeout),
+      });
+      if (lock.isHeld && !signal.aborted) return lock;
+      await release(lock, ttl);
+      signal.throwIfAborted();
+    }
   } catch (error) {
+    if (signal.aborted) return null;
     if (!(error instanceof SeedraftError) || error.code !== 'LOCK_HELD') throw error;
     note(error.message);
     return null;
   }
 }
 
-/** The exit code of the command; 69 if the lock was lost. */
-function run([file = '', ...rest]: readonly string[], lock: Lock, signal: AbortSignal) {
-  return new Promise<number>((resolve, reject) => {
-    const env = { ...process.env, SEEDRAFT_LOCK_TOKEN: `${lock.token}` };
-    const child = spawn(file, rest, { stdio: 'inherit', env });
-    const interrupt = (): void => void child.kill('SIGTERM');
-    const lose = (): void => {
-      note(`${(lock.signal.reason as Error).message}: ends ${file}`);
-      terminate(child);
-    };
-    signal.addEventListener('abort', interrupt, { once: true });
-    lock.signal.addEventListener('abort', lose, { once: true });
-    const forget = (): void => {
-      signal.removeEventListener('abort', interrupt);
-      lock.signal.removeEventListener('abort', lose);
-    };
-    child.once('error', (error) => {
-      forget();
-      reject(new UsageError(`${file} cannot be run: ${error.message}.`));
-    });
-    child.once('exit', (code) => {
-      forget();
-      resolve(lock.signal.aborted ? EXIT.refused : (code ?? EXIT.interrupted));
-    });
-  });
-}
-
-function terminate(child: ChildProcess): void {
-  child.kill('SIGTERM');
-  const timer = setTimeout(() => child.kill('SIGKILL'), GRACE);
-  child.once('exit', () => clearTimeout(timer));
+/** A failure must not replace the job's result, or the caller would run the job again. */
+async function release(lock: Lock, ttl: number): Promise<void> {
+  try {
+    await lock.release({ timeout: Math.min(ttl, RELEASE_TIMEOUT) });
+  } catch (error) {
+    if (!(error instanceof SeedraftError)) throw error;
+    note(`${lock.name} could not be released (${error.code}); it expires after --ttl`);
+  }
 }
 
 /** Waits for an interruption, or until the lock is lost. */
@@ -158,7 +168,7 @@ function show(name: string, flags: ElectFlags): Promise<number> {
     text: `${value ?? '(nobody)'}`,
     json: { name, elected: value },
   });
-  return reach(flags, (client) =>
+  return reach({ timeout: DEFAULT_TIMEOUT, ...flags }, (client) =>
     interruptible(async (signal) => {
       for await (const holder of client.holders(name, { signal })) {
         const one = told(holder?.value ?? null);

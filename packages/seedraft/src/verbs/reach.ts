@@ -16,7 +16,10 @@ export interface ReachFlags {
   readonly json?: boolean;
 }
 
-export function addReachOptions(verb: Verb): Verb {
+export const DEFAULT_TIMEOUT = '10s';
+
+/** `withoutTimeout`: what the command does if --timeout has no default. */
+export function addReachOptions(verb: Verb, withoutTimeout?: string): Verb {
   return verb
     .option(
       '--endpoints <host:port,...>',
@@ -27,7 +30,11 @@ export function addReachOptions(verb: Verb): Verb {
       '--tls-ca <file>',
       'use TLS, and trust the certificates of this CA (or SEEDRAFT_TLS_CA)',
     )
-    .option('--timeout <time>', 'give up after this time', '10s')
+    .option(
+      '--timeout <time>',
+      `give up after this time${withoutTimeout ? ` (default: ${withoutTimeout})` : ''}`,
+      withoutTimeout ? undefined : DEFAULT_TIMEOUT,
+    )
     .option('--json', 'print one JSON object on stdout');
 }
 
@@ -48,24 +55,24 @@ export function findEndpoints(flags: Pick<ReachFlags, 'endpoints'>): readonly st
   );
 }
 
-/** Runs the action with a client, and prints its result as text or as an object. */
+/**
+ * Runs the action with a client, and prints its result as text or as an object. `connectUntil`: a
+ * time of `performance.now()` until which a cluster that does not answer is tried again.
+ */
 export async function reach(
   flags: ReachFlags,
   action: (
     client: Client,
     timeout: number,
   ) => Promise<{ readonly text: string; readonly json: unknown; readonly code?: number }>,
+  connectUntil = 0,
 ): Promise<number> {
   const timeout = parseTime('--timeout', flags.timeout);
   const endpoints = findEndpoints(flags);
   let client: Client | null = null;
   try {
-    client = await connect({
-      endpoints,
-      name: 'seedraft command',
-      ...credentials(flags),
-      timeouts: { call: timeout, connect: Math.min(timeout, 5000) },
-    });
+    const options = { endpoints, name: 'seedraft command', ...credentials(flags) };
+    client = await connectRetrying(options, timeout, connectUntil);
     const { text, json, code } = await action(client, timeout);
     const shown = flags.json ? jsonText(json) : text;
     if (shown !== '') out(shown);
@@ -75,6 +82,22 @@ export async function reach(
     return failed(error, endpoints, flags);
   } finally {
     await client?.close({ within: 100 });
+  }
+}
+
+async function connectRetrying(
+  options: ConnectOptions,
+  call: number,
+  until: number,
+): Promise<Client> {
+  const attempt = (within: number) => connect({ ...options, timeouts: { call, connect: within } });
+  try {
+    return await attempt(Math.min(call, 5000));
+  } catch (error) {
+    const left = until - performance.now();
+    if (!(error instanceof SeedraftError) || error.code !== 'TIMEOUT' || left <= 0) throw error;
+    note(`no member answers at ${options.endpoints.join(', ')}; still trying`);
+    return attempt(left);
   }
 }
 
