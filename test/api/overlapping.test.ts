@@ -2,6 +2,7 @@
  * Requests that a client sends on one connection without waiting for the answers, one by one, each at another moment of the one before it: in every
  * protocol all of them are answered, though nothing more is sent. Over a door that takes some turns of the event loop, as a commit does.
  */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { connect } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type DoorRequest, type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
@@ -95,3 +96,37 @@ test.each(LINES)('%s', async (_, protocol, open, request, answer) => {
   }
   line.end();
 });
+
+test.each(LINES)(
+  '%s, in pieces that arrive at once',
+  async (_, protocol, open, request, answer) => {
+    const listen = { host: '127.0.0.1', port: 0 };
+    api = await openApi({ protocol, listen, door: new SlowDoor() });
+    const port = Number(api.address.split(':')[1]);
+    // A socket that was paused delivers its chunks like this, without a microtask between them.
+    let cut = 0;
+    const split = ({ socket }) => {
+      if (socket.localPort !== port) return;
+      const emit = socket.emit.bind(socket);
+      socket.emit = (name, ...args) => {
+        if (name !== 'data' || cut === 0) return emit(name, ...args);
+        const pieces = [args[0].subarray(0, cut), args[0].subarray(cut)];
+        for (const piece of pieces) if (piece.length > 0) emit(name, piece);
+        return true;
+      };
+      // Makes Node's HTTP server read through these events.
+      socket.on('data', () => {});
+    };
+    subscribe('net.server.socket', split);
+    let heard = '';
+    const line = await open(port, (text) => {
+      heard += text;
+    });
+    for (; cut < request.length; cut += 1) {
+      line.send(request);
+      await expect.poll(() => heard.match(answer)?.length ?? 0, { interval: 1 }).toBe(cut + 1);
+    }
+    unsubscribe('net.server.socket', split);
+    line.end();
+  },
+);

@@ -27,9 +27,10 @@ export class RedisConnection implements ReplySink {
   readonly #pipeline: Pipeline;
   readonly #replies = new ReplyWriter();
   #isBusy = false;
+  /** Bytes have arrived since the parser last ran. */
+  #hasUnparsed = false;
   #isDraining = false;
   #isEnding = false;
-  #hasEnded = false;
 
   constructor(socket: Socket, id: number, server: RedisServer, onClosed: () => void) {
     const { maxRequestBytes } = server.context.limits;
@@ -42,6 +43,7 @@ export class RedisConnection implements ReplySink {
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('end', () => this.#onEnd());
     socket.on('close', () => {
+      this.#session.hasLeft = true;
       server.sessions.delete(this.#session);
       onClosed();
     });
@@ -75,6 +77,7 @@ export class RedisConnection implements ReplySink {
   #onData(chunk: Buffer): void {
     if (this.#isEnding) return;
     this.#parser.append(chunk);
+    this.#hasUnparsed = true;
     if (!this.#isBusy) this.#work();
     else if (this.#parser.length > this.#session.server.context.limits.maxRequestBytes) {
       this.#socket.pause();
@@ -113,6 +116,7 @@ export class RedisConnection implements ReplySink {
   }
 
   #parse(): { readonly commands: Arguments[]; readonly last: Parsed } {
+    this.#hasUnparsed = false;
     const commands: Arguments[] = [];
     for (;;) {
       const parsed = this.#parser.next();
@@ -134,8 +138,12 @@ export class RedisConnection implements ReplySink {
 
   #onDone(): void {
     this.#isBusy = false;
-    if (this.#isEnding) return;
-    if (this.#hasEnded || this.#isDraining) {
+    if (this.#isEnding || this.#socket.destroyed) return;
+    if (this.#hasUnparsed) {
+      this.#work();
+      return;
+    }
+    if (this.#session.hasLeft || this.#isDraining) {
       this.#end();
       return;
     }
@@ -168,7 +176,7 @@ export class RedisConnection implements ReplySink {
 
   /** The client sends no more; its commands are still answered. */
   #onEnd(): void {
-    this.#hasEnded = true;
+    this.#session.hasLeft = true;
     if (!this.#isBusy) this.#end();
   }
 

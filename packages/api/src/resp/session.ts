@@ -47,6 +47,8 @@ export class RedisSession {
   /** Subscribed channels. */
   readonly channels = new Set<string>();
   isOver = false;
+  /** The client has closed the connection, or at least its own direction of it. */
+  hasLeft = false;
 
   constructor(id: number, address: string, server: RedisServer) {
     this.id = id;
