@@ -49,6 +49,11 @@ export class RedisPeer {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
+  /** Closes only this direction; replies still arrive. */
+  endWriting(): void {
+    this.socket.end();
+  }
+
   end(): void {
     this.socket.destroy();
   }

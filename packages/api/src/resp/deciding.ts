@@ -9,12 +9,12 @@ const NOT_HERE: unique symbol = Symbol('not here yet');
 
 /** `decide` is called again if the key has changed in between. */
 export function deciding(
-  { server: { optimist }, namespace }: RedisSession,
+  session: RedisSession,
   key: string,
   decide: (carryOut: (step: Step) => KvResult) => Reply,
 ): Plan {
   const work: Work = {
-    places: [{ namespace, key }],
+    places: [{ namespace: session.namespace, key }],
     guards: [],
     isStale: false,
     run: (state) => {
@@ -31,5 +31,5 @@ export function deciding(
       }
     },
   };
-  return later(() => optimist.carryOut(work), work);
+  return later(() => session.server.optimist.carryOut(work, session), work);
 }

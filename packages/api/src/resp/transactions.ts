@@ -162,7 +162,7 @@ const NOT_BESIDE =
 function withScripts(
   plans: readonly Plan[],
   guards: readonly KvGuard[],
-  { server: { scripts } }: RedisSession,
+  session: RedisSession,
   redo: () => void,
 ): Plan {
   const works = plans.flatMap((plan) => (plan.kind === 'later' ? [plan.part as Work | null] : []));
@@ -184,7 +184,7 @@ function withScripts(
     },
   };
   return later(async () => {
-    const reply = await scripts.carryOut(work);
+    const reply = await session.server.scripts.carryOut(work, session);
     if (Array.isArray(reply)) redo();
     return reply;
   });

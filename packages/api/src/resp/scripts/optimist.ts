@@ -3,15 +3,17 @@
  * with a guard on each key that it read. If one of them has changed, all of it is repeated. So the result is the same as without other clients,
  * on every member.
  */
-import { count, describe, getMany, type KvGuard, type KvResult, transact } from 'seedraft/kv';
+import { count, type KvGuard, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
 import type { Door } from '../../door.ts';
 import { ask } from '../ask.ts';
 import { expectResult, type Step } from '../plan.ts';
 import { Failure, NO_LIST, type Reply } from '../reply.ts';
 import { ClusterClock } from './cluster-clock.ts';
-import { type Found, idOf, type Place, ScriptState, type Wanted } from './script-state.ts';
+import { MemberReads } from './member-reads.ts';
+import { idOf, type Place, ScriptState } from './script-state.ts';
 import { SharedTurns } from './shared-turns.ts';
+import { TimeLimit } from './time-limit.ts';
 import { Turns } from './turns.ts';
 
 export interface Work {
@@ -28,15 +30,18 @@ export interface Work {
 /** Otherwise these keys have changed. */
 type Attempt = { readonly reply: Reply } | { readonly changed: readonly string[] };
 
-const WITHIN_MS = 5000;
 /** After this many conflicts, members take turns. */
 const MOST_CONFLICTS = 2;
+/** Work that was repeated this often for data that it lacked can be killed. */
+const BUSY_RUNS = 8;
+const TOO_MANY_KEYS = `ERR a script uses at most ${MAX_LIST_LENGTH} keys: nothing was changed. Split the work over several calls.`;
 
 export class Optimist {
   readonly #door: Door;
   readonly #clock: ClusterClock;
   readonly #turns = new Turns();
   readonly #shared: SharedTurns;
+  readonly #busy = new Set<TimeLimit>();
 
   constructor(door: Door) {
     this.#door = door;
@@ -45,14 +50,15 @@ export class Optimist {
   }
 
   /** Throws a Failure. */
-  async carryOut(work: Work): Promise<Reply> {
+  async carryOut(work: Work, client: { readonly hasLeft: boolean }): Promise<Reply> {
+    const limit = new TimeLimit(client);
+    const { until } = limit;
     const end = await this.#turns.take(work.places.map(idOf));
     let turn: Step | null = null;
     try {
-      const until = performance.now() + WITHIN_MS;
       for (let conflicts = 0; performance.now() < until; conflicts += 1) {
         // This member's own state is nearly always the newest. If not, the next attempt reads through the leader.
-        const attempt = await this.#try(work, conflicts === 0 ? 'stale' : 'linearizable', until);
+        const attempt = await this.#try(work, conflicts === 0 ? 'stale' : 'linearizable', limit);
         if ('reply' in attempt) return attempt.reply;
         if (conflicts >= MOST_CONFLICTS) turn ??= await this.#shared.take(attempt.changed, until);
       }
@@ -65,24 +71,69 @@ export class Optimist {
     }
   }
 
-  async #try(work: Work, mode: ReadMode, until: number): Promise<Attempt> {
-    const sight = new Sight(this.#door);
-    if (mode === 'linearizable') await sight.refresh();
-    await sight.see({ places: work.places, queries: [], time: false });
-    for (;;) {
-      const state = new ScriptState(sight.found.values(), sight.answers, this.#clock.now);
-      const reply = work.run(state);
-      if (reply !== undefined) {
-        const keys = [...sight.found.keys()];
-        const hasWaited = await this.#shared.waited(keys, until);
-        const end = hasWaited ? undefined : await this.#conclude(work, state, reply);
-        return end === undefined ? { changed: keys } : { reply: end };
+  /** Whether `kill` would end any work. */
+  get isBusy(): boolean {
+    return this.#busy.size > 0;
+  }
+
+  /** Ends work that keeps running again. None of it has changed anything yet. */
+  kill(): void {
+    for (const limit of this.#busy) limit.kill();
+  }
+
+  async #try(work: Work, mode: ReadMode, limit: TimeLimit): Promise<Attempt> {
+    const reads = new MemberReads(this.#door, limit);
+    if (mode === 'linearizable') await reads.refresh();
+    await reads.readKeys(work.places);
+    const { state, reply } = await this.#run(work, reads, limit).finally(() =>
+      this.#busy.delete(limit),
+    );
+
+    const keys = state.guards.map(([namespace, key]) => idOf({ namespace, key }));
+    if (keys.length > MAX_LIST_LENGTH) throw new Failure(TOO_MANY_KEYS);
+    const hasWaited = await this.#shared.waited(keys, limit.until);
+    const end = hasWaited ? undefined : await this.#conclude(work, state, reply);
+    return end === undefined ? { changed: keys } : { reply: end };
+  }
+
+  /** Runs the work until it has all the data that it needs. */
+  async #run(
+    work: Work,
+    reads: MemberReads,
+    limit: TimeLimit,
+  ): Promise<{ state: ScriptState; reply: Reply }> {
+    const isLate = (): boolean => performance.now() >= limit.until;
+    let mayGuess = true;
+    for (let runs = 1; ; runs += 1) {
+      const state = new ScriptState(reads, work.places, {
+        time: this.#clock.now,
+        mayGuess,
+        isLate,
+      });
+      let reply: Reply | undefined;
+      try {
+        reply = work.run(state);
+      } catch (thrown) {
+        if (state.wanted === null || !(thrown instanceof Failure)) throw thrown;
+        // A guessed value may have led it into an endless loop, which is too slow to repeat.
+        mayGuess = false;
       }
-      if (state.wanted.time) {
+      const { wanted } = state;
+      if (wanted === null && reply !== undefined) return { state, reply };
+
+      limit.check();
+      if (runs === BUSY_RUNS) this.#busy.add(limit);
+      if (wanted === null) continue;
+      if (state.guards.length - wanted.places.length > MAX_LIST_LENGTH) {
+        throw new Failure(TOO_MANY_KEYS);
+      }
+      if (wanted.time) {
         await ask(this.#door, { type: 'Command', command: count('') });
         this.#clock.learn();
       }
-      await sight.see(state.wanted);
+      await reads.readKeys(wanted.places);
+      for (const query of wanted.queries) await reads.readQuery(query);
+      if (runs > 1) limit.check();
     }
   }
 
@@ -106,64 +157,13 @@ export class Optimist {
   /** Whether the values that were read are still current. */
   async #stillHold(guards: readonly KvGuard[]): Promise<boolean> {
     if (guards.length === 0) return true;
-    const sight = new Sight(this.#door);
-    await sight.refresh();
+    const reads = new MemberReads(this.#door);
+    await reads.refresh();
     const places = guards.map(([namespace, key]) => ({ namespace, key }));
-    await sight.see({ places, queries: [], time: false });
+    await reads.readKeys(places);
     return guards.every(([namespace, key, expected]) => {
-      const revision = sight.found.get(idOf({ namespace, key }))!.known?.revision;
+      const revision = reads.found.get(idOf({ namespace, key }))!.known?.revision;
       return revision === (expected[0] === 'revision' ? expected[1] : undefined);
     });
   }
-}
-
-/** The values read from this member's state. */
-class Sight {
-  readonly found = new Map<string, Found>();
-  readonly answers = new Map<string, KvResult>();
-  readonly #door: Door;
-
-  constructor(door: Door) {
-    this.#door = door;
-  }
-
-  /** Ensures that this member's state is at least as new as this call. */
-  async refresh(): Promise<void> {
-    await ask(this.#door, { type: 'Query', mode: 'linearizable', query: count('') });
-  }
-
-  async see({ places, queries }: Wanted): Promise<void> {
-    const byNamespace = new Map<string, string[]>();
-    for (const { namespace, key } of places) {
-      byNamespace.set(namespace, [...(byNamespace.get(namespace) ?? []), key]);
-    }
-    for (const [namespace, keys] of byNamespace) await this.#seeKeys(namespace, keys);
-    for (const query of queries) {
-      const result = await ask(this.#door, { type: 'Query', mode: 'stale', query });
-      this.answers.set(JSON.stringify(query), result);
-    }
-  }
-
-  async #seeKeys(namespace: string, keys: readonly string[]): Promise<void> {
-    const query = getMany(namespace, keys);
-    const result = await ask(this.#door, { type: 'Query', mode: 'stale', query });
-    const { items } = expectResult(result, 'items');
-    for (const [at, key] of keys.entries()) {
-      const item = items[at]!;
-      const known = item === null ? await this.#describe(namespace, key) : itemAsKnown(item);
-      this.found.set(idOf({ namespace, key }), { namespace, key, known, item });
-    }
-  }
-
-  /** For keys that hold no plain value, or held none when the values were read. */
-  async #describe(namespace: string, key: string): Promise<Found['known']> {
-    const query = describe(namespace, key);
-    const result = await ask(this.#door, { type: 'Query', mode: 'stale', query });
-    if (result.status !== 'described' || result.type === 'value') return null;
-    return result;
-  }
-}
-
-function itemAsKnown({ revision, expires }: NonNullable<Found['item']>): Found['known'] {
-  return { type: 'value', revision, expires };
 }

@@ -1,4 +1,5 @@
 /** The commands for scripts, such as EVAL, which clients for locks and rate limiters use. */
+import { mayDo } from '../../protocol.ts';
 import { arityFailure, failure, integerOf, shown, wordOf } from '../arguments.ts';
 import { type CommandTable, commandsOf, type RedisCommand } from '../command.ts';
 import { answer, later, type Plan } from '../plan.ts';
@@ -60,13 +61,14 @@ function planEval(
     isStale: readsStale,
     run: (state) => scripts.run(script, asked, state),
   };
-  return later(() => scripts.carryOut(work), work);
+  return later(() => scripts.carryOut(work, session), work);
 }
 
 /** Number of arguments, including the two words; a negative number is a minimum. */
 const SCRIPT_ARITY: Readonly<Record<string, number>> = { LOAD: 3, EXISTS: -3, FLUSH: -2, KILL: 2 };
 
-function planScript(args: Arguments, { server: { scripts } }: RedisSession): Plan {
+function planScript(args: Arguments, { server, access }: RedisSession): Plan {
+  const { scripts, optimist } = server;
   const word = wordOf(args[1]);
   if (!Object.hasOwn(SCRIPT_ARITY, word)) {
     throw failure(`ERR unknown subcommand '${shown(args[1]!)}'. Try SCRIPT HELP.`);
@@ -81,7 +83,12 @@ function planScript(args: Arguments, { server: { scripts } }: RedisSession): Pla
     case 'EXISTS':
       return answer(args.slice(2).map((sha) => Number(scripts.has(sha.toString().toLowerCase()))));
     case 'KILL':
-      throw failure('NOTBUSY No scripts in execution right now.');
+      if (!optimist.isBusy) throw failure('NOTBUSY No scripts in execution right now.');
+      if (!mayDo(access, 'write')) {
+        throw failure("NOPERM this user has no permissions to run the 'script|kill' command");
+      }
+      optimist.kill();
+      return answer(OK);
     default: {
       const isKnown = args.length === 2 || ['ASYNC', 'SYNC'].includes(wordOf(args[2]));
       if (args.length > 3 || !isKnown) {

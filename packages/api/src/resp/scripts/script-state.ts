@@ -2,6 +2,10 @@
  * The keys of a script, in a small instance of the replicated state machine that holds the values read from the member. A script can read its
  * own writes. Its changes become one transaction, which does nothing if any value that was read has changed, including absent keys. Queries
  * without keys (KEYS, SCAN, DBSIZE) return the state at the beginning of the script, and are not guarded.
+ *
+ * A script that needs a key which was not read must run again. To learn more than one key per run,
+ * it first goes on with guessed values, for as many commands as it has executed before. The result
+ * of such a run is discarded. So a loop over n keys takes about log n runs, and O(n) commands.
  */
 import {
   bloomReserve,
@@ -44,7 +48,24 @@ export interface Wanted {
   readonly time: boolean;
 }
 
-const NOTHING: Wanted = { places: [], queries: [], time: false };
+/** What was read from the member. */
+export interface ReadData {
+  /** By `idOf`. */
+  readonly found: ReadonlyMap<string, Found>;
+  /** By the query as JSON. */
+  readonly answers: ReadonlyMap<string, KvResult>;
+}
+
+export interface RunOptions {
+  /** Cluster time, ms. Null: unknown. */
+  readonly time: number | null;
+  readonly mayGuess: boolean;
+  /** True: the run must end at once. */
+  isLate(): boolean;
+}
+
+/** Commands that a run may execute on guessed values, beyond as many as it has executed before. */
+const MIN_GUESSES = 16;
 /** Marks keys that the script wrote; no entry has this index. */
 const WRITTEN = Number.MAX_SAFE_INTEGER;
 /** Queries about all keys of a namespace, or about none. */
@@ -56,72 +77,101 @@ const OF_ONE: ReadonlySet<string> = new Set([
 
 export class ScriptState {
   readonly #machine = new KvMachine();
+  /** The keys that the script has declared or used. */
   readonly #found = new Map<string, Found>();
-  readonly #answers: ReadonlyMap<string, KvResult>;
+  readonly #read: ReadData;
+  readonly #options: RunOptions;
   /** Cluster time, ms. Remaining times do not depend on it, so 0 is used while it is unknown. */
   readonly #time: number;
-  readonly #isTimeKnown: boolean;
-  wanted = NOTHING;
+  readonly #wanted = { places: [] as Place[], queries: [] as KvQuery[], time: false };
+  /** Keys in a loop mostly have values of one form, so the last one that was read is the guess. */
+  #guess: Pick<Found, 'known' | 'item'> = { known: null, item: null };
+  #commands = 0;
+  #maxCommands = Infinity;
 
-  /** `time` null: unknown. */
-  constructor(found: Iterable<Found>, answers: ReadonlyMap<string, KvResult>, time: number | null) {
-    this.#answers = answers;
-    this.#time = time ?? 0;
-    this.#isTimeKnown = time !== null;
-    for (const one of found) this.#restore(one);
+  /** `declared`: keys that were read, and are guarded even if the script does not use them. */
+  constructor(read: ReadData, declared: readonly Place[], options: RunOptions) {
+    this.#read = read;
+    this.#options = options;
+    this.#time = options.time ?? 0;
+    for (const place of declared) this.#use(place);
   }
 
-  /** Null: not possible in a script. Undefined: data is missing, see `wanted`. */
+  /** Null: the run had all the data that it needs. Otherwise its result must be discarded. */
+  get wanted(): Wanted | null {
+    const { places, queries, time } = this.#wanted;
+    return places.length > 0 || queries.length > 0 || time ? this.#wanted : null;
+  }
+
+  /** Null: not possible in a script. Undefined: the run must end, see `wanted` and `isLate`. */
   carryOut({ commands: given }: Asking): KvResult[] | null | undefined {
     const commands: readonly KvCommand[] = given;
     if (!commands.every(([name]) => OF_ALL.has(name) || OF_MANY.has(name) || OF_ONE.has(name))) {
       return null;
     }
-    const places = commands.flatMap(placesOf).filter((place) => !this.#found.has(idOf(place)));
+
+    this.#commands += 1;
+    for (const place of commands.flatMap(placesOf)) this.#use(place);
     const queries = commands.filter(
       (command): command is KvQuery =>
-        OF_ALL.has(command[0]) && !this.#answers.has(JSON.stringify(command)),
+        OF_ALL.has(command[0]) && !this.#read.answers.has(JSON.stringify(command)),
     );
-    if (places.length > 0 || queries.length > 0) {
-      this.wanted = { places, queries, time: false };
+    this.#wanted.queries.push(...queries);
+    if (queries.length > 0 || this.#commands > this.#maxCommands || this.#options.isLate()) {
       return undefined;
     }
+
     const results = commands.map((command) => this.#one(command));
     const isTimeAsked = results.some(
       (result, at) =>
         (result.status === 'described' && result.expires !== null) ||
         (commands[at]![0] === 'expire' && commands[at]!.length > 4),
     );
-    if (!isTimeAsked || this.#isTimeKnown) return results;
-    this.wanted = { ...NOTHING, time: true };
+    if (!isTimeAsked || this.#options.time !== null) return results;
+    this.#wanted.time = true;
     return undefined;
+  }
+
+  /** Brings the key into the machine, with a guessed value if it was not read. */
+  #use(place: Place): void {
+    const id = idOf(place);
+    if (this.#found.has(id)) return;
+    const found = this.#read.found.get(id);
+    if (found === undefined) {
+      this.#wanted.places.push(place);
+      const limit = this.#options.mayGuess ? 2 * this.#commands + MIN_GUESSES : 0;
+      this.#maxCommands = Math.min(this.#maxCommands, limit);
+    } else if (found.known !== null) this.#guess = { known: found.known, item: found.item };
+    this.#restore(found ?? { ...place, ...this.#guess });
   }
 
   #one(command: KvCommand): KvResult {
     if (OF_ALL.has(command[0])) {
-      return this.#asChanged(command[1] as string, this.#answers.get(JSON.stringify(command))!);
+      const answer = this.#read.answers.get(JSON.stringify(command))!;
+      return this.#asChanged(command[1] as string, answer);
     }
     return this.#machine.apply(command, { index: WRITTEN, time: this.#time, sessionId: 0 });
   }
 
   /** The value at the beginning, combined with the changes of the script. */
   #asChanged(namespace: string, result: KvResult): KvResult {
-    const inThis = [...this.#found.values()].filter((one) => one.namespace === namespace);
-    const isThere = ({ key }: Place): boolean =>
+    const isThere = (key: string): boolean =>
       this.#machine.query(describe(namespace, key)).status === 'described';
-    const gone = inThis.filter((one) => one.known !== null && !isThere(one));
-    const come = inThis.filter((one) => one.known === null && isThere(one));
+    const isGone = (key: string): boolean =>
+      Boolean(this.#found.get(idOf({ namespace, key }))?.known) && !isThere(key);
+    const used = (): Found[] =>
+      [...this.#found.values()].filter((one) => one.namespace === namespace);
+    const come = (): string[] =>
+      used().flatMap(({ key, known }) => (known === null && isThere(key) ? [key] : []));
+
     if (result.status === 'counted') {
-      return { ...result, count: result.count + come.length - gone.length };
+      const gone = used().filter(({ key }) => isGone(key));
+      return { ...result, count: result.count + come().length - gone.length };
     }
     if (result.status !== 'keys') return result;
-    const names = new Set(gone.map(({ key }) => key));
-    const left = result.keys.filter((key) => !names.has(key));
+    const left = result.keys.filter((key) => !isGone(key));
     // New keys appear on the last page.
-    return {
-      ...result,
-      keys: result.cursor === 0 ? [...left, ...come.map(({ key }) => key)] : left,
-    };
+    return { ...result, keys: result.cursor === 0 ? [...left, ...come()] : left };
   }
 
   get guards(): KvGuard[] {
@@ -140,7 +190,9 @@ export class ScriptState {
       const { namespace, key, known } = found;
       const left = this.#machine.query(describe(namespace, key));
       if (left.status !== 'described') {
-        if (known !== null) gone.set(namespace, [...(gone.get(namespace) ?? []), key]);
+        if (known === null) continue;
+        if (!gone.has(namespace)) gone.set(namespace, []);
+        gone.get(namespace)!.push(key);
       } else if (left.revision === WRITTEN) steps.push(this.#stepTo(found, left));
     }
     return [...[...gone].map(([namespace, keys]) => removeMany(namespace, keys)), ...steps];

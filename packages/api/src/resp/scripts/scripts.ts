@@ -82,9 +82,9 @@ export class Scripts {
     return flaw === null ? this.remember(source) : new Failure(flaw);
   }
 
-  async carryOut(work: Work): Promise<Reply> {
+  async carryOut(work: Work, session: RedisSession): Promise<Reply> {
     await this.#ready();
-    return await this.#optimist.carryOut(work);
+    return await this.#optimist.carryOut(work, session);
   }
 
   /** Lua is loaded with the first script, so that members without scripts do not need it. */

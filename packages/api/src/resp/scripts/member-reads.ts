@@ -1,0 +1,84 @@
+/** Reads the data of a script from this member's state, and keeps it for the script's next run. */
+import {
+  count,
+  describe,
+  exists,
+  getMany,
+  type KvQuery,
+  type KvResult,
+  keys as keysFrom,
+} from 'seedraft/kv';
+import type { Door } from '../../door.ts';
+import { ask } from '../ask.ts';
+import { expectResult } from '../plan.ts';
+import { type Found, idOf, type Place, type ReadData } from './script-state.ts';
+import type { TimeLimit } from './time-limit.ts';
+
+const MAX_KEYS_PER_QUERY = 1000;
+
+export class MemberReads implements ReadData {
+  readonly found = new Map<string, Found>();
+  readonly answers = new Map<string, KvResult>();
+  readonly #door: Door;
+  readonly #limit: TimeLimit | undefined;
+
+  constructor(door: Door, limit?: TimeLimit) {
+    this.#door = door;
+    this.#limit = limit;
+  }
+
+  /** Ensures that this member's state is at least as new as this call. */
+  async refresh(): Promise<void> {
+    await ask(this.#door, { type: 'Query', mode: 'linearizable', query: count('') });
+  }
+
+  async readKeys(places: readonly Place[]): Promise<void> {
+    for (const namespace of new Set(places.map((place) => place.namespace))) {
+      const keys = places.filter((place) => place.namespace === namespace).map(({ key }) => key);
+      for (let at = 0; at < keys.length; at += MAX_KEYS_PER_QUERY) {
+        if (at > 0) this.#limit?.check();
+        await this.#readBatch(namespace, keys.slice(at, at + MAX_KEYS_PER_QUERY));
+      }
+    }
+  }
+
+  /** After a page of SCAN, reads ahead as many pages as were read before, to save runs. */
+  async readQuery(first: KvQuery): Promise<void> {
+    let query = first;
+    for (let ahead = this.answers.size; ; ahead -= 1) {
+      const result = await this.#ask(query);
+      this.answers.set(JSON.stringify(query), result);
+      if (ahead === 0 || query[0] !== 'keys' || result.status !== 'keys') return;
+      query = keysFrom(query[1], result.cursor, query[3]);
+      if (result.cursor === 0 || this.answers.has(JSON.stringify(query))) return;
+      this.#limit?.check();
+    }
+  }
+
+  async #readBatch(namespace: string, keys: readonly string[]): Promise<void> {
+    const { items } = expectResult(await this.#ask(getMany(namespace, keys)), 'items');
+    // These are absent or of another type. One query tells if all of them are absent.
+    const others = keys.filter((_, at) => items[at] === null);
+    const areAbsent =
+      others.length > 1 &&
+      expectResult(await this.#ask(exists(namespace, others)), 'counted').count === 0;
+
+    for (const [at, key] of keys.entries()) {
+      const item = items[at]!;
+      let known: Found['known'] = null;
+      if (item !== null) known = { type: 'value', revision: item.revision, expires: item.expires };
+      else if (!areAbsent) known = await this.#describe(namespace, key);
+      this.found.set(idOf({ namespace, key }), { namespace, key, known, item });
+    }
+  }
+
+  /** For keys that hold no plain value, or held none when the values were read. */
+  async #describe(namespace: string, key: string): Promise<Found['known']> {
+    const result = await this.#ask(describe(namespace, key));
+    return result.status !== 'described' || result.type === 'value' ? null : result;
+  }
+
+  #ask(query: KvQuery): Promise<KvResult> {
+    return ask(this.#door, { type: 'Query', mode: 'stale', query });
+  }
+}

@@ -1,0 +1,38 @@
+/** Ends a script that takes too long, that was killed, or whose client has left. */
+import { Failure } from '../reply.ts';
+
+/** For waiting and for all runs together. It leaves a second for the commit. */
+const MAX_MS = 4000;
+/**
+ * For a client that has closed the connection. Some send a script and do not wait for the reply,
+ * and others close only their own direction, which looks the same.
+ */
+const MAX_MS_AFTER_LEAVING = 1000;
+
+const REMEDY = 'nothing was changed. Name its keys in KEYS, or split the work over several calls.';
+
+export class TimeLimit {
+  readonly #began = performance.now();
+  /** A time of `performance.now()`. */
+  readonly until = this.#began + MAX_MS;
+  readonly #client: { readonly hasLeft: boolean };
+  #isKilled = false;
+
+  constructor(client: { readonly hasLeft: boolean }) {
+    this.#client = client;
+  }
+
+  kill(): void {
+    this.#isKilled = true;
+  }
+
+  /** Throws a Failure if the script must end. */
+  check(): void {
+    const now = performance.now();
+    if (this.#isKilled) throw new Failure('ERR Script killed by user with SCRIPT KILL...');
+    if (now >= this.until) throw new Failure(`ERR a script takes at most ${MAX_MS} ms: ${REMEDY}`);
+    if (this.#client.hasLeft && now - this.#began >= MAX_MS_AFTER_LEAVING) {
+      throw new Failure(`ERR the client closed the connection while its script ran: ${REMEDY}`);
+    }
+  }
+}
