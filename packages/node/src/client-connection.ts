@@ -8,6 +8,7 @@ import { CodecError } from 'seedraft/codec';
 import {
   type ClientRefusalCode,
   type ClientReply,
+  ClientWatches,
   type ReadMode,
   sentence,
 } from 'seedraft/replica';
@@ -41,16 +42,12 @@ const WRITES: readonly RequestFrame['request']['type'][] = [
   'Batch',
 ];
 
-interface Watching {
-  readonly cancel: () => void;
-}
-
 export class ClientConnection implements SocketOwner, Asker {
   readonly #context: ClientContext;
   readonly #socket: FrameSocket;
   readonly #cancelHello: Cancel;
   readonly #open = new Map<number, RequestFrame['request']['type']>();
-  readonly #watches = new Map<number, Watching>();
+  readonly #watches: ClientWatches;
   #backup: BackupStream | null = null;
   #role: ClientRole | 'none' = 'none';
   #token = '';
@@ -64,6 +61,14 @@ export class ClientConnection implements SocketOwner, Asker {
     const { limits, socketContext, clock } = context;
     this.#context = context;
     this.#socket = new FrameSocket(socket, this, socketContext);
+    this.#watches = new ClientWatches(
+      context.replica(),
+      {
+        event: (requestId, index, value) => this.#sendEvent(requestId, index, value),
+        reply: (requestId, reply) => this.#endWatch(requestId, reply),
+      },
+      limits.maxWatches,
+    );
     this.#cancelHello = clock.after(limits.handshake, () => {
       this.#refuse('BAD_FRAME', 'the client sent no hello in time');
     });
@@ -90,11 +95,6 @@ export class ClientConnection implements SocketOwner, Asker {
   /** Sends a frame that is the same for all clients. */
   tell(frame: Uint8Array): void {
     if (!this.#socket.isClosing) this.#deliver(frame);
-  }
-
-  /** A snapshot replaced the state, so changes were missed. */
-  loseWatches(): void {
-    for (const requestId of this.#watches.keys()) this.#endWatch(requestId, this.#lost());
   }
 
   answered(requestId: number, reply: ClientReply): void {
@@ -131,8 +131,7 @@ export class ClientConnection implements SocketOwner, Asker {
 
   onClosed(error: string): void {
     this.#cancelHello();
-    for (const { cancel } of this.#watches.values()) cancel();
-    this.#watches.clear();
+    this.#watches.close();
     this.#open.clear();
     this.#backup?.end();
     this.#context.closed(this);
@@ -148,8 +147,7 @@ export class ClientConnection implements SocketOwner, Asker {
         this.#onRequest(message);
         break;
       case 'cancel':
-        if (!this.#watches.has(message.requestId)) break;
-        this.#endWatch(message.requestId, { type: 'Ok', index: this.#index(), value: null });
+        this.#watches.cancel(message.requestId);
         break;
       case 'hello':
         if (this.#isWelcome) this.#refuse('BAD_FRAME', 'the client sent a second hello');
@@ -208,7 +206,7 @@ export class ClientConnection implements SocketOwner, Asker {
     }
     if (request.type === 'Status') this.#tellOf(requestId, this.#context.status());
     else if (request.type === 'Entries') this.#tellOf(requestId, this.#context.entries(request));
-    else if (request.type === 'Watch') this.#beginWatch(requestId, request.query);
+    else if (request.type === 'Watch') this.#watches.begin(requestId, request.query);
     else if (request.type === 'Backup') this.#beginBackup(requestId, request.mode);
     else if (this.#isForLeader(request.type)) {
       this.#reply(requestId, this.#refused('NOT_LEADER'));
@@ -229,27 +227,12 @@ export class ClientConnection implements SocketOwner, Asker {
   #refusalOf(type: RequestFrame['request']['type']): ClientRefusalCode | null {
     if (this.#role === 'none' || !mayAsk(this.#role, type)) return 'UNAUTHORIZED';
     if (this.#isDraining) return 'NOT_READY';
-    if (this.#open.size >= this.#context.limits.credits) return 'OVERLOADED';
-    const tooMany = this.#watches.size >= this.#context.limits.maxWatches;
-    return type === 'Watch' && tooMany ? 'OVERLOADED' : null;
+    return this.#open.size >= this.#context.limits.credits ? 'OVERLOADED' : null;
   }
 
   /** Answers with data of this member alone. */
   #tellOf(requestId: number, value: unknown): void {
-    this.#reply(requestId, { type: 'Ok', index: this.#index(), value });
-  }
-
-  #beginWatch(requestId: number, query: unknown): void {
-    const index = this.#index();
-    const cancel = this.#context.watch(query, (at, change) =>
-      this.#onChange(requestId, at, change),
-    );
-    if (cancel === null) {
-      this.#reply(requestId, this.#refused('BAD_REQUEST'));
-      return;
-    }
-    this.#watches.set(requestId, { cancel });
-    this.#send({ type: 'event', requestId, index, value: null });
+    this.#reply(requestId, { type: 'Ok', index: this.#context.replica().appliedIndex, value });
   }
 
   #beginBackup(requestId: number, mode: ReadMode): void {
@@ -276,34 +259,22 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   /** Called while an entry is applied, so it must not throw. */
-  #onChange(requestId: number, index: number, value: unknown): void {
-    if (this.#socket.isClosing) return;
-    if (this.#socket.backlog > this.#context.limits.clientQueueBytes / 2) {
-      this.#endWatch(requestId, this.#lost());
-      return;
-    }
+  #sendEvent(requestId: number, index: number, value: unknown): ClientRefusalCode | null {
+    if (this.#socket.isClosing) return null;
+    if (this.#socket.backlog > this.#context.limits.clientQueueBytes / 2) return 'WATCH_LOST';
     const frame = encodeOrNull({ type: 'event', requestId, index, value });
-    if (frame === null) this.#endWatch(requestId, this.#refused('MACHINE_ERROR'));
-    else this.#deliver(frame);
+    if (frame === null) return 'MACHINE_ERROR';
+    this.#deliver(frame);
+    return null;
   }
 
   #endWatch(requestId: number, reply: ClientReply): void {
-    this.#watches.get(requestId)?.cancel();
-    this.#watches.delete(requestId);
     this.#reply(requestId, reply);
     if (this.#isDraining) this.#endIfDrained();
   }
 
-  #lost(): ClientReply {
-    return this.#refused('WATCH_LOST');
-  }
-
   #refused(code: ClientRefusalCode): ClientReply {
     return { type: 'Refused', code, leader: this.#context.leader() };
-  }
-
-  #index(): number {
-    return this.#context.appliedIndex();
   }
 
   // -------------------------------------------------------------------------------------------------------------------- answers

@@ -1,7 +1,7 @@
 /** All client connections of a member. Their number is limited, separately for those before and after the hello. */
 import type { Socket } from 'node:net';
 import type { Entry, MemberId } from 'seedraft/core';
-import type { AskedRequest } from 'seedraft/replica';
+import type { AskedRequest, Replica } from 'seedraft/replica';
 import { encodeClient } from 'seedraft/wire';
 import { ClientConnection } from './client-connection.ts';
 import type { HostClock } from './clock.ts';
@@ -28,14 +28,12 @@ export interface ClientContext {
   hearsLeader(): boolean;
   clientAddressOf(id: MemberId): string;
   clientAddresses(): readonly string[];
-  appliedIndex(): number;
+  replica(): Replica;
   status(): unknown;
   /** Explains why no leader can be elected yet; null: nothing prevents it. */
   whyNoLeader(): string | null;
   /** Entries of the log, as many as fit into one answer. */
   entries(range: { readonly from: number; readonly to: number }): readonly Entry[];
-  /** Null if the state machine does not know this watch. */
-  watch(query: unknown, notify: Notify): (() => void) | null;
   ask(request: AskedRequest['request'], asker: Asker, tag: number): void;
   beginBackup(): boolean;
   endBackup(): void;
@@ -125,10 +123,6 @@ export class ClientConnections {
     const addresses = this.#context.clientAddresses();
     const frame = encodeClient({ type: 'cluster', leader, leaderAddress, addresses });
     for (const connection of this.#welcome) connection.tell(frame);
-  }
-
-  onRestored(): void {
-    for (const connection of this.#welcome) connection.loseWatches();
   }
 
   /** Resolves when the last connection is closed. */

@@ -38,8 +38,6 @@ export interface ReplicaDriverHost {
   onLeader(): void;
   /** Called with each role that the member takes, even if it has lost it by the end of the turn. */
   onRole(role: MemberRole): void;
-  /** The state was replaced, so watchers hear of no more changes. */
-  onRestored(): void;
   /** The replica threw an error, and must not be used any more. */
   onDeath(thrown: unknown): void;
 }
@@ -334,11 +332,6 @@ export class ReplicaDriver implements Transport, Tracer {
 
   onRestore(): void {
     this.#isConfigurationNew = true;
-    this.#host.onRestored();
-  }
-
-  onReset(): void {
-    this.#host.onRestored();
   }
 
   clientAddresses(): string[] {

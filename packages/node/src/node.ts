@@ -88,7 +88,6 @@ export class Member implements RunningNode {
   readonly #upkeep: Upkeep;
   readonly #startedAt: number;
   readonly #seed: readonly [number, number, number, number];
-  readonly #localWatches = new Set<() => void>();
   readonly #changeListeners = new Set<(role: MemberStatus['role']) => void>();
   /** Authenticated members that have refused this one permanently. */
   readonly #refusedBy = new Map<MemberId, PeerRefusal>();
@@ -204,11 +203,10 @@ export class Member implements RunningNode {
         this.#driver.replica.raft.status().electionElapsed < 2 * settings.raft.heartbeatInterval,
       clientAddressOf: (id) => this.#driver.clientAddressOf(id),
       clientAddresses: () => this.#driver.clientAddresses(),
-      appliedIndex: () => this.#driver.replica.appliedIndex,
+      replica: () => this.#driver.replica,
       status: () => this.status(),
       whyNoLeader: () => this.#founding() ?? this.#resources.whyFull(),
       entries: (range) => entriesOf(this.#driver.replica.raft.log, range),
-      watch: (query, notify) => this.#watchMachine(query, notify),
       ask: (request, asker, tag) => this.#driver.request(request, asker, tag),
     });
   }
@@ -262,7 +260,6 @@ export class Member implements RunningNode {
         },
         onRole: (role) => this.#tellChange(role),
         onLeader: () => this.#clients.tellNews(),
-        onRestored: () => this.#onRestored(),
         onDeath: (thrown) => this.fail(endingOf(thrown), thrown),
       },
     });
@@ -363,13 +360,8 @@ export class Member implements RunningNode {
   }
 
   watch(query: unknown, notify: Notify, onLost: () => void): (() => void) | null {
-    const cancel = this.#watchMachine(query, notify);
-    if (cancel === null) return null;
-    this.#localWatches.add(onLost);
-    return () => {
-      this.#localWatches.delete(onLost);
-      cancel();
-    };
+    const { watches } = this.#driver.replica;
+    return watches.begin(query, { onChange: notify, onLost })?.cancel ?? null;
   }
 
   onChange(notify: (role: MemberStatus['role']) => void): () => void {
@@ -383,21 +375,6 @@ export class Member implements RunningNode {
 
   reloadTls(material: { readonly peers?: TlsMaterial; readonly clients?: TlsMaterial }): void {
     this.#environment.settings.credentials.replace(material);
-  }
-
-  #watchMachine(query: unknown, notify: Notify): (() => void) | null {
-    try {
-      return this.#machine.watch?.(query, notify) ?? null;
-    } catch {
-      return null;
-    }
-  }
-
-  #onRestored(): void {
-    this.#clients.onRestored();
-    const lost = [...this.#localWatches];
-    this.#localWatches.clear();
-    for (const onLost of lost) onLost();
   }
 
   /** Describes entries that were durable here and are missing until the cluster sends them. */
@@ -509,7 +486,7 @@ export class Member implements RunningNode {
     this.#peers.stop();
     for (const { atEnd, resolve } of this.#unanswered.values()) resolve(atEnd);
     this.#unanswered.clear();
-    this.#onRestored();
+    this.#driver.replica.watches.loseAll();
   }
 
   /** Resolves when `work` has ended, or after `ms`. */

@@ -9,6 +9,7 @@ export {
   type CapturedState,
   type CaptureRequest,
 } from './capture.ts';
+export { ClientWatches } from './client-watches.ts';
 export { ClusterTime } from './cluster-time.ts';
 export { describeCommand } from './describe.ts';
 export { BATCH, CLOSE_SESSION, COMMAND, decodeEnvelope, OPEN_SESSION, TICK } from './envelope.ts';

@@ -45,6 +45,7 @@ import { Snapshots } from './snapshots.ts';
 import { ReplicatedState } from './state.ts';
 import { type RowsPolicy, StateOnDisk } from './state-on-disk.ts';
 import { rowsUnreadable, stoppedBefore, writeFailed } from './stopped.ts';
+import type { Watches } from './watches.ts';
 
 export interface RowsOptions extends Partial<RowsPolicy> {
   readonly store: RowStore;
@@ -137,6 +138,11 @@ export class Replica {
   /** Index of the last entry that the state machine has applied. */
   get appliedIndex(): number {
     return this.#state.index;
+  }
+
+  /** Watches of the state machine. They are no inputs: they begin and end at once. */
+  get watches(): Watches {
+    return this.#state.watches;
   }
 
   /** The cluster's feature level at appliedIndex. A feature of level N may be used only while this is at least N (levels.ts). */

@@ -384,6 +384,7 @@ export class Snapshots {
     const { tracer, state } = this.#member;
     this.#reading = null;
     this.#hasLoaded = true;
+    state.watches.loseAll();
     tracer?.onRestore?.(snapshot, state.digest());
   }
 

@@ -31,6 +31,7 @@ import {
 } from './snapshot-stream.ts';
 import type { StateOnDisk } from './state-on-disk.ts';
 import { MachineError, MemberStopped } from './stopped.ts';
+import { Watches } from './watches.ts';
 
 /** The outcome of an entry: a result for the client, or a refusal without any effect. */
 export type Outcome =
@@ -49,6 +50,7 @@ const hash = new Hash64();
 export class ReplicatedState {
   readonly sessions = new Sessions();
   readonly time: ClusterTime;
+  readonly watches: Watches;
   /** Null: the state is in memory. */
   readonly disk: StateOnDisk | null;
   readonly #machine: StateMachine;
@@ -59,6 +61,8 @@ export class ReplicatedState {
   /** Index of the last applied entry, and its term. */
   index: Index = 0;
   term: Term = 0;
+  /** The last entry that has begun to change the state. On disk it may still wait for rows. */
+  startedIndex: Index = 0;
   /** The configuration in force at `index`, which a snapshot must contain; the log may already hold a later one. */
   configuration: Configuration;
   configurationIndex: Index = 0;
@@ -83,6 +87,7 @@ export class ReplicatedState {
     this.disk = disk;
     if (disk !== null) this.sessions.recordChanges();
     this.#machine = machine;
+    this.watches = new Watches(machine, this);
     this.#highestLevel = highestLevel;
     this.time = time;
     this.configuration = configuration;
@@ -146,6 +151,7 @@ export class ReplicatedState {
    */
   apply(entry: Entry, at: number, leading: boolean): Outcome | null {
     let outcome: Outcome | null = NOTHING;
+    this.startedIndex = entry.index;
     if (entry.kind === 'command') {
       const envelope = decodeEnvelope(entry, this.#highestLevel);
       if (this.disk !== null) this.#begun ??= { results: [], digest: this.digest() };
@@ -256,6 +262,8 @@ export class ReplicatedState {
     this.#machine.disk!.restorer();
     this.#restoreHead(this.place, { kind: HEADER, value: [1, 0] }, at);
     this.#begun = null;
+    this.startedIndex = this.index;
+    this.watches.loseAll();
     this.#tracer?.onReset?.();
   }
 
@@ -316,6 +324,7 @@ export class ReplicatedState {
 
   #settle(snapshot: SnapshotMetadata): void {
     this.index = snapshot.lastIncludedIndex;
+    this.startedIndex = this.index;
     this.term = snapshot.lastIncludedTerm;
     this.configuration = snapshot.configuration;
     this.configurationIndex = snapshot.configurationIndex;

@@ -34,7 +34,10 @@ export class NodeHandle implements RunningNode {
   readonly clusterId: string;
   /** Resolves when the member has stopped, with the code and the reason. The code after `stop()` is STOPPED. */
   readonly stopped: RunningNode['stopped'];
-  /** The state machine of this member, for reading. Only commands may change it. */
+  /**
+   * The state machine of this member, for reading. Only commands may change it. With the state on
+   * disk it may show a part of a batch, which `query` never does.
+   */
   readonly stateMachine: StateMachine;
   /** Addresses of the ports for other protocols, `host:port` by protocol. */
   readonly apis: Apis['addresses'];

@@ -246,6 +246,14 @@ export function anyCommand(stream: Stream, bytes: number): KvCommand {
   return ['transact', [], [...clear, ...some.list(10, step)]];
 }
 
+/** A scan stands among the commands: on disk the entry is half applied while it waits for rows. */
+export function anyBatch(stream: Stream, bytes: number): KvCommand[] {
+  const some = new Some(stream, bytes);
+  const step = (): Step => some.of(some.of([VALUES, VALUES, ANY_TYPE]).writes)(some);
+  const scan = kv.scan(some.namespace, '', some.limit);
+  return [step(), ...some.list(2, step), scan, ...some.list(2, step)];
+}
+
 /** Reads a value as often as an answer can hold it, or once more. */
 function atTheLimit(some: Some): KvCommand {
   const { namespace, key, text } = some;

@@ -14,6 +14,7 @@ import type { Process } from '../engine/process.ts';
 import { type Completion, markOf } from '../engine/tally.ts';
 import { type ClientOperation, Violation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
+import type { ChangesByIndex } from '../properties/watch-oracle.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Stream } from '../time/random.ts';
 import type { Client } from './client.ts';
@@ -31,8 +32,9 @@ const ABSENCE = 12;
 /** In ms, as in the production client. Newcomers close unused connections sooner. */
 const IDLE = 30_000;
 
-/** Share (ppm) of a watcher's operations with which it ends its watch. */
-const WATCH_ENDS = 50_000;
+/** Shares (ppm) of a watcher's operations with which it ends a watch, and adds one. */
+const WATCH_ENDS = 150_000;
+const WATCH_ADDED = 30_000;
 
 /** Bytes that an entry has at most in addition to the input of its operation. */
 const ENVELOPE = 150;
@@ -43,6 +45,7 @@ interface Nature {
   readonly isVisitor: boolean;
   readonly isStranger: boolean;
   readonly isNewcomer: boolean;
+  readonly isSticky: boolean;
 }
 
 export class Clients extends Invocations implements ClientsDoor {
@@ -59,7 +62,7 @@ export class Clients extends Invocations implements ClientsDoor {
     const { kind, clients, rate } = world.plan.workload;
     super(world, subject, clients);
     this.#world = world;
-    this.#watches = new Watches(subject.watched);
+    this.#watches = new Watches();
     world.network.onClientLoss = (message, loss) =>
       this.#lost(message as Submission | Submitted, loss);
     const active = kind !== 'none' && rate > 0;
@@ -83,9 +86,10 @@ export class Clients extends Invocations implements ClientsDoor {
     // The first is not, or in some runs nobody would be served.
     const isStranger = owner > 0 && drawn('client.stranger', owner, plan.workload.strangers ?? 0);
     const isNewcomer = owner > 0 && drawn('client.newcomer', owner, plan.workload.newcomers ?? 0);
-    const canWatch = index === owner && this.subject.watched !== undefined;
+    const isSticky = drawn('client.sticky', owner, plan.workload.sticky ?? 0);
+    const canWatch = index === owner && this.subject.canWatch === true;
     const isWatcher = canWatch && drawn('client.watcher', index, plan.workload.watchers ?? 0);
-    const nature = { hasSession, isVisitor, isStranger, isNewcomer };
+    const nature = { hasSession, isVisitor, isStranger, isNewcomer, isSticky };
     const driver =
       this.#clients[owner]?.driver ??
       new ClientDriver(this.#world, index, this.#manner(index, core, nature));
@@ -108,7 +112,7 @@ export class Clients extends Invocations implements ClientsDoor {
   }
 
   #manner(index: number, core: readonly MemberId[] | null, nature: Nature): Manner {
-    const { hasSession, isVisitor, isStranger, isNewcomer } = nature;
+    const { hasSession, isVisitor, isStranger, isNewcomer, isSticky } = nature;
     const { plan } = this.#world;
     const { timeout, sessionTimeout, duplicates } = plan.workload;
     const members = plan.members.map((_, place) => place + 1);
@@ -118,9 +122,17 @@ export class Clients extends Invocations implements ClientsDoor {
       const timeouts = { silence: Math.ceil(timeout / 1000), search: Infinity };
       const own = isVisitor ? longest : ofSession;
       const session = hasSession ? own : null;
-      const given = isNewcomer ? [members[index % members.length]!] : members;
+      const given = isNewcomer || isSticky ? [members[index % members.length]!] : members;
       const idle = isNewcomer ? longest : IDLE;
-      return { members: given, ...timeouts, idle, sessionTimeout: session, duplicates, isStranger };
+      return {
+        members: given,
+        ...timeouts,
+        idle,
+        sessionTimeout: session,
+        duplicates,
+        isStranger,
+        isSticky,
+      };
     }
     return {
       // The others are silent.
@@ -133,6 +145,7 @@ export class Clients extends Invocations implements ClientsDoor {
       idle: IDLE,
       duplicates: 0,
       isStranger,
+      isSticky,
     };
   }
 
@@ -155,12 +168,15 @@ export class Clients extends Invocations implements ClientsDoor {
   }
 
   #watch({ index, driver }: Client, watching: Stream): void {
-    if (!driver.isWatching) driver.watch(this.#watches.begin(index), this.#patience);
-    else if (watching.chance(WATCH_ENDS)) driver.endWatch();
+    if (driver.watches > 0 && watching.chance(WATCH_ENDS)) driver.endWatch();
+    if (driver.watches > 0 && !watching.chance(WATCH_ADDED)) return;
+    const { ask, onSettled } = this.#watches.begin(index, watching);
+    driver.watch(ask, this.#patience, onSettled);
   }
 
-  onEnd(): void {
-    this.#watches.judge(this.operations);
+  /** `changes`: what each entry has changed, by its index. */
+  judgeWatches(changes: ChangesByIndex): void {
+    this.#watches.judge(changes);
   }
 
   answered(index: number, submitted: Submitted): void {

@@ -4,7 +4,12 @@
  */
 
 import type { Index, MemberId, Raft } from 'seedraft/core';
-import type { ClientReply, ClientRequest, Replica, StateMachine } from 'seedraft/replica';
+import {
+  type ClientReply,
+  type ClientRequest,
+  ClientWatches,
+  type Replica,
+} from 'seedraft/replica';
 import {
   type Cancel,
   type ClusterNews,
@@ -75,11 +80,19 @@ interface Accepting {
   readonly epoch: number;
   readonly raft: Raft | null;
   readonly replica: Replica | null;
-  readonly machine: StateMachine | null;
 }
 
 /** By the member's id and epoch: usually more than a client needs, sometimes so few that it has to wait. */
 const CREDITS = [1, 2, 64, 64, 64, 64, 64, 64];
+
+/** Of one connection. Some clients begin more, and are refused. */
+const MAX_WATCHES = 1;
+
+/** The watches of a connection, and the requests that began them, by their ids. */
+interface Watching {
+  readonly watches: ClientWatches;
+  readonly submissions: Map<number, Submission>;
+}
 
 export const CLUSTER = 'simulated';
 
@@ -89,8 +102,7 @@ export class Reception {
   readonly #tell: (submitted: Submitted) => void;
   /** The hello of each connection since the member started. */
   #hellos: Submission[] = [];
-  /** With the function that ends each. */
-  readonly #watches = new Map<Submission, () => void>();
+  readonly #watches = new Map<Connection, Watching>();
   #leader: MemberId = 0;
   #configurationIndex: Index = 0;
 
@@ -106,9 +118,9 @@ export class Reception {
     if (request.type === 'hello') this.#reply(submission, this.#greet(submission, request));
     else if (connection.epoch !== this.#member.epoch) this.#reply(submission, { type: 'reset' });
     else if (request.type === 'Status') this.#reply(submission, this.#status());
-    else if (request.type === 'Watch') this.#watch(submission, request.query);
-    else if (request.type === 'cancel') this.#cancel(connection, request.requestId);
-    else return false;
+    else if (request.type === 'Watch') this.#watch(connection, submission, request.query);
+    else if (request.type !== 'cancel') return false;
+    else this.#watches.get(connection)?.watches.cancel(request.requestId);
     return true;
   }
 
@@ -132,36 +144,25 @@ export class Reception {
     return { type: 'Ok', index: lastApplied, value };
   }
 
-  #watch(submission: Submission, query: unknown): void {
-    const { replica, machine } = this.#member;
-    const { requestId, connection } = submission;
-    const send = (index: Index, value: unknown): void => {
-      if (connection!.isBroken) this.#forget(submission);
-      else this.#reply(submission, { type: 'event', requestId, index, value });
+  #watch(connection: Connection, submission: Submission, query: unknown): void {
+    const { watches, submissions } = this.#watches.get(connection) ?? this.#watching(connection);
+    submissions.set(submission.requestId, submission);
+    watches.begin(submission.requestId, query);
+  }
+
+  #watching(connection: Connection): Watching {
+    const submissions = new Map<number, Submission>();
+    const send = (requestId: number, frame: Submitted['reply']): null => {
+      if (connection.isBroken) watches.close();
+      else this.#reply(submissions.get(requestId)!, frame);
+      return null;
     };
-    this.#watches.set(submission, machine!.watch!(query, send)!);
-    send(replica!.appliedIndex, null);
-  }
+    const event = (requestId: number, index: Index, value: unknown): null =>
+      send(requestId, { type: 'event', requestId, index, value });
+    const watches = new ClientWatches(this.#member.replica!, { event, reply: send }, MAX_WATCHES);
 
-  #cancel(connection: Connection, requestId: number): void {
-    for (const watch of this.#watches.keys()) {
-      if (watch.connection !== connection || watch.requestId !== requestId) continue;
-      this.#forget(watch);
-      this.#reply(watch, { type: 'Ok', index: this.#member.replica!.appliedIndex, value: null });
-    }
-  }
-
-  /** A snapshot has replaced the state, so nobody knows which changes there were. */
-  loseWatches(): void {
-    for (const watch of this.#watches.keys()) {
-      this.#forget(watch);
-      this.#reply(watch, { type: 'Refused', code: 'WATCH_LOST', leader: this.#leader });
-    }
-  }
-
-  #forget(watch: Submission): void {
-    this.#watches.get(watch)?.();
-    this.#watches.delete(watch);
+    this.#watches.set(connection, { watches, submissions });
+    return { watches, submissions };
   }
 
   /** Tells all clients about another leader or configuration. */

@@ -74,6 +74,8 @@ export interface Manner {
   readonly idle: number;
   /** It belongs to another cluster. */
   readonly isStranger: boolean;
+  /** It hears of no other member than the one that it was given, as clients of other protocols. */
+  readonly isSticky: boolean;
 }
 
 interface Asked {
@@ -95,7 +97,8 @@ export class ClientDriver implements Port {
   readonly #connections = new Map<number, Connection>();
   #dialed: number[] = [];
   readonly #asked = new Set<Asked>();
-  #watch: Call | null = null;
+  /** Oldest first. */
+  readonly #watches = new Set<Call>();
   /** Watches that have not been answered at all, and so take a credit. */
   readonly #starting = new Set<Submission>();
   /** Writes whose caller gave up, by the request that they were part of. */
@@ -178,18 +181,25 @@ export class ClientDriver implements Port {
     this.#engine.ask(this.#now, call);
   }
 
-  get isWatching(): boolean {
-    return this.#watch?.open === true;
+  /** Number of open watches. */
+  get watches(): number {
+    return this.#watches.size;
   }
 
   /** `within`: ms until its first event. */
-  watch(ask: Ask, within: number): void {
-    this.#watch = new Call(ask, this.#now + within, () => {});
-    this.#engine.ask(this.#now, this.#watch);
+  watch(ask: Ask, within: number, onSettled: (outcome: Outcome) => void): void {
+    const call = new Call(ask, this.#now + within, (outcome) => {
+      this.#watches.delete(call);
+      onSettled(outcome);
+    });
+    this.#watches.add(call);
+    this.#engine.ask(this.#now, call);
   }
 
+  /** Ends the oldest watch. */
   endWatch(): void {
-    this.#engine.abort(this.#watch!);
+    const [oldest] = this.#watches;
+    this.#engine.abort(oldest!);
   }
 
   /** No operation will follow. */
@@ -224,7 +234,8 @@ export class ClientDriver implements Port {
     this.turn();
   }
 
-  answered({ submission, reply }: Submitted): void {
+  answered({ submission, reply: sent }: Submitted): void {
+    const reply = this.#manner.isSticky ? withoutOthers(sent, submission) : sent;
     const { connection, request, requestId, isDoubled } = submission;
     if (submission.isMalformed) judgeCareless(submission, reply);
     if (connection === null || connection.isBroken) return;
@@ -303,8 +314,7 @@ export class ClientDriver implements Port {
   #waiting(): Call[] {
     const calls: Call[] = [];
     for (const { call } of this.#asked) calls.push(call);
-    const watch = this.#watch;
-    if (watch?.open && !watch.unit?.connection) calls.push(watch);
+    for (const watch of this.#watches) if (!watch.unit?.connection) calls.push(watch);
     return calls;
   }
 
@@ -447,6 +457,15 @@ export class ClientDriver implements Port {
     const { duplicates } = this.#manner;
     return duplicates > 0 && this.#choice.chance(duplicates);
   }
+}
+
+/** Removes all that would lead a client to another member. */
+function withoutOthers(reply: Submitted['reply'], { request }: Submission): Submitted['reply'] {
+  if (reply.type === 'welcome') return { ...reply, leader: 0, leaderAddress: '' };
+  if (reply.type === 'cluster') return { ...reply, leader: 0, leaderAddress: '', addresses: [] };
+  if (reply.type === 'Refused') return { ...reply, leader: 0 };
+  if (reply.type !== 'Ok' || request.type !== 'Status') return reply;
+  return { ...reply, value: { configuration: { members: [] } } satisfies Status };
 }
 
 /** As a member sends it. */

@@ -25,6 +25,7 @@ import { type HistoryVerdict, judgeHistory } from '../properties/history.ts';
 import type { Randomness, Stream } from '../time/random.ts';
 import {
   ANSWER_BYTES,
+  anyBatch,
   anyCommand,
   anyQuery,
   bytesOfItem,
@@ -74,8 +75,8 @@ export interface Subject {
   readsBack(operations: readonly Invocation[]): ReadonlyMap<string, Intent>;
   /** The index at which each write with an unknown outcome outside a session took effect, by id; without an entry it had no effect. */
   claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): ReadonlyMap<number, number>;
-  /** The query that watches all keys that clients put; absent: they cannot watch. */
-  readonly watched?: unknown;
+  /** Whether clients can watch keys. */
+  readonly canWatch?: boolean;
   /** Whether inputs in the history contain the cluster time at which the operation took effect. */
   readonly timed: boolean;
 }
@@ -100,7 +101,7 @@ export const kvSubject: Subject = {
   machine: () => new KvMachine(),
   judge: (history, blackBox) => judgeHistory(history, { blackBox }),
   timed: false,
-  watched: ['watch', NAMESPACE, ''],
+  canWatch: true,
   client: (plan, randomness, index, traits) => new KvWorkload(plan, randomness, index, traits),
   askFor,
   outputOf: ({ f }, answer) => outputOf(f, answer),
@@ -236,6 +237,10 @@ class KvWorkload implements ClientWorkload {
       const command = malformedCommand(this.#other);
       return { ...write('malformed', { command }), isJudged: false };
     }
+    if (this.#other.chance(150_000)) {
+      const commands = anyBatch(this.#other, valueBytes);
+      return { ...write('any batch', { commands }), isJudged: false };
+    }
     if (this.#other.chance(700_000)) {
       const command = anyCommand(this.#other, valueBytes);
       return { ...write('any', { command }), isJudged: false };
@@ -304,6 +309,7 @@ function strange(f: string, answer: unknown): Violation {
 
 function askFor(intent: Intent): OperationAsk {
   const input = intent.input as Input;
+  if (input.commands !== undefined) return { type: 'batch', commands: input.commands };
   if ('command' in input || 'query' in input) {
     if (!intent.readOnly) return { type: 'command', command: input.command, apart: null };
     return { type: 'query', mode: intent.mode as ReadMode, query: input.query };
@@ -327,6 +333,7 @@ interface Input {
   readonly ttl: number;
   readonly by: number;
   readonly command?: unknown;
+  readonly commands?: readonly KvCommand[];
   readonly query?: KvQuery;
 }
 
@@ -353,9 +360,9 @@ function commandFor(f: string, input: Input): KvCommand {
 function outputOf(f: string, answer: unknown): unknown {
   if (f === 'any' || f === 'malformed') return judgedByForm(f, answer as KvResult);
   if (f === 'status') return null;
-  if (f === 'batch') {
+  if (f === 'batch' || f === 'any batch') {
     if (!Array.isArray(answer)) throw strange(f, answer);
-    for (const one of answer) outputOf('put', one);
+    for (const one of answer) outputOf(f === 'batch' ? 'put' : 'any', one);
     return null;
   }
   if (typeof answer !== 'object' || answer === null || !('status' in answer)) {

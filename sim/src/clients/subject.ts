@@ -40,6 +40,6 @@ export function subjectOf(
     machine: strange,
     outputOf: (_, answer) => answer,
     judge: null,
-    watched: undefined,
+    canWatch: false,
   };
 }

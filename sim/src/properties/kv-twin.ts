@@ -4,7 +4,6 @@
  */
 import { utf8Encode } from 'seedraft/codec';
 import type {
-  KvChange,
   KvChangeKind,
   KvCommand,
   KvExpectation,
@@ -15,6 +14,7 @@ import type {
   KvValue,
 } from 'seedraft/kv';
 import { ringAfter } from './ring-twin.ts';
+import type { Change } from './watch-oracle.ts';
 
 interface Cell {
   readonly namespace: string;
@@ -83,7 +83,7 @@ const isOther = (cell: Cell | undefined, type: KvType): boolean =>
 export class Twin {
   readonly cells = new Map<string, Cell>();
   /** What watchers must hear. Whoever reads it empties it. */
-  readonly changes: Pick<KvChange, 'kind' | 'namespace' | 'key' | 'item'>[] = [];
+  readonly changes: Change[] = [];
 
   /** `told`: the machine's answer, without reasons. */
   apply(command: KvCommand, index: number, time: number, told: KvResult = MISSING): KvResult {
@@ -165,7 +165,8 @@ export class Twin {
   #cas([, , , expected, value, options]: Named<'cas'>, turn: Turn): KvResult {
     const { spot, cell, index, time } = turn;
     if (!holds(cell, expected)) {
-      this.changes.push({ kind: 'conflict', ...spot, item: cell ? item(cell) : null });
+      const found = cell ? item(cell) : null;
+      this.changes.push({ kind: 'conflict', ...spot, item: found, previous: found, wanted: value });
       return conflict(cell);
     }
     if (isOther(cell, 'value')) return WRONG_TYPE;
@@ -327,14 +328,18 @@ export class Twin {
   }
 
   #set(cell: Cell, kind: KvChangeKind): void {
+    const { namespace, key } = cell;
+    const old = this.#at(cell);
     this.cells.set(nameOf(cell), cell);
-    this.changes.push({ kind, namespace: cell.namespace, key: cell.key, item: item(cell) });
+    this.changes.push({ kind, namespace, key, item: item(cell), previous: old ? item(old) : null });
   }
 
   /** False: it was not there. */
   #remove({ namespace, key }: Spot, kind: KvChangeKind): boolean {
-    if (!this.cells.delete(nameOf({ namespace, key }))) return false;
-    this.changes.push({ kind, namespace, key, item: null });
+    const old = this.#at({ namespace, key });
+    if (old === undefined) return false;
+    this.cells.delete(nameOf(old));
+    this.changes.push({ kind, namespace, key, item: null, previous: item(old) });
     return true;
   }
 }

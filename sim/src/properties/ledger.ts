@@ -29,6 +29,7 @@ import { type Decision, Promises, strangersCounted } from './promises.ts';
 import { incomingVoters, isQuorum } from './quorum.ts';
 import type { Step } from './rule.ts';
 import { type ConfigurationAt, configurationOf, LogShadow, MemberShadow } from './shadow.ts';
+import type { Change } from './watch-oracle.ts';
 
 /** An entry when it was first appended to any log, with the term of the previous entry. */
 export interface Recorded {
@@ -84,6 +85,8 @@ export class Ledger {
   acknowledged: Index = 0;
   /** Digests of the state machine by applied index, as first reported. */
   readonly digests: ({ readonly digest: Digest; readonly by: MemberId } | undefined)[] = [];
+  /** What each entry has changed in the key-value store, as its twin says (S28). */
+  readonly changes: (readonly Change[] | undefined)[] = [];
   /** Bytes of the largest command so far. */
   largestEntry = 0;
   /** Outcomes of commands in sessions by index, as first reported. */

@@ -28,7 +28,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     id: 'S23',
     name: 'Answers are true',
     definition:
-      'A forwarded command is appended once, or not at all if it was rejected, a member to which leadership was transferred leads, a change of members does what was asked and is answered once its last configuration is committed, a valid change or transfer is not refused as impossible, and an impossible change is refused, the feature level is not answered as raised while a member holds it back, a malformed request is refused, a small command is not refused as too large, no read waits for another member for longer than two election timeouts, no request waits at a member that knows no leader, and a watch misses no change.',
+      "A forwarded command is appended once, or not at all if it was rejected, a member to which leadership was transferred leads, a change of members does what was asked and is answered once its last configuration is committed, a valid change or transfer is not refused as impossible, and an impossible change is refused, the feature level is not answered as raised while a member holds it back, a malformed request is refused, a small command is not refused as too large, no read waits for another member for longer than two election timeouts, no request waits at a member that knows no leader, and a client's watch hears every change after its first event.",
     antecedent:
       'forwarded commands rejected, transfers of leadership and changes of members answered as done',
     catches: [

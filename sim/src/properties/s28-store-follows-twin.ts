@@ -1,84 +1,93 @@
 /**
  * S28, the key-value store answers like its twin. Members that make the same mistake agree with each other, and the models of linearizability know only
- * a few commands. So where clients send any command, the log is also applied to a slow and obvious store. Counted: commands that were compared.
+ * a few commands. So where clients send any command or watch, the log is also applied to a slow and obvious store. Counted: commands that were compared.
  */
 import type { Entry, Index } from 'seedraft/core';
-import { type KvChange, type KvCommand, KvMachine, type KvResult } from 'seedraft/kv';
+import { type KvChange, type KvCommand, KvMachine, type KvResult, type KvWatch } from 'seedraft/kv';
 import { BATCH, COMMAND, decodeEnvelope } from 'seedraft/replica';
 import { Twin, withoutReasons } from './kv-twin.ts';
 import { put } from './ledger.ts';
-import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
+import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import { isEqual } from './s18-exactly-once.ts';
 import type { MemberShadow } from './shadow.ts';
+import { anyWatch, brief, mistakeOfWatch } from './watch-oracle.ts';
 
-type Change = Twin['changes'][number];
+/** A watch within a member's process, with what it has heard of the present entry. */
+interface LocalWatch {
+  readonly query: KvWatch;
+  readonly index: Index;
+  readonly heard: KvChange[];
+  cancel(): void;
+}
 
-const WATCHED = { namespace: 'any', prefix: 'a' };
+/** Watches of one member. Each new one replaces the oldest. */
+const MAX_WATCHES = 4;
 
 export class StoreFollowsTwin extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S28',
     name: 'The store answers like its twin',
     definition:
-      'The built-in key-value store answers every command, and tells its watchers of every change, as a slow and obvious store does.',
+      'The built-in key-value store answers every command, as a slow and obvious store does, and a watch hears every change after its index.',
     antecedent: 'commands compared with the twin, in workloads with any command',
-    catches: ['RING-REVISION'],
+    catches: ['RING-REVISION', 'TORN-WATCH'],
   };
   readonly #twin = new Twin();
   #applied: Index = 0;
-  /** By index: what watchers must hear. */
-  readonly #changes: (readonly Change[] | undefined)[] = [];
-  /** What the present entry of a member has told its watcher. */
-  readonly #news = new Map<MemberShadow, Change[]>();
+  readonly #watches = new Map<MemberShadow, Set<LocalWatch>>();
+  #begun = 0;
 
+  /** The others must work without watchers. */
   onBoot(shadow: MemberShadow): void {
-    this.#watch(shadow);
+    if (this.#judges(shadow) && shadow.id % 2 === 1) this.#watches.set(shadow, new Set());
   }
 
-  onRestore(shadow: MemberShadow): void {
-    this.#watch(shadow);
-  }
-
-  onReset(shadow: MemberShadow): void {
-    this.#watch(shadow);
+  /** This step also follows when an entry has begun, and waits for its rows. */
+  onStep({ message, shadow }: Step): void {
+    if (message.type !== 'Applied') return;
+    const watches = this.#watches.get(shadow);
+    if (watches !== undefined) this.#watch(shadow, watches);
   }
 
   onApply(shadow: MemberShadow, entry: Entry, result: unknown): void {
     if (!this.#judges(shadow)) return;
-    if (entry.index === this.#applied + 1) {
-      this.#applied = entry.index;
+    const { index } = entry;
+    const { changes } = this.ledger;
+    if (index === this.#applied + 1) {
+      this.#applied = index;
       if (entry.kind === 'command') this.#apply(shadow, entry, result);
-      put(this.#changes, entry.index, inOrder(this.#twin.changes.splice(0).filter(isWatched)));
+      put(changes, index, this.#twin.changes.splice(0));
     }
-    const heard = this.#news.get(shadow)?.splice(0);
-    const expected = this.#changes[entry.index]?.filter(
-      ({ kind }) => kind !== 'conflict' || hearsConflicts(shadow),
-    );
-    if (heard === undefined || expected === undefined || isEqual(inOrder(heard), expected)) return;
-    throw this.violation(
-      `${shadow.name} tells a watcher ${brief(heard)} at index ${entry.index}, but must tell ${brief(expected)}`,
-    );
+
+    for (const { query, index: first, heard } of this.#watches.get(shadow) ?? []) {
+      const mistake = mistakeOfWatch(query, heard.splice(0), index > first ? changes[index] : []);
+      if (mistake === null) continue;
+      throw this.violation(
+        `a watch at ${shadow.name} begins after index ${first}, and at index ${index} ${mistake}`,
+      );
+    }
   }
 
   #judges({ view }: MemberShadow): boolean {
-    return !!this.ledger.world.plan.workload.mix.any && view.machine?.constructor === KvMachine;
+    const { mix, watchers } = this.ledger.world.plan.workload;
+    return !!(mix.any || watchers) && view.machine?.constructor === KvMachine;
   }
 
-  /** The others must work without watchers. */
-  #watch(shadow: MemberShadow): void {
-    if (!this.#judges(shadow) || shadow.id % 2 === 0) return;
-    const news: Change[] = [];
-    this.#news.set(shadow, news);
-    const query = [
-      'watch',
-      WATCHED.namespace,
-      WATCHED.prefix,
-      { conflicts: hearsConflicts(shadow) },
-    ];
-    shadow.view.machine!.watch!(query, (_, change) => {
-      const { kind, namespace, key, item } = change as KvChange;
-      news.push({ kind, namespace, key, item });
-    });
+  #watch({ view }: MemberShadow, watches: Set<LocalWatch>): void {
+    const [oldest] = watches;
+    if (watches.size >= MAX_WATCHES) {
+      oldest!.cancel();
+      watches.delete(oldest!);
+    }
+
+    const query = anyWatch(this.#begun++);
+    const heard: KvChange[] = [];
+    const { index, cancel } = view.replica!.watches.begin(query, {
+      onChange: (_, change) => heard.push(change as KvChange),
+      onLost: () => watches.delete(watch),
+    })!;
+    const watch = { query, index, heard, cancel };
+    watches.add(watch);
   }
 
   #apply({ name, view }: MemberShadow, entry: Entry, result: unknown): void {
@@ -102,20 +111,4 @@ export class StoreFollowsTwin extends Rule implements Hooks {
       );
     }
   }
-}
-
-const hearsConflicts = ({ id }: MemberShadow): boolean => id % 4 === 1;
-
-function isWatched({ kind, namespace, key }: Change): boolean {
-  return namespace === WATCHED.namespace && (kind === 'flush' || key.startsWith(WATCHED.prefix));
-}
-
-/** Keys that expire together do so in any order. */
-function inOrder(changes: Change[]): Change[] {
-  return changes.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
-}
-
-function brief(value: unknown): string {
-  const text = JSON.stringify(value);
-  return text.length > 300 ? `${text.slice(0, 300)}...` : text;
 }

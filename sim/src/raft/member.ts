@@ -349,7 +349,6 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   onRestore(snapshot: SnapshotMetadata, digest: Digest): void {
     this.#world.hosting += 1;
-    this.#reception.loseWatches();
     for (const observer of this.#world.observers.restore) {
       observer.onRestore(this, snapshot, digest);
     }
@@ -358,7 +357,6 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   onReset(): void {
     this.#world.hosting += 1;
-    this.#reception.loseWatches();
     for (const observer of this.#world.observers.reset) observer.onReset(this);
     this.#world.hosting -= 1;
   }

@@ -84,6 +84,7 @@ export class RaftSystem implements System {
   }
 
   judge(): Ending {
+    this.clients.judgeWatches(this.#rulebook.ledger.changes);
     const { judge } = this.#subject;
     if (judge === null) return PASS;
     const history = this.clients.history();

@@ -239,7 +239,9 @@ export function drawWorkload(
     visitors: draw.pick('visitors', [0, 150_000, 300_000]),
     strangers: draw.pick('strangers', [0, 0, 50_000]),
     newcomers: draw.pick('newcomers', [0, 0, 300_000]),
-    watchers: draw.pick('watchers', [0, 0, 200_000]),
+    // A follower that forwards nothing only serves their reads.
+    sticky: draw.pick('sticky', raft.forwardProposals ? [0, 400_000, 800_000] : [0, 0, 300_000]),
+    watchers: draw.pick('watchers', [0, 0, 200_000, 600_000]),
     sessionTimeout: draw.pick('session timeout', [3_000_000, 10_000_000, 60_000_000]),
   };
 }

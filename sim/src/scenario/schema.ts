@@ -138,6 +138,8 @@ const workloadSchema = z.strictObject({
   visitors: ratio().optional(),
   strangers: ratio().optional(),
   newcomers: ratio().optional(),
+  /** Share of the clients that stay with one member, whether it leads or not. */
+  sticky: ratio().optional(),
   watchers: ratio().optional(),
   readers: ratio().optional(),
   sessionTimeout: duration().optional(),

@@ -111,7 +111,7 @@ export function withoutMember(plan: Plan, place: number): Plan | null {
 
 const OF_CLIENTS = [
   ...(['skew', 'duplicates', 'sessionless', 'readers', 'visitors', 'strangers'] as const),
-  ...(['newcomers', 'watchers'] as const),
+  ...(['newcomers', 'sticky', 'watchers'] as const),
   ...(['valueBytes', 'retries'] as const),
 ];
 const GONE = Symbol('names the member that goes');

@@ -23,6 +23,16 @@ export const machine: readonly Mutant[] = [
     source: 'Raft paper, section 7: a snapshot replaces the entries up to its last included index',
   },
   {
+    id: 'TORN-WATCH',
+    title: 'a watch that begins amid a batch is promised all of it',
+    file: 'packages/replica/src/watches.ts',
+    find: '    const index = this.#progress.startedIndex;',
+    replace: '    const { index } = this.#progress as unknown as { index: Index };',
+    expectedRule: 'S28',
+    scenarios: ['regressions/watch-amid-a-batch'],
+    source: 'seedraft 0.2.0, with the state on disk',
+  },
+  {
     id: 'M16',
     title: 'snapshots forget the session table',
     file: 'packages/replica/src/state.ts',

@@ -33,14 +33,14 @@ describe('a drawn plan', () => {
     });
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "e6810825 44b48e57",
-        "cc732db9 155a07ac",
-        "e70b92ce c2089958",
-        "86a10db f024000",
-        "d0876eca 5451bfdd",
-        "a23a477e 468780c6",
-        "6487b2b8 e890b678",
-        "d8f2f635 35b2d45c",
+        "8b8e3056 6d3b87ad",
+        "d083356e 12e6f7de",
+        "a37eff9e 25fb452",
+        "259fd103 19d3b29e",
+        "1f81bfb0 3c715782",
+        "2e2a93f1 2593dcc5",
+        "39190d75 8478ac6e",
+        "a24f9f72 32e428fc",
       ]
     `);
   });

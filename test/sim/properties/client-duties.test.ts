@@ -7,19 +7,13 @@ import { Watches } from '../../../sim/src/clients/watches.ts';
 describe('a watch', () => {
   /** Hears these indexes after its first event at index 2, while key k is put at 2 to 5. */
   function watching(...indexes: number[]): void {
-    const watches = new Watches(null);
-    const ask = watches.begin(0);
-    if (ask.type !== 'watch') throw new Error('no watch');
+    const watches = new Watches();
+    // Draws the watch of all keys.
+    const { ask } = watches.begin(0, { chance: () => false, uint32: () => 0 });
+    const put = { kind: 'put', namespace: 'default', key: 'k', item: null };
     ask.onEvent(2, null);
-    for (const index of indexes) ask.onEvent(index, { key: 'k' });
-    const puts = [2, 3, 4, 5].map((id) => ({
-      id,
-      index: id,
-      f: 'put',
-      outcome: 'ok',
-      input: { key: 'k' },
-    }));
-    watches.judge(puts as never);
+    for (const index of indexes) ask.onEvent(index, put);
+    watches.judge([[], [], [put], [put], [put], [put]]);
   }
 
   it('may end anywhere', () => {
@@ -27,7 +21,11 @@ describe('a watch', () => {
   });
 
   it('misses no change', () => {
-    expect(() => watching(3, 5)).toThrow('misses operation 4 at index 4, and goes on to 5');
+    expect(() => watching(3, 5)).toThrow('at index 4 hears [], but must hear [{"kind":"put"');
+  });
+
+  it('hears no change twice', () => {
+    expect(() => watching(3, 3, 4)).toThrow('begins after index 2, and at index 3 hears');
   });
 
   it('hears nothing old', () => {

@@ -1,0 +1,75 @@
+/** What a watch of the key-value store must hear of the changes that the twin has made. */
+import type { KvChange, KvWatch, WatchOptions } from 'seedraft/kv';
+import { isEqual } from './s18-exactly-once.ts';
+
+/** A change with all that any watch may hear of it. */
+export type Change = Omit<KvChange, 'ring'>;
+
+/** The changes of each entry; undefined where the twin has not followed the log. */
+export type ChangesByIndex = readonly (readonly Change[] | undefined)[];
+
+/** Namespaces and prefixes: all keys of the clients, some, one, and none. */
+const SELECTIONS: readonly (readonly [string, string])[] = [
+  ['default', ''],
+  ['default', ''],
+  ['default', 'k1'],
+  ['default', 'expiring '],
+  ['any', ''],
+  ['any', 'a'],
+  ['any', 'ab'],
+  ['any more', ''],
+  ['any more', '\u0800'],
+  ['', ''],
+  ['nowhere', ''],
+];
+const OPTIONS: readonly (readonly [WatchOptions?])[] = [
+  [],
+  [{ previous: true }],
+  [{ conflicts: true }],
+  [{ previous: true, conflicts: true }],
+  [{ previous: false, conflicts: false }],
+];
+
+/** Consecutive numbers give all valid watches in turn. */
+export function anyWatch(number: number): KvWatch {
+  return [
+    'watch',
+    ...SELECTIONS[number % SELECTIONS.length]!,
+    ...OPTIONS[number % OPTIONS.length]!,
+  ];
+}
+
+/** Describes how the events of one entry differ from its changes; null: they do not. */
+export function mistakeOfWatch(
+  [, namespace, prefix, options = {}]: KvWatch,
+  events: readonly KvChange[],
+  changes: readonly Change[] | undefined,
+): string | null {
+  if (changes === undefined || changes.length + events.length === 0) return null;
+
+  const isSelected = (change: Change): boolean =>
+    change.namespace === namespace &&
+    (change.kind === 'flush' || change.key.startsWith(prefix)) &&
+    (change.kind !== 'conflict' || options.conflicts === true);
+  const asHeard = ({ previous, ...change }: Change): Change =>
+    options.previous && previous !== undefined ? { ...change, previous } : change;
+  const expected = inOrder(changes.filter(isSelected).map(asHeard));
+  const heard = inOrder(events.map(({ ring: _, ...change }) => change));
+
+  return isEqual(heard, expected)
+    ? null
+    : `hears ${brief(heard)}, but must hear ${brief(expected)}`;
+}
+
+/** Keys that expire together do so in any order, before all other changes of the entry. */
+function inOrder(changes: readonly Change[]): readonly Change[] {
+  const other = changes.findIndex(({ kind }) => kind !== 'expire');
+  const expired = changes.slice(0, other < 0 ? undefined : other);
+  expired.sort((a, b) => (a.key < b.key ? -1 : 1));
+  return [...expired, ...changes.slice(expired.length)];
+}
+
+export function brief(value: unknown): string {
+  const text = JSON.stringify(value);
+  return text.length > 300 ? `${text.slice(0, 300)}...` : text;
+}
