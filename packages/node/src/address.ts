@@ -28,8 +28,11 @@ export function isLoopback(address: string): boolean {
   return isLoopbackHost(parseAddress(address)?.host ?? '');
 }
 
+/** A name that only begins like an address, such as `127.example.test`, may lead anywhere. */
 export function isLoopbackHost(host: string): boolean {
-  return host === 'localhost' || /^(::1$|(::ffff:)?127\.)/i.test(host);
+  return /^(localhost|::1|\[::1\]|(::ffff:)?127(\.(25[0-5]|2[0-4]\d|[01]?\d?\d)){1,3})$/i.test(
+    host,
+  );
 }
 
 /** Whether `address`, as announced by a peer that connected from `host`, leads to the same machine from here. */

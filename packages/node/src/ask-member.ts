@@ -17,8 +17,8 @@ import type { TlsMaterial } from './secure-context.ts';
 
 export type Answer =
   | { readonly ok: true; readonly reply: ClientReply; readonly leaderAddress: string }
-  /** No answer: the request may or may not have been carried out. */
-  | { readonly ok: false; readonly reason: string };
+  /** No answer: the request may or may not have been carried out. `code`: of a goodbye. */
+  | { readonly ok: false; readonly reason: string; readonly code?: string };
 
 export interface AskOptions {
   readonly address: string;
@@ -96,7 +96,7 @@ class Asking implements SocketOwner {
       const { reply, leaderAddress } = message;
       this.#answer({ ok: true, reply, leaderAddress });
     } else if (message.type === 'goodbye') {
-      this.end(`${message.code}: ${message.reason}`);
+      this.#answer({ ok: false, reason: `${message.code}: ${message.reason}`, code: message.code });
     }
   }
 

@@ -11,7 +11,7 @@ import {
   type MemberChange,
   type MemberId,
 } from 'seedraft/core';
-import { type ClientReply, HIGHEST_LEVEL, sentence } from 'seedraft/replica';
+import { HIGHEST_LEVEL, sentence } from 'seedraft/replica';
 import { isConfigurationCommitted, type MemberStatus } from 'seedraft/wire';
 import type { Answer } from './ask-member.ts';
 import type { HostClock } from './clock.ts';
@@ -42,6 +42,15 @@ const LONGEST_PAUSE_MS = 1000;
 /** Longest wait for an answer when the cluster may not exist yet, so that hosts that are down do not delay a start. */
 const ANSWER_MS = 1000;
 
+/** Repeating the request would give the same answer. */
+const FINAL_CODES = ['UNAUTHORIZED', 'WRONG_CLUSTER', 'VERSION', 'NO_TICKET', 'TICKET_TAKEN'];
+
+/** Why an attempt failed. `reason` is for people, and may contain addresses. */
+interface Failure {
+  readonly reason: string;
+  readonly code?: string;
+}
+
 type Joined = { readonly outcome: 'joined' } | StorageRefusal;
 
 /**
@@ -62,7 +71,7 @@ export async function join(
     milliseconds = Math.min(LONGEST_PAUSE_MS, 1.5 * milliseconds)
   ) {
     const leader = await findLeader(joining, identity?.clusterId ?? '');
-    let reason = leader.ok ? '' : leader.reason;
+    let failure: Failure = leader.ok ? { reason: '' } : leader;
     if (leader.ok) {
       const refusal = refusalOfNewer(leader);
       if (refusal !== null) return refusal;
@@ -76,12 +85,12 @@ export async function join(
         const made = await joining.storage.create({ ...identity, id }, EMPTY_CONFIGURATION);
         return made.outcome === 'refused' ? made : { outcome: 'joined' };
       }
-      reason = id;
+      failure = id;
     }
+    const { reason, code = '' } = failure;
     if (reason !== told) joining.log({ type: 'Joining', step: `not yet: ${reason}` });
     told = reason;
-    // Repeating the request would give the same answer.
-    const isFinal = /UNAUTHORIZED|WRONG_CLUSTER|VERSION|TICKET/.test(reason);
+    const isFinal = FINAL_CODES.includes(code);
     const isOver = joining.signal?.aborted || joining.clock.now() >= until;
     if (isFinal || isOver) return gaveUp(reason);
     await pause(joining.clock, milliseconds);
@@ -143,28 +152,28 @@ function refusalOfNewer({ address, status }: FoundLeader & { ok: true }): Storag
 
 type FoundLeader =
   | { readonly ok: true; readonly address: string; readonly status: MemberStatus }
-  | { readonly ok: false; readonly reason: string };
+  | ({ readonly ok: false } & Failure);
 
 /** Asks the endpoints in turn for the status of the leader. */
 async function findLeader(joining: Joining, clusterId: string): Promise<FoundLeader> {
-  let reason = 'no address of a member is known';
+  let failure: Failure = { reason: 'no address of a member is known' };
   for (const endpoint of joining.endpoints) {
     let address = endpoint;
     for (let hops = 0; hops < 3; hops += 1) {
       const answer = await joining.ask(address, clusterId, { type: 'Status' });
       if (!answer.ok || answer.reply.type !== 'Ok') {
-        const why = answer.ok ? whyNot(answer.reply) : answer.reason;
-        reason = `${address} did not answer (${why})`;
+        const why = failureOf(answer);
+        failure = { ...why, reason: `${address} did not answer (${why.reason})` };
         break;
       }
       const status = answer.reply.value as MemberStatus;
       if (status.role === 'leader') return { ok: true, address, status };
-      reason = `${address} knows no leader`;
+      failure = { reason: `${address} knows no leader` };
       if (status.leaderAddress === '') break;
       address = status.leaderAddress;
     }
   }
-  return { ok: false, reason };
+  return { ...failure, ok: false };
 }
 
 /**
@@ -176,19 +185,19 @@ async function requestId(
   joining: Joining,
   identity: { readonly clusterId: string; readonly incarnation: string },
   leader: { readonly address: string; readonly status: MemberStatus },
-): Promise<MemberId | string> {
+): Promise<MemberId | Failure> {
   const { clusterId } = identity;
   if (!isConfigurationCommitted(leader.status)) {
-    return `CHANGE_IN_FLIGHT: ${sentence('CHANGE_IN_FLIGHT')}`;
+    return refused('CHANGE_IN_FLIGHT', sentence('CHANGE_IN_FLIGHT'));
   }
   const named = placeFor(joining, identity, leader.status.configuration);
-  if (typeof named === 'string') return named;
+  if ('reason' in named) return named;
   const { change, id } = named;
   joining.log({ type: 'Joining', step: `asking ${leader.address} for id ${id}` });
   const request = { type: 'ChangeMembership', changes: [change], mode: 'single' } as const;
   const answer = await joining.ask(leader.address, clusterId, request);
   if (answer.ok && answer.reply.type === 'Ok') return id;
-  return answer.ok ? whyNot(answer.reply) : answer.reason;
+  return failureOf(answer);
 }
 
 /** The change that adds this joiner, or the reason why it cannot be added. */
@@ -196,14 +205,17 @@ function placeFor(
   { ticket, peerAddress, clientAddress, name }: Joining,
   { incarnation }: { readonly incarnation: string },
   { members, highestId }: Configuration,
-): { readonly change: MemberChange; readonly id: MemberId } | string {
+): { readonly change: MemberChange; readonly id: MemberId } | Failure {
   const own = members.find((member) => member.incarnation === incarnation);
   const recorded = members.find((member) => member.id === ticket);
   if (own === undefined && ticket !== 0) {
     if (recorded === undefined)
-      return `NO_TICKET: id ${ticket} was not reserved, or its member was removed`;
+      return refused('NO_TICKET', `id ${ticket} was not reserved, or its member was removed`);
     if (recorded.incarnation !== '') {
-      return `TICKET_TAKEN: id ${ticket} belongs to another data directory (if that disk was lost, request an id for a member that lost its disk)`;
+      return refused(
+        'TICKET_TAKEN',
+        `id ${ticket} belongs to another data directory (if that disk was lost, request an id for a member that lost its disk)`,
+      );
     }
   }
   const known = own ?? recorded;
@@ -226,9 +238,15 @@ function placeFor(
   return { id, change: { type: 'add', member } };
 }
 
-function whyNot(reply: ClientReply): string {
-  return reply.type === 'Refused' ? `${reply.code}: ${sentence(reply.code)}` : reply.type;
+function failureOf(answer: Answer): Failure {
+  if (!answer.ok) return answer;
+  const { reply } = answer;
+  return reply.type === 'Refused'
+    ? refused(reply.code, sentence(reply.code))
+    : { reason: reply.type };
 }
+
+const refused = (code: string, why: string): Failure => ({ code, reason: `${code}: ${why}` });
 
 /** The facts about a member that its promotion needs. */
 export interface Promotable {

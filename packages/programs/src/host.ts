@@ -320,7 +320,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   }
 
   resolve(name: string): Host | null {
-    if (name === 'localhost' || name.startsWith('127.')) return this;
+    if (name === 'localhost' || /^127(\.\d{1,3}){1,3}$/.test(name)) return this;
     return this.#world.hostNamed(name);
   }
 

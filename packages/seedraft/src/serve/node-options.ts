@@ -14,9 +14,9 @@ import {
   type Start,
   type TlsMaterial,
 } from 'seedraft/node';
+import { isLoopbackHost } from 'seedraft/node/address';
 import type { StateMachine } from 'seedraft/replica';
 import { UsageError } from '../exit-codes.ts';
-import { LOOPBACK } from '../loopback.ts';
 import { readInput } from '../read-input.ts';
 import { readText } from '../read-text.ts';
 import type { ApiPorts } from './apis.ts';
@@ -254,7 +254,7 @@ function parseTokens(file: string, text: string) {
 }
 
 function refuseOpen(settings: ServeSettings, { peers, clients }: Required<Security>): void {
-  const isOff = (address: Address | null) => address !== null && !LOOPBACK.test(address.host);
+  const isOff = (address: Address | null) => address !== null && !isLoopbackHost(address.host);
   const advice = 'Or give --insecure if everybody on this network may have full access.';
   if (isOff(settings['peer-listen']) && peers.kind === 'open') {
     throw new UsageError(

@@ -1,6 +1,7 @@
 /** Creates the schedule of backups from the settings, without a request to the object store. */
+
+import { isLoopbackHost } from 'seedraft/node/address';
 import { UsageError } from '../exit-codes.ts';
-import { LOOPBACK } from '../loopback.ts';
 import { S3Backups } from '../s3/backups.ts';
 import { Bucket } from '../s3/bucket.ts';
 import { parseEncryption } from '../s3/encryption.ts';
@@ -30,7 +31,7 @@ export async function openSchedule(
   const opened = await Bucket.open(bucket, endpoint, parseEncryption(encryption) ?? {});
   const backups = new S3Backups(opened, key);
   const { where } = backups.bucket;
-  if (/^http:/.test(where) && !LOOPBACK.test(new URL(where).hostname)) {
+  if (/^http:/.test(where) && !isLoopbackHost(new URL(where).hostname)) {
     logger.warn(
       `backups go to ${where} unencrypted: anyone on the network path can read them. Use an https:// endpoint`,
     );

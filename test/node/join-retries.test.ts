@@ -1,0 +1,40 @@
+/** A joiner gives up by the code of a refusal, and a host counts as loopback by its address. */
+import { expect, test } from 'vitest';
+import { isLoopbackHost } from '../../packages/node/src/address.ts';
+import { join } from '../../packages/node/src/join.ts';
+
+/** The number of requests within ten seconds of virtual time. */
+async function attempts(host, answer) {
+  let now = 0;
+  let count = 0;
+  const clock = {
+    now: () => now,
+    after(ms, action) {
+      now += ms;
+      action();
+    },
+  };
+  const ask = async () => {
+    count += 1;
+    return answer;
+  };
+  await join({ endpoints: [`${host}:7401`], clock, within: 10_000, log() {}, ask }, null);
+  return count;
+}
+
+test.each(['db1', 'TICKETS-1', 'VERSION-2', 'UNAUTHORIZED'])('%s is tried again', async (host) => {
+  expect(await attempts(host, { ok: false, reason: `${host} is unknown` })).toBeGreaterThan(5);
+});
+
+test.each([
+  { ok: false, code: 'WRONG_CLUSTER', reason: 'another cluster' },
+  { ok: true, reply: { type: 'Refused', code: 'UNAUTHORIZED' } },
+])('%j is final', async (answer) => {
+  expect(await attempts('db1', answer)).toBe(1);
+});
+
+test('only addresses of this machine are loopback', () => {
+  const own = ['localhost', '127.0.0.1', '127.8.9.255', '127.1', '::1', '::ffff:127.0.0.1'];
+  const others = ['127.example.test', '127.0.0.1.example.test', '127.0.0.256', 'localhost.test'];
+  expect([...own, ...others].filter(isLoopbackHost)).toEqual(own);
+});
