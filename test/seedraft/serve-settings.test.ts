@@ -1,5 +1,5 @@
 /** What `serve` is told: which source wins, and that no mistake in any of them is taken for a default. No process, no socket. */
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { KvMachine } from 'seedraft/kv';
@@ -183,5 +183,44 @@ describe('settings that belong together', () => {
     });
     writeFileSync(tokens, 'root abc\n');
     expect(() => start(safe)).toThrow(/line 1: a line must hold a role/);
+  });
+});
+
+describe('a file as it was typed', () => {
+  test.each(['2024.10', '007', '1e3', '0x1F', '+1', '.inf', 'True', '12345678901234567890'])(
+    'the text %s stays as it is',
+    (text) => {
+      const { settings } = merge({ file: `cluster: ${text}\ndata: &d ${text}\nname: *d` });
+      expect(settings).toMatchObject({ cluster: text, data: text, name: text });
+    },
+  );
+
+  test("numbers and switches may be spelled in YAML's other ways", () => {
+    const file = 'bootstrap: True\nlearner: FALSE\nid: 02\nsnapshot-entries: 1e3';
+    const expected = { bootstrap: true, learner: false, id: 2, 'snapshot-entries': 1000 };
+    expect(merge({ file }).settings).toMatchObject(expected);
+  });
+
+  test.each([
+    ['api-origin', '*'],
+    ['name', '*.example.org'],
+    ['peer-listen', '[::1]:7400'],
+    ['name', '@home'],
+  ])('%s: %s is refused with the quotes that mend it', (name, value) => {
+    const reading = () => merge({ file: `id: 1\n${name}: ${value} # why\n` });
+    expect(reading).toThrow(/^member\.yaml:2:\d+: /);
+    expect(reading).toThrow(`put it in quotes: '${value}'`);
+    expect(merge({ file: `${name}: '${value}'` }).given).toContain(name);
+  });
+
+  test('every setting that the documentation shows with a value is taken', () => {
+    const top = new URL('../../', import.meta.url);
+    const pages = readdirSync(new URL('docs', top)).filter((name) => name.endsWith('.md'));
+    const text = pages.map((name) => readFileSync(new URL(`docs/${name}`, top), 'utf8')).join('');
+    const names = SETTINGS.map(({ name }) => name).filter((name) => name.includes('-'));
+    const shown = new RegExp(`(?:^|\`)((?:${names.join('|')}|backup): [^\\n\`]+)`, 'gm');
+    const lines = [...text.matchAll(shown)].map(([, line]) => line);
+    expect(lines).toContain('backup-keep: 0');
+    for (const line of lines) expect(() => merge({ file: line }), line).not.toThrow();
   });
 });

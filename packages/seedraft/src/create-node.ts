@@ -14,9 +14,11 @@ import type {
   Start,
   StartCode,
 } from 'seedraft/node';
+import { isLoopbackHost } from 'seedraft/node/address';
 import type { StateMachine } from 'seedraft/replica';
-import { LOOPBACK } from './loopback.ts';
+import { isBundled, KEEP_OUTSIDE_BUNDLE } from './bundled.ts';
 import type { NodeHandle } from './node-handle.ts';
+import type { ReadOptions } from './read-node-options.ts';
 import type { ApiPortError } from './serve/apis.ts';
 import type { ApiWish } from './serve/settings.ts';
 import { withLocalCommands } from './shell.ts';
@@ -75,12 +77,12 @@ export interface CreateNodeOptions {
    * a member changes its kind when it starts. Default `memory`.
    */
   readonly state?: NodeOptions['state'];
-  /** State on disk: memory for the parts of it that were read or written last, in bytes. Default 128 MiB. */
-  readonly stateCacheBytes?: number;
-  /** Size of the state in bytes above which writes are refused. Default: what fits into the memory of this process; on disk, no limit. */
-  readonly maxStateBytes?: number;
-  /** Raises the feature level by itself when every member has supported it for this many ms. Default: only `raiseLevel` does. */
-  readonly raiseLevelAfter?: NodeOptions['raiseLevelAfter'];
+  /** State on disk: memory for the parts of it that were read or written last, in bytes or as `64MiB`. Default 128 MiB. */
+  readonly stateCacheBytes?: number | string;
+  /** Size of the state, in bytes or as `2GiB`, above which writes are refused. Default: what fits into the memory of this process; on disk, no limit. */
+  readonly maxStateBytes?: number | string;
+  /** Raises the feature level by itself when every member has supported it for this long, in ms or as `10m`. Default: only `raiseLevel` does. */
+  readonly raiseLevelAfter?: number | string;
   /** Secret that members use to authenticate each other, at least 16 characters, the same on every member. It does not encrypt connections. */
   readonly secret?: string;
   /** Tokens of clients with their roles. Default: every client has full access. */
@@ -125,11 +127,27 @@ export class NodeStartError extends Error {
  * ```
  */
 export async function createNode(options: CreateNodeOptions): Promise<NodeHandle> {
+  if (typeof options !== 'object' || options === null) throw invalid('give address and data.');
+  const { readNodeOptions } = await import('./read-node-options.ts');
+  const warn = (message: string): void =>
+    process.emitWarning(`createNode: ${message}`, { code: 'SEEDRAFT_INVALID_OPTION' });
+  return start(readNodeOptions(options, warn));
+}
+
+function blameBundle(error: unknown): never {
+  throw isBundled ? invalid(`${KEEP_OUTSIDE_BUNDLE} (${error})`) : error;
+}
+
+async function start(options: ReadOptions): Promise<NodeHandle> {
+  if (typeof options.data !== 'string') throw invalid('data: give the path of a directory.');
+  if (options.machine != null && typeof options.machine !== 'function') {
+    throw invalid('machine: give a function that creates the state machine: () => new Machine().');
+  }
   // With the node come sockets and LevelDB; who only fuzzes needs neither.
   const { Credentials, parseAddress, startNode } = await import('seedraft/node');
   const { KvMachine } = await import('seedraft/kv');
   const { NodeHandle } = await import('./node-handle.ts');
-  const { openApis } = await import('./serve/apis.ts');
+  const { openApis } = await import('./serve/apis.ts').catch(blameBundle);
   const { asClient } = await import('./serve/ask-leader.ts');
   const listen = (name: 'address' | 'clientAddress'): Address | null => {
     const text = options[name];
@@ -144,6 +162,7 @@ export async function createNode(options: CreateNodeOptions): Promise<NodeHandle
   const { config, snapshot, durability, maxStateBytes, raiseLevelAfter, log } = options;
   const { state, stateCacheBytes } = options;
   const wishes = wishesOf(options, parseAddress);
+  for (const { protocol } of wishes) await PROTOCOLS[protocol]().catch(blameBundle);
   refuseOpen(options, peerListen, clientListen, wishes);
   const credentials = new Credentials(securityOf(options));
   let machine: StateMachine | null = null;
@@ -166,6 +185,9 @@ export async function createNode(options: CreateNodeOptions): Promise<NodeHandle
     ...(raiseLevelAfter !== undefined && { raiseLevelAfter }),
     ...(log && { log }),
   });
+  // LevelDB is loaded when the directory is opened.
+  if (!started.ok && started.code === 'INTERNAL_ERROR' && isBundled)
+    throw invalid(KEEP_OUTSIDE_BUNDLE);
   if (!started.ok) throw new NodeStartError(started.code, started.sentence);
   await refuseOther(started.node, options);
   const origins = options.apiOrigins ?? [];
@@ -278,7 +300,7 @@ function refuseOpen(
   if (options.insecure === true) return;
   const security = securityOf(options);
   const advice = 'or set insecure: true if everybody on this network may have full access.';
-  if (!LOOPBACK.test(peers.host) && (security.peers?.kind ?? 'open') === 'open') {
+  if (!isLoopbackHost(peers.host) && (security.peers?.kind ?? 'open') === 'open') {
     throw invalid(
       `address ${options.address}: anyone who can reach it could act as a member. Give secret, ${advice}`,
     );
@@ -289,7 +311,7 @@ function refuseOpen(
     ...apis.map(({ protocol, listen }): [string, Address] => [`apis.${protocol}`, listen]),
   ];
   for (const [what, door] of doors) {
-    if (door !== null && !LOOPBACK.test(door.host)) {
+    if (door !== null && !isLoopbackHost(door.host)) {
       throw invalid(`${what}: anyone who can reach it could write. Give tokens, ${advice}`);
     }
   }

@@ -2,6 +2,9 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { refuseCommonJsBundle } from './bundled.ts';
+
+refuseCommonJsBundle();
 
 export const TOP = fileURLToPath(new URL('../../..', import.meta.url));
 

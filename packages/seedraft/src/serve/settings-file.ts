@@ -1,38 +1,51 @@
 /** Reads the file of `serve --config`. It is a separate module, so that members without a file do not load the YAML parser. */
-import { parseDocument } from 'yaml';
+import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
 import { UsageError } from '../exit-codes.ts';
 import { didYouMean } from '../nearest-names.ts';
 import { yamlProblem } from '../yaml-problem.ts';
 import { SETTINGS, type SettingsFile } from './settings.ts';
 
-/** Throws UsageError with the position of the error. */
+/** Values are taken as they are written. Throws UsageError with the position of the error. */
 export function readSettingsFile(name: string, written: string): SettingsFile {
-  const document = parseDocument(written, { logLevel: 'error' });
-  const [flaw] = document.errors;
-  if (flaw !== undefined) {
-    const { line, col } = flaw.linePos![0];
-    const problem = yamlProblem(
-      flaw.message.replace(/ at line .*/s, ''),
-      written.split('\n')[line - 1],
-    );
-    throw new UsageError(`${name}:${line}:${col}: ${problem}.`);
-  }
-  const value: unknown = document.toJS({ maxAliasCount: 100 });
-  if (value === null) return { name, keys: new Map() };
-  if (typeof value !== 'object' || Array.isArray(value)) {
+  const lineCounter = new LineCounter();
+  const document = parseDocument(written, { lineCounter, prettyErrors: false, logLevel: 'error' });
+  const errorAt = (offset: number, problem: (line: string) => string): UsageError => {
+    const { line, col } = lineCounter.linePos(offset);
+    const text = written.split('\n')[line - 1] ?? '';
+    return new UsageError(`${name}:${line}:${col}: ${problem(text)}.`);
+  };
+  const [error] = document.errors;
+  if (error !== undefined) throw errorAt(error.pos[0], (line) => yamlProblem(error.message, line));
+
+  const keys = new Map<string, string>();
+  const converted = new Map<string, string>();
+  const { contents } = document;
+  if (contents === null || (isScalar(contents) && contents.value === null)) return { name, keys };
+  if (!isMap(contents)) {
     throw new UsageError(`${name}: write settings as "name: value", one per line.`);
   }
+
+  const resolve = (node: unknown): unknown => {
+    if (!isAlias(node)) return node;
+    const target = node.resolve(document as Document);
+    if (target !== undefined) return target;
+    throw errorAt(node.range![0], (line) => yamlProblem(`Unresolved alias ${node.source}`, line));
+  };
   const known = SETTINGS.map((one) => one.name);
-  const keys = new Map<string, string>();
-  for (const [key, content] of Object.entries(value)) {
+  for (const pair of contents.items) {
+    const key = String(resolve(pair.key));
     if (!known.includes(key)) {
       throw new UsageError(`${name}: there is no setting ${key}.${didYouMean(key, known)}`);
     }
-    const items: unknown[] = Array.isArray(content) ? content : [content];
-    if (!items.every((item) => ['string', 'number', 'boolean'].includes(typeof item))) {
+    const content = resolve(pair.value);
+    const items = (isSeq(content) ? content.items.map(resolve) : [content]).map((item) => {
+      if (isScalar(item) && ['string', 'number', 'boolean'].includes(typeof item.value))
+        return item;
       throw new UsageError(`${name}, ${key}: give a plain value, or a list of them.`);
-    }
-    keys.set(key, items.join(','));
+    });
+    keys.set(key, items.map(({ source }) => source).join(','));
+    const typed = items.map(({ value }) => value).join(',');
+    if (typed !== keys.get(key)) converted.set(key, typed);
   }
-  return { name, keys };
+  return { name, keys, converted };
 }

@@ -14,7 +14,7 @@ import { flawOfEndpoint } from '../s3/sdk.ts';
 
 export type SettingValue = string | number | boolean | Address | readonly string[] | null;
 
-interface Kind<T extends SettingValue> {
+export interface Kind<T extends SettingValue> {
   /** What stands after the flag; '' for a switch. */
   readonly operand: string;
   readonly isMany?: boolean;
@@ -39,7 +39,7 @@ const text: Kind<string> = {
   wants: 'some text',
 };
 const path: Kind<string> = { ...text, operand: '<path>', wants: 'a path' };
-const toggle: Kind<boolean> = {
+export const toggle: Kind<boolean> = {
   operand: '',
   read: (given) => (given === 'true' ? true : given === 'false' ? false : undefined),
   wants: 'true or false',
@@ -92,12 +92,17 @@ const origins = listOf(
   (one) => one === '*' || isOrigin(one),
   'one or more origins of web pages, such as https://console.example.org:8443, or *',
 );
-const whole: Kind<number> = {
+export const whole: Kind<number> = {
   operand: '<n>',
   read: (given) => (/^[1-9]\d{0,14}$/.test(given) ? Number(given) : undefined),
   wants: 'a whole number above 0',
 };
-const duration: Kind<number> = {
+const wholeOrZero: Kind<number> = {
+  ...whole,
+  read: (given) => (given === '0' ? 0 : whole.read(given)),
+  wants: 'a whole number',
+};
+export const duration: Kind<number> = {
   operand: '<time>',
   read: (given) => {
     const milliseconds = (microsOf(given) ?? 0) / 1000;
@@ -125,7 +130,7 @@ const encryption: Kind<string> = {
   wants: ENCRYPTION_FORM,
 };
 const SIZES: Readonly<Record<string, number>> = { B: 1, KiB: 1024, MiB: 1 << 20, GiB: 1 << 30 };
-const size: Kind<number> = {
+export const size: Kind<number> = {
   operand: '<size>',
   read: (given) => {
     const match = /^(\d{1,9})(B|KiB|MiB|GiB)$/.exec(given);
@@ -262,9 +267,9 @@ const TABLE = {
   ),
   'backup-every': setting(duration, DAY, 'with --backup: time between two backups'),
   'backup-keep': setting(
-    whole,
+    wholeOrZero,
     0,
-    'with --backup: keep the newest n complete backups of this cluster and delete older ones (default: keep all)',
+    'with --backup: keep the newest n complete backups of this cluster and delete older ones (default, or 0: keep all)',
   ),
   's3-endpoint': setting(
     endpoint,
@@ -345,23 +350,34 @@ export interface SettingsFile {
   readonly name: string;
   /** Its keys, and their values as a flag would give them. */
   readonly keys: ReadonlyMap<string, string>;
+  /** Values that YAML's types would change, as changed: `007` to `7`, `True` to `true`. */
+  readonly converted?: ReadonlyMap<string, string>;
+}
+
+export interface MergedSettings {
+  readonly settings: ServeSettings;
+  readonly given: ReadonlySet<SettingName>;
+  /** As in SettingsFile, for the settings that come from the file. */
+  readonly converted: ReadonlyMap<string, string>;
 }
 
 /** Every setting's value and whether somebody chose it. Throws UsageError that names the place of each mistake. */
-export function mergeSettings(sources: Sources): {
-  readonly settings: ServeSettings;
-  readonly given: ReadonlySet<SettingName>;
-} {
+export function mergeSettings(sources: Sources): MergedSettings {
   refuseUnknownVariables(sources.environment);
   const values: Record<string, SettingValue> = {};
   const given = new Set<SettingName>();
+  const converted = new Map<string, string>();
   for (const { name, kind, fallback } of SETTINGS) {
     const found = find(name, sources);
     if (found === null) {
       values[name] = fallback;
       continue;
     }
-    const value = kind.read(found.text);
+    let value = kind.read(found.text);
+    if (found.converted !== undefined) {
+      converted.set(name, found.converted);
+      if (value === undefined) value = kind.read(found.converted);
+    }
     if (value === undefined) {
       // Credentials in a URL are refused, and not said again.
       const shown = JSON.stringify(found.text.replace(/\/\/.*@/, '//...@'));
@@ -370,13 +386,11 @@ export function mergeSettings(sources: Sources): {
     values[name] = value;
     given.add(name as SettingName);
   }
-  return { settings: values as ServeSettings, given };
+  return { settings: values as ServeSettings, given, converted };
 }
 
 /** Of a launcher that has no flags for them: these settings, as the environment has them. */
-export function settingsOfEnvironment(
-  names: readonly SettingName[],
-): ReturnType<typeof mergeSettings> {
+export function settingsOfEnvironment(names: readonly SettingName[]): MergedSettings {
   const variables = names.map((name) => environmentName(name));
   const environment = Object.fromEntries(variables.map((name) => [name, process.env[name]]));
   return mergeSettings({ flags: {}, environment, file: null });
@@ -388,7 +402,8 @@ function find(name: string, { flags, environment, file }: Sources) {
   const variable = environment[environmentName(name)];
   if (variable !== undefined) return { text: variable, place: environmentName(name) };
   const key = file?.keys.get(name);
-  return key === undefined ? null : { text: key, place: `${file!.name}, ${name}` };
+  if (key === undefined) return null;
+  return { text: key, place: `${file!.name}, ${name}`, converted: file!.converted?.get(name) };
 }
 
 function refuseUnknownVariables(environment: Sources['environment']): void {

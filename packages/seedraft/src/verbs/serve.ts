@@ -1,18 +1,20 @@
 /** `seedraft serve`: runs one member of a cluster with the built-in key-value store until it is stopped. */
 import { Option } from 'commander';
 import { KvMachine } from 'seedraft/kv';
-import { Credentials, type NodeOptions, type RunningNode, startNode } from 'seedraft/node';
+import { Credentials, type NodeOptions, type RunningNode } from 'seedraft/node';
 import { EXIT, UsageError } from '../exit-codes.ts';
 import type { ReadyMessage } from '../local-cluster/process-member.ts';
 import { readText } from '../read-text.ts';
 import type { Apis } from '../serve/apis.ts';
 import type { BackupSchedule } from '../serve/backup-schedule.ts';
+import { startWithConvertedCluster, withConvertedPaths } from '../serve/converted-settings.ts';
 import { type HttpDoor, openHttpDoor } from '../serve/http.ts';
 import { createLogger, eventWriter, type Logger } from '../serve/log.ts';
 import { apiPorts, nodeOptions } from '../serve/node-options.ts';
 import { reloadOnSignal } from '../serve/reload.ts';
 import {
   BACKUP_SETTINGS,
+  type MergedSettings,
   mergeSettings,
   SETTINGS,
   type ServeSettings,
@@ -85,19 +87,21 @@ export function addServe(program: Verb): void {
 
 async function serve(command: Verb): Promise<number> {
   setV8Flags();
-  const { settings, given } = mergeSettings({
+  const merged = mergeSettings({
     flags: flagTexts(command),
     environment: process.env,
     file: await configFile(command),
   });
   const stop = listenForStop();
+  const { given, converted } = merged;
+  const logger = createLogger(merged.settings.name || 'seedraft', merged.settings);
+  const settings = withConvertedPaths(merged, (message) => logger.warn(message));
   const options = nodeOptions(settings, given, () => new KvMachine());
-  const logger = createLogger(settings.name === '' ? 'seedraft' : settings.name, settings);
   const credentials = new Credentials(options.security);
   reloadOnSignal(settings, credentials, logger);
   const schedule = await scheduleOf(settings, given, logger);
   const watched = new WatchedMember(credentials, () => schedule?.figures ?? null);
-  const serving: Serving = { settings, credentials, logger, schedule, watched };
+  const serving: Serving = { settings, converted, credentials, logger, schedule, watched };
   const http = await httpDoor(serving);
   if (http === 'failed') return EXIT.usage;
   try {
@@ -147,7 +151,7 @@ async function startAndRun(
 ): Promise<number> {
   const { credentials, logger, schedule, watched } = serving;
   const write = eventWriter(logger);
-  const started = await startNode({
+  const running: NodeOptions = {
     ...options,
     credentials,
     signal,
@@ -156,7 +160,11 @@ async function startAndRun(
       watched.heard(event);
       schedule?.heard(event);
     },
-  });
+  };
+  const earlierName = serving.converted.get('cluster');
+  const started = await startWithConvertedCluster(running, earlierName, (message) =>
+    logger.warn(message),
+  );
   if (!started.ok) {
     if (started.code === 'INTERRUPTED') return EXIT.interrupted;
     if (USAGE_CODES.includes(started.code))
@@ -173,6 +181,7 @@ async function startAndRun(
 /** What a member is run with. */
 interface Serving {
   readonly settings: ServeSettings;
+  readonly converted: MergedSettings['converted'];
   readonly credentials: Credentials;
   readonly logger: Logger;
   readonly schedule: BackupSchedule | null;

@@ -1,0 +1,52 @@
+/**
+ * Up to 0.2.0 YAML converted values that look like numbers: `data: 01` meant the directory "1", and
+ * `cluster: 2024.10` founded "2024.1". Such members still start with the same file.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { type NodeOptions, type Starting, startNode } from 'seedraft/node';
+import { type MergedSettings, SETTINGS, type ServeSettings } from './settings.ts';
+
+type Warn = (message: string) => void;
+
+/** Takes a converted path if only that one exists. */
+export function withConvertedPaths(
+  { settings, converted }: MergedSettings,
+  warn: Warn,
+): ServeSettings {
+  const paths: Record<string, string> = {};
+  for (const { name, kind } of SETTINGS) {
+    const earlier = converted.get(name);
+    if (earlier === undefined || kind.operand !== '<path>') continue;
+    const written = settings[name as 'data'];
+    if (isUsed(written) || !isUsed(earlier)) continue;
+    paths[name] = earlier;
+    warn(warning(name, written, earlier));
+  }
+  return { ...settings, ...paths };
+}
+
+/** Tries the converted name of the cluster if the directory belongs to another than the written. */
+export async function startWithConvertedCluster(
+  options: NodeOptions,
+  clusterId: string | undefined,
+  warn: Warn,
+): Promise<Starting> {
+  const first = await startNode(options);
+  const isOther = !first.ok && first.code === 'IDENTITY_MISMATCH';
+  if (!isOther || clusterId === undefined || options.start.how !== 'bootstrap') return first;
+  const second = await startNode({ ...options, start: { ...options.start, clusterId } });
+  if (second.ok) warn(warning('cluster', options.start.clusterId, clusterId));
+  return !second.ok && second.code === 'IDENTITY_MISMATCH' ? first : second;
+}
+
+const warning = (name: string, written: string, earlier: string): string =>
+  `${name}: ${written} is read as "${earlier}", as earlier versions did; write ${name}: "${earlier}" in the settings file`;
+
+/** A file, or a directory that is not empty. */
+function isUsed(path: string): boolean {
+  try {
+    return readdirSync(path).length > 0;
+  } catch {
+    return existsSync(path);
+  }
+}
