@@ -48,7 +48,7 @@ test('--workers and --seeds have defaults', () => {
 test('rules stand in the order in which people meet them', () => {
   const ids = RULE_DEFINITIONS.map(({ id }) => id);
   expect(ids.slice(0, 2)).toEqual(['S1', 'S2']);
-  expect(ids.slice(26, 30)).toEqual(['S27', 'S28', 'LIN', 'L1']);
+  expect(ids.slice(ids.indexOf('S28')).join(' ')).toMatch(/^S28 S29( S3\d)* LIN L1 /);
   expect(['L1', 'S10', 'LIN', 'S9'].sort(compareRules)).toEqual(['S9', 'S10', 'LIN', 'L1']);
 });
 

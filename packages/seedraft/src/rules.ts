@@ -13,7 +13,7 @@ interface Definition {
   readonly definition: string;
 }
 
-/** S1..S28, LIN, L1..L7, in this order. */
+/** S1..S29, LIN, L1..L7, in this order. */
 export const RULE_DEFINITIONS: readonly Definition[] = [
   ...RULES.map((rule) => rule.definition),
   LINEARIZABILITY,

@@ -137,7 +137,7 @@ export interface Observer {
   onEnd?(): void;
 }
 
-/** Thrown by a rule, and ends the run. `rule` is S1..S28 or L1..L7; `sentence` describes the observation with members, terms and indexes. */
+/** Thrown by a rule, and ends the run. `rule` is S1..S29 or L1..L7; `sentence` describes the observation with members, terms and indexes. */
 export class Violation extends Error {
   readonly rule: string;
   constructor(rule: string, sentence: string) {

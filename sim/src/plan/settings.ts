@@ -34,3 +34,8 @@ export function hasVersions({ mixed }: Settings): boolean {
 export function longestTimeout(plan: Settings): number {
   return Math.max(...everySetting(plan).map(({ electionTimeoutMax }) => electionTimeoutMax));
 }
+
+/** Whether true time passes in this run, and all clocks follow it within `clockDriftBound`. */
+export function clocksKeepBound(plan: Plan): boolean {
+  return !plan.beyondDriftBound && plan.schedule === undefined;
+}

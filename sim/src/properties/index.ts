@@ -32,13 +32,14 @@ import { NoIdleWork } from './s25-no-idle-work.ts';
 import { FairElections } from './s26-fair-elections.ts';
 import { ReasonsHold } from './s27-reasons-hold.ts';
 import { StoreFollowsTwin } from './s28-store-follows-twin.ts';
+import { NoEarlyExpiry } from './s29-no-early-expiry.ts';
 
 interface RuleClass {
   readonly definition: RuleDefinition;
   new (ledger: Ledger): Rule & Hooks;
 }
 
-/** S1..S28. */
+/** S1..S29. */
 export const RULES: readonly RuleClass[] = [
   ElectionSafety,
   LeaderAppendOnly,
@@ -68,4 +69,5 @@ export const RULES: readonly RuleClass[] = [
   FairElections,
   ReasonsHold,
   StoreFollowsTwin,
+  NoEarlyExpiry,
 ];

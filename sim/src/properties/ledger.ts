@@ -35,8 +35,9 @@ import type { Change } from './watch-oracle.ts';
 export interface Recorded {
   readonly entry: Entry;
   readonly prevTerm: Term;
-  /** The first member that appended it. */
+  /** The first member that appended it, and when. */
   readonly by: MemberId;
+  readonly at: Micros;
   /** Another entry with the same index and another term. */
   readonly next: Recorded | null;
 }
@@ -391,7 +392,7 @@ export class Ledger {
     if (entry.data.length > this.largestEntry) this.largestEntry = entry.data.length;
     const prevTerm = shadow.claimed.termAt(index - 1);
     const next = this.#recorded[index] ?? null;
-    put(this.#recorded, index, { entry, prevTerm, by: shadow.id, next });
+    put(this.#recorded, index, { entry, prevTerm, by: shadow.id, at: this.now, next });
   }
 
   #harden(shadow: MemberShadow, persist: Persist): void {

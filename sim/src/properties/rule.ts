@@ -24,7 +24,7 @@ import type { Ledger } from './ledger.ts';
 import type { MemberShadow } from './shadow.ts';
 
 export interface RuleDefinition {
-  /** S1..S28, LIN, L1..L7. Ids never change. */
+  /** S1..S29, LIN, L1..L7. Ids never change. */
   readonly id: string;
   readonly name: string;
   /** One sentence, shown by --help and with every violation. */

@@ -7,6 +7,7 @@
  * answered and expired sessions refused.
  */
 import type { Entry, Index } from 'seedraft/core';
+import { clocksKeepBound } from '../plan/settings.ts';
 import { put, type SessionOutcome } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -71,7 +72,7 @@ export class ExactlyOnce extends Rule implements Hooks {
   #checkTime(shadow: MemberShadow): void {
     const { now, world } = this.ledger;
     const { plan } = world;
-    if (plan.beyondDriftBound || plan.schedule !== undefined) return;
+    if (!clocksKeepBound(plan)) return;
     const shown = shadow.view.replica?.clusterTime ?? 0;
     const elapsed = now / 1000;
     if (shown <= elapsed * (1 + plan.raft.clockDriftBound) + ROUNDING) return;

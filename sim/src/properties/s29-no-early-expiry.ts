@@ -1,0 +1,69 @@
+/**
+ * S29, nothing expires early. A key, lock or session expires when cluster time has advanced by its
+ * ttl, so between any two committed entries cluster time must not advance further than true time,
+ * apart from the drift bound. Clocks are read in whole milliseconds, which adds one for each term.
+ * Counted: entries that follow one of another leader, or that a follower forwarded.
+ */
+import type { Entry, Index, Persist, Term } from 'seedraft/core';
+import { clocksKeepBound } from '../plan/settings.ts';
+import { type Hooks, Rule, type RuleDefinition, type Step, seconds } from './rule.ts';
+import type { MemberShadow } from './shadow.ts';
+
+/** A committed entry. */
+interface Reading {
+  readonly index: Index;
+  readonly term: Term;
+  /** When its leader appended it, in microseconds of true time. */
+  readonly at: number;
+  readonly clusterTime: number;
+}
+
+export class NoEarlyExpiry extends Rule implements Hooks {
+  static override readonly definition: RuleDefinition = {
+    id: 'S29',
+    name: 'Nothing expires early',
+    definition:
+      'Between the appends of any two committed entries, cluster time advances no further than true time, apart from the drift bound and a millisecond for each term.',
+    antecedent: 'forwarded commands, and entries that follow one of an earlier term',
+    catches: ['FOLLOWER-TIME', 'APPLIED-TIME'],
+  };
+  #applied: Index = 0;
+  #term: Term = 0;
+  /** The entry after which cluster time has gained the most on true time. */
+  #strictest: Reading | null = null;
+
+  onPersist({ message }: Step, _persist: Persist): void {
+    if (message.type === 'Receive' && message.rpc.type === 'ForwardProposal') this.checks += 1;
+  }
+
+  onApply({ view }: MemberShadow, { index, term, kind }: Entry): void {
+    if (index <= this.#applied) return;
+    this.#applied = index;
+    const appended = this.ledger.find(index, term);
+    if (kind !== 'command' || appended === null || view.replica === null) return;
+    if (!clocksKeepBound(this.ledger.world.plan)) return;
+    if (this.#term !== 0 && term !== this.#term) this.checks += 1;
+    this.#term = term;
+
+    const reading = { index, term, at: appended.at, clusterTime: view.replica.clusterTime };
+    const before = this.#strictest;
+    const gain = before === null ? 0 : this.#gain(before, reading);
+    if (before === null || gain <= 0) this.#strictest = reading;
+    else if (gain > 1) throw this.#early(before, reading);
+  }
+
+  /** Milliseconds by which cluster time advanced further than clocks can have. */
+  #gain(from: Reading, to: Reading): number {
+    const fastest = 1 + this.ledger.world.plan.raft.clockDriftBound;
+    const allowed = (fastest * (to.at - from.at)) / 1000 + (to.term - from.term);
+    return to.clusterTime - from.clusterTime - allowed;
+  }
+
+  #early(from: Reading, to: Reading): Error {
+    const advance = to.clusterTime - from.clusterTime;
+    return this.violation(
+      `cluster time advances by ${advance} ms from index ${from.index} to index ${to.index}, ` +
+        `which were appended ${seconds(to.at - from.at)} apart: a ttl that began with the first ends too early`,
+    );
+  }
+}
