@@ -5,12 +5,12 @@ import { ClusterTime } from '../../packages/replica/src/cluster-time.ts';
 import { Requests } from '../../packages/replica/src/requests.ts';
 import { TickEntries } from '../../packages/replica/src/tick-entries.ts';
 
-const entry = (index: number, term: number, checksum = 0): Entry => ({
+const entry = (index: number, term: number): Entry => ({
   index,
   term,
   kind: 'command',
   data: new Uint8Array(0),
-  checksum,
+  checksum: 0,
   configuration: null,
 });
 const OK = { refused: null, value: 'result' } as const;
@@ -59,10 +59,13 @@ describe('outcomes', () => {
 
   test('a forwarded proposal already applied is answered from what its entry came to, if that was kept', () => {
     const committed = { outcome: 'committed', index: 9, term: 2 } as const;
-    expect(decide(committed, 77).answer?.reply).toEqual({ type: 'Unknown', index: 9, term: 2 });
+    expect(decide(committed, 8).answer?.reply).toEqual({ type: 'Unknown', index: 9, term: 2 });
     const requests = new Requests();
-    requests.open(1, 100, 77);
-    expect(requests.applied(entry(9, 2, 77), OK, LEADER)).toBeNull();
+    requests.open(1, 100, 8);
+    // However many entries follow before the leader's answer arrives.
+    for (let index = 9; index < 2000; index += 1) {
+      expect(requests.applied(entry(index, 2), OK, LEADER)).toBeNull();
+    }
     expect(requests.decided(1, committed, APPLIED, COMMITTED, LEADER)?.reply).toMatchObject({
       type: 'Ok',
       value: 'result',
@@ -79,11 +82,11 @@ describe('outcomes', () => {
 test('while a tick entry is on its way no other is due, however long it takes; then after the spacing', () => {
   const ticks = new TickEntries(new ClusterTime(0), 20);
   expect(ticks.dueAt).toBe(Infinity);
-  ticks.expect(100);
-  expect(ticks.dueAt).toBe(100);
-  ticks.propose(100, 5);
+  ticks.expect(10);
+  expect(ticks.dueAt).toBe(10);
+  ticks.propose(10, 5);
   expect(ticks.dueAt).toBe(Infinity);
   expect(ticks.ended(4)).toBe(false);
   expect(ticks.ended(5)).toBe(true);
-  expect(ticks.dueAt).toBe(120);
+  expect(ticks.dueAt).toBe(30);
 });

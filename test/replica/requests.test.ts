@@ -320,19 +320,22 @@ describe('sessions', () => {
 });
 
 describe('cluster time', () => {
-  test('an idle cluster proposes a tick entry at the earliest deadline, and only then', () => {
+  test('an idle cluster proposes a tick entry every second and at the last deadline, then none', () => {
     const cluster = new TestCluster();
     const leader = cluster.leader();
-    cluster.call(leader, { ...command(0, 0, 0), command: { hold: 'a', until: 3000 } });
-    cluster.settle();
+    cluster.call(leader, { ...command(0, 0, 0), command: { hold: 'a', until: 10_000 } });
+    const began = cluster.now - cluster.replica(leader).clusterTime;
+    const until = (time) => cluster.run(began + time - cluster.now);
+    until(3000);
     const before = cluster.replica(leader).raft.log.lastIndex;
-    cluster.run(2500 - cluster.replica(leader).clusterTime);
-    expect(cluster.replica(leader).raft.log.lastIndex).toBe(before);
-    cluster.run(1000);
-    expect(cluster.replica(leader).raft.log.lastIndex).toBe(before + 1);
+    until(9000);
+    expect(cluster.replica(leader).raft.log.lastIndex).toBe(before + 6);
+    expect(cluster.ledger(leader).holds.size).toBe(1);
+    until(10_100);
     for (const { id } of cluster.members) expect(cluster.ledger(id).holds.size).toBe(0);
+    const { lastIndex } = cluster.replica(leader).raft.log;
     cluster.run(5000);
-    expect(cluster.replica(leader).raft.log.lastIndex).toBe(before + 1);
+    expect(cluster.replica(leader).raft.log.lastIndex).toBe(lastIndex);
   });
 
   test('deadlines a millisecond apart cost one entry a heartbeat, not one each', () => {
@@ -341,8 +344,9 @@ describe('cluster time', () => {
     for (let i = 0; i < 100; i += 1) {
       cluster.call(leader, { ...command(0, 0, 0), command: { hold: `h${i}`, until: 5000 + i } });
     }
+    cluster.run(4900 - cluster.replica(leader).clusterTime);
     const before = cluster.replica(leader).raft.log.lastIndex;
-    cluster.run(6000);
+    cluster.run(1000);
     expect(cluster.ledger(leader).holds.size).toBe(0);
     expect(cluster.replica(leader).raft.log.lastIndex - before).toBeLessThanOrEqual(7);
   });

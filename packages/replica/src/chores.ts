@@ -63,7 +63,7 @@ export class Chores {
   /** Entries were applied, so deadlines may have changed. */
   onStateChanged(): void {
     const { state, now } = this.#member;
-    this.#tickEntries.expect(state.nextDeadline);
+    this.#tickEntries.expect(state.sessions.nextDeadline, state.machineDeadline);
     if (state.isComplete) state.disk?.changed(now);
   }
 

@@ -27,6 +27,7 @@ import { Requests } from './requests.ts';
 import type { Snapshots } from './snapshots.ts';
 import type { Outcome, ReplicatedState } from './state.ts';
 import { MachineError, MemberStopped } from './stopped.ts';
+import type { Timestamps } from './timestamps.ts';
 
 export interface ClientLimits {
   /** Above this size of the state (`machine.size`, bytes), commands that may make it larger are refused. */
@@ -45,6 +46,7 @@ export class Clients {
   readonly #snapshots: Snapshots;
   readonly #limits: ClientLimits;
   readonly #raiseLevel: RaiseLevel;
+  readonly #timestamps: Timestamps;
   readonly #proposals = new Requests();
   readonly #reads = new Reads();
   /** What members are asked to become, by the id of the proposal. */
@@ -59,11 +61,18 @@ export class Clients {
   #snapshotRequests: number[] = [];
   #open = 0;
 
-  constructor(member: Member, snapshots: Snapshots, limits: ClientLimits, raiseLevel: RaiseLevel) {
+  constructor(
+    member: Member,
+    snapshots: Snapshots,
+    limits: ClientLimits,
+    raiseLevel: RaiseLevel,
+    timestamps: Timestamps,
+  ) {
     this.#member = member;
     this.#snapshots = snapshots;
     this.#limits = limits;
     this.#raiseLevel = raiseLevel;
+    this.#timestamps = timestamps;
   }
 
   /** Handles requests that arrived together, in order. Their commands are proposed together, which takes one write and one message to each follower. */
@@ -217,14 +226,15 @@ export class Clients {
     proposals: Proposal[],
   ): ClientReply | null {
     const { state, config, isLeader } = this.#member;
-    const data = encodeRequest(request, state.time.stamp(at));
+    const time = this.#timestamps.forRequest(at);
+    const data = encodeRequest(request, time ?? 0);
     if (data === null) return this.#refusal('BAD_REQUEST');
     if (data.length > config.maxEntryBytes) return this.#tooLarge(data.length);
     if (this.#isFull() && mayGrow(request, state)) return this.#refusal('STATE_LIMIT');
+    if (time === null) return this.#refusal('NOT_READY');
     const id = this.#member.nextId();
-    const checksum = crc32c(data);
-    this.#proposals.open(id, requestId, config.forwardProposals && !isLeader ? checksum : -1);
-    proposals.push({ id, data, checksum });
+    this.#proposals.open(id, requestId, config.forwardProposals && !isLeader ? state.index : -1);
+    proposals.push({ id, data, checksum: crc32c(data) });
     return null;
   }
 

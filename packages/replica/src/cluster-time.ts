@@ -1,10 +1,12 @@
 /**
- * Cluster time: one clock for the whole cluster, kept by the log (dissertation 6.3, expiry of sessions). Entries carry a timestamp, and only
- * applying one moves the time forward, so every member sees the same times.
+ * Cluster time: one clock for the whole cluster, kept by the log (dissertation 6.3, expiry of
+ * sessions). Entries carry a timestamp, and only applying one moves the time forward, so every
+ * member sees the same times. The own clock's reading is never used directly, since it differs
+ * between members.
  *
- * A timestamp is the last applied cluster time plus the time elapsed since on the own clock. The own clock's reading is never used directly,
- * since it differs between members: after a change of leader everything would expire at once, or never. Invariant: the applied time never goes
- * backwards, whatever the timestamps, clocks and leaders.
+ * Invariants: the applied time never goes backwards, and between two entries it never advances
+ * further than a clock did. For the second one, only the leader stamps entries, and its estimate
+ * continues from the last entry of its log, counted from a moment when that entry existed.
  */
 export class ClusterTime {
   /** Cluster time of the last applied entry, ms. */
@@ -17,24 +19,33 @@ export class ClusterTime {
     this.#anchorAt = at;
   }
 
-  /** The timestamp for an entry that is proposed at own time `at`. */
+  /** The timestamp for an entry that is appended at own time `at`. */
   stamp(at: number): number {
     return this.#anchorTime + (at - this.#anchorAt);
   }
 
   /**
-   * Applies the timestamp of an entry at own time `at`. A leader keeps its running clock: otherwise it would lose the time between proposal and
-   * apply once per round, and stand still under a closed loop of requests. All others set their clock to the applied timestamp.
+   * The log now ends with another leader's entry of this timestamp. The earlier estimate no longer
+   * holds: it is ahead if that leader had lost time, for instance by a restart.
    */
-  advance(stamp: number, at: number, leading: boolean): void {
+  follow(stamp: number, at: number): void {
+    this.#anchor(Math.max(this.now, stamp), at);
+  }
+
+  /**
+   * Applies the timestamp of an entry at own time `at`. The estimate keeps running: otherwise it
+   * would lose the time between append and apply, and stand still under a closed loop of requests.
+   * A driver that does not call `follow` passes `leading`, and its followers start anew from here.
+   */
+  advance(stamp: number, at: number, leading = true): void {
     this.now = Math.max(this.now, stamp);
-    if (!leading || this.stamp(at) < this.now) this.#anchor(at);
+    if (!leading || this.stamp(at) < this.now) this.#anchor(this.now, at);
   }
 
   /** Sets the time from a snapshot. */
   restore(time: number, at: number): void {
     this.now = time;
-    this.#anchor(at);
+    this.#anchor(time, at);
   }
 
   /** Reading of the own clock at which timestamps reach `deadline`. */
@@ -42,8 +53,8 @@ export class ClusterTime {
     return this.#anchorAt + (deadline - this.#anchorTime);
   }
 
-  #anchor(at: number): void {
-    this.#anchorTime = this.now;
+  #anchor(time: number, at: number): void {
+    this.#anchorTime = time;
     this.#anchorAt = at;
   }
 }

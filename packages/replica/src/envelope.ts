@@ -1,9 +1,18 @@
 /**
- * The contents of a command entry: the client's command, its session, and the cluster time at which it was proposed. It is a tuple [version,
- * kind, time, sessionId, sequence, firstIncomplete, body], encoded once by the proposer. The checksum is end-to-end: the CRC32C is computed
- * before the core receives the bytes, and verified before they are applied.
+ * The contents of a command entry: the client's command, its session, and the cluster time at which
+ * it was appended. It is a tuple [version, kind, time, sessionId, sequence, firstIncomplete, body],
+ * encoded once by the proposer; a leader replaces only the time of a forwarded one. The CRC32C is
+ * computed before the core receives the bytes, and verified before they are changed or applied.
  */
-import { CodecError, crc32c, decodeOrThrow, decodeShared, encode, hexOf } from 'seedraft/codec';
+import {
+  CodecError,
+  crc32c,
+  decode,
+  decodeOrThrow,
+  decodeShared,
+  encode,
+  hexOf,
+} from 'seedraft/codec';
 import { type Entry, InvariantError } from 'seedraft/core';
 import { HIGHEST_LEVEL } from './levels.ts';
 import type { ClientRequest } from './request.ts';
@@ -34,7 +43,7 @@ export type EnvelopeKind =
 
 export interface Envelope {
   readonly kind: EnvelopeKind;
-  /** The proposer's estimate of the cluster time, ms. */
+  /** The leader's estimate of the cluster time, ms. */
   readonly time: number;
   /** 0: without a session. */
   readonly sessionId: number;
@@ -106,6 +115,32 @@ export function encodeEnvelope(
 /** Encodes the entry that raises the feature level. */
 export function encodeRaise(level: number, time: number): Uint8Array {
   return encode([level, RAISE_LEVEL, time, 0, 0, 0, level]);
+}
+
+/** The head of the tuple, the version and the kind take one byte each. */
+const TIME_AT = 3;
+
+/** The end of the encoded time. CBOR gives a number's length in the low five bits of its head. */
+function endOfTime(data: Uint8Array): number {
+  const info = (data[TIME_AT] ?? 0) & 31;
+  return TIME_AT + 1 + (info < 24 ? 0 : 1 << (info - 24));
+}
+
+/** Reads the time alone, from an entry that is not verified yet; 0 if there is none. */
+export function timestampOf(data: Uint8Array): number {
+  const decoded = decode(data.subarray(TIME_AT, endOfTime(data)));
+  return decoded.ok && typeof decoded.value === 'number' ? decoded.value : 0;
+}
+
+/** A copy of an encoded envelope with another time. */
+export function restamp(data: Uint8Array, time: number): Uint8Array {
+  const stamp = encode(time);
+  const rest = data.subarray(endOfTime(data));
+  const copy = new Uint8Array(TIME_AT + stamp.length + rest.length);
+  copy.set(data.subarray(0, TIME_AT));
+  copy.set(stamp, TIME_AT);
+  copy.set(rest, TIME_AT + stamp.length);
+  return copy;
 }
 
 /** Decodes a committed entry. Throws if its checksum is wrong, or if it needs a feature level above `highest`. */

@@ -45,6 +45,7 @@ import { Snapshots } from './snapshots.ts';
 import { ReplicatedState } from './state.ts';
 import { type RowsPolicy, StateOnDisk } from './state-on-disk.ts';
 import { rowsUnreadable, stoppedBefore, writeFailed } from './stopped.ts';
+import { Timestamps } from './timestamps.ts';
 import type { Watches } from './watches.ts';
 
 export interface RowsOptions extends Partial<RowsPolicy> {
@@ -89,6 +90,7 @@ export class Replica {
   readonly #founding: Founding;
   readonly #chores: Chores;
   readonly #raiseLevel: RaiseLevel;
+  readonly #timestamps: Timestamps;
   readonly #transport: Transport;
   readonly #tracer: Tracer | undefined;
   readonly #backlog: Backlog;
@@ -123,7 +125,14 @@ export class Replica {
     }
     this.#raiseLevel = new RaiseLevel(this.#member, this.peers, raiseLevelAfter);
     this.#raiseLevel.reconsider(at);
-    this.#clients = new Clients(this.#member, this.#snapshots, options, this.#raiseLevel);
+    this.#timestamps = new Timestamps(this.#member, this.peers);
+    this.#clients = new Clients(
+      this.#member,
+      this.#snapshots,
+      options,
+      this.#raiseLevel,
+      this.#timestamps,
+    );
     this.#founding = new Founding(id, recovered, config.heartbeatInterval, at, this.#member);
     const { incarnation } = recovered;
     this.#chores = new Chores(
@@ -314,6 +323,9 @@ export class Replica {
   #handle(input: Input): void {
     if (input.at > this.#member.now) this.#member.now = input.at;
     switch (input.type) {
+      case 'Receive':
+        this.#step(this.#timestamps.onReceive(input));
+        break;
       case 'Request':
         this.#clients.ask(input.at, input.asked);
         break;
@@ -393,7 +405,7 @@ export class Replica {
     const effects = this.raft.step(message);
     const { persist, messages, snapshotChunk, replies, commits, events } = effects;
     this.#tracer?.onStep?.(message, effects);
-    if (persist !== null) this.#persist(persist);
+    if (persist !== null) this.#persist(persist, message.at);
     for (let i = 0; i < messages.length; i += 1) this.#send(messages[i]!);
     if (snapshotChunk !== null) this.#snapshots.store(snapshotChunk);
     for (let i = 0; i < replies.length; i += 1) this.#onReply(replies[i]!);
@@ -413,7 +425,8 @@ export class Replica {
     if (this.#state.isComplete && this.#snapshots.isReady) this.#onStateChanged();
   }
 
-  #persist(write: Persist): void {
+  #persist(write: Persist, at: number): void {
+    if (this.raft.role !== 'leader') this.#timestamps.onReplicated(write, at);
     if (write.snapshot !== null && this.#snapshots.install(write.seq, write.snapshot)) {
       this.#clients.onSnapshotFailed('NOT_READY');
     }
@@ -428,7 +441,8 @@ export class Replica {
   }
 
   #onReply(reply: Reply): void {
-    if (!this.#chores.ended(reply.id)) this.#clients.onReply(reply);
+    if (this.#chores.ended(reply.id) || this.#timestamps.onReply(reply)) return;
+    this.#clients.onReply(reply);
   }
 
   #commit(entries: readonly Entry[]): void {
@@ -447,12 +461,11 @@ export class Replica {
   /** Figure 2, All Servers: if commitIndex > lastApplied, apply. In log order, each entry once; the requests that wait for it are then answered. */
   #apply(entries: Iterable<Entry>): void {
     const state = this.#state;
-    const leading = this.raft.role === 'leader';
     for (const entry of entries) {
       // A snapshot that arrived since the commit already contains this entry.
       if (entry.index <= state.index) continue;
       if (entry.index !== state.index + 1) throw gap(state.index, entry.index);
-      const outcome = state.isFull ? null : state.apply(entry, this.#member.now, leading);
+      const outcome = state.isFull ? null : state.apply(entry, this.#member.now);
       if (outcome === null) break;
       const traced = outcome.refused === null ? outcome.value : outcome;
       this.#tracer?.onApply?.(entry, traced, state.digest());
@@ -464,6 +477,7 @@ export class Replica {
 
   #onStateChanged(): void {
     this.#chores.onStateChanged();
+    this.#timestamps.onStateChanged();
     this.#clients.serveReads();
     this.#member.put({ type: 'Applied', at: this.#member.now, index: this.#state.index });
     this.#snapshots.takeIfDue();

@@ -18,8 +18,8 @@ import type { Outcome } from './state.ts';
 
 interface OpenProposal {
   readonly requestId: number;
-  /** Checksum of the envelope, by which a proposal that was forwarded to another leader is recognised; -1 otherwise. */
-  readonly forwarded: number;
+  /** The applied index when it was forwarded to another leader; -1: it was not. */
+  readonly forwardedAt: Index;
 }
 
 interface Committed {
@@ -33,6 +33,8 @@ export interface Answer {
   readonly reply: ClientReply;
 }
 
+/** Outcomes that are kept before old ones are looked for. */
+const MIN_PRUNED = 256;
 const NONE: readonly Answer[] = Object.freeze([]);
 
 export class Requests {
@@ -41,17 +43,17 @@ export class Requests {
   /** Committed proposals that are not applied here yet. */
   readonly #committed = new Map<Index, Committed>();
   /**
-   * The leader's answer to a forwarded proposal may arrive after its entry was applied here, and names only the index. So the outcomes of
-   * entries with these checksums are kept while forwarded proposals with them are open; the value is their number.
+   * The leader's answer to a forwarded proposal may arrive after its entry was applied here, and
+   * names only the index. So outcomes are kept since the oldest open proposal was forwarded.
    */
-  readonly #forwarded = new Map<number, number>();
   readonly #early = new Map<Index, Outcome>();
+  #forwarded = 0;
+  #pruneAt = MIN_PRUNED;
 
-  /** `forwarded`: the checksum of the envelope if another member leads, or -1. */
-  open(id: number, requestId: number, forwarded: number): void {
-    this.#proposed.set(id, { requestId, forwarded });
-    if (forwarded < 0) return;
-    this.#forwarded.set(forwarded, (this.#forwarded.get(forwarded) ?? 0) + 1);
+  /** `forwardedAt`: the applied index if another member leads, or -1. */
+  open(id: number, requestId: number, forwardedAt: Index): void {
+    this.#proposed.set(id, { requestId, forwardedAt });
+    if (forwardedAt >= 0) this.#forwarded += 1;
   }
 
   /** The core reports the outcome of a proposal. Null: it must first be applied, and `applied` returns the answer. */
@@ -67,17 +69,15 @@ export class Requests {
       throw new InvariantError('S22', `the core answered proposal ${id}, which is not open`);
     }
     this.#proposed.delete(id);
-    const { requestId, forwarded } = proposal;
+    const { requestId, forwardedAt } = proposal;
     const reply = this.#replyTo(requestId, result, applied, commitIndex, leader);
-    if (forwarded >= 0) this.#forget(forwarded);
+    if (forwardedAt >= 0 && --this.#forwarded === 0) this.#early.clear();
     return reply === null ? null : { requestId, reply };
   }
 
   /** An entry was applied. Returns the answer to the request that waited for it, if any. */
   applied(entry: Entry, outcome: Outcome, leader: MemberId): Answer | null {
-    if (this.#forwarded.size > 0 && this.#forwarded.has(entry.checksum)) {
-      this.#early.set(entry.index, outcome);
-    }
+    if (this.#forwarded > 0) this.#keep(entry.index, outcome);
     if (this.#committed.size === 0) return null;
     const committed = this.#committed.get(entry.index);
     if (committed === undefined) return null;
@@ -142,11 +142,16 @@ export class Requests {
     }
   }
 
-  #forget(checksum: number): void {
-    const left = this.#forwarded.get(checksum)! - 1;
-    if (left > 0) this.#forwarded.set(checksum, left);
-    else this.#forwarded.delete(checksum);
-    if (this.#forwarded.size === 0) this.#early.clear();
+  #keep(index: Index, outcome: Outcome): void {
+    this.#early.set(index, outcome);
+    if (this.#early.size < this.#pruneAt) return;
+
+    let oldest = index;
+    for (const { forwardedAt } of this.#proposed.values()) {
+      if (forwardedAt >= 0) oldest = Math.min(oldest, forwardedAt);
+    }
+    for (const kept of this.#early.keys()) if (kept <= oldest) this.#early.delete(kept);
+    this.#pruneAt = 2 * this.#early.size + MIN_PRUNED;
   }
 }
 

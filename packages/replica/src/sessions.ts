@@ -73,6 +73,10 @@ export class Sessions {
     return { hi: this.#hi >>> 0, lo: this.#lo >>> 0 };
   }
 
+  has(id: number): boolean {
+    return this.#table.has(id);
+  }
+
   open(id: number, timeout: number, time: number): void {
     this.#insert(id, timeout, time, 1);
   }

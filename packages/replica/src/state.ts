@@ -96,8 +96,11 @@ export class ReplicatedState {
 
   /** The earliest cluster time at which a session or something in the state machine expires. */
   get nextDeadline(): number {
-    const machine = this.#machine.nextDeadline?.() ?? Infinity;
-    return Math.min(this.sessions.nextDeadline, machine);
+    return Math.min(this.sessions.nextDeadline, this.machineDeadline);
+  }
+
+  get machineDeadline(): number {
+    return this.#machine.nextDeadline?.() ?? Infinity;
   }
 
   /**
@@ -149,7 +152,7 @@ export class ReplicatedState {
    * Applies the next committed entry. The state changes only here and in `restore`. Null: the entry waits for rows, and the same call continues it
    * when they are loaded.
    */
-  apply(entry: Entry, at: number, leading: boolean): Outcome | null {
+  apply(entry: Entry, at: number, leading?: boolean): Outcome | null {
     let outcome: Outcome | null = NOTHING;
     this.startedIndex = entry.index;
     if (entry.kind === 'command') {
@@ -341,7 +344,7 @@ export class ReplicatedState {
       this.#machine.onTime?.(time, index);
       return true;
     }
-    while ((this.#machine.nextDeadline?.() ?? Infinity) <= time) {
+    while (this.machineDeadline <= time) {
       if (!this.hasRowsFor(undefined)) return false;
       this.#machine.onTime?.(time, index);
       this.disk.rows.unload();

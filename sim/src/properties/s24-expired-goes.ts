@@ -5,11 +5,14 @@
  * The deadlines are computed from the entries. The rule waits until the leader has had nothing in its log that could end the session, on its own
  * clock for as long as the session had left, and then for a longest election timeout. A leader may be unable to write: its disk is faulty, its log full, or
  * it hands over. It then refuses all commands, and the rule waits anew.
+ *
+ * Cluster time must also keep up with true time. Under one leader it falls behind only by drift. A
+ * change of leader loses at most the second that the manual allows, and the time without a leader.
  * Counted: entries that were written only to advance the time.
  */
 import type { Entry, Raft, Reply } from 'seedraft/core';
 import { CLOSE_SESSION, decodeEnvelope, OPEN_SESSION, TICK } from 'seedraft/replica';
-import { longestTimeout } from '../plan/settings.ts';
+import { clocksKeepBound, longestTimeout } from '../plan/settings.ts';
 import type { Ledger } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -19,6 +22,9 @@ interface Lifetime {
   /** Of cluster time, ms. */
   deadline: number;
 }
+
+/** What a change of leader may add to a ttl, ms (docs/key-value.md, Expiry). */
+const LOST_AT_CHANGE = 1000;
 
 /** A leader whose log has no entry that is not applied. */
 interface Silence {
@@ -36,27 +42,40 @@ export class ExpiredGoes extends Rule implements Hooks {
     id: 'S24',
     name: 'What has expired goes',
     definition:
-      'A leader ends a session that has expired within a longest election timeout, even if no client writes.',
+      'A leader ends a session that has expired within a longest election timeout, even if no client writes. Cluster time falls behind true time only by the drift bound, and while a key has a ttl, at a change of leader by one second and the time in which no leader could write.',
     antecedent: 'entries that leaders wrote only because something expired',
-    catches: ['EXPIRY-UNASKED'],
+    catches: ['EXPIRY-UNASKED', 'TIME-LOST-AT-RESTART'],
   };
   readonly #sessions = new Map<number, Lifetime>();
   #applied = 0;
   readonly #silences: (Silence | undefined)[] = [];
   readonly #patience: number;
+  /** The last command, and the longest silence of a leader after it while a key had a ttl. */
+  #last = { index: 0, time: 0, silence: 0 };
+  /** The command of the latest term at which cluster time was furthest ahead of the slowest clock. */
+  #pace = { term: 0, index: 0, ahead: 0 };
+  /** When each leader had applied all that earlier leaders wrote, by term. */
+  readonly #caughtUpAt = new Map<number, number>();
 
   constructor(ledger: Ledger) {
     super(ledger);
     this.#patience = longestTimeout(ledger.world.plan);
   }
 
-  onApply({ view }: MemberShadow, entry: Entry): void {
+  onApply({ view, role, term }: MemberShadow, entry: Entry): void {
+    if (role === 'leader' && term === entry.term && !this.#caughtUpAt.has(term)) {
+      this.#caughtUpAt.set(term, this.ledger.now);
+    }
     if (entry.index <= this.#applied) return;
     this.#applied = entry.index;
     const { replica } = view;
     if (entry.kind !== 'command' || replica === null) return;
     const { kind, sessionId, body } = decodeEnvelope(entry);
     const time = replica.clusterTime;
+    if (clocksKeepBound(this.ledger.world.plan)) {
+      this.#checkSilence(entry, time);
+      this.#checkPace(entry, time);
+    }
     if (kind === TICK) this.checks += 1;
     if (kind === OPEN_SESSION) {
       const timeout = body as number;
@@ -87,7 +106,41 @@ export class ExpiredGoes extends Rule implements Hooks {
       return;
     }
     known.ticked = at;
+    if (
+      lastIndex >= this.#last.index &&
+      (member.machine?.nextDeadline?.() ?? Infinity) < Infinity
+    ) {
+      this.#last.silence = Math.max(this.#last.silence, at - known.since);
+    }
     if (at - known.since > this.#patience) this.#judge(step, known, at);
+  }
+
+  #checkSilence({ index }: Entry, time: number): void {
+    const last = this.#last;
+    this.#last = { index, time, silence: 0 };
+    const { clockDriftBound } = this.ledger.world.plan.raft;
+    const passed = (last.silence * (1 - clockDriftBound)) / (1 + clockDriftBound);
+    if (time - last.time >= passed - LOST_AT_CHANGE - this.#patience) return;
+    throw this.violation(
+      `cluster time advances by ${time - last.time} ms from index ${last.index} to index ${index}, ` +
+        `although a leader worked for ${last.silence} ms in between: what expires does so too late`,
+    );
+  }
+
+  #checkPace({ index, term }: Entry, time: number): void {
+    const appendedAt = this.ledger.find(index, term)?.at ?? 0;
+    if (appendedAt <= (this.#caughtUpAt.get(term) ?? Infinity)) return;
+    const slowest = 1 - this.ledger.world.plan.raft.clockDriftBound;
+    const ahead = time - (slowest * appendedAt) / 1000;
+    const pace = this.#pace;
+    if (term !== pace.term || ahead >= pace.ahead) this.#pace = { term, index, ahead };
+    // Clocks are read in whole milliseconds.
+    else if (pace.ahead - ahead > 1.01) {
+      throw this.violation(
+        `cluster time loses ${Math.round(pace.ahead - ahead)} ms from index ${pace.index} to index ${index}, ` +
+          'under one leader: what expires does so too late',
+      );
+    }
   }
 
   #judge({ shadow, member, raft }: Step, silence: Silence, now: number): void {

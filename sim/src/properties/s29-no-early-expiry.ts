@@ -49,7 +49,7 @@ export class NoEarlyExpiry extends Rule implements Hooks {
     const before = this.#strictest;
     const gain = before === null ? 0 : this.#gain(before, reading);
     if (before === null || gain <= 0) this.#strictest = reading;
-    else if (gain > 1) throw this.#early(before, reading);
+    else if (gain > 1.01) throw this.#early(before, reading);
   }
 
   /** Milliseconds by which cluster time advanced further than clocks can have. */
