@@ -117,8 +117,8 @@ test('the feature level is told with what keeps it from rising', () => {
   expect(told({ level: 1, highestLevel: 2, heldBack })).toMatch(
     /level 1; 2 is not possible yet: n3 still/,
   );
-  expect(told({ level: 1, highestLevel: 2, heldBack: null })).toMatch(
-    /level 1\. Not urgent: .*`npx seedraft level raise` enables/,
+  expect(told({ level: 1, highestLevel: 2, heldBack: null })).toBe(
+    'feature level 1 (this version supports 2)',
   );
   expect(told({ level: 2, highestLevel: 2, heldBack: null })).toBe('feature level 2');
 });

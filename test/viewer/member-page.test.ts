@@ -1,11 +1,13 @@
 /**
  * The page of a member, in a real browser, from real members: who leads, what is wrong and what helps, also while the member starts and while nobody leads. It
- * asks nobody but its member, fits a phone, and programs that ask for text get what they always got.
+ * asks nobody but its member, fits a phone, and programs get it as text.
  */
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { pageOf } from '../../packages/seedraft/src/serve/cluster-report.ts';
 import { type HttpDoor, openHttpDoor } from '../../packages/seedraft/src/serve/http.ts';
+import { eventWriter } from '../../packages/seedraft/src/serve/log.ts';
 import { WatchedMember } from '../../packages/seedraft/src/serve/watched-member.ts';
 import { HOUSE } from '../mutants/house.ts';
 import { NodeCluster } from '../node/cluster.ts';
@@ -24,7 +26,7 @@ afterAll(() => door.close());
 
 const home = (): string => `http://${door.address}/`;
 
-test('a browser gets a page of tens of kB, a program the text of before', async () => {
+test('a browser gets a page of tens of kB, and curl the same as text', async () => {
   const asked = async (accept: string) => {
     const response = await fetch(home(), { headers: { accept } });
     return [response.status, response.headers.get('content-type')];
@@ -34,10 +36,33 @@ test('a browser gets a page of tens of kB, a program the text of before', async 
     'text/html; charset=utf-8',
   ]);
   for (const accept of ['*/*', 'text/plain', 'application/json']) {
-    expect(await asked(accept)).toEqual([404, 'text/plain']);
+    expect(await asked(accept)).toEqual([200, 'text/plain']);
   }
+  expect(await (await fetch(home())).text()).toMatch(/^starting: opening its data directory/);
   const { size } = statSync(path.join(HOUSE, 'packages/seedraft/dist/member.html'));
   expect(size).toBeLessThan(40_000);
+});
+
+test.each([
+  ['10.0.0.2:7402', '10.0.0.2:7401', 'http://10.0.0.2:7402/'],
+  ['0.0.0.0:7402', 'b.example:7401', 'http://b.example:7402/'],
+  ['[::]:7402', '[fd00::2]:7401', 'http://[fd00::2]:7402/'],
+  ['127.0.0.1:7412', '127.0.0.1:7411', 'http://127.0.0.1:7412/'],
+  ['127.0.0.1:7402', '10.0.0.2:7401', ''],
+  [undefined, '10.0.0.2:7401', ''],
+])('a page at %s of a member at %s has the link "%s"', (httpAddress, address, link) => {
+  expect(pageOf({ status: { httpAddress }, address })).toBe(link);
+});
+
+test('a leader does not log that it follows itself', async () => {
+  const cluster = await NodeCluster.start(1);
+  await cluster.leader();
+  await cluster.stop();
+  const lines = [];
+  const log = (_, line) => lines.push(line);
+  cluster.events.forEach(eventWriter({ debug: log, info: log, warn: log, error: log }));
+  expect(lines).toContain('leads the cluster');
+  expect(lines.join()).not.toMatch(/follows/);
 });
 
 describe.skipIf(executablePath === null)('in a browser', () => {
@@ -64,6 +89,20 @@ describe.skipIf(executablePath === null)('in a browser', () => {
     await expect.poll(() => those('(this one)')).toHaveLength(1);
     const width = await page().evaluate('document.documentElement.scrollWidth');
     expect(width).toBe(390);
+    const light = () => page().getAttribute('.light', 'class');
+    expect(await light()).toBe('light well');
+    expect(await those(leader.clientAddress)).toHaveLength(1);
+
+    for (const event of cluster.events) if (event.node === own.id) watched.heard(event);
+    await cluster
+      .running()
+      .find((node) => node !== own && node !== leader)!
+      .stop();
+    await expect.poll(light).toBe('light warning');
+    const text = await page().textContent('main');
+    expect(text.match(/no answer|does not answer/g)).toHaveLength(1);
+    expect(await page().textContent('.events')).toMatch(/follows member \d/);
+
     for (const node of cluster.running()) if (node !== own) await node.stop();
     await expect.poll(title).toBe('cluster test: no leader');
     const advice = () => page().textContent('.advice');

@@ -165,17 +165,25 @@ export function levelLine({ leader, places }: Seen): string | null {
   if (heldBack != null)
     return `feature level ${level}; ${highestLevel} is not possible yet: ${heldBack}`;
   if (level >= highestLevel) return `feature level ${level}`;
-  return `feature level ${level}. Not urgent: once no member will return to an older version, \`${commandLine('level', 'raise')}\` enables the features of level ${highestLevel}`;
+  // No advice to raise it: a new cluster begins at level 1 too, and cannot be told from an old one.
+  return `feature level ${level} (this version supports ${highestLevel})`;
 }
 
-/** Problems with their remedies, one per line; empty if there are none. `startLine` returns the command that starts the member at an address, if known. */
-export function advice(seen: Seen, startLine: (address: string) => string | null): string[] {
+/**
+ * Problems with their remedies, one per line; empty if there are none. `startLine` returns the
+ * command that starts the member at an address, if known. `ofSilent` introduces a silent member.
+ */
+export function advice(
+  seen: Seen,
+  startLine: (address: string) => string | null,
+  ofSilent = (name: string) => `${name} does not answer`,
+): string[] {
   const { places, leader, voters, answering, hasMajority, spare } = seen;
   const lines: string[] = [];
   for (const place of places) {
     const name = nameOf(place);
     if (place.status === null && place.isStarted && place.address !== '') {
-      lines.push(`${name} does not answer: ${silence(place)}`);
+      lines.push(`${ofSilent(name)}: ${silence(place)}`);
       const line = place.code === 'CONNECTION_LOST' ? startLine(place.address) : null;
       if (line !== null) lines.push(`  ${line}`);
     } else if (!place.isStarted) {

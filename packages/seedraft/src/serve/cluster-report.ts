@@ -1,7 +1,8 @@
 /** The data of a member's status page: asks every member for its status, and applies the same rules as `seedraft status`. */
 import { type Client, connect } from 'seedraft/client';
 import type { Credentials, RunningNode } from 'seedraft/node';
-import type { ClusterReport, ReportedMember, Sample } from '#viewer';
+import { formatAddress, isLoopback, isWildcard, parseAddress } from 'seedraft/node/address';
+import type { ClusterReport, ReportedMember } from '#viewer';
 import { advice, ask, nameOf, type Place, type Seen, see, title } from '../cluster-view.ts';
 import { asClient } from './ask-leader.ts';
 
@@ -24,20 +25,26 @@ export class ClusterReporter {
     this.#credentials = credentials;
   }
 
-  async report(history: readonly Sample[]): Promise<ClusterReport> {
+  async report(): Promise<Omit<ClusterReport, 'history' | 'events'>> {
     const now = performance.now();
     if (this.#asked === null || now - this.#asked.at > KEPT) {
       this.#asked = { at: now, seen: this.#look() };
     }
     const seen = await this.#asked.seen;
     const { name, clusterId, version, uptime } = this.#node.status();
+    // The list of members says who does not answer, so these lines only say why.
+    const lines = advice(
+      seen,
+      () => null,
+      (silent) => silent,
+    );
     return {
       title: title(seen),
       isWell: seen.leader !== null && seen.hasMajority,
-      advice: advice(seen, () => null),
+      hasWarnings: lines.length > 0,
+      advice: lines,
       self: { name, clusterId, version, uptime },
       members: seen.places.map((place) => this.#memberOf(place, seen)),
-      history,
     };
   }
 
@@ -89,9 +96,22 @@ export class ClusterReporter {
       isSelf: id === this.#node.id,
       appliedIndex,
       behind: isKnown ? Math.max(0, leader.commitIndex - appliedIndex) : null,
-      page: status?.httpAddress ? `http://${status.httpAddress}/` : '',
+      peerAddress: member?.peerAddress ?? '',
+      clientAddress: place.address,
+      page: pageOf(place),
     };
   }
+}
+
+/** '': the member has no page, or one that only its own machine can reach. */
+export function pageOf({ status, address }: Pick<Place, 'status' | 'address'>): string {
+  const listened = status?.httpAddress ?? '';
+  const http = parseAddress(listened);
+  const client = parseAddress(address);
+  if (http === null || client === null) return '';
+  if (isLoopback(listened) && !isLoopback(address)) return '';
+  const host = isWildcard(listened) ? client.host : http.host;
+  return `http://${formatAddress({ host, port: http.port })}/`;
 }
 
 function roleOf({ status, isStarted }: Place, isLearner: boolean): string {

@@ -5,6 +5,7 @@
  */
 import { Worker } from 'node:worker_threads';
 import { type Address, formatAddress, type RunningNode } from 'seedraft/node';
+import type { ClusterReport } from '#viewer';
 import { withLocalCommands } from '../shell.ts';
 import type { BackupFigures } from './backup-schedule.ts';
 import type { Answer, FromThread, ToThread } from './http-thread.ts';
@@ -87,9 +88,19 @@ async function answer(path: string, member: WatchedMember): Promise<Answer> {
     }
     case '/cluster':
       return json(200, await member.report());
+    case '/':
+      return text(200, pageText(await member.report()));
     default:
-      return text(404, 'Not found. Paths: /metrics /healthz /readyz /status');
+      return text(404, `Not found. ${PATHS}`);
   }
+}
+
+const PATHS = 'Paths: /metrics /healthz /readyz /status';
+
+/** The status page for clients that do not ask for HTML, such as curl. */
+function pageText({ title, members, advice }: ClusterReport): string {
+  const rows = members.map(({ name, role, clientAddress }) => `${name}  ${role}  ${clientAddress}`);
+  return [title, ...rows, ...advice, PATHS].join('\n');
 }
 
 function statusOf(node: RunningNode, backups: BackupFigures | null) {

@@ -52,7 +52,7 @@ export function createLogger(
 }
 
 /** Events that unauthenticated clients can cause, and that are rare otherwise. */
-const OF_STRANGERS: ReadonlySet<NodeEvent['type']> = new Set([
+export const OF_STRANGERS: ReadonlySet<NodeEvent['type']> = new Set([
   'BadFrame',
   'ConnectionRefused',
   'PeerRefused',
@@ -61,8 +61,14 @@ const OF_STRANGERS: ReadonlySet<NodeEvent['type']> = new Set([
 /** Returns a function that logs the events of a member. */
 export function eventWriter(logger: Logger): (event: NodeEvent) => void {
   const gate = new FloodGate();
+  let id = 0;
   return (event) => {
     const { level, ...fields } = event;
+    if (event.type === 'Started') id = event.id;
+    if (isOwnLeadership(event, id)) {
+      logger[level](fields, 'leads the cluster');
+      return;
+    }
     if (!OF_STRANGERS.has(event.type)) {
       logger[level](fields, describeEvent(event));
       return;
@@ -74,6 +80,11 @@ export function eventWriter(logger: Logger): (event: NodeEvent) => void {
     else
       logger[level]({ ...fields, withheld }, `${sentence} (and ${withheld} similar ones before)`);
   };
+}
+
+/** Whether member `id` reports itself as the leader, which it does not follow. */
+export function isOwnLeadership(event: NodeEvent, id: number): boolean {
+  return event.type === 'Raft' && event.event.type === 'LeaderKnown' && event.event.leader === id;
 }
 
 /** One sentence without a subject. */

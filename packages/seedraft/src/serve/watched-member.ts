@@ -1,10 +1,13 @@
 /** A member as the HTTP port shows it: its progress while it starts, and then its view of the cluster. */
 import { Credentials, type NodeEvent, type RunningNode } from 'seedraft/node';
-import type { ClusterReport } from '#viewer';
+import type { ClusterReport, ReportedEvent } from '#viewer';
+import { withLocalCommands } from '../shell.ts';
 import type { BackupFigures } from './backup-schedule.ts';
 import type { ClusterReporter } from './cluster-report.ts';
 import { History } from './history.ts';
-import { describeEvent } from './log.ts';
+import { describeEvent, isOwnLeadership, OF_STRANGERS } from './log.ts';
+
+const MAX_EVENTS = 12;
 
 export class WatchedMember {
   /** Null: still starting. */
@@ -14,6 +17,8 @@ export class WatchedMember {
   readonly #credentials: Credentials;
   readonly #backups: () => BackupFigures | null;
   readonly #history = new History();
+  readonly #events: ReportedEvent[] = [];
+  #id = 0;
   #reporter: ClusterReporter | null = null;
 
   /** `credentials`: for requests to other members. */
@@ -28,6 +33,12 @@ export class WatchedMember {
 
   heard(event: NodeEvent): void {
     if (this.node === null) this.starting = `starting: ${describeEvent(event)}`;
+    if (event.type === 'Started') this.#id = event.id;
+    const { level, type } = event;
+    // Strangers must not be able to push the other events out, or to put their words on the page.
+    if (level === 'debug' || OF_STRANGERS.has(type) || isOwnLeadership(event, this.#id)) return;
+    this.#events.push({ at: Date.now(), level, message: withLocalCommands(describeEvent(event)) });
+    if (this.#events.length > MAX_EVENTS) this.#events.shift();
   }
 
   begin(node: RunningNode): void {
@@ -44,8 +55,14 @@ export class WatchedMember {
   async report(): Promise<ClusterReport> {
     if (this.node === null) {
       return {
-        ...{ title: this.starting, isWell: false, advice: [], self: null, members: [] },
+        title: this.starting,
+        isWell: false,
+        hasWarnings: false,
+        advice: [],
+        self: null,
+        members: [],
         history: [],
+        events: this.#events,
       };
     }
     if (this.#reporter === null) {
@@ -53,6 +70,10 @@ export class WatchedMember {
       const { ClusterReporter } = await import('./cluster-report.ts');
       this.#reporter = new ClusterReporter(this.node, this.#credentials);
     }
-    return this.#reporter.report(this.#history.samples);
+    return {
+      ...(await this.#reporter.report()),
+      history: this.#history.samples,
+      events: this.#events,
+    };
   }
 }

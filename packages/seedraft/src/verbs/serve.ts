@@ -153,6 +153,7 @@ async function startAndRun(
   const write = eventWriter(logger);
   const running: NodeOptions = {
     ...options,
+    advertise: { ...options.advertise, ...(http !== null && { http: http.address }) },
     credentials,
     signal,
     log: (event) => {

@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { Charts } from './charts.tsx';
 import type { ClusterReport } from './cluster-report.ts';
+import { Events } from './events.tsx';
 import { Members } from './members.tsx';
 import { duration } from './words.ts';
 
@@ -56,8 +57,9 @@ export function App() {
   if (report === null) {
     return <p class="lost">{isLost ? 'This member gives no answer.' : 'Asks the member ...'}</p>;
   }
-  const { title, isWell, advice, self, members, history } = report;
-  const state = isLost || self === null ? 'unknown' : isWell ? 'well' : 'ill';
+  const { title, isWell, hasWarnings, advice, self, members, history, events } = report;
+  const state =
+    isLost || self === null ? 'unknown' : !isWell ? 'ill' : hasWarnings ? 'warning' : 'well';
   return (
     <main class={isLost ? 'old' : ''}>
       <header>
@@ -75,6 +77,7 @@ export function App() {
       {advice.length > 0 && <Advice lines={advice} isWell={isWell} />}
       {members.length > 0 && <Members members={members} />}
       {history.length > 1 && <Charts history={history} of={self?.name ?? ''} />}
+      {events.length > 0 && <Events events={events} of={self?.name ?? 'this member'} />}
       <footer>
         {self !== null && (
           <p class="told">

@@ -5,6 +5,8 @@ export interface ClusterReport {
   readonly title: string;
   /** A leader and a majority. */
   readonly isWell: boolean;
+  /** A member does not answer, or reports a problem. */
+  readonly hasWarnings: boolean;
   /** What is wrong and what helps, a line each; one that begins with two spaces is a command. */
   readonly advice: readonly string[];
   /** Null while it starts. */
@@ -18,6 +20,15 @@ export interface ClusterReport {
   readonly members: readonly ReportedMember[];
   /** Oldest first. */
   readonly history: readonly Sample[];
+  /** The latest lines of this member's log about the cluster, oldest first. */
+  readonly events: readonly ReportedEvent[];
+}
+
+export interface ReportedEvent {
+  /** ms since 1970. */
+  readonly at: number;
+  readonly level: 'info' | 'warn' | 'error';
+  readonly message: string;
 }
 
 export interface ReportedMember {
@@ -30,6 +41,9 @@ export interface ReportedMember {
   readonly appliedIndex: number | null;
   /** Committed entries that it has not applied; null: not known. */
   readonly behind: number | null;
+  /** `host:port`; '' if it has none. */
+  readonly peerAddress: string;
+  readonly clientAddress: string;
   /** Where its own page is; '' where that is not known. */
   readonly page: string;
 }

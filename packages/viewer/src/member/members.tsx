@@ -14,7 +14,7 @@ export function Members({ members }: { readonly members: readonly ReportedMember
 
 function Member(props: { readonly member: ReportedMember; readonly furthest: number }) {
   const { member, furthest } = props;
-  const { name, role, isSelf, appliedIndex, behind, page } = member;
+  const { name, role, isSelf, appliedIndex, behind, page, peerAddress, clientAddress } = member;
   const share = appliedIndex === null ? 0 : (100 * appliedIndex) / furthest;
   return (
     <li class={appliedIndex === null ? 'silent' : role}>
@@ -23,10 +23,18 @@ function Member(props: { readonly member: ReportedMember; readonly furthest: num
         {isSelf && <small> (this one)</small>}
       </h2>
       <span class="role">{role}</span>
-      <span class="bar" aria-hidden="true">
-        <span style={{ width: `${share}%` }} />
-      </span>
-      <span class="far">{appliedIndex === null ? 'unknown' : howFar(appliedIndex, behind)}</span>
+      {appliedIndex !== null && (
+        <>
+          <span class="bar" aria-hidden="true">
+            <span style={{ width: `${share}%` }} />
+          </span>
+          <span class="far">{howFar(appliedIndex, behind)}</span>
+        </>
+      )}
+      <small class="addresses">
+        {clientAddress !== '' && <span>clients {clientAddress}</span>}
+        {peerAddress !== '' && <span>members {peerAddress}</span>}
+      </small>
     </li>
   );
 }
