@@ -1,5 +1,5 @@
 /** The counter under five seeds with every fault, and alone against its model: `npx vitest run`. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { testScenario } from 'seedraft/vitest';
 import { test } from 'vitest';

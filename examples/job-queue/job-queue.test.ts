@@ -1,5 +1,5 @@
 /** The queue under scenarios that fast-check makes up, each with a seed: what fails shrinks to the fewest faults. `npx vitest run` */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { simulate } from 'seedraft';
 import { scenarios } from 'seedraft/fast-check';
 import { expect, test } from 'vitest';

@@ -26,6 +26,9 @@ describe.each(pages)('%s', (page) => {
     const named = text.matchAll(/\bnpm run (?:--silent )?([a-z][\w:]*)/g);
     expect([...named].map(([, name]) => name).filter((name) => !(name in scripts))).toEqual([]);
   });
+  test('installs no unpublished name', () => {
+    expect(text).not.toMatch(/\b(npm|pnpm|yarn) (install|add|i) ([^\n`]* )?@?seedraft(?![-\w])/);
+  });
   test('paths', () => {
     const paths = codeIn(prose).filter((code) => PATH.test(code));
     const isMissing = (at) =>

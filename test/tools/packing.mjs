@@ -2,9 +2,12 @@
 // What users get: the package is packed, looked at by publint and attw, and installed from its tarball into an empty project. There `seedraft
 // init` must give a vitest test that passes, types that check and a config that fuzzes; shipped scenarios must be found; and a program
 // with a member in it must run. Needs a registry (or npm's cache) for the packages of others. `--keep DIR` leaves the tarballs that were tried, to be published.
+// `--with PACKAGE...` only tries the tools beside these versions; `--from DIR` before it takes the
+// tarballs that `--keep` has left.
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -44,6 +47,22 @@ const client = await connect({ endpoints: [node.clientAddress] });
 console.log(await client.command(['add', 'visits', 2]));
 await client.close();
 await node.stop();
+`;
+
+/** The matchers must work, and have their types. */
+const MATCHERS = `
+import { simulate } from 'seedraft';
+import 'seedraft/vitest';
+import { expect, test } from 'vitest';
+import config from './seedraft.config.js';
+
+test('the matchers', () => {
+  const result = simulate(config, { name: 'quiet', workload: { for: '1s' } }, 1);
+  expect(result).toPass();
+  expect(result).not.toBreak('S1');
+  // @ts-expect-error: a rule is a text.
+  expect(result).not.toBreak(1);
+});
 `;
 
 /** Too large for a development dependency. */
@@ -108,19 +127,36 @@ async function typeProblems(data) {
 const manifest = JSON.parse(readFileSync(path.join(top, 'package.json'), 'utf8'));
 const pinned = (name) => `${name}@${manifest.devDependencies[name]}`;
 
-try {
-  mkdirSync(tarballs);
-  mkdirSync(project);
-  await step('pack', () => {
-    // npm does it itself only where scripts are allowed.
-    run(top, 'npm', 'run', 'prepare');
-    const folders = [top, ...writeOldNames(top, path.join(place, 'names'))];
-    run(top, 'npm', 'pack', '--ignore-scripts', '--pack-destination', tarballs, ...folders);
-  });
-  const packed = readdirSync(tarballs).map((name) => path.join(tarballs, name));
-  const own = path.join(tarballs, `seedraft-${manifest.version}.tgz`);
-  await step('the licence is in it', () => {
-    expectText(run(top, 'tar', 'tzf', own), /^package\/LICENSE$/m);
+const TOOLS = ['vitest', 'fast-check', 'typescript'];
+const PINNED = TOOLS.map(pinned);
+const own = path.join(tarballs, `seedraft-${manifest.version}.tgz`);
+
+/** The arguments after a flag; null: it was not given. */
+function after(flag) {
+  const at = process.argv.indexOf(flag);
+  return at < 0 ? null : process.argv.slice(at + 1);
+}
+
+function pack() {
+  // npm does it itself only where scripts are allowed.
+  run(top, 'npm', 'run', 'prepare');
+  const folders = [top, ...writeOldNames(top, path.join(place, 'names'))];
+  run(top, 'npm', 'pack', '--ignore-scripts', '--pack-destination', tarballs, ...folders);
+}
+
+async function checkContents(packed) {
+  await step('it has the licence and what its pages link to, and no sources or maps', () => {
+    const files = run(top, 'tar', 'tzf', own);
+    expectText(files, /^package\/LICENSE$/m);
+    const needless = /^package\/(.*\.map|(packages\/\w+|sim)\/src\/.*\.ts)$/m.exec(files);
+    if (needless !== null) throw new Error(`${needless[0]} is in the package`);
+    run(place, 'tar', 'xzf', own);
+    for (const [page] of files.matchAll(/^package\/(docs\/[\w-]+|README)\.md$/gm)) {
+      const text = readFileSync(path.join(place, page), 'utf8');
+      for (const [, link] of text.matchAll(/\]\((?!\w+:)([\w./-]+)[#)]/g)) {
+        if (!existsSync(path.join(place, page, '..', link))) throw new Error(`${page}: ${link}`);
+      }
+    }
   });
   await step('manifests are right, types resolve (publint, attw)', async () => {
     for (const file of packed) {
@@ -130,18 +166,29 @@ try {
       if (problems.length > 0) throw new Error(`${file}: ${JSON.stringify(problems, null, 2)}`);
     }
   });
+}
+
+async function tryTools(packed, others) {
   await step('install into an empty project', () => {
     writeFileSync(
       path.join(project, 'package.json'),
       '{ "name": "empty", "private": true, "type": "module" }\n',
     );
-    const others = ['vitest', 'fast-check', 'typescript'].map(pinned);
-    const quiet = ['--prefer-offline', '--no-audit', '--no-fund'];
+    // The cache does not know which version is the newest.
+    const quiet = [
+      others === PINNED ? '--prefer-offline' : '--prefer-online',
+      '--no-audit',
+      '--no-fund',
+    ];
     run(project, 'npm', 'install', ...quiet, ...packed, ...others);
+    const versionOf = (name) =>
+      JSON.parse(readFileSync(path.join(project, 'node_modules', name, 'package.json'))).version;
+    console.log(`     ${TOOLS.map((name) => `${name} ${versionOf(name)}`).join(', ')}`);
   });
-  await step('init, the vitest test, types, fuzz, a shipped scenario', () => {
+  await step('init, the vitest tests, types', () => {
     expectText(run(project, 'seedraft', 'init'), /npx seedraft fuzz --for 20s/);
-    expectText(run(project, 'vitest', 'run'), /6 passed/);
+    writeFileSync(path.join(project, 'matchers.test.ts'), MATCHERS);
+    expectText(run(project, 'vitest', 'run'), /7 passed/);
     // In a CommonJS project too, with the settings that TypeScript itself writes.
     const plain = path.join(place, 'plain');
     mkdirSync(plain);
@@ -159,6 +206,11 @@ try {
     const types = 'node_modules/@types/node';
     symlinkSync(path.join(top, types), path.join(project, types));
     run(project, 'tsc', '--noEmit', ...strange);
+  });
+}
+
+async function tryTheRest() {
+  await step('fuzz, a shipped scenario', () => {
     expectText(run(project, 'seedraft', 'fuzz', '--seeds', '2'), /4 passed, 0 failed/);
     const shipped = run(project, 'seedraft', 'run', 'paper/figure-8', '--seed', '1');
     expectText(shipped, /^pass/);
@@ -237,8 +289,21 @@ try {
       });
     }
   }
-  const keep = process.argv.indexOf('--keep');
-  if (keep > 0) cpSync(tarballs, path.resolve(process.argv[keep + 1]), { recursive: true });
+}
+
+try {
+  mkdirSync(tarballs);
+  mkdirSync(project);
+  if (after('--from') === null) await step('pack', pack);
+  else cpSync(after('--from')[0], tarballs, { recursive: true });
+  if (after('--with') !== null) await tryTools([own], after('--with'));
+  else {
+    const packed = readdirSync(tarballs).map((name) => path.join(tarballs, name));
+    await checkContents(packed);
+    await tryTools(packed, PINNED);
+    await tryTheRest();
+  }
+  if (after('--keep') !== null) cpSync(tarballs, after('--keep')[0], { recursive: true });
 } finally {
   rmSync(place, { recursive: true, force: true });
 }

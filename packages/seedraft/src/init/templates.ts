@@ -85,7 +85,7 @@ faults:
 const testText = (
   config: string,
 ): string => `/** The scenario under a few seeds, and the state machine alone against its model. More seeds: ${commandLine('fuzz')} */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { testScenario } from 'seedraft/vitest';
 import { test } from 'vitest';

@@ -9,8 +9,8 @@ import { matchers, type SimulationMatchers } from '../testing/matchers.ts';
 expect.extend(matchers);
 
 declare module 'vitest' {
-  // biome-ignore lint/suspicious/noExplicitAny: the parameter must be vitest's own.
-  interface Matchers<T = any> extends SimulationMatchers<T> {}
+  // Without type parameters, because those of vitest 4 and 5 differ.
+  interface Matchers extends SimulationMatchers<void> {}
 }
 
 export {

@@ -2,7 +2,7 @@
  * Arbitraries for fast-check: small scenarios, and commands for a state machine. They generate plain data that shrinks to fewer faults, fewer
  * members and reliable networks, or to fewer commands on fewer keys.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { canonical, checkLinearizability, explain, type Operation } from 'seedraft/check';
 import { decodeOrThrow, tryEncode } from 'seedraft/codec';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
