@@ -9,6 +9,7 @@ export { Process } from './engine/process.ts';
 export { rangeOf } from './engine/result.ts';
 export type { Phase, System, Wait } from './engine/system.ts';
 export type { Wire } from './engine/wire.ts';
+export { largestDrift } from './plan/settings.ts';
 export { judgedBy } from './protocol/judged.ts';
 export type { Invocation } from './protocol/witness.ts';
 export { EventNotes } from './recording/event-notes.ts';

@@ -125,6 +125,11 @@ export interface Seen {
   readonly exposed: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** When every fault was over, ms; null: not yet. */
   readonly healed: number | null;
+  /**
+   * The largest fraction by which a clock of this run is too fast or too slow, for rules on leases
+   * and ttls; Infinity: one jumps or stands still.
+   */
+  readonly clockDrift: number;
   /** What programs printed. */
   readonly log: readonly { readonly at: number; readonly program: string; readonly line: string }[];
 }

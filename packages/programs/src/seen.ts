@@ -2,7 +2,7 @@
 import type { Operation } from 'seedraft/check';
 import { hash64 } from 'seedraft/codec';
 import { type OperationCounts, Violation } from 'seedraft/sim';
-import { OwnMistake } from '#simulator';
+import { largestDrift, OwnMistake } from '#simulator';
 import type { Seen, SeenOperation, ServiceRule, ServiceRules } from './define.ts';
 import type { ProgramWorld } from './world.ts';
 
@@ -19,6 +19,7 @@ export class SeenRun implements Seen {
   readonly operations: Mutable<SeenOperation>[] = [];
   readonly exposed: Record<string, Record<string, unknown>> = {};
   healed: number | null = null;
+  readonly clockDrift: number;
   witness: SeenWitness | null = null;
   /** Something was seen since the rules were last checked. */
   #isNew = false;
@@ -30,6 +31,7 @@ export class SeenRun implements Seen {
 
   constructor(world: ProgramWorld) {
     this.#world = world;
+    this.clockDrift = largestDrift(world.plan) / 1_000_000;
   }
 
   get log(): Seen['log'] {

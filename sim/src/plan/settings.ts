@@ -39,3 +39,13 @@ export function longestTimeout(plan: Settings): number {
 export function clocksKeepBound(plan: Plan): boolean {
   return !plan.beyondDriftBound && plan.schedule === undefined;
 }
+
+/** Of any clock at any time, in ppm; Infinity: one jumps or stands still. */
+export function largestDrift({ members, faults }: Pick<Plan, 'members' | 'faults'>): number {
+  let largest = Math.max(0, ...members.map(({ clock }) => Math.abs(clock.drift)));
+  for (const { fault, parameters } of faults) {
+    if (fault === 'clock-step' || fault === 'clock-freeze') return Infinity;
+    if (fault === 'clock-drift') largest = Math.max(largest, Math.abs(Number(parameters.drift)));
+  }
+  return largest;
+}

@@ -9,6 +9,7 @@ import type { OwnSystem } from '../clients/own-system.ts';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import { KNOB_CLASSES, type KnobClass } from '../faults/index.ts';
 import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
+import { largestDrift } from '../plan/settings.ts';
 import { isProtocol, sizesOf } from '../protocol/contract.ts';
 import { classesFor, type Peers, peersOf } from '../protocol/nemesis.ts';
 import type { Protocol } from '../protocol/protocol.ts';
@@ -112,7 +113,8 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
   const honest = draw.chance('honest clocks', 500_000);
   // Faults of the scenario are always kept, whatever they do to clocks.
   const faults = planFaults(scenario, begun, duration).filter(
-    (planned, place) => place < scenario.faults.length || !(honest && straysBeyond(planned, raft)),
+    (planned, place) =>
+      place < scenario.faults.length || !(honest && isBeyondDriftBound([], [planned], raft)),
   );
   return {
     ...head,
@@ -390,23 +392,13 @@ function planFaults(
   return [...told, ...drawn];
 }
 
-/** Whether this fault makes a clock drift further than leases assume. */
-function straysBeyond(planned: FaultPlan, raft: RaftConfig): boolean {
-  if (planned.fault === 'clock-step' || planned.fault === 'clock-freeze') return true;
-  if (planned.fault !== 'clock-drift') return false;
-  return Math.abs(Number(planned.parameters.drift)) > raft.clockDriftBound * 1_000_000;
-}
-
+/** Whether a clock drifts further than leases assume. */
 function isBeyondDriftBound(
   members: readonly MemberPlan[],
   faults: readonly FaultPlan[],
   raft: RaftConfig,
 ): boolean {
-  const bound = raft.clockDriftBound * 1_000_000;
-  return (
-    members.some((member) => Math.abs(member.clock.drift) > bound) ||
-    faults.some((planned) => straysBeyond(planned, raft))
-  );
+  return largestDrift({ members, faults }) > raft.clockDriftBound * 1_000_000;
 }
 
 /** The search over the whole history is fast enough only for short ones. */

@@ -3,6 +3,7 @@ import { expose, operation, type Visit } from 'seedraft/programs';
 import { CHAOS_APIS, type ChaosApi, STORES } from '../chaos/apis.ts';
 import { type Store, UnexpectedAnswer } from '../chaos/store.ts';
 import { exchange } from '../chaos/stores/http.ts';
+import { coordinate, exposeWatched } from './coordination.ts';
 import { askRedis, GUARANTEES, PAGES } from './guarantees.ts';
 import { HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
 
@@ -47,6 +48,7 @@ const open = (api: ChaosApi): Promise<Store | null> =>
   STORES[api](() => MEMBERS.map((name) => `${name}:${PORTS[api]}`), PATIENCE_MS);
 
 export default async function visit({ client, visit }: Visit): Promise<void> {
+  coordinate(client, visit);
   if (visit % MONITORING === 0) {
     await look(pick(MEMBERS), pick(PAGES));
     await inform(pick(MEMBERS));
@@ -95,6 +97,7 @@ export async function afterwards(): Promise<void> {
   const reader = await open('native');
   for (const key of reader === null ? [] : [...KEYS, ...BYTES]) await get(reader!, key);
   await reader?.close();
+  await exposeWatched();
   const states = await Promise.all(MEMBERS.map((member) => look(member, '/readyz')));
   const ready = states.filter((status) => status === 200).length;
   expose('ready', ready);

@@ -1,14 +1,18 @@
 /** `seedraft fuzz members`: three members as `seedraft serve` runs them, with clients of all protocols, under every fault that machines can suffer. */
 import { kv } from 'seedraft/check';
-import { cluster, defineConfig, type Seen } from 'seedraft/programs';
+import { cluster, defineConfig, type Seen, type SeenOperation } from 'seedraft/programs';
+import * as coordination from './coordination-rules.ts';
 import { GUARANTEES, STATE_LIMIT } from './guarantees.ts';
 import { MEMBERS, PORTS } from './ports.ts';
+
+const isAnswered = (operation: SeenOperation): boolean =>
+  operation.outcome === 'ok' && !coordination.isCoordination(operation);
 
 /** An acknowledged write that is gone shows when somebody reads. */
 function isReadBack({ operations }: Seen): boolean {
   const last = new Map<unknown, string>();
-  for (const { name, input, outcome } of operations) {
-    if (outcome === 'ok') last.set((input as { readonly key: string }).key, name);
+  for (const { name, input } of operations.filter(isAnswered)) {
+    last.set((input as { readonly key: string }).key, name);
   }
   return last.size > 0 && [...last.values()].every((name) => name === 'get');
 }
@@ -49,8 +53,9 @@ export default defineConfig({
     }),
   },
   client: './client.js',
-  model: kv(),
+  model: coordination.withoutCoordination(kv()),
   always: {
+    ...coordination.always,
     'every answer is one of its protocol': ({ exposed }) =>
       Object.values(exposed).every(({ flaw }) => flaw === undefined) ||
       Object.values(exposed)
@@ -61,16 +66,18 @@ export default defineConfig({
     'every key can be read': isReadBack,
     'every member is ready': ({ exposed }) => exposed['client-1']?.ready === MEMBERS.length,
     'members serve again soon': ({ operations, healed }) => {
-      const first = operations.find(({ began, outcome }) => outcome === 'ok' && began > healed!);
+      const first = operations.find((one) => one.began > healed! && isAnswered(one));
       return (
         first !== undefined &&
         (first.ended! - healed! <= SOON_MS ||
           `the first answer came after ${Math.round(first.ended! - healed!)} ms`)
       );
     },
+    ...coordination.eventually(SOON_MS),
     ...Object.fromEntries(Object.keys(GUARANTEES).map((name) => [name, isKept(name)])),
   },
   sometimes: {
+    ...coordination.sometimes,
     'an answer is lost': ({ operations }) => operations.some(({ outcome }) => outcome === 'failed'),
   },
   scenarios: [
