@@ -501,6 +501,17 @@ describe('watches', () => {
     expect(asked.outcome).toMatchObject({ code: 'WATCH_LOST', outcome: 'not applied' });
   });
 
+  test('are asked for again if their connection ends before they begin', () => {
+    const s = new Script();
+    const connection = s.withSession();
+    const asked = s.ask(watch([]));
+    s.next();
+    s.cut(connection);
+    s.welcome();
+    expect(asked.call.open).toBe(true);
+    expect(s.news().map(({ request }) => request.type)).toContain('Watch');
+  });
+
   test('end when their caller says so', () => {
     const s = new Script();
     const connection = s.withSession();

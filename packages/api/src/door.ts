@@ -9,7 +9,7 @@ import type { MemberStatus } from 'seedraft/wire';
 /** A ClientRequest without a session, which this interface manages itself. */
 export type DoorRequest =
   | { readonly type: 'Command'; readonly command: unknown }
-  /** Commands in one entry: all or none, in order, with nothing in between. `Ok.value` is the list of results. */
+  /** Commands in one entry: in order, with nothing in between. `Ok.value` is the list of results. */
   | { readonly type: 'Batch'; readonly commands: readonly unknown[] }
   | Extract<
       ClientRequest,

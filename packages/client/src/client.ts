@@ -6,18 +6,13 @@ import type { Configuration, Entry, Member, MemberChange, MemberId } from 'seedr
 import type { KvValue } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
+import { acquire, type LockOptions } from './acquire.ts';
 import type { CallOptions, Driver } from './driver.ts';
 import type { Answered } from './engine/index.ts';
 import { failure } from './error.ts';
+import { type Holder, type HolderOptions, holders } from './holders.ts';
 import { Kv } from './kv.ts';
-import {
-  type Holder,
-  type HolderOptions,
-  holders,
-  type Lock,
-  type LockOptions,
-  lock,
-} from './lock.ts';
+import type { Lock } from './lock.ts';
 import {
   addMember,
   type JoinOptions,
@@ -61,7 +56,10 @@ export class Client {
     return this.#driver.ask({ type: 'command', command: value, apart }, options, answered);
   }
 
-  /** Several commands as one entry: all or none, in order, with no other command in between. Returns an answer for each. */
+  /**
+   * Several commands as one entry: in order, with no other command in between. Returns an answer for
+   * each. A command that the state machine turns down does not undo the others.
+   */
   batch(commands: readonly unknown[], options?: CallOptions): Promise<unknown[]> {
     return this.#driver.ask({ type: 'batch', commands }, options, answered<unknown[]>);
   }
@@ -76,16 +74,16 @@ export class Client {
   }
 
   /**
-   * Waits until the lock `name` is free, and takes it. It is held until it is released, or until this process has been gone for `ttl` ms. Throws
-   * LOCK_HELD after the timeout.
+   * Waits for its turn at the lock `name`, and takes it. It is held until it is released, or until
+   * this process has been gone for `ttl` ms. Throws LOCK_HELD after the timeout.
    */
   lock(name: string, options: LockOptions = {}): Promise<Lock> {
-    return lock(this.#driver, name, options);
+    return acquire(this.#driver, name, options);
   }
 
   /** Leader election: waits until this process is elected, and publishes `value` to all others. The same as a lock with a value. */
   elect(name: string, value: KvValue, options: LockOptions = {}): Promise<Lock> {
-    return lock(this.#driver, name, { ...options, value });
+    return acquire(this.#driver, name, { ...options, value });
   }
 
   /** The holder of a lock, or the elected process: the current one, and each change; null: none. */

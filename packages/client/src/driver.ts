@@ -47,6 +47,7 @@ export class Driver {
   /** The time for which the timer is set. */
   #timerAt = Infinity;
   #onEnded: (() => void)[] = [];
+  readonly #beforeClose = new Set<() => void>();
 
   constructor(options: EngineOptions, timeout: number, open: (events: PortEvents) => DrivenPort) {
     this.timeout = timeout;
@@ -83,15 +84,22 @@ export class Driver {
     });
   }
 
-  /** Begins a call that the caller can abort with the returned function. */
+  /** Begins a call without a time limit. The returned function aborts it. */
   begin(ask: Ask, onSettled: (outcome: Outcome) => void): () => void {
-    const call = this.#begin(ask, undefined, onSettled);
+    const call = this.#begin(ask, { timeout: Infinity }, onSettled);
     return () => this.#abort(call);
+  }
+
+  /** `action` may begin last calls when the client is closed. The returned function cancels it. */
+  beforeClose(action: () => void): () => void {
+    this.#beforeClose.add(action);
+    return () => this.#beforeClose.delete(action);
   }
 
   /** Resolves when every open call is settled and every connection closed. After `within` ms open calls fail. */
   close(within: number): Promise<void> {
     if (this.#engine.isEnded) return Promise.resolve();
+    for (const action of this.#beforeClose) action();
     this.#engine.close();
     this.#schedule();
     const timer = setTimeout(() => {

@@ -4,11 +4,14 @@
  *
  * @module seedraft/client
  */
+
+export type { LockOptions } from './acquire.ts';
 export { type Backup, type BackupOptions, openBackup } from './backup.ts';
 export { type AddressOptions, Client, type Members } from './client.ts';
 export { type ConnectOptions, connect, type Timeouts } from './connect.ts';
 export type { CallOptions } from './driver.ts';
 export { SeedraftError, type SeedraftErrorCode } from './error.ts';
+export type { Holder, HolderOptions } from './holders.ts';
 export type { Kv, KvEvent, KvPage, ReadOptions } from './kv.ts';
 export type {
   KvConflict,
@@ -19,7 +22,7 @@ export type {
   KvStored,
   KvUnmet,
 } from './kv-answers.ts';
-export type { Holder, HolderOptions, Lock, LockOptions } from './lock.ts';
+export type { Lock } from './lock.ts';
 export type { TlsOptions } from './socket.ts';
 export {
   type JoinOptions,

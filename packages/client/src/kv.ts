@@ -20,7 +20,6 @@ import type {
 import type { ReadMode } from 'seedraft/replica';
 import type { CallOptions, Driver } from './driver.ts';
 import type { Answered } from './engine/index.ts';
-import { SeedraftError } from './error.ts';
 import {
   answeredAs,
   type KvConflict,
@@ -33,7 +32,7 @@ import {
   resultsOf,
   unlessMissing,
 } from './kv-answers.ts';
-import { Watcher } from './watch.ts';
+import { keepWatching, type Watcher } from './watch.ts';
 
 export interface ReadOptions extends CallOptions {
   /** Default `linearizable`. `lease` if the cluster allows it; `stale`: from any member, perhaps an older state. */
@@ -297,8 +296,8 @@ export class Kv {
   }
 
   /**
-   * Executes all steps or none, in order, with no other command in between, and returns a result for each. A failed condition is a result, and does
-   * not undo the others.
+   * Executes the steps in one entry, in order, and returns a result for each. A step that is refused
+   * or conflicts does not undo the others.
    */
   batch(steps: readonly KvStep[], options?: CallOptions): Promise<KvResult[]> {
     const commands = this.#commands(steps);
@@ -310,34 +309,26 @@ export class Kv {
   }
 
   /**
-   * Watches the keys that begin with `prefix`, until the loop is left or the client is closed: first a `reset` with all existing items, then each
-   * change once, in order; another `reset` whenever changes were missed.
+   * Watches the keys that begin with `prefix`, through outages, until the loop is left or the client
+   * is closed: first a `reset` with all existing items, then each change once, in order; another
+   * `reset` whenever changes may have been missed.
    */
-  async *watch(prefix = ''): AsyncGenerator<KvEvent, undefined> {
-    for (;;) {
-      const watcher = new Watcher(this.#driver, ['watch', this.namespace, prefix]);
-      try {
-        const first = await watcher.next();
-        if (first.done) return undefined;
-        const whole = await this.#whole(prefix);
-        yield { type: 'reset', items: whole.items, index: whole.index };
-        for await (const { index, value } of watcher) {
-          const { kind, key, item } = value as KvChange;
-          if (kind === 'flush') {
-            yield { type: 'reset', items: whole.since(index), index };
-            continue;
-          }
-          if (index <= whole.index && whole.covers(key, index)) continue;
-          yield item === null ? { type: 'delete', key, index } : { type: 'put', item, index };
-        }
-        return undefined;
-      } catch (thrown) {
-        const code = thrown instanceof SeedraftError ? thrown.code : null;
-        if (code === 'CLOSED') return undefined;
-        if (code !== 'WATCH_LOST') throw thrown;
-      } finally {
-        await watcher.return();
+  watch(prefix = ''): AsyncGenerator<KvEvent, undefined> {
+    const query = ['watch', this.namespace, prefix];
+    return keepWatching(this.#driver, query, undefined, (changes) => this.#events(prefix, changes));
+  }
+
+  async *#events(prefix: string, changes: Watcher): AsyncGenerator<KvEvent, undefined> {
+    const whole = await this.#whole(prefix);
+    yield { type: 'reset', items: whole.items, index: whole.index };
+    for await (const { index, value } of changes) {
+      const { kind, key, item } = value as KvChange;
+      if (kind === 'flush') {
+        yield { type: 'reset', items: whole.since(index), index };
+        continue;
       }
+      if (index <= whole.index && whole.covers(key, index)) continue;
+      yield item === null ? { type: 'delete', key, index } : { type: 'put', item, index };
     }
   }
 
@@ -350,7 +341,7 @@ export class Kv {
     const pages: { readonly last: string; readonly index: number }[] = [];
     let after: string | null = null;
     for (;;) {
-      const page = await this.scan(prefix, after === null ? {} : { after });
+      const page = await this.scan(prefix, { timeout: Infinity, ...(after !== null && { after }) });
       for (const item of page.items) items.push(item);
       if (!page.more) {
         const indexOf = (key: string) => pages.find(({ last }) => key <= last)?.index ?? page.index;

@@ -4,7 +4,7 @@
  */
 import type { Driver } from './driver.ts';
 import type { Outcome } from './engine/index.ts';
-import { errorOf, failure, type SeedraftError } from './error.ts';
+import { errorOf, failure, SeedraftError } from './error.ts';
 
 export interface WatchEvent {
   /** Of the entry that caused the event. */
@@ -21,14 +21,14 @@ export class Watcher implements AsyncIterableIterator<WatchEvent> {
   #end: SeedraftError | 'done' | null = null;
   #waiting: (() => void) | null = null;
 
-  /** Fails after the driver's timeout if no member starts the watch. */
-  constructor(driver: Driver, query: unknown) {
+  /** Waits for a member without a time limit. `needsLeader`: see `Ask`. */
+  constructor(driver: Driver, query: unknown, needsLeader = false) {
     const onEvent = (index: number, value: unknown) => {
       if (this.#kept.length - this.#taken >= MAX_KEPT) this.#overrun();
       else this.#kept.push({ index, value });
       this.#wake();
     };
-    this.#stop = driver.begin({ type: 'watch', query, onEvent }, (outcome) =>
+    this.#stop = driver.begin({ type: 'watch', query, onEvent, needsLeader }, (outcome) =>
       this.#finish(endOf(outcome)),
     );
   }
@@ -79,6 +79,36 @@ export class Watcher implements AsyncIterableIterator<WatchEvent> {
     this.#waiting = null;
     waiting?.();
   }
+}
+
+/**
+ * Yields what `follow` makes of a watch that has begun, and begins anew whenever the watch is lost.
+ * `follow` reads the present state first. Ends when the client is closed or the signal aborted.
+ */
+export async function* keepWatching<T>(
+  driver: Driver,
+  query: unknown,
+  signal: AbortSignal | undefined,
+  follow: (changes: Watcher) => AsyncIterable<T>,
+): AsyncGenerator<T, undefined> {
+  const isAborted = (): boolean => signal?.aborted === true;
+  while (!isAborted()) {
+    const watcher = new Watcher(driver, query, true);
+    const stop = (): void => void watcher.return();
+    signal?.addEventListener('abort', stop, { once: true });
+    try {
+      if (!(await watcher.next()).done) yield* follow(watcher);
+      return undefined;
+    } catch (thrown) {
+      const code = thrown instanceof SeedraftError ? thrown.code : null;
+      if (isAborted() || code === 'CLOSED') return undefined;
+      if (code !== 'WATCH_LOST') throw thrown;
+    } finally {
+      signal?.removeEventListener('abort', stop);
+      await watcher.return();
+    }
+  }
+  return undefined;
 }
 
 /** `done` if the reader or the client ended it. */

@@ -1,5 +1,5 @@
 /**
- * The built-in replicated state machine: dispatches commands, runs transactions all-or-nothing, and returns refusals as answers.
+ * The built-in replicated state machine: dispatches commands, runs transactions whose guards hold, and returns refusals as answers.
  *
  * Invariants: it is deterministic, and depends only on the command, the log index and cluster time; keys expire only in `onTime`, so a read at
  * an index gives the same answer on every member; every command gets an answer, however malformed, and a refused one changes nothing; answers

@@ -26,7 +26,7 @@ export type ClientRequest =
       readonly firstIncomplete: number;
       readonly command: unknown;
     }
-  /** Several commands as one entry, all or nothing, with one result each. */
+  /** Several commands as one entry, with one result each. One that fails does not undo the others. */
   | {
       readonly type: 'Batch';
       readonly sessionId: number;

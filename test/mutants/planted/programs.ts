@@ -15,6 +15,43 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     },
   },
   {
+    id: 'LOCK-RETURNED-LOST',
+    title: 'a lock is returned although the answer came after its ttl',
+    file: 'packages/client/src/acquire.ts',
+    find: '    while (!isFresh(askedAt, this.#ttl)) {',
+    replace: '    while (token < 0 && !isFresh(askedAt, this.#ttl)) {',
+    rule: 'a lock that is returned is held',
+    test: {
+      file: 'test/programs/locks.test.ts',
+      name: 'a lock whose answer comes after its ttl is held when it is returned',
+    },
+  },
+  {
+    id: 'ONE-RENEWAL',
+    title: 'a lock is lost when one renewal has failed',
+    file: 'packages/client/src/lock.ts',
+    find: '      this.#renewAt = now + this.#ttl * RETRY_AFTER;',
+    replace: '      this.#renewAt = now + this.#ttl / RETRY_AFTER;',
+    also: [
+      {
+        file: 'packages/client/src/lock.ts',
+        find: 'timeout: this.#heldUntil - askedAt,',
+        replace: 'timeout: this.#ttl * RENEW_AFTER,',
+      },
+    ],
+    rule: 'a holder that reaches the cluster keeps its lock',
+    test: { file: 'test/programs/locks.test.ts', name: 'a lock outlives one of 6 s' },
+  },
+  {
+    id: 'WATCH-GIVES-UP',
+    title: 'a watch ends if its first read takes longer than the timeout of a call',
+    file: 'packages/client/src/holders.ts',
+    find: '{ timeout: Infinity, ...',
+    replace: '{ timeout: driver.timeout, ...',
+    rule: 'a watch goes on and misses nothing',
+    test: { file: 'test/programs/locks.test.ts', name: 'waits and watches last through 90 s' },
+  },
+  {
     id: 'OLD-ADDRESS',
     title:
       'a member that returns while it is dialled at its new address stays in the log at the old one',

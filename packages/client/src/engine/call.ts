@@ -12,7 +12,7 @@ export type Ask =
    * not share one, since all commands of a batch have the same index, and a state machine may use the index as a version.
    */
   | { readonly type: 'command'; readonly command: unknown; readonly apart: string | null }
-  /** One entry, all or nothing. */
+  /** One entry. */
   | { readonly type: 'batch'; readonly commands: readonly unknown[] }
   | { readonly type: 'query'; readonly mode: ReadMode; readonly query: unknown }
   | {
@@ -31,6 +31,8 @@ export type Ask =
       readonly type: 'watch';
       readonly query: unknown;
       readonly onEvent: (index: number, value: unknown) => void;
+      /** Fails with WATCH_LOST if its member knows no leader: it may be cut off, and hear nothing. */
+      readonly needsLeader?: boolean;
     }
   /** Answered when a member has accepted this client. */
   | { readonly type: 'greeting' };

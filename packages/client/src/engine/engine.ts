@@ -220,6 +220,17 @@ export class Engine {
     }
   }
 
+  /** Ends the watches that need a leader, and lets their successors begin at another member. */
+  #onLeaderless(at: number, connection: Connection): void {
+    for (const { isWatching, calls } of connection.open.values()) {
+      const [call] = calls;
+      if (!isWatching || call?.ask.type !== 'watch' || call.ask.needsLeader !== true) continue;
+      this.#giveUp(call, 'WATCH_LOST');
+      connection.unfitUntil = at + this.#options.patience.silence;
+      this.#links.silent(at, connection);
+    }
+  }
+
   /** The member responds but opens no session, which every write needs, so another one is asked. A late answer is ignored. */
   #onNoSession(at: number, opening: Unit): void {
     const { connection } = opening;
@@ -240,6 +251,7 @@ export class Engine {
       const isLeaders = !unit.isLocal && unit.kind !== 'probe' && unit.address === null;
       if (isLatest && isLeaders) this.#links.progress();
       this.#onOk(at, unit, reply.index, reply.value);
+      if (unit.kind === 'probe' && knowsNoLeader(reply.value)) this.#onLeaderless(at, connection);
     }
     // The member was silent, and another one was asked since: only that answer counts.
     else if (!isLatest) return;
@@ -331,7 +343,9 @@ export class Engine {
   #inDoubt(at: number, unit: Unit, code: LocalCode): void {
     unit.doubt = true;
     if (unit.isWatching) this.#outbox.fail(unit, 'WATCH_LOST', '');
-    else if (unit.calls.length === 0 || unit.isRepeatable) this.#again(at, unit);
+    // A watch that has not begun ends with its connection, and has missed nothing.
+    else if (unit.calls.length === 0 || unit.isRepeatable || unit.kind === 'watch')
+      this.#again(at, unit);
     else this.#outbox.fail(unit, code, '');
   }
 
@@ -362,7 +376,7 @@ export class Engine {
   // ---------------------------------------------------------------------------------------------------------------------- ends
 
   /** The caller gets the failure now; requests in flight are left to end by themselves. */
-  #giveUp(call: Call, code: LocalCode): void {
+  #giveUp(call: Call, code: LocalCode | 'WATCH_LOST'): void {
     if (!call.open) return;
     this.#ledger.fail(call, code);
     const { unit } = call;
@@ -381,6 +395,10 @@ export class Engine {
     this.#links.dismissAll();
     this.#isEnded = true;
   }
+}
+
+function knowsNoLeader(status: unknown): boolean {
+  return (status as Partial<MemberStatus> | null)?.leader === 0;
 }
 
 function isSessionId(value: unknown): value is number {

@@ -8,6 +8,7 @@ import { ChaosCluster } from './cluster.ts';
 import { type Convergence, converge, NOT_CONVERGED, readBack } from './converge.ts';
 import type { ChaosFolder } from './folder.ts';
 import { type Evidence, type Judgement, judge } from './judge.ts';
+import { type LockCounts, Lockers } from './lockers.ts';
 import { Nemesis } from './nemesis.ts';
 import { Operator } from './operator.ts';
 import { type Counts, HistoryRecorder } from './recorder.ts';
@@ -44,6 +45,7 @@ export interface ChaosResult extends Judgement, Omit<ChaosProgress, 'faults'>, R
   readonly apis: Readonly<Partial<Record<ChaosApi, Counts>>>;
   readonly faults: Readonly<Record<string, number>>;
   readonly missed: number;
+  readonly locks: LockCounts;
   readonly convergence: Convergence;
   readonly story: readonly string[];
 }
@@ -94,6 +96,10 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     });
     timer = setInterval(() => options.onProgress(progress()), PROGRESS_MS);
     workload.start();
+    const lockers = new Lockers(() => cluster.endpointsOf('native'), asking.signal);
+    const locking = lockers.run();
+    // It is awaited below; until then its error must not count as unhandled.
+    locking.catch(() => {});
     const from = performance.now();
     await nemesis.run(signal);
     const rate = recorder.operations / secondsSince(from);
@@ -104,7 +110,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     else {
       nemesis.heal();
       tell('everything is healed');
-      await workload.finished();
+      await Promise.all([workload.finished(), locking]);
       convergence = await converge(cluster, operator, BOUND, signal);
       tell(convergence.sentence);
       if (!signal.aborted) found = await readBack(cluster, recorder, sharedKeys(plan, apis));
@@ -116,7 +122,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
       acknowledged,
       readBack: found,
       convergence,
-      findings: [...cluster.findings, ...unexpected],
+      findings: [...cluster.findings, ...unexpected, ...lockers.findings],
       answered: new Map([...byApi].map(([api, { ok }]) => [api, ok])),
       isInterrupted: signal.aborted,
     });
@@ -129,6 +135,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
       apis: Object.fromEntries(byApi),
       faults: Object.fromEntries(nemesis.counts),
       missed: nemesis.missed,
+      locks: lockers.counts,
       convergence,
       story,
     };

@@ -75,6 +75,7 @@ function figures(result: ChaosResult): string[] {
     ...byApi(result),
     `faults: ${faults.join(', ') || 'none'}${result.missed > 0 ? ` (${result.missed} found nobody)` : ''}; ` +
       `${result.kills} kills, ${result.elections} elections`,
+    `a lock was taken ${number(result.locks.taken)} times, and lost ${number(result.locks.lost)} times`,
     `history ${judged}; ${number(acknowledgedWrites)} acknowledged writes read back, ${number(lostWrites)} lost; ${convergence.sentence}`,
   ];
 }

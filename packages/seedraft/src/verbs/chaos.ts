@@ -58,9 +58,9 @@ export function addChaos(program: Verb): void {
     .command('chaos')
     .description(
       'Starts members as processes of this machine, kills, stops, wipes and replaces them, and ' +
-        'breaks the links between them, while clients read and write. At the end all members must ' +
-        'reach the same state, every acknowledged write must be there, and the history must be ' +
-        'linearizable. The seed decides the schedule of faults, real time decides their effect.',
+        'breaks the links between them, while clients read, write and lock. At the end all members must ' +
+        'reach the same state, every acknowledged write must be there, the history must be ' +
+        'linearizable, and no lock may have had two holders. The seed decides the schedule of faults, real time decides their effect.',
     )
     .argument('[scenario...]', 'files, or names of shipped scenarios, that real processes can play')
     .option('--for <time>', `how long faults are injected (default: ${DEFAULTS.for})`)

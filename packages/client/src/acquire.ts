@@ -1,0 +1,207 @@
+/** Waits for a lock in its queue, through outages, and takes it. */
+import { randomUUID } from 'node:crypto';
+import type { KvValue } from 'seedraft/kv';
+import {
+  keepLock,
+  type LockClaim,
+  releaseLock,
+  takeLock,
+  tokenOf,
+  whileHeld,
+} from 'seedraft/kv/lock';
+import { timerDelay } from 'seedraft/wire';
+import type { CallOptions, Driver } from './driver.ts';
+import { failure, SeedraftError } from './error.ts';
+import { followKey, LOCKS } from './holders.ts';
+import { answeredAs, resultsOf } from './kv-answers.ts';
+import { isFresh, Lock, transact } from './lock.ts';
+import { QueuePlace, WAITERS } from './lock-queue.ts';
+
+export interface LockOptions extends CallOptions {
+  /** Time in ms until the lock expires once its holder is gone. Default 15 000; at least 1000. */
+  readonly ttl?: number;
+  /** Visible to others, for instance the address of the holder. Default null. */
+  readonly value?: KvValue;
+  /** Default `locks`; locks in different namespaces are independent. */
+  readonly namespace?: string;
+}
+
+const DEFAULT_TTL = 15_000;
+const SHORTEST_TTL = 1000;
+/** A shorter timeout, such as 0, still allows one attempt with the timeout of a call. */
+const SHORTEST_WAIT = 1000;
+/** A wait that fails is reported once its place in the queue is free, or after this time, ms. */
+const LEAVE_WITHIN = 250;
+/** The outcome of a write is unknown, and another one may succeed. */
+const RETRIED: readonly unknown[] = ['SESSION_EXPIRED', 'CONNECTION_LOST', 'UNKNOWN_OUTCOME'];
+
+const COUNTED = answeredAs('counted');
+const TAKEN = answeredAs('stored', 'conflict');
+
+/** Waits until the lock is free, and takes it. Throws LOCK_HELD after the timeout. */
+export async function acquire(driver: Driver, name: string, options: LockOptions): Promise<Lock> {
+  const { ttl = DEFAULT_TTL } = options;
+  if (!(ttl >= SHORTEST_TTL)) throw new TypeError(`ttl: at least ${SHORTEST_TTL} ms, not ${ttl}`);
+  return new Waiter(driver, name, ttl, options).wait();
+}
+
+class Waiter {
+  readonly #driver: Driver;
+  readonly #lock: Omit<LockClaim, 'holder'>;
+  readonly #ttl: number;
+  readonly #timeout: number;
+  readonly #signal: AbortSignal | undefined;
+  readonly #place: QueuePlace;
+  readonly #began = performance.now();
+  /** Another process was seen to hold the lock, or to wait for it. */
+  #isContended = false;
+
+  constructor(driver: Driver, name: string, ttl: number, options: LockOptions) {
+    const { value = null, namespace = LOCKS, timeout = driver.timeout } = options;
+    this.#driver = driver;
+    this.#lock = { namespace, name, value };
+    this.#ttl = ttl;
+    this.#timeout = timeout;
+    this.#signal = options.signal;
+    this.#place = new QueuePlace(driver, namespace, name, ttl);
+  }
+
+  async wait(): Promise<Lock> {
+    const stopListening = this.#driver.beforeClose(() => void this.#place.leave());
+    try {
+      for (;;) {
+        const lock = await this.#step().catch((error: unknown) => this.#retry(error));
+        if (lock !== null) return lock;
+        if (this.#remaining <= 0) throw this.#late();
+      }
+    } catch (error) {
+      await within(LEAVE_WITHIN, this.#place.leave());
+      if (!this.#isContended) throw error;
+      this.#signal?.throwIfAborted();
+      throw error instanceof SeedraftError && error.code === 'TIMEOUT' ? this.#late() : error;
+    } finally {
+      stopListening();
+    }
+  }
+
+  /** Milliseconds. */
+  get #remaining(): number {
+    const isOnlyAttempt = this.#timeout < SHORTEST_WAIT && !this.#isContended;
+    const limit = isOnlyAttempt ? Math.max(this.#timeout, this.#driver.timeout) : this.#timeout;
+    return this.#began + limit - performance.now();
+  }
+
+  get #options(): CallOptions {
+    const signal = this.#signal;
+    return { timeout: Math.max(0, this.#remaining), ...(signal && { signal }) };
+  }
+
+  /** Takes the lock if it is this waiter's turn; otherwise waits for a change, and returns null. */
+  async #step(): Promise<Lock | null> {
+    const { namespace, name } = this.#lock;
+    const place = this.#place;
+    const exists = {
+      type: 'query',
+      mode: 'linearizable',
+      query: ['exists', namespace, [name]],
+    } as const;
+    const [predecessor, { count }] = await Promise.all([
+      place.predecessor(this.#options),
+      this.#driver.ask(exists, this.#options, COUNTED),
+    ]);
+    if (predecessor === null && count === 0) return this.#take();
+
+    this.#isContended = true;
+    if (this.#remaining <= 0) return null;
+    if (performance.now() >= place.renewAt) await place.renew(this.#options);
+    if (predecessor !== null) await this.#untilGone(WAITERS, predecessor);
+    else if (await this.#untilGone(namespace, name)) return this.#take();
+    return null;
+  }
+
+  /** False: the key is still there, and it is time to renew the place or to give up. */
+  async #untilGone(namespace: string, key: string): Promise<boolean> {
+    const stop = new AbortController();
+    const abort = (): void => stop.abort();
+    const delay = Math.min(this.#place.renewAt - performance.now(), this.#remaining);
+    const timer = setTimeout(abort, timerDelay(Math.ceil(delay)));
+    this.#signal?.addEventListener('abort', abort);
+    if (this.#signal?.aborted) abort();
+    try {
+      for await (const item of followKey(this.#driver, namespace, key, stop.signal)) {
+        if (item === null) return true;
+      }
+      return false;
+    } finally {
+      clearTimeout(timer);
+      this.#signal?.removeEventListener('abort', abort);
+    }
+  }
+
+  /**
+   * One entry takes the lock and leaves the queue, or else enters it. Each attempt has a new
+   * identity, so that a late copy of an earlier one cannot pass for it.
+   */
+  async #take(): Promise<Lock | null> {
+    const place = this.#place;
+    const claim: LockClaim = { ...this.#lock, holder: randomUUID() };
+    const commands = [place.enter(), takeLock(claim, this.#ttl), whileHeld(claim, [place.removal])];
+    const askedAt = performance.now();
+    try {
+      const token = await this.#driver.ask({ type: 'batch', commands }, this.#options, (answer) =>
+        tokenOf(claim, TAKEN({ ...answer, value: resultsOf(answer)[1] })),
+      );
+      if (token === null) {
+        this.#isContended = true;
+        return null;
+      }
+      place.isQueued = false;
+      place.forget();
+      return await this.#confirmed(claim, token, askedAt);
+    } catch (error) {
+      // The lock may have been taken anyway: releases it, so that no one waits for it.
+      transact(this.#driver, releaseLock(claim)).catch(() => {});
+      throw error;
+    }
+  }
+
+  /** An answer can be so late that the lock has expired, or is about to. Null: it has. */
+  async #confirmed(claim: LockClaim, token: number, takenAt: number): Promise<Lock | null> {
+    let askedAt = takenAt;
+    while (!isFresh(askedAt, this.#ttl)) {
+      askedAt = performance.now();
+      const { status } = await transact(this.#driver, keepLock(claim, this.#ttl), this.#options);
+      if (status === 'unmet') return null;
+    }
+    return new Lock(this.#driver, claim, token, this.#ttl, askedAt);
+  }
+
+  #retry(error: unknown): null {
+    if (!(error instanceof SeedraftError && RETRIED.includes(error.code))) throw error;
+    this.#place.forget();
+    return null;
+  }
+
+  #late(): SeedraftError {
+    const { name } = this.#lock;
+    if (this.#isContended) {
+      const why = `others have held ${name}, or waited for it, for ${this.#timeout} ms`;
+      return failure('LOCK_HELD', `${why}; wait longer, or look who it is`);
+    }
+    return failure(
+      'TIMEOUT',
+      `${name} was not confirmed within its ttl; allow more time, or raise the ttl`,
+    );
+  }
+}
+
+async function within(ms: number, work: Promise<void>): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  await Promise.race([
+    work,
+    new Promise((resolve) => {
+      timer = setTimeout(resolve, ms);
+    }),
+  ]);
+  clearTimeout(timer);
+}

@@ -1,0 +1,97 @@
+/**
+ * Clients that compete for one lock while faults are injected. They run in one process, so one clock
+ * tells whether two hold it. Each also writes its token under the lock, and reads the one before.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Client, type Lock, SeedraftError } from 'seedraft/client';
+import { reach } from './stores/native.ts';
+
+export interface LockCounts {
+  /** Times that the lock was taken, and of these, lost before its holder was done. */
+  readonly taken: number;
+  readonly lost: number;
+}
+
+const CLIENTS = 3;
+const NAME = 'chaos';
+const TTL = 2000;
+const TIMEOUT = 5000;
+/** Some holders vanish without a release, so that the lock has to expire. */
+const VANISHING = 0.1;
+
+export class Lockers {
+  /** Two holders at a time, or tokens out of order: a message each. */
+  readonly findings: string[] = [];
+  readonly counts = { taken: 0, lost: 0 };
+  readonly #endpoints: () => readonly string[];
+  readonly #signal: AbortSignal;
+  #latest: Lock | null = null;
+
+  constructor(endpoints: () => readonly string[], signal: AbortSignal) {
+    this.#endpoints = endpoints;
+    this.#signal = signal;
+  }
+
+  /** Resolves soon after the signal was aborted. */
+  async run(): Promise<void> {
+    await Promise.all(Array.from({ length: CLIENTS }, () => this.#client()));
+  }
+
+  /** Connects anew for each turn, since all members that it knew may have left. */
+  async #client(): Promise<void> {
+    while (!this.#signal.aborted) {
+      const endpoints = this.#endpoints();
+      const client = endpoints.length === 0 ? null : await reach(endpoints, TIMEOUT);
+      try {
+        if (client !== null) await this.#turn(client);
+      } catch (error) {
+        if (!(error instanceof SeedraftError || this.#signal.aborted)) throw error;
+      } finally {
+        await client?.close({ within: 100 });
+      }
+      await this.#pause(100);
+    }
+  }
+
+  async #turn(client: Client): Promise<void> {
+    const signal = this.#signal;
+    const lock = await client.lock(NAME, { ttl: TTL, signal });
+    this.#checkTaken(lock);
+
+    const until = performance.now() + (Math.random() < 0.2 ? 2 * TTL : 200) * Math.random();
+    try {
+      do {
+        await this.#fence(lock);
+        await this.#pause(50);
+      } while (performance.now() < until && lock.isHeld && !signal.aborted);
+    } finally {
+      if (!lock.isHeld) this.counts.lost += 1;
+    }
+    if (Math.random() >= VANISHING) await lock.release({ signal });
+  }
+
+  #checkTaken(lock: Lock): void {
+    const before = this.#latest;
+    this.#latest = lock;
+    this.counts.taken += 1;
+    if (before?.isHeld === true) {
+      this.findings.push(`the lock has two holders, with tokens ${before.token} and ${lock.token}`);
+    }
+    if (before !== null && lock.token <= before.token) {
+      this.findings.push(`the lock was taken with token ${lock.token} after token ${before.token}`);
+    }
+  }
+
+  async #fence(lock: Lock): Promise<void> {
+    const step = ['put', 'token', lock.token, { previous: true }] as const;
+    const [result] = await lock.write([step], { namespace: NAME, signal: this.#signal });
+    const previous = result?.status === 'stored' ? Number(result.previous?.value ?? 0) : 0;
+    if (previous > lock.token) {
+      this.findings.push(`the holder of token ${lock.token} wrote after that of token ${previous}`);
+    }
+  }
+
+  async #pause(milliseconds: number): Promise<void> {
+    await sleep(milliseconds, undefined, { signal: this.#signal }).catch(() => {});
+  }
+}

@@ -1,0 +1,274 @@
+/**
+ * The promises of locks, elections and watches in docs/api.md, with the real client and three whole
+ * members in virtual time: order and cost of waiting, dead waiters, and outages of any length.
+ */
+import { describe, expect, test } from 'vitest';
+import { play } from './services.ts';
+
+const MEMBERS = ['store-1', 'store-2', 'store-3'];
+const FILES = {
+  ...Object.fromEntries(MEMBERS.map((name) => [name, 'redis-member.ts'])),
+  client: 'given-client.ts',
+};
+
+/** Runs `story` on the client's machine, once the cluster has a leader, and returns its result. */
+async function told(story) {
+  let world;
+  let ended;
+  /** Cuts these members off from all others. Returns a function that heals it. */
+  const cut = (ids) => {
+    const links = ids.flatMap((id) =>
+      [1, 2, 3].flatMap((other) => [
+        [id, other],
+        [other, id],
+      ]),
+    );
+    const heals = links.map(([from, to]) => world.network.block(from, to, undefined));
+    return () => heals.map((heal) => heal());
+  };
+  const given = async ({ connect, sleep, now }) => {
+    const client = (options = {}) =>
+      connect({ endpoints: MEMBERS.map((name) => `${name}:7001`), ...options });
+    const outage = async (ms) => {
+      const heal = cut([1, 2, 3]);
+      await sleep(ms);
+      heal();
+    };
+    /** Requests arrive, and their answers do not. */
+    const deafen = async (ms) => {
+      const heals = [1, 2, 3].map((id) => world.network.block(id, 4, undefined));
+      await sleep(ms);
+      for (const heal of heals) heal();
+    };
+    await sleep(1000);
+    await (await client()).kv().put('ready', true);
+    [ended] = await Promise.allSettled([story({ client, sleep, now, cut, outage, deafen })]);
+  };
+  await play(FILES, {
+    given,
+    during: (one) => {
+      world = one;
+    },
+  });
+  if (ended.status === 'rejected') throw ended.reason;
+  return ended.value;
+}
+
+const codeOf = (promise) =>
+  promise.then(
+    () => 'none',
+    (error) => error.code,
+  );
+
+describe('waiters', () => {
+  test('100 of them are served in order, in at most 600 entries with their sessions', async () => {
+    const { order, entries } = await told(async ({ client, sleep }) => {
+      const holder = await client();
+      const first = await holder.lock('turn', { ttl: 60_000 });
+      const before = (await holder.status()).commitIndex;
+      const order = [];
+      const turns = [];
+      for (let at = 0; at < 100; at += 1) {
+        const turn = (await client()).lock('turn', { timeout: 60_000 });
+        turns.push(turn.then((lock) => order.push(at) && lock.release()));
+        await sleep(30);
+      }
+      await first.release();
+      await Promise.all(turns);
+      return { order, entries: (await holder.status()).commitIndex - before };
+    });
+    expect(order).toEqual([...Array(100).keys()]);
+    expect(entries).toBeLessThanOrEqual(600);
+  });
+
+  test('calls of one client keep their order, and a holder that asks again goes last', async () => {
+    const order = await told(async ({ client, sleep }) => {
+      const one = await client();
+      const order = [];
+      const turn = (name) => one.lock('turn').then((lock) => order.push(name) && lock.release());
+      const first = await one.lock('turn');
+      const turns = [...'abcdefgh'].map(turn);
+      await sleep(500);
+      await first.release();
+      await Promise.all([turn('again'), ...turns]);
+      return order;
+    });
+    expect(order).toEqual([...'abcdefgh', 'again']);
+  });
+
+  test.each([
+    ['dies', 3000, ({ waiter }) => waiter.close({ within: 0 })],
+    ['closes its client', 200, ({ waiter }) => waiter.close()],
+    ['aborts', 200, ({ abort }) => abort.abort()],
+    ['runs out of time', 200, ({ sleep }) => sleep(2000)],
+  ])('one that %s holds up the next for at most %i ms', async (how, limit, leave) => {
+    const { waited, left } = await told(async ({ client, sleep, now }) => {
+      const [holder, waiter, next] = [await client(), await client(), await client()];
+      const first = await holder.lock('turn');
+      const abort = new AbortController();
+      const gone = codeOf(waiter.lock('turn', { ttl: 3000, timeout: 2000, signal: abort.signal }));
+      await sleep(200);
+      const second = next.lock('turn');
+      await sleep(200);
+      const [place] = (await holder.kv('$waiters').scan('')).items.slice(-1);
+      await leave({ waiter, abort, sleep });
+      await gone;
+      // A process that dies leaves its key behind.
+      if (how === 'dies') await holder.kv('$waiters').put(place.key, place.value, { ttl: 2800 });
+      await first.release();
+      const releasedAt = now();
+      await second;
+      return { waited: now() - releasedAt, left: await holder.kv('$waiters').count() };
+    });
+    expect(waited).toBeLessThan(limit);
+    expect(waited > 2000).toBe(how === 'dies');
+    expect(left).toBe(0);
+  });
+
+  test('locks whose names or namespaces begin alike have separate queues', async () => {
+    const codes = await told(async ({ client, sleep }) => {
+      const one = await client();
+      await one.lock('a');
+      void codeOf(one.lock('a'));
+      await sleep(200);
+      const others = [['a/'], ['a', 'lock'], ['', 'locksa'], ['x'.repeat(4096)], ['a']];
+      return Promise.all(
+        others.map(([name, namespace = 'locks']) =>
+          codeOf(one.lock(name, { namespace, timeout: 0 })),
+        ),
+      );
+    });
+    expect(codes).toEqual(['none', 'none', 'none', 'none', 'LOCK_HELD']);
+  });
+});
+
+describe('outages', () => {
+  test.each([
+    ['is lost', 0],
+    ['waits for a quorum', 1],
+  ])(
+    'a lock whose answer comes after its ttl is held when it is returned: it %s',
+    async (_, how) => {
+      const seen = await told(async ({ client, sleep, outage, deafen }) => {
+        const [one, rival] = [await client(), await client()];
+        const first = await rival.lock('job');
+        const taking = one.lock('job', { ttl: 2000, timeout: 60_000 });
+        await sleep(300);
+        // The waiter hears of the release, and its request to take the lock is the next to be sent.
+        const heard = one.watch(['watch', 'locks', 'job']);
+        await heard.next();
+        void first.release();
+        await heard.next();
+        const away = how === 0 ? deafen(8000) : outage(8000);
+        const lock = await taking;
+        const { isHeld } = lock;
+        await away;
+        await sleep(5000);
+        return [isHeld, lock.isHeld, await codeOf(rival.lock('job', { timeout: 0 }))];
+      });
+      expect(seen).toEqual([true, true, 'LOCK_HELD']);
+    },
+  );
+
+  test.each([4600, 1000])('a lock outlives one of 6 s that begins after %i ms', async (start) => {
+    const isHeld = await told(async ({ client, sleep, outage }) => {
+      const lock = await (await client()).lock('job');
+      await sleep(start);
+      await outage(6000);
+      await sleep(20_000);
+      return lock.isHeld;
+    });
+    expect(isHeld).toBe(true);
+  });
+
+  test('a holder is told before its ttl is over', async () => {
+    const { after, code } = await told(async ({ client, now, outage }) => {
+      const one = await client();
+      const began = now();
+      const { signal } = await one.lock('job', { ttl: 4000 });
+      let after = Infinity;
+      signal.addEventListener('abort', () => {
+        after = now() - began;
+      });
+      await outage(10_000);
+      return { after, code: signal.reason?.code };
+    });
+    expect(code).toBe('LOCK_LOST');
+    expect(after).toBeGreaterThan(3500);
+    expect(after).toBeLessThan(4000);
+  });
+
+  test.each([true, false])(
+    'waits and watches last through 90 s (exactlyOnce: %s)',
+    async (exactlyOnce) => {
+      const seen = await told(async ({ client, sleep, outage }) => {
+        const [holder, one] = [await client(), await client({ exactlyOnce })];
+        await holder.elect('chair', 'old');
+        const candidacy = one.elect('chair', 'new', { timeout: Infinity });
+        const heard = { holders: [], keys: [] };
+        const listen = async (events, list, show) => {
+          for await (const event of events) list.push(...show(event));
+        };
+        const listening = Promise.all([
+          listen(one.holders('chair'), heard.holders, (who) => (who === null ? [] : [who.value])),
+          listen(one.kv().watch('after'), heard.keys, ({ items, item }) => items ?? [item]),
+        ]);
+        await sleep(500);
+        const away = outage(90_000);
+        await sleep(5000);
+        const late = one.lock('begun meanwhile', { timeout: 3_600_000 });
+        await away;
+        const locks = await Promise.all([candidacy, late]);
+        await holder.kv().put('after', 1);
+        await sleep(5000);
+        const areHeld = locks.map(({ isHeld }) => isHeld);
+        await one.close();
+        await listening;
+        return { areHeld, holders: heard.holders, key: heard.keys.at(-1)?.key };
+      });
+      expect(seen).toEqual({ areHeld: [true, true], holders: ['old', 'new'], key: 'after' });
+    },
+  );
+
+  test('a wait ends at its own timeout', async () => {
+    const ends = await told(async ({ client, sleep, now, outage }) => {
+      const one = await client();
+      await one.lock('held', { ttl: 600_000 });
+      const timed = async (name, timeout) => {
+        const began = now();
+        return [await codeOf(one.lock(name, { timeout })), Math.floor((now() - began + 5) / 1000)];
+      };
+      const contended = timed('held', 25_000);
+      await sleep(500);
+      const away = outage(40_000);
+      return (
+        await Promise.all([contended, timed('free', 3000), timed('other', 30_000), away])
+      ).slice(0, 3);
+    });
+    expect(ends).toEqual([
+      ['LOCK_HELD', 25],
+      ['TIMEOUT', 3],
+      ['TIMEOUT', 30],
+    ]);
+  });
+
+  test('a watch leaves a member that is cut off from the others', async () => {
+    const heard = await told(async ({ client, sleep, cut }) => {
+      const [one, writer] = [await client(), await client()];
+      await one.kv().put('at the leader', 1);
+      const heard = [];
+      const listening = (async () => {
+        for await (const { items, item } of one.kv().watch('news'))
+          heard.push(...(items ?? [item]));
+      })();
+      await sleep(500);
+      cut([(await one.status()).leader]);
+      await writer.kv().put('news', 1, { timeout: 30_000 });
+      await sleep(10_000);
+      await one.close();
+      await listening;
+      return heard.map(({ key }) => key);
+    });
+    expect(heard).toEqual(['news']);
+  });
+});
