@@ -10,7 +10,6 @@ import type { StopSignals } from './stop-signals.ts';
  * gives a lock up earlier than that before it can expire in the cluster.
  */
 const KILL_AFTER = 1 / 25;
-const MIN_KILL_DELAY = 250;
 /** Time for a job to handle the terminal's own Ctrl-C before it gets SIGTERM, ms. */
 const TERMINAL_DELAY = 1000;
 /** Processes that outlive the first one are mentioned after this time, ms. */
@@ -40,7 +39,7 @@ export async function runLocked(
   on(stop.second, () => job.kill());
   on(lock.signal, () => {
     job.terminate();
-    after(Math.max(MIN_KILL_DELAY, ttl * KILL_AFTER), () => job.kill());
+    after(ttl * KILL_AFTER, () => job.kill());
     note(`${(lock.signal.reason as Error).message}: ends ${command[0]}`);
   });
 
