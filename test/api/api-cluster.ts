@@ -30,6 +30,7 @@ export interface ApiMember {
 type ClusterOptions = Pick<ApiOptions, 'limits' | 'answers' | 'access'> & {
   readonly testing?: (node: RunningNode) => TestingControls;
   readonly raft?: Partial<typeof RAFT>;
+  readonly node?: Parameters<typeof NodeCluster.start>[1];
 };
 
 export class ApiCluster {
@@ -45,9 +46,11 @@ export class ApiCluster {
   static async start(
     protocol: ProtocolName,
     count = 3,
-    { testing, raft, ...options }: ClusterOptions = {},
+    { testing, raft, node: overrides, ...options }: ClusterOptions = {},
   ): Promise<ApiCluster> {
-    const cluster = new ApiCluster(await NodeCluster.start(count, { raft: { ...RAFT, ...raft } }));
+    const cluster = new ApiCluster(
+      await NodeCluster.start(count, { ...overrides, raft: { ...RAFT, ...raft } }),
+    );
     for (const node of cluster.nodes.running()) {
       const door = new MemberDoor(node, {
         askLeader: async (request) => (await cluster.nodes.leader()).request(request),

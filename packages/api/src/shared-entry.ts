@@ -17,7 +17,10 @@ const MOST_COMMAND_BYTES = 4096;
 
 /** Refusals that concern the request and not the cluster, and may be caused by a single write. */
 const OF_THE_REQUEST: ReadonlySet<string> = new Set([
-  ...['BAD_REQUEST', 'ENTRY_TOO_LARGE', 'MACHINE_ERROR'],
+  'BAD_REQUEST',
+  'ENTRY_TOO_LARGE',
+  'MACHINE_ERROR',
+  'STATE_LIMIT',
 ]);
 
 interface Waiting {

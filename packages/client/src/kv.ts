@@ -362,7 +362,11 @@ export class Kv {
     read: (answer: Answered) => T,
   ): Promise<T> {
     const apart = key === null ? null : `${this.namespace}\u0000${key}`;
-    return this.#driver.ask({ type: 'command', command, apart }, options, read);
+    return this.#driver.ask(
+      { type: 'command', command, apart, retryAlone: isTooLarge },
+      options,
+      read,
+    );
   }
 
   #read<T>(
@@ -420,4 +424,9 @@ const ringOf = (answer: Answered) => RING(answer)?.ring ?? null;
 function pageOf(answer: Answered): KvPage {
   const { items, more } = SCANNED(answer);
   return { items, more, index: answer.index };
+}
+
+/** The commands of one entry share a limit for the size of their answers. */
+function isTooLarge(result: unknown): boolean {
+  return (result as { readonly code?: unknown } | null)?.code === 'TOO_LARGE';
 }

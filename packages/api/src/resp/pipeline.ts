@@ -133,6 +133,8 @@ export class Pipeline {
   async #write(steps: readonly Step[]): Promise<boolean> {
     const all = steps.flatMap(({ plan }): readonly KvCommand[] => commandsOf(plan));
     const reply = this.#failure ?? (await this.#enter(all));
+    const isAboutOne = reply instanceof Failure && this.#failure === null;
+    if (isAboutOne && steps.length > 1) return await this.#oneByOne(steps);
     let at = 0;
     for (const step of steps) {
       const { plan, version } = step;
@@ -146,6 +148,15 @@ export class Pipeline {
       }
     }
     return await this.#sink.room();
+  }
+
+  /** The entry was refused for the sake of one of its commands, and had no effect. */
+  async #oneByOne(steps: readonly Step[]): Promise<boolean> {
+    for (const step of steps) {
+      const done = step.plan.kind === 'write' ? this.#write([step]) : this.#read([step]);
+      if (!(await done)) return false;
+    }
+    return true;
   }
 
   async #enter(commands: readonly KvCommand[]): Promise<readonly KvResult[] | Failure> {

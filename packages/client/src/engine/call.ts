@@ -11,7 +11,13 @@ export type Ask =
    * `apart`: commands with different texts here do not touch the same data, and may share a batch; null: never shared. Commands on the same data must
    * not share one, since all commands of a batch have the same index, and a state machine may use the index as a version.
    */
-  | { readonly type: 'command'; readonly command: unknown; readonly apart: string | null }
+  | {
+      readonly type: 'command';
+      readonly command: unknown;
+      readonly apart: string | null;
+      /** True for a result that had no effect, and may differ if the command is sent alone. */
+      readonly retryAlone?: (result: unknown) => boolean;
+    }
   /** One entry. */
   | { readonly type: 'batch'; readonly commands: readonly unknown[] }
   | { readonly type: 'query'; readonly mode: ReadMode; readonly query: unknown }

@@ -291,7 +291,12 @@ export class Engine {
     if (calls.length === 1) {
       this.#ledger.answer(calls[0]!, index, value);
     } else if (Array.isArray(value) && value.length === calls.length) {
-      for (let i = 0; i < calls.length; i += 1) this.#ledger.answer(calls[i]!, index, value[i]);
+      for (let i = 0; i < calls.length; i += 1) {
+        const call = calls[i]!;
+        const isRetried = call.ask.type === 'command' && call.ask.retryAlone?.(value[i]) === true;
+        if (isRetried) this.#outbox.place(at, new Unit('write', [call]));
+        else this.#ledger.answer(call, index, value[i]);
+      }
     } else {
       unit.doubt = true;
       this.#outbox.fail(unit, 'BAD_REPLY', '');

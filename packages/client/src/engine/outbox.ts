@@ -13,6 +13,13 @@ import type { Session } from './session.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 import { Unit } from './unit.ts';
 
+/** Refusals of a whole request that one of its commands can cause. */
+const OF_ONE_COMMAND: ReadonlySet<FailureCode> = new Set([
+  'BAD_REQUEST',
+  'ENTRY_TOO_LARGE',
+  'STATE_LIMIT',
+]);
+
 export class Outbox {
   readonly #port: Port;
   readonly #links: Links;
@@ -106,7 +113,7 @@ export class Outbox {
   /** The unit was refused permanently, or could not be sent. If another command in the same request may be the cause, each is sent alone. */
   refuse(at: number, unit: Unit, code: FailureCode, reason: string): void {
     const isCompany = unit.kind === 'write' && unit.calls.length > 1 && !unit.doubt;
-    if (isCompany && (code === 'BAD_REQUEST' || code === 'ENTRY_TOO_LARGE')) {
+    if (isCompany && OF_ONE_COMMAND.has(code)) {
       this.retire(unit);
       for (const call of unit.calls) if (call.open) this.place(at, new Unit('write', [call]));
     } else {

@@ -68,6 +68,8 @@ export interface RunOptions {
 const MIN_GUESSES = 16;
 /** Marks keys that the script wrote; no entry has this index. */
 const WRITTEN = Number.MAX_SAFE_INTEGER;
+/** Marks keys of which it changed only the expiry, which is possible at the limit of the state. */
+const RETIMED = WRITTEN - 1;
 /** Queries about all keys of a namespace, or about none. */
 const OF_ALL: ReadonlySet<string> = new Set(['keys', 'count']);
 const OF_MANY: ReadonlySet<string> = new Set(['deleteMany', 'getMany', 'exists']);
@@ -150,7 +152,15 @@ export class ScriptState {
       const answer = this.#read.answers.get(JSON.stringify(command))!;
       return this.#asChanged(command[1] as string, answer);
     }
-    return this.#machine.apply(command, { index: WRITTEN, time: this.#time, sessionId: 0 });
+    const index = this.#keepsValue(command) ? RETIMED : WRITTEN;
+    return this.#machine.apply(command, { index, time: this.#time, sessionId: 0 });
+  }
+
+  /** Whether the command sets the expiry of a key whose value the script has not written. */
+  #keepsValue(command: KvCommand): boolean {
+    if (command[0] !== 'expire' && command[0] !== 'persist') return false;
+    const before = this.#machine.query(describe(command[1], command[2]));
+    return before.status === 'described' && before.revision !== WRITTEN;
   }
 
   /** The value at the beginning, combined with the changes of the script. */
@@ -193,14 +203,15 @@ export class ScriptState {
         if (known === null) continue;
         if (!gone.has(namespace)) gone.set(namespace, []);
         gone.get(namespace)!.push(key);
-      } else if (left.revision === WRITTEN) steps.push(this.#stepTo(found, left));
+      } else if (left.revision >= RETIMED) steps.push(this.#stepTo(found, left));
     }
     return [...[...gone].map(([namespace, keys]) => removeMany(namespace, keys)), ...steps];
   }
 
-  #stepTo({ namespace, key, known }: Found, { type, expires }: KvDescribed): Step {
+  #stepTo({ namespace, key, known }: Found, { type, expires, revision }: KvDescribed): Step {
     const ttl = expires === null ? null : Math.max(1, expires - this.#time);
-    const result = type === 'value' ? this.#machine.query(get(namespace, key)) : null;
+    const isValueNew = type === 'value' && revision === WRITTEN;
+    const result = isValueNew ? this.#machine.query(get(namespace, key)) : null;
     if (result?.status !== 'found') {
       return ttl === null ? persist(namespace, key) : expire(namespace, key, ttl);
     }
