@@ -57,6 +57,18 @@ test('a disk that fills up is told before, while and after it is full, once each
   expect(told).toEqual(['+DISK_LOW', '+DISK_FULL', '-DISK_LOW', '-DISK_FULL']);
 });
 
+test('a problem that has turned into a worse one is resolved only together with it', () => {
+  const { world, told, look } = observed();
+  const stay = (free: number, state: number) => {
+    Object.assign(world, { free: free * MIB, state: state * MIB });
+    for (let i = 0; i < 15; i += 1) look();
+    return told.splice(0);
+  };
+  expect(stay(100, 900)).toEqual(['+DISK_LOW', '+STATE_NEAR_LIMIT']);
+  expect(stay(10, 1001)).toEqual(['+DISK_FULL', '+STATE_LIMIT']);
+  expect(stay(100, 0)).toEqual(['+DISK_LOW', '-DISK_FULL', '-STATE_NEAR_LIMIT', '-STATE_LIMIT']);
+});
+
 test('a large state needs more room, and a slow disk is told only where it is not full', () => {
   const { world, look } = observed();
   world.free = 900 * MIB;

@@ -13,6 +13,8 @@ interface Kind {
   readonly meaning: string;
   /** It is logged only once it has lasted for this many ms. */
   readonly patience?: number;
+  /** The code of the problem that it turns into. While that lasts, this one is not resolved. */
+  readonly worse?: string;
 }
 
 interface Raised extends Problem {
@@ -60,13 +62,17 @@ export const PROBLEMS = {
     meaning: 'the object store lacks a feature that scheduled backups need',
   },
   DISK_FULL: { level: 'error', meaning: 'the volume is full: nothing is written' },
-  DISK_LOW: { level: 'warn', meaning: 'the volume is nearly full' },
-  DISK_SLOW: { level: 'warn', meaning: 'the disk takes seconds for a write' },
+  DISK_LOW: { level: 'warn', meaning: 'the volume is nearly full', worse: 'DISK_FULL' },
+  DISK_SLOW: { level: 'warn', meaning: 'the disk takes seconds for a write', worse: 'DISK_FULL' },
   STATE_LIMIT: {
     level: 'error',
     meaning: 'the state has reached its size limit: only reads and deletions are accepted',
   },
-  STATE_NEAR_LIMIT: { level: 'warn', meaning: 'the state is near its size limit' },
+  STATE_NEAR_LIMIT: {
+    level: 'warn',
+    meaning: 'the state is near its size limit',
+    worse: 'STATE_LIMIT',
+  },
   CLIENTS_REFUSED: { level: 'warn', meaning: 'too few file descriptors for more clients' },
   // Members that start together find each other within a second.
   FOUNDING: {
@@ -90,6 +96,8 @@ export class Problems {
   readonly #clock: HostClock;
   readonly #log: EventLog;
   readonly #all = new Map<string, Raised>();
+  /** No longer listed, and not logged as resolved while a worse one lasts. */
+  readonly #ended = new Map<string, Raised>();
   readonly #watched: Watched[] = [];
   #cancel: Cancel = () => {};
   #isStopped = false;
@@ -110,6 +118,7 @@ export class Problems {
     const { patience = 0 }: Kind = PROBLEMS[code];
     const logAt = known === undefined ? this.#clock.now() + patience : (known.logAt ?? 0);
     const since = known?.since ?? Date.now();
+    this.#ended.delete(key);
     this.#all.set(key, { code, subject, sentence, since, logAt });
     this.#logDue();
   }
@@ -122,7 +131,14 @@ export class Problems {
     if (known === undefined) return;
     this.#all.delete(key);
     if (known.logAt !== null) return;
-    this.#log({ type: 'ProblemCleared', code, subject, sentence: known.sentence });
+    this.#ended.set(key, known);
+
+    for (const [endedKey, { code, subject, sentence }] of this.#ended) {
+      const { worse }: Kind = PROBLEMS[code];
+      if (this.#all.has(`${worse} ${subject}`)) continue;
+      this.#ended.delete(endedKey);
+      this.#log({ type: 'ProblemCleared', code, subject, sentence });
+    }
   }
 
   /** `look` is called about once a second, and whenever the list is read; it returns null if the problem does not exist. */
