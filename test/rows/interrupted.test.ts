@@ -24,5 +24,5 @@ test('a backup may be interrupted while the member reads its state', async () =>
     backup.close();
     expect(await write(round)).toMatchObject({ type: 'Ok' });
   }
-  expect(node.status().stopped).toBeUndefined();
+  expect(cluster.running()).toEqual([node]);
 });

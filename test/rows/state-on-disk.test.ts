@@ -214,9 +214,9 @@ describe('three members, two of them with their state on disk', () => {
     expect(await sum(nodes[2])).toBe(await sum(nodes[0]));
   });
 
-  it('the released version refuses the directory, which loses nothing by it', async () => {
+  it('the released version refuses the directory, which loses nothing by it', async (context) => {
     const released = await releasedBuild();
-    if (released === null) return;
+    if (released === null) return context.skip('the released version is not here');
     // A snapshot that was written for a follower could still be in force, and the released version could start from it.
     await compacted();
     await nodes[1]!.stop();
