@@ -55,6 +55,8 @@ export interface ClusterOptions {
   readonly tracer?: (id: number) => Tracer;
   readonly seed?: number;
   readonly raiseLevelAfter?: number;
+  /** Options in which members differ. */
+  readonly own?: (id: number, options: ReplicaOptions) => Partial<ReplicaOptions>;
   /** What members of a lower `build` run. Default: today's code, which acts as if it could do no more. */
   readonly earlier?: typeof Replica;
 }
@@ -170,7 +172,10 @@ export class TestCluster {
       raiseLevelAfter: this.options.raiseLevelAfter ?? Infinity,
     };
     const { earlier = Replica } = this.options;
-    member.replica = new (member.build < HIGHEST_LEVEL ? earlier : Replica)(options);
+    member.replica = new (member.build < HIGHEST_LEVEL ? earlier : Replica)({
+      ...options,
+      ...this.options.own?.(id, options),
+    });
     this.#arm(member);
   }
 

@@ -60,6 +60,22 @@ describe('peer messages', () => {
     );
   });
 
+  test('About has its limit from version 3 on', () => {
+    const facts = {
+      process: 'a'.repeat(32),
+      version: '0.3.0',
+      name: '',
+      peerAddress: '',
+      clientAddress: '',
+    };
+    const about = { type: 'About', from: 1, to: 2, term: 0, level: 2, ...facts } as const;
+    const message = { ...about, limit: { bytes: Number.MAX_SAFE_INTEGER, heapBytes: 0 } };
+    expect(decodePeer(encodePeer(message, 3))).toEqual({ ok: true, message });
+    expect(decodePeer(encodePeer(message, 2))).toEqual({ ok: true, message: about });
+    const negative = { ...about, limit: { bytes: -1, heapBytes: 0 } };
+    expect(decodePeer(encodePeer(negative)).ok).toBe(false);
+  });
+
   test('one message, one sequence of bytes', () => {
     fc.assert(
       fc.property(peerMessage, (message) => {

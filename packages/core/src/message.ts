@@ -174,6 +174,8 @@ export interface ForwardProposal extends Rpc {
   readonly data: Uint8Array;
   readonly checksum: number;
   readonly hops: number;
+  /** Never sent: the receiving driver sets it to have the proposal rejected. */
+  readonly refusal?: RefusalCode;
 }
 export interface ForwardProposalReply extends Rpc {
   readonly type: 'ForwardProposalReply';
@@ -295,6 +297,11 @@ export interface Compact extends Local {
   readonly storedFrom?: Index;
   /** Delivered entries up to here leave the memory too, although the snapshot does not contain them: the driver can read them from the disk. */
   readonly unloadTo?: Index;
+  /**
+   * The snapshot lies beyond the end of the log and replaces it, as a received one would: a
+   * committed entry has told every member to continue at its index and term.
+   */
+  readonly replacesLog?: boolean;
 }
 
 /**

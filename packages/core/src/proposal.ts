@@ -121,6 +121,7 @@ export function handleForwardProposal(raft: RaftState, rpc: ForwardProposal): vo
   if (rpc.term !== raft.ledTerm || !isFirstSeen(raft, rpc)) return;
   if (rpc.hops > raft.config.maxForwardHops) reject(raft, rpc.id, rpc.from, 'TOO_MANY_HOPS');
   else if (raft.role !== 'leader') reject(raft, rpc.id, rpc.from, 'NOT_LEADER');
+  else if (rpc.refusal !== undefined) reject(raft, rpc.id, rpc.from, rpc.refusal);
   else proposeHere(raft, rpc.id, rpc.from, rpc.data, rpc.checksum);
 }
 

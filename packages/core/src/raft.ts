@@ -10,6 +10,7 @@ import { issuePersist, notePersisted, notePersistFailed, slowDiskDeadline } from
 import * as election from './election.ts';
 import { onHeartbeatTimeout } from './heartbeat.ts';
 import { assert, assertBasic, assertDelta } from './invariants.ts';
+import { handleJump } from './jump.ts';
 import { notePromise } from './lease.ts';
 import type { LogView } from './log.ts';
 import * as membership from './membership.ts';
@@ -204,7 +205,8 @@ function dispatch(raft: RaftState, message: Message): void {
       snapshot.handleSnapshotUnavailable(raft, message.snapshotId);
       break;
     case 'Compact':
-      snapshot.handleCompact(raft, message);
+      if (message.replacesLog) handleJump(raft, message.snapshot);
+      else snapshot.handleCompact(raft, message);
       break;
     case 'Resize':
       resize(raft, message.limits);

@@ -243,7 +243,7 @@ function completeSnapshot(raft: RaftState, snapshot: SnapshotMetadata, stored = 
 }
 
 /** F13 IS.7 and F13 IS.8: discard the entire log, take state and configuration from the snapshot; the persist effect contains it. */
-function installSnapshot(raft: RaftState, snapshot: SnapshotMetadata): void {
+export function installSnapshot(raft: RaftState, snapshot: SnapshotMetadata): void {
   const { lastIncludedIndex, lastIncludedTerm } = snapshot;
   assert(lastIncludedIndex > raft.commitIndex, 'S9', 'a snapshot would replace newer state');
   capDurable(raft, raft.commitIndex);

@@ -19,7 +19,7 @@ import type { KvResult } from './result.ts';
 import { changeRing, sizeRing } from './rings.ts';
 import { commandFlaw, isWatch, queryFlaw } from './shape.ts';
 import * as sketches from './sketches.ts';
-import { CHUNK_BYTES, ChunkIterator, Restorer } from './snapshot.ts';
+import { CHUNK_BYTES, ChunkIterator, heapBytesOfChunk, Restorer } from './snapshot.ts';
 import { meets } from './value.ts';
 import type { Notify } from './watchers.ts';
 import * as writes from './writes.ts';
@@ -104,6 +104,10 @@ export class KvMachine implements StateMachine {
 
   heapBytes(): number {
     return this.#keys.table.heapBytes;
+  }
+
+  heapBytesOfChunk(chunk: unknown): number {
+    return heapBytesOfChunk(chunk);
   }
 
   neverGrows(command: unknown): boolean {

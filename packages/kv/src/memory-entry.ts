@@ -57,10 +57,16 @@ const ON_HEAP_OVERHEAD = 110;
 const PAGE_OVERHEAD = 0.25;
 
 export function heapBytesOf({ key, bytes, pages }: MemoryEntry): number {
-  const { length } = bytes;
+  return heapBytesOfItem(key, bytes) + (pages === null ? 0 : heapBytesOfPages(pages.sums.size));
+}
+
+export function heapBytesOfItem(key: string, { length }: Uint8Array): number {
   const onHeap = length <= ON_HEAP_BYTES ? ON_HEAP_OVERHEAD + length : 0;
-  const ofPages = pages === null ? 0 : Math.ceil(pages.sums.size * PAGE_OVERHEAD);
-  return ENTRY_OVERHEAD + 2 * key.length + onHeap + ofPages;
+  return ENTRY_OVERHEAD + 2 * key.length + onHeap;
+}
+
+export function heapBytesOfPages(bytes: number): number {
+  return Math.ceil(bytes * PAGE_OVERHEAD);
 }
 
 export function bytesBesideHeapOf({ bytes, pages }: MemoryEntry): number {

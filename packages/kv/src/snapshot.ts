@@ -9,6 +9,7 @@
  */
 import type { KvType } from './command.ts';
 import type { StoredEntry } from './disk-entry.ts';
+import { heapBytesOfItem, heapBytesOfPages } from './memory-entry.ts';
 import { PAGE_BYTES, Pages } from './pages.ts';
 import { type Entry, NEVER, type Table, TYPES } from './table.ts';
 
@@ -85,6 +86,21 @@ export function rowOf(
   const plain = [namespace, key, bytes, revision, expires];
   if (type === 'value') return plain;
   return pages === null ? [...plain, type] : [...plain, type, pages.length, []];
+}
+
+/** What the rows of a chunk take on the heap once they are restored. `chunk` may be anything. */
+export function heapBytesOfChunk(chunk: unknown): number {
+  let sum = 0;
+  for (const row of Array.isArray(chunk) ? chunk : []) {
+    if (!Array.isArray(row)) continue;
+    const [, key, bytes] = row as unknown[];
+    if (typeof key === 'string' && bytes instanceof Uint8Array) sum += heapBytesOfItem(key, bytes);
+    const pages: unknown = row.at(-1);
+    for (const page of Array.isArray(pages) ? pages : []) {
+      if (page instanceof Uint8Array) sum += heapBytesOfPages(page.length);
+    }
+  }
+  return sum;
 }
 
 function assertHeader([name, format]: readonly unknown[]): void {

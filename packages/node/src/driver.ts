@@ -36,6 +36,8 @@ export interface ReplicaDriverHost {
   onConfiguration(): void;
   /** The known leader changed, or was lost. */
   onLeader(): void;
+  /** A snapshot replaced the state. */
+  onRestored(): void;
   /** Called with each role that the member takes, even if it has lost it by the end of the turn. */
   onRole(role: MemberRole): void;
   /** The replica threw an error, and must not be used any more. */
@@ -332,6 +334,7 @@ export class ReplicaDriver implements Transport, Tracer {
 
   onRestore(): void {
     this.#isConfigurationNew = true;
+    this.#host.onRestored();
   }
 
   clientAddresses(): string[] {

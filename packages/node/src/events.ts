@@ -20,6 +20,12 @@ type Happening =
     }
   /** The data directory was damaged; the sentence says whether the other members repair it, or an operator must. */
   | { readonly type: 'StorageWarning'; readonly sentence: string }
+  /** The state moves between disk and memory. After `inMemory`, 0.1.0 can open the directory. */
+  | {
+      readonly type: 'StateMove';
+      readonly step: 'toDisk' | 'toMemory' | 'inMemory';
+      readonly sentence: string;
+    }
   /** A lasting state that an operator should know about; `ProblemCleared` follows when it is over. */
   | {
       readonly type: 'ProblemRaised' | 'ProblemCleared';
@@ -89,6 +95,7 @@ export type NodeEvent = Happening & { readonly level: 'debug' | 'info' | 'warn' 
 const LEVELS: Readonly<Record<Exclude<Happening['type'], 'ProblemRaised'>, NodeEvent['level']>> = {
   Started: 'info',
   StorageWarning: 'warn',
+  StateMove: 'info',
   ProblemCleared: 'info',
   Raft: 'info',
   PeerConnected: 'info',

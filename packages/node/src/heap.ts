@@ -3,6 +3,7 @@
  * process ends when it is full. So the state gets a share of the heap, and the rest is for the log in memory, messages and garbage. Large values
  * lie outside the heap, where the memory of the host or container is the limit.
  */
+import { constants } from 'node:buffer';
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 
@@ -34,6 +35,18 @@ export function stateLimits(
     maxStateBytes: Math.floor(Math.min(heapLimit, beside)),
     maxHeapBytes: Math.floor(room * SHARE),
     storedBytes: Math.max(LEAST_STORED, Math.floor(memory * STORED_SHARE)),
+  };
+}
+
+/**
+ * The largest state that this process can load at all. It lies well above the limits for writes: a
+ * member that is beyond those must start, so that data can be deleted.
+ */
+export function stateCapacity(): { readonly bytes: number; readonly heapBytes: number } {
+  const heapLimit = getHeapStatistics().heap_size_limit;
+  return {
+    bytes: Math.min(memoryOfProcess() / 2, constants.MAX_LENGTH),
+    heapBytes: Math.max(heapLimit - BESIDE_STATE, heapLimit / 3),
   };
 }
 

@@ -11,6 +11,7 @@ export { Credentials, type Renewal, type Security } from './credentials.ts';
 export type { NodeEvent } from './events.ts';
 export { type Ending, REPORT_FILE } from './fatal-error.ts';
 export { type ListenRefusal, listeningFailed, turnAway } from './frame-socket.ts';
+export { stateLimits } from './heap.ts';
 export type { HistogramSnapshot } from './histogram.ts';
 export type { LocalBackup } from './local-backup.ts';
 export type { RunningNode } from './node.ts';

@@ -20,6 +20,7 @@ import { ClientConnections, type Notify } from './clients.ts';
 import { ReplicaDriver } from './driver.ts';
 import { type Ending, endingOf, writeReport } from './fatal-error.ts';
 import { describeFounding } from './founding.ts';
+import { stateCapacity } from './heap.ts';
 import { becomeVoter } from './join.ts';
 import { LeasePromise } from './lease-promise.ts';
 import { type LocalBackup, localBackup } from './local-backup.ts';
@@ -29,6 +30,7 @@ import { Prover } from './peer-handshake.ts';
 import { Peers } from './peers.ts';
 import { type ResourceWatch, watchResources } from './resources.ts';
 import type { TlsMaterial } from './secure-context.ts';
+import { StateMove } from './state-move.ts';
 import { entriesOf, metricsOf, type NodeMetrics, statusOf, VERSION } from './status.ts';
 import type { OpenedStorage } from './storage.ts';
 import { predecessorOf } from './succession.ts';
@@ -86,6 +88,10 @@ export class Member implements RunningNode {
   readonly #resources: ResourceWatch;
   readonly #promise: LeasePromise;
   readonly #upkeep: Upkeep;
+  readonly #move: StateMove;
+  /** Resolves when a snapshot, or the state from disk, was first loaded into memory. */
+  readonly loaded: Promise<void>;
+  #resolveLoaded: () => void = () => {};
   readonly #startedAt: number;
   readonly #seed: readonly [number, number, number, number];
   readonly #changeListeners = new Set<(role: MemberStatus['role']) => void>();
@@ -116,6 +122,9 @@ export class Member implements RunningNode {
     this.stopped = new Promise((resolve) => {
       this.#resolveStopped = resolve;
     });
+    this.loaded = new Promise((resolve) => {
+      this.#resolveLoaded = resolve;
+    });
     const { directory } = options;
     this.#promise = new LeasePromise(directory, environment.settings.raft, clock);
     this.#peers = this.#makePeers();
@@ -141,6 +150,9 @@ export class Member implements RunningNode {
     const { incarnation } = identity;
     const seed = this.#seed;
     log({ type: 'Started', id, clusterId, incarnation, peerAddress, clientAddress, seed });
+    this.#move = new StateMove(environment, storage, this.#driver.replica, () =>
+      this.request({ type: 'Snapshot' }),
+    );
     environment.turn.request();
     this.#becomeVoter();
   }
@@ -227,6 +239,7 @@ export class Member implements RunningNode {
       snapshot: settings.snapshot,
       maxStateBytes: settings.maxStateBytes,
       maxHeapBytes: settings.maxHeapBytes,
+      capacity: stateCapacity(),
       maxOpenRequests: settings.maxOpenRequests,
       raiseLevelAfter: settings.raiseLevelAfter,
       recovered: this.#promise.recall(recovered),
@@ -234,6 +247,10 @@ export class Member implements RunningNode {
       facts: ({ members }) => ({
         process: randomBytes(16).toString('hex'),
         version: VERSION,
+        limit: {
+          bytes: wholeBytes(settings.maxStateBytes),
+          heapBytes: wholeBytes(options.state === 'disk' ? Infinity : settings.maxHeapBytes),
+        },
         ...factsOf(
           options,
           this,
@@ -260,6 +277,7 @@ export class Member implements RunningNode {
         },
         onRole: (role) => this.#tellChange(role),
         onLeader: () => this.#clients.tellNews(),
+        onRestored: () => this.#resolveLoaded(),
         onDeath: (thrown) => this.fail(endingOf(thrown), thrown),
       },
     });
@@ -293,6 +311,7 @@ export class Member implements RunningNode {
     const damaged = this.#damaged();
     return {
       ...statusOf(identity, replica, this.#machine, damaged, uptime),
+      httpAddress: this.#environment.options.advertise?.http ?? '',
       // Looking for them takes several calls of the system.
       get problems() {
         return problems.list();
@@ -443,6 +462,8 @@ export class Member implements RunningNode {
     const { log, clock, settings } = this.#environment;
     const until = clock.now() + settings.limits.stop;
     const left = () => Math.max(until - clock.now(), 0);
+    const { finishing } = this.#move;
+    if (finishing !== null) await this.#within(finishing, left() * 0.4);
     await this.#handOver(left() * 0.4);
     log({ type: 'Stopping', step: 'waiting for open requests of clients' });
     this.#environment.clientListener?.close();
@@ -480,6 +501,7 @@ export class Member implements RunningNode {
 
   #closeSockets(code: string, reason: string): void {
     this.#upkeep.stop();
+    this.#move.stop();
     this.#environment.close();
     this.#promise.stop();
     this.#clients.close(code, reason);
@@ -522,6 +544,11 @@ export class Member implements RunningNode {
       lastMessages: this.#driver.recorder.lines(),
     };
   }
+}
+
+/** A limit as messages can carry it. What is not a number has never limited anything. */
+function wholeBytes(limit: number): number {
+  return limit < Number.MAX_SAFE_INTEGER ? Math.max(0, Math.floor(limit)) : Number.MAX_SAFE_INTEGER;
 }
 
 function refusedBackup(code: ClientRefusalCode): LocalBackup {

@@ -123,7 +123,7 @@ export interface NodeOptions {
   /** Address for clients. Null: only connections passed to `accept`. */
   readonly clientListen: Address | null;
   /** Addresses that are announced to others, `host:port`, if they differ from those listened on. */
-  readonly advertise?: { readonly peer?: string; readonly client?: string };
+  readonly advertise?: { readonly peer?: string; readonly client?: string; readonly http?: string };
   /** Name for people. Default: unchanged. */
   readonly name?: string;
   /** Current addresses of other members, `host:port`, if all of them have changed. One member with this option is enough, since it tells the others. */
@@ -133,7 +133,7 @@ export interface NodeOptions {
   readonly snapshot?: Partial<ReplicaOptions['snapshot']>;
   /**
    * Size of the state above which only commands are accepted that cannot make it larger, in bytes. Default: from the memory of this process (heap.ts);
-   * on disk, no limit.
+   * on disk, no limit. The lowest limit of all voters holds for the cluster.
    */
   readonly maxStateBytes?: number;
   readonly maxOpenRequests?: number;

@@ -62,8 +62,14 @@ class StartingNode {
       await opened.close();
       return refusal ?? storeFailed(this.#failed ?? '');
     }
-    this.node = new Member(environment, opened);
-    return null;
+    const node = new Member(environment, opened);
+    this.node = node;
+    if (state === 'disk' || opened.recovered.rows === undefined) return null;
+
+    // The state was on disk, and whether it fits into memory shows while it is read.
+    const ending = await Promise.race([node.loaded, node.stopped]);
+    if (ending?.code !== 'STATE_TOO_LARGE') return null;
+    return { outcome: 'refused', code: ending.code, sentence: ending.sentence };
   }
 
   #open(): Promise<OpenedStorage | StorageRefusal> {

@@ -19,6 +19,8 @@ export interface OpenedStorage {
   readonly recovered: RecoveredMember;
   /** Describes damage that the other members repair; null: none. */
   readonly warning: string | null;
+  /** Present if the state is in memory, and records of a state on disk are left: see `OpenDirectory`. */
+  readonly rowsForgotten?: Promise<void>;
   /** Completes open writes, and releases the directory. */
   close(): Promise<void>;
   bytesOnDisk(): Promise<number>;
@@ -34,6 +36,7 @@ export type StartCode =
   | 'JOIN_UNFINISHED'
   | 'STORE_FAILED'
   | 'SNAPSHOT_UNREADABLE'
+  | 'STATE_TOO_LARGE'
   | 'NEWER_FORMAT'
   | 'MACHINE_ERROR'
   | 'INVARIANT_BROKEN'

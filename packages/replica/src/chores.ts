@@ -4,6 +4,7 @@
  */
 import type { Founding } from './founding.ts';
 import { Incarnations } from './incarnations.ts';
+import type { IndexJump } from './index-jump.ts';
 import type { Member } from './member.ts';
 import type { RaiseLevel } from './raise-level.ts';
 import type { Snapshots } from './snapshots.ts';
@@ -17,6 +18,7 @@ export class Chores {
   readonly incarnations: Incarnations;
   readonly raiseLevel: RaiseLevel;
   readonly #tickEntries: TickEntries;
+  readonly #jump: IndexJump;
 
   /** `spacing` limits each task to once per heartbeat, so that none can flood the log or the disk. */
   constructor(
@@ -25,11 +27,13 @@ export class Chores {
     founding: Founding,
     incarnation: string,
     raiseLevel: RaiseLevel,
+    jump: IndexJump,
   ) {
     const { id, config, store, state } = member;
     this.#member = member;
     this.#snapshots = snapshots;
     this.raiseLevel = raiseLevel;
+    this.#jump = jump;
     this.writes = new Writes(store, config.heartbeatInterval);
     this.incarnations = new Incarnations(id, incarnation, config.heartbeatInterval, (other) =>
       founding.heldTo(other),
@@ -42,6 +46,7 @@ export class Chores {
     const rows = this.#member.state.disk?.dueAt ?? Infinity;
     const dueAt = Math.min(this.writes.dueAt, this.#snapshots.dueAt, rows);
     if (!this.#member.isLeader) return dueAt;
+    if (this.#jump.isPending) return Math.min(dueAt, this.#jump.dueAt);
     return Math.min(dueAt, this.#tickEntries.dueAt, this.incarnations.dueAt, this.raiseLevel.dueAt);
   }
 
@@ -50,6 +55,10 @@ export class Chores {
     if (this.#snapshots.dueAt <= at) this.#snapshots.retry();
     const member = this.#member;
     if (!member.isLeader) return;
+    if (this.#jump.isPending) {
+      if (this.#jump.dueAt <= at) member.put(this.#jump.propose(at, member.nextId()));
+      return;
+    }
     if (this.#tickEntries.dueAt <= at) {
       member.put(this.#tickEntries.propose(at, member.nextId()));
     }
@@ -69,6 +78,7 @@ export class Chores {
 
   /** The core finished a proposal. True if it came from one of these tasks; a failed one is proposed again when due. */
   ended(id: number): boolean {
+    if (this.#jump.ended(id)) return true;
     return this.#tickEntries.ended(id) || this.incarnations.ended(id) || this.raiseLevel.ended(id);
   }
 }

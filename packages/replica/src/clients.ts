@@ -7,6 +7,7 @@ import type {
   Entry,
   Index,
   MemberChange,
+  MemberId,
   Proposal,
   ProposalOutcome,
   ReadOutcome,
@@ -17,15 +18,22 @@ import type {
 } from 'seedraft/core';
 import { Capture } from './capture.ts';
 import { type CommandRequest, encodeRequest } from './envelope.ts';
+import type { IndexJump } from './index-jump.ts';
 import { whyInvalid } from './invalid-change.ts';
 import type { Member } from './member.ts';
 import type { ReadMode } from './ports.ts';
 import type { RaiseLevel } from './raise-level.ts';
 import { type OpenRead, Reads, WHOLE_STATE } from './reads.ts';
-import type { AskedRequest, ClientRefusalCode, ClientReply } from './request.ts';
+import {
+  type AskedRequest,
+  type ClientRefusalCode,
+  type ClientReply,
+  sentence,
+} from './request.ts';
 import { Requests } from './requests.ts';
 import type { Snapshots } from './snapshots.ts';
-import type { Outcome, ReplicatedState } from './state.ts';
+import type { Outcome } from './state.ts';
+import type { StateLimits } from './state-limits.ts';
 import { MachineError, MemberStopped } from './stopped.ts';
 import type { Timestamps } from './timestamps.ts';
 
@@ -41,13 +49,20 @@ export interface ClientLimits {
 /** Stands for an answer while the rows of a read are there. */
 const READY: ClientReply = { type: 'Ok', index: 0, value: null };
 
+const DISK_FULL =
+  'The disk of this member is full, so its state cannot catch up; free space, or ask another member.';
+
 export class Clients {
   readonly #member: Member;
   readonly #snapshots: Snapshots;
   readonly #limits: ClientLimits;
   readonly #raiseLevel: RaiseLevel;
   readonly #timestamps: Timestamps;
+  readonly #stateLimits: StateLimits;
+  readonly #jump: IndexJump;
   readonly #proposals = new Requests();
+  /** Forwarded proposals that the leader may refuse for the sake of this voter, by their id. */
+  readonly #beyondLimitOf = new Map<number, MemberId>();
   readonly #reads = new Reads();
   /** What members are asked to become, by the id of the proposal. */
   readonly #changes = new Map<number, readonly MemberChange[]>();
@@ -67,12 +82,16 @@ export class Clients {
     limits: ClientLimits,
     raiseLevel: RaiseLevel,
     timestamps: Timestamps,
+    stateLimits: StateLimits,
+    jump: IndexJump,
   ) {
     this.#member = member;
     this.#snapshots = snapshots;
     this.#limits = limits;
     this.#raiseLevel = raiseLevel;
     this.#timestamps = timestamps;
+    this.#stateLimits = stateLimits;
+    this.#jump = jump;
   }
 
   /** Handles requests that arrived together, in order. Their commands are proposed together, which takes one write and one message to each follower. */
@@ -161,8 +180,33 @@ export class Clients {
 
   /** The disk is full: committed entries that are not applied yet wait for free space, so requests that wait for them are answered now. */
   onFullDisk(): void {
-    for (const { requestId, reply } of this.#proposals.beyond(this.#member.state.index)) {
+    const { state, raft } = this.#member;
+    for (const { requestId, reply } of this.#proposals.beyond(state.index)) {
       this.#answer(requestId, reply);
+    }
+    this.#refuseForFullDisk(this.#reads.beyond(Math.max(state.index, raft.durableIndex)));
+  }
+
+  /** A full disk has refused rows: answers what would wait for them. */
+  onRowsRefused(): void {
+    const { state } = this.#member;
+    if (!this.#snapshots.isReady) {
+      this.#refuseForFullDisk([...this.#reads.beyond(-1), ...this.#captures.splice(0)]);
+      return;
+    }
+    if (state.isFull) {
+      this.onFullDisk();
+      this.#refuseForFullDisk(this.#reads.beyond(state.index));
+    }
+    // Otherwise the next attempt to write them comes between two entries.
+    if (state.isHeld) return;
+    for (const read of this.#captures.splice(0)) this.#answer(read.requestId, this.#serve(read)!);
+  }
+
+  #refuseForFullDisk(reads: readonly OpenRead[]): void {
+    const { leader } = this.#member.raft;
+    for (const { requestId } of reads) {
+      this.#answer(requestId, { type: 'Refused', code: 'NOT_READY', leader, reason: DISK_FULL });
     }
   }
 
@@ -187,6 +231,8 @@ export class Clients {
     proposals: Proposal[],
   ): ClientReply | null {
     if (this.#open > this.#limits.maxOpenRequests) return this.#refusal('OVERLOADED');
+    const isRead = request.type === 'Query' || request.type === 'Capture';
+    if (!isRead && this.#jump.isPending) return this.#refusal('NOT_READY');
     switch (request.type) {
       case 'Query':
         return this.#query(at, requestId, request.mode, request.query);
@@ -230,11 +276,15 @@ export class Clients {
     const data = encodeRequest(request, time ?? 0);
     if (data === null) return this.#refusal('BAD_REQUEST');
     if (data.length > config.maxEntryBytes) return this.#tooLarge(data.length);
-    if (this.#isFull() && mayGrow(request, state)) return this.#refusal('STATE_LIMIT');
+    const limits = this.#stateLimits;
+    const full = limits.fullMember;
+    if (full !== 0 && limits.mayGrow(commandsOf(request))) return this.#atLimit(full);
     if (time === null) return this.#refusal('NOT_READY');
     const id = this.#member.nextId();
     this.#proposals.open(id, requestId, config.forwardProposals && !isLeader ? state.index : -1);
     proposals.push({ id, data, checksum: crc32c(data) });
+    const voter = isLeader ? 0 : limits.fullVoter();
+    if (voter !== 0 && limits.mayGrow(commandsOf(request))) this.#beyondLimitOf.set(id, voter);
     return null;
   }
 
@@ -251,10 +301,11 @@ export class Clients {
     return { type: 'Ok', index: state.index, value: state.level };
   }
 
-  #isFull(): boolean {
-    const { state } = this.#member;
-    const { maxStateBytes, maxHeapBytes = Infinity } = this.#limits;
-    return state.size > maxStateBytes || state.heapBytes > maxHeapBytes;
+  #atLimit(full: MemberId): ClientReply {
+    const { id, raft } = this.#member;
+    if (full === id) return this.#refusal('STATE_LIMIT');
+    const reason = `Member ${full} is at its limit. ${sentence('STATE_LIMIT')}`;
+    return { type: 'Refused', code: 'STATE_LIMIT', leader: raft.leader, reason };
   }
 
   #tooLarge(bytes: number): ClientReply {
@@ -326,8 +377,15 @@ export class Clients {
     const answer = this.#proposals.decided(id, result, state.index, commitIndex, leader);
     const changes = this.#changes.get(id);
     this.#changes.delete(id);
+    const full = this.#beyondLimitOf.get(id);
+    this.#beyondLimitOf.delete(id);
     if (answer === null) return;
     const { requestId, reply } = answer;
+    // Between members there is no code STATE_LIMIT.
+    if (full !== undefined && reply.type === 'Refused' && reply.code === 'LOG_LIMIT') {
+      this.#answer(requestId, this.#atLimit(full));
+      return;
+    }
     const isInvalid = reply.type === 'Refused' && reply.code === 'INVALID_CHANGE';
     const why = isInvalid ? whyInvalid(raft.configuration, changes!) : {};
     this.#answer(requestId, { ...reply, ...why });
@@ -367,9 +425,9 @@ export class Clients {
   }
 }
 
-function mayGrow(request: CommandRequest, state: ReplicatedState): boolean {
-  if (request.type === 'Command') return !state.neverGrows(request.command);
-  return request.type === 'Batch' && !request.commands.every((one) => state.neverGrows(one));
+function commandsOf(request: CommandRequest): readonly unknown[] {
+  if (request.type === 'Command') return [request.command];
+  return request.type === 'Batch' ? request.commands : [];
 }
 
 function takenReply(snapshot: SnapshotMetadata): ClientReply {

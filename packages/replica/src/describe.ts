@@ -5,6 +5,7 @@ import {
   CLOSE_SESSION,
   COMMAND,
   decodeEnvelope,
+  JUMP,
   OPEN_SESSION,
   RAISE_LEVEL,
   TICK,
@@ -12,7 +13,14 @@ import {
 
 /** Contents of a command entry as plain values. */
 export interface DescribedCommand {
-  readonly kind: 'open session' | 'close session' | 'command' | 'batch' | 'tick' | 'raise level';
+  readonly kind:
+    | 'open session'
+    | 'close session'
+    | 'command'
+    | 'batch'
+    | 'tick'
+    | 'raise level'
+    | 'jump';
   readonly time: number;
   /** 0: without a session. */
   readonly sessionId: number;
@@ -27,6 +35,7 @@ const KINDS = {
   [BATCH]: 'batch',
   [TICK]: 'tick',
   [RAISE_LEVEL]: 'raise level',
+  [JUMP]: 'jump',
 } as const;
 
 /** Null if this is not a command entry. Throws if its checksum is wrong or its format is newer. */

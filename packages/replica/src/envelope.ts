@@ -33,13 +33,16 @@ export const BATCH = 4;
 export const TICK = 5;
 /** `body` is the new feature level of the cluster. */
 export const RAISE_LEVEL = 6;
+/** `body` is the index at which the log continues (index-jump.ts). */
+export const JUMP = 7;
 export type EnvelopeKind =
   | typeof OPEN_SESSION
   | typeof CLOSE_SESSION
   | typeof COMMAND
   | typeof BATCH
   | typeof TICK
-  | typeof RAISE_LEVEL;
+  | typeof RAISE_LEVEL
+  | typeof JUMP;
 
 export interface Envelope {
   readonly kind: EnvelopeKind;
@@ -143,6 +146,18 @@ export function restamp(data: Uint8Array, time: number): Uint8Array {
   return copy;
 }
 
+/** Above the highest level of 0.2.0, which would not jump and so must stop at this entry. */
+const JUMP_VERSION = 3;
+
+export function encodeJump(index: number, time: number): Uint8Array {
+  return encode([JUMP_VERSION, JUMP, time, 0, 0, 0, index]);
+}
+
+/** Reads only the first bytes: the head of the tuple, the version and the kind take one each. */
+export function isJump({ kind, data }: Entry): boolean {
+  return kind === 'command' && data[1] === JUMP_VERSION && data[2] === JUMP;
+}
+
 /** Decodes a committed entry. Throws if its checksum is wrong, or if it needs a feature level above `highest`. */
 export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope {
   if (crc32c(entry.data) !== entry.checksum) {
@@ -153,7 +168,7 @@ export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope 
     );
   }
   const tuple = decodeOrThrow(entry.data) as unknown[];
-  if ((tuple[0] as number) > highest) {
+  if ((tuple[0] as number) > highest && tuple[1] !== JUMP) {
     throw new MemberStopped(
       'NEWER_FORMAT',
       `entry ${entry.index}@${entry.term} has format ${String(tuple[0])}; this version reads ${highest}: upgrade this member`,
@@ -170,7 +185,7 @@ export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope 
 }
 
 /** The commands of an entry that is neither committed nor verified yet. Their byte strings are views of the entry. */
-export function commandsIn({ kind, data }: Entry): readonly unknown[] {
+export function commandsIn({ kind, data }: Pick<Entry, 'kind' | 'data'>): readonly unknown[] {
   const decoded = kind === 'command' ? decodeShared(data) : null;
   if (!decoded?.ok || !Array.isArray(decoded.value)) return [];
   const { 1: envelope, 6: body } = decoded.value as unknown[];

@@ -11,7 +11,7 @@ import { encodePiece, HEADER, MACHINE, SESSIONS, SESSIONS_PER_PIECE } from './sn
 
 export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
   readonly #store: RowStore;
-  readonly #reads: RowReads;
+  readonly #reads: Pick<RowReads, 'read' | 'forget'>;
   readonly #view: number;
   readonly #ownsView: boolean;
   readonly #machine: MachineOnDisk;
@@ -27,11 +27,13 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
   #isReplaced = false;
   /** Called when there is another piece, or the end, after `next` returned null. */
   onMore: () => void = () => {};
+  /** Called with each chunk of the state machine before it is encoded. */
+  onChunk: (chunk: unknown) => void = () => {};
 
   /** `view`: one that the caller has frozen, and releases; 0: a new one. */
   constructor(
     store: RowStore,
-    reads: RowReads,
+    reads: Pick<RowReads, 'read' | 'forget'>,
     machine: MachineOnDisk,
     saved: SavedState,
     onReleased: (frozen: FrozenRows) => void = () => {},
@@ -99,7 +101,10 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
         value,
         content,
       }));
-      for (const chunk of this.#encode(own)) this.#pieces.push(encodePiece(MACHINE, chunk));
+      for (const chunk of this.#encode(own)) {
+        this.onChunk(chunk);
+        this.#pieces.push(encodePiece(MACHINE, chunk));
+      }
       if (!isLast) return;
       this.#isRead = true;
       this.#release();

@@ -3,6 +3,7 @@
  *
  * @module seedraft/replica
  */
+export { snapshotFits } from './capacity.ts';
 export {
   type BackupHeader,
   Capture,
@@ -12,8 +13,17 @@ export {
 export { ClientWatches } from './client-watches.ts';
 export { ClusterTime } from './cluster-time.ts';
 export { describeCommand } from './describe.ts';
-export { BATCH, CLOSE_SESSION, COMMAND, decodeEnvelope, OPEN_SESSION, TICK } from './envelope.ts';
+export {
+  BATCH,
+  CLOSE_SESSION,
+  COMMAND,
+  decodeEnvelope,
+  isJump,
+  OPEN_SESSION,
+  TICK,
+} from './envelope.ts';
 export type { FoundingStatus, Meet } from './founding.ts';
+export { MIN_JUMP } from './index-jump.ts';
 export { type About, aboutOldMember, type KnownPeers, type ProcessFacts } from './known-peers.ts';
 export { HIGHEST_LEVEL } from './levels.ts';
 export type * from './ports.ts';

@@ -12,6 +12,14 @@ export interface ProcessFacts {
   readonly name: string;
   readonly peerAddress: string;
   readonly clientAddress: string;
+  /** Absent: unknown, as for members before 0.3.0. It is announced again when it changes. */
+  readonly limit?: StateLimit;
+}
+
+/** A member is at its limit when `machine.size` or `machine.heapBytes` exceeds these. */
+export interface StateLimit {
+  readonly bytes: number;
+  readonly heapBytes: number;
 }
 
 /** The first message on each connection between members, sent by the member that connected. */
@@ -68,6 +76,15 @@ export class KnownPeers {
   /** The announcement of this member to another one. */
   introduction(to: MemberId): About {
     return { type: 'About', from: this.#id, to, term: 0, level: this.highestLevel, ...this.#facts };
+  }
+
+  get limit(): StateLimit | undefined {
+    return this.#facts.limit;
+  }
+
+  /** Changes the limit in later announcements. */
+  setLimit(limit: StateLimit): void {
+    this.#facts = { ...this.#facts, limit };
   }
 
   /** `incarnation` was proven by the connection. */

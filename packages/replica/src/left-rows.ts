@@ -2,6 +2,7 @@
  * The rows of a member whose state was on disk and is in memory from this start on. They are turned into the bytes of a snapshot, and deleted when a
  * snapshot of the state in memory is durable: until then a start needs them.
  */
+import type { SnapshotMeter } from './capacity.ts';
 import { FrozenRows } from './frozen-rows.ts';
 import type { RowStore, SavedState } from './ports.ts';
 import { RowReads } from './row-reads.ts';
@@ -13,6 +14,7 @@ export class LeftRows {
   readonly #reads: RowReads;
   readonly #pieces: FrozenRows;
   readonly #writer: SnapshotWriter;
+  readonly #meter: SnapshotMeter;
   readonly #chunks: Uint8Array[] = [];
   readonly #done: (bytes: Uint8Array) => void;
 
@@ -22,6 +24,7 @@ export class LeftRows {
     machine: MachineOnDisk,
     saved: SavedState,
     chunkBytes: number,
+    meter: SnapshotMeter,
     done: (bytes: Uint8Array) => void,
   ) {
     this.#store = store;
@@ -29,6 +32,8 @@ export class LeftRows {
     this.#done = done;
     this.#pieces = new FrozenRows(store, this.#reads, machine, saved);
     this.#pieces.onMore = () => this.#gather();
+    this.#pieces.onChunk = (chunk) => meter.addChunk(chunk);
+    this.#meter = meter;
     this.#writer = new SnapshotWriter(this.#pieces, chunkBytes);
   }
 
@@ -51,6 +56,7 @@ export class LeftRows {
       const chunk = this.#writer.next();
       if (chunk === undefined) return;
       if (chunk === null) break;
+      this.#meter.addBytes(chunk.length);
       this.#chunks.push(chunk);
     }
     const bytes = new Uint8Array(this.#writer.size);

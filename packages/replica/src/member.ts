@@ -111,6 +111,11 @@ export class Member {
     return this.raft.role === 'leader';
   }
 
+  /** The state has jumped, and the log has not followed yet (index-jump.ts). */
+  get isAheadOfLog(): boolean {
+    return this.state.index > this.raft.log.lastIndex;
+  }
+
   /** A new id for a proposal, read or transfer in the core; unique since the start. */
   nextId(): number {
     return ++this.#lastId;

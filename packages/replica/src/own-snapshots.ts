@@ -54,6 +54,7 @@ export class OwnSnapshots {
   readonly #chunkBytes: number;
   readonly #store: Store;
   readonly #neededAfter: () => Index;
+  readonly #replacesLog: (snapshot: SnapshotMetadata) => boolean;
   /** Begins the names of all snapshots of this boot. It is unique, because the seed is new at each boot. */
   readonly #prefix: string;
   #ordinal = 0;
@@ -81,6 +82,7 @@ export class OwnSnapshots {
     base: SnapshotMetadata | null,
     firstIndex: Index,
     neededAfter: () => Index,
+    replacesLog: (snapshot: SnapshotMetadata) => boolean = () => false,
   ) {
     this.#policy = policy;
     this.#chunkBytes = chunkBytes;
@@ -88,6 +90,7 @@ export class OwnSnapshots {
     this.#prefix = prefix;
     this.#base = base;
     this.#neededAfter = neededAfter;
+    this.#replacesLog = replacesLog;
     this.#firstStored = firstIndex;
     this.#marks = [{ index: base?.lastIncludedIndex ?? 0, bytes: 0 }];
     if (base !== null) this.#kept.set(base.id, 0);
@@ -275,6 +278,8 @@ export class OwnSnapshots {
     };
     const compactTo = Math.max(0, taking.index - taking.keep);
     const stored = rows === null ? taking.sealing : { ...taking.sealing, size: 0, checksum: 0 };
+    // Then it is installed instead of sealed.
+    if (this.#replacesLog(stored)) return;
     if (this.#isStoring) {
       taking.storedFrom = this.#firstToStore(taking.index);
       this.#store.sealSnapshot(stored, compactTo, taking.storedFrom);

@@ -129,6 +129,14 @@ export interface RecoveredMember {
   readonly incarnation: string;
   /** Present if the rows hold the state at `core.applied`; `core.snapshot` is then theirs. */
   readonly rows?: { readonly saved: SavedState; readonly sessions: readonly Row[] };
+  /** Present if the directory was made by a restore or a forced configuration. */
+  readonly jump?: PlannedJump;
+}
+
+/** The log of a new cluster ends at `from`, and is to continue at `to` before it takes commands. */
+export interface PlannedJump {
+  readonly from: Index;
+  readonly to: Index;
 }
 
 /** Context of a command. All fields are deterministic: the same on every member. */
@@ -170,6 +178,11 @@ export interface StateMachine {
    * full. Default: not limited.
    */
   heapBytes?(): number;
+  /**
+   * What `restore` adds to `heapBytes` for one chunk of a snapshot. With it, a member refuses a state
+   * that would end its process.
+   */
+  heapBytesOfChunk?(chunk: unknown): number;
   /**
    * True if applying this command can never make the state larger, whatever the state is. Must depend only on the command. Such commands are
    * accepted when the state has reached its limit, so that clients can free space. Default: false.

@@ -17,14 +17,17 @@ import {
   type Persist,
   Raft,
   type RaftConfig,
+  type Receive,
   type Reply,
   type Tick,
 } from 'seedraft/core';
 import { Backlog } from './backlog.ts';
+import type { Capacity } from './capacity.ts';
 import { Chores } from './chores.ts';
 import { type ClientLimits, Clients } from './clients.ts';
 import { ClusterTime } from './cluster-time.ts';
 import { Founding, type FoundingStatus } from './founding.ts';
+import { IndexJump } from './index-jump.ts';
 import { KnownPeers, type ProcessFacts } from './known-peers.ts';
 import { HIGHEST_LEVEL } from './levels.ts';
 import { type Input, Member } from './member.ts';
@@ -43,6 +46,7 @@ import type { AskedRequest, ClientRequest } from './request.ts';
 import type { Row } from './rows.ts';
 import { Snapshots } from './snapshots.ts';
 import { ReplicatedState } from './state.ts';
+import { StateLimits } from './state-limits.ts';
 import { type RowsPolicy, StateOnDisk } from './state-on-disk.ts';
 import { rowsUnreadable, stoppedBefore, writeFailed } from './stopped.ts';
 import { Timestamps } from './timestamps.ts';
@@ -70,6 +74,8 @@ export interface ReplicaOptions extends ClientLimits {
    */
   readonly rows?: RowsOptions;
   readonly tracer?: Tracer;
+  /** The member stops (STATE_TOO_LARGE) instead of loading a larger state. Default: no limit. */
+  readonly capacity?: Capacity;
   /** Returns the facts that this member announces to its peers, given the configuration in the log at the start. */
   readonly facts?: (logged: Configuration) => ProcessFacts;
   /** Raises the feature level by itself when every member has supported it for this many ms. Default: only on request. */
@@ -91,6 +97,8 @@ export class Replica {
   readonly #chores: Chores;
   readonly #raiseLevel: RaiseLevel;
   readonly #timestamps: Timestamps;
+  readonly #limits: StateLimits;
+  readonly #jump: IndexJump;
   readonly #transport: Transport;
   readonly #tracer: Tracer | undefined;
   readonly #backlog: Backlog;
@@ -114,24 +122,36 @@ export class Replica {
     const disk = rows?.isUsed ? new StateOnDisk(rows.store, machine.disk!, saved, rows) : null;
     const { configuration } = core;
     this.#state = new ReplicatedState(machine, time, configuration, tracer, highestLevel, disk);
+    if (options.capacity !== undefined) this.#state.capacity = options.capacity;
     this.#state.isBootstrapDoubted = core.snapshot === null && !this.#isUnchanged;
     if (disk !== null && saved !== null) this.#state.resume(recovered.rows!, at);
     this.#member = new Member(this.raft, config, this.#state, transport, store, tracer, at);
     this.#backlog = new Backlog(this.#member);
     const boot = `${id}-${seed.map((word) => (word >>> 0).toString(16)).join('-')}`;
-    this.#snapshots = new Snapshots(this.#member, options.snapshot, boot, core.snapshot);
+    this.#jump = new IndexJump(this.#member, recovered);
+    this.#snapshots = new Snapshots(
+      this.#member,
+      options.snapshot,
+      boot,
+      core.snapshot,
+      this.#jump,
+    );
     if (rows?.isUsed === false && saved !== null) {
       this.#snapshots.turn(rows.store, machine.disk!, saved);
     }
     this.#raiseLevel = new RaiseLevel(this.#member, this.peers, raiseLevelAfter);
     this.#raiseLevel.reconsider(at);
     this.#timestamps = new Timestamps(this.#member, this.peers);
+    const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes ?? Infinity };
+    this.#limits = new StateLimits(this.#member, this.peers, limit);
     this.#clients = new Clients(
       this.#member,
       this.#snapshots,
       options,
       this.#raiseLevel,
       this.#timestamps,
+      this.#limits,
+      this.#jump,
     );
     this.#founding = new Founding(id, recovered, config.heartbeatInterval, at, this.#member);
     const { incarnation } = recovered;
@@ -141,6 +161,7 @@ export class Replica {
       this.#founding,
       incarnation,
       this.#raiseLevel,
+      this.#jump,
     );
   }
 
@@ -196,6 +217,7 @@ export class Replica {
   receive(at: number, incarnation: string, message: MemberMessage): void {
     if (message.type === 'About') {
       this.peers.note(incarnation, message);
+      this.#limits.heard(message.from, at);
       this.#raiseLevel.reconsider(at);
       return;
     }
@@ -207,6 +229,7 @@ export class Replica {
     if (this.#founding.isUnderWay) return;
     const { incarnations } = this.#chores;
     if (!incarnations.admit(message, incarnation, this.raft.configuration)) return;
+    this.#limits.heard(message.from, at);
     this.#enter({ type: 'Receive', at, rpc: message });
   }
 
@@ -324,7 +347,7 @@ export class Replica {
     if (input.at > this.#member.now) this.#member.now = input.at;
     switch (input.type) {
       case 'Receive':
-        this.#step(this.#timestamps.onReceive(input));
+        this.#step(this.#checked(this.#timestamps.onReceive(input)));
         break;
       case 'Request':
         this.#clients.ask(input.at, input.asked);
@@ -384,6 +407,14 @@ export class Replica {
       default:
         this.#step(input);
     }
+  }
+
+  /** Marks a forwarded proposal that the core must reject. Only the core knows if it is a copy. */
+  #checked(input: Receive): Receive {
+    const { rpc } = input;
+    if (rpc.type !== 'ForwardProposal') return input;
+    if (this.#jump.isPending) return { ...input, rpc: { ...rpc, refusal: 'NOT_READY' } };
+    return this.#limits.refuses(rpc) ? { ...input, rpc: { ...rpc, refusal: 'LOG_LIMIT' } } : input;
   }
 
   #useDisk({ lookahead }: StateOnDisk): void {
@@ -470,6 +501,7 @@ export class Replica {
       const traced = outcome.refused === null ? outcome.value : outcome;
       this.#tracer?.onApply?.(entry, traced, state.digest());
       this.#snapshots.noteApplied(entry);
+      this.#jump.noteApplied(entry);
       this.#clients.onApplied(entry, outcome);
     }
     this.#onStateChanged();
@@ -479,7 +511,9 @@ export class Replica {
     this.#chores.onStateChanged();
     this.#timestamps.onStateChanged();
     this.#clients.serveReads();
-    this.#member.put({ type: 'Applied', at: this.#member.now, index: this.#state.index });
+    this.#limits.onStateChanged();
+    const index = this.#member.isAheadOfLog ? this.raft.deliveredIndex : this.#state.index;
+    this.#member.put({ type: 'Applied', at: this.#member.now, index });
     this.#snapshots.takeIfDue();
   }
 
@@ -488,6 +522,7 @@ export class Replica {
       if (event.type === 'SnapshotNeeded') this.#snapshots.want(event.reason);
       else if (event.type === 'BecameRole' || event.type === 'ConfigurationInForce') {
         this.#chores.incarnations.reconsider();
+        this.#jump.reconsider();
         this.#raiseLevel.reconsider(this.#member.now);
       }
     }
@@ -536,8 +571,14 @@ export class Replica {
 
   #onRowsFailed(token: number, code: string, at: number): void {
     const { disk } = this.#state;
-    if (disk !== null) disk.failed(this.id, token, code, at);
-    else if (!this.#snapshots.isReady) throw rowsUnreadable(this.id, code);
+    if (disk === null) {
+      if (!this.#snapshots.isReady) throw rowsUnreadable(this.id, code);
+      return;
+    }
+    disk.failed(this.id, token, code, at);
+    if (!disk.isRefused) return;
+    this.#clients.onRowsRefused();
+    this.#clients.onSnapshotFailed('NO_SPACE');
   }
 
   /** Continues with the read or the entries that waited. */

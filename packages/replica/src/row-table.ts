@@ -222,6 +222,11 @@ export class RowTable implements Rows {
     return { deletes, puts: puts.sort(byKey) };
   }
 
+  /** All that the database does not have yet, by name; null: the row is deleted. */
+  unsaved(): ReadonlyMap<string, Row | null> {
+    return new Map([...this.#flight, ...this.#unwritten]);
+  }
+
   /** The last batch is durable. */
   written(): void {
     this.#flight = new RowWrites();

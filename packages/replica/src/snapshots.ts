@@ -17,6 +17,7 @@ import {
   type SnapshotMetadata,
 } from 'seedraft/core';
 import { ArrivingState } from './arriving-state.ts';
+import type { IndexJump } from './index-jump.ts';
 import { LeftRows } from './left-rows.ts';
 import type { Member } from './member.ts';
 import { OwnSnapshots, type SnapshotPolicy } from './own-snapshots.ts';
@@ -41,6 +42,7 @@ const SNAPSHOT_FAILURES: ReadonlySet<string> = new Set(['NO_SPACE', 'GAP', 'SNAP
 export class Snapshots {
   readonly #member: Member;
   readonly #policy: SnapshotPolicy;
+  readonly #jump: IndexJump;
   readonly #own: OwnSnapshots;
   readonly #outgoing: OutgoingSnapshots;
   readonly #outgoingEntries: OutgoingEntries;
@@ -67,14 +69,22 @@ export class Snapshots {
   #left: LeftRows | null = null;
   #isTurning = false;
 
-  constructor(member: Member, policy: SnapshotPolicy, boot: string, base: SnapshotMetadata | null) {
+  constructor(
+    member: Member,
+    policy: SnapshotPolicy,
+    boot: string,
+    base: SnapshotMetadata | null,
+    jump: IndexJump,
+  ) {
     const { config, store } = member;
     this.#member = member;
     this.#policy = policy;
+    this.#jump = jump;
     const { raft } = member;
     this.#own = new OwnSnapshots(
       ...([policy, config.snapshotChunkBytes, store, boot, base, raft.log.firstIndex] as const),
       () => raft.neededAfter(this.#retainSince()),
+      (snapshot) => this.#replaceLog(snapshot),
     );
     this.#outgoing = new OutgoingSnapshots(store);
     this.#outgoingEntries = new OutgoingEntries(store, config);
@@ -91,11 +101,18 @@ export class Snapshots {
     this.#isTurning = true;
     this.#hasLoaded = false;
     const { snapshotChunkBytes } = member.config;
-    this.#left = new LeftRows(store, machine, saved, snapshotChunkBytes, (bytes) => {
-      this.#isTurning = false;
-      member.state.restore(saved.snapshot, bytes, member.now);
-      this.#noteRestored(saved.snapshot);
-    });
+    this.#left = new LeftRows(
+      store,
+      machine,
+      saved,
+      snapshotChunkBytes,
+      member.state.meter(),
+      (bytes) => {
+        this.#isTurning = false;
+        member.state.restore(saved.snapshot, bytes, member.now);
+        this.#noteRestored(saved.snapshot);
+      },
+    );
   }
 
   /** Rows arrived for a state that is in memory from now on. True: it is complete. */
@@ -131,14 +148,28 @@ export class Snapshots {
   /** Takes a snapshot if the policy says so, or if the core asked for one and entries were applied since the last. */
   takeIfDue(): void {
     if (!this.isReady) return;
-    if (this.#canUnload) this.#unloadApplied();
+    const { state, isAheadOfLog } = this.#member;
+    if (this.#canUnload && !isAheadOfLog) this.#unloadApplied();
     if (this.isTaking) return;
-    const { state } = this.#member;
+    if (this.#jump.isPending) {
+      // A start knows by the entries that the jump is still to come, so they stay if they can.
+      if (isAheadOfLog || this.#asked.size > 0 || this.#wanted) this.take();
+      return;
+    }
     const isNews = state.isComplete && state.index > (this.base?.lastIncludedIndex ?? 0);
     // The log is compacted to rows without writing the state.
     const isDue = this.#wanted || this.#own.isDue(state.disk === null ? state.size : 0);
     const isNeeded = this.#asked.size > 0 || this.#left !== null || this.#isReplacedByRows;
     if ((isNews && isDue) || isNeeded) this.take();
+  }
+
+  /** Hands an own snapshot to the core if it lies beyond the end of the log. False: it does not. */
+  #replaceLog(snapshot: SnapshotMetadata): boolean {
+    const { raft, now } = this.#member;
+    if (snapshot.lastIncludedIndex <= raft.log.lastIndex) return false;
+    this.#incoming.abandon();
+    this.#member.put({ type: 'Compact', at: now, snapshot, keep: 0, replacesLog: true });
+    return true;
   }
 
   /** The bytes of a snapshot are still in the store, though the rows hold the state. A start would verify them, which takes long for gigabytes. */
@@ -151,8 +182,8 @@ export class Snapshots {
 
   /** The core needs free space in the log, or a snapshot for a follower that fell behind. It asks only once. */
   want(reason: 'bytes' | 'lagging follower'): void {
-    const { isLeader, raft, state } = this.#member;
-    if (reason !== 'bytes' || !this.#canUnload) this.#wanted = true;
+    const { isLeader, raft, state, isAheadOfLog } = this.#member;
+    if (reason !== 'bytes' || !this.#canUnload || isAheadOfLog) this.#wanted = true;
     // A follower reads entries that wait for the state back from the disk. A leader refuses new commands instead (LOG_LIMIT), since clients wait for it.
     else this.#unload(isLeader ? state.index : raft.deliveredIndex);
     this.takeIfDue();
@@ -232,6 +263,8 @@ export class Snapshots {
     this.#left?.stopReading();
     this.#isTurning = false;
     this.#own.installed(snapshot, this.#retainSince());
+    // After a jump the state is there already.
+    if (snapshot.lastIncludedIndex === this.#member.state.index) return true;
     if (snapshot.size > 0) {
       this.#read(snapshot);
       return false;
@@ -306,6 +339,7 @@ export class Snapshots {
     this.#wanted = false;
     this.#compact(snapshot, this.#keep);
     if (snapshot.size > 0) this.#replaceRows();
+    if (this.#member.isAheadOfLog) this.takeIfDue();
     return snapshot;
   }
 
@@ -351,7 +385,7 @@ export class Snapshots {
     if (this.#reading?.metadata.id === id) throw unreadable(this.#reading.metadata, code);
     if (this.#own.failed(id)) {
       this.#stopIfStoreEnded(code);
-      if (this.#wanted || this.#asked.size > 0)
+      if (this.#wanted || this.#asked.size > 0 || this.#member.isAheadOfLog)
         this.#retryAt = this.#member.now + this.#member.config.electionTimeoutMax;
       return true;
     }
@@ -403,6 +437,7 @@ export class Snapshots {
   }
 
   #intoMemory(snapshot: SnapshotMetadata): SnapshotSink {
+    this.#member.state.meter().addBytes(snapshot.size);
     const all = new Uint8Array(snapshot.size);
     return {
       take: (bytes, offset) => all.set(bytes, offset),

@@ -20,6 +20,7 @@ import { RowTable, SESSION_ROWS } from './row-table.ts';
 import type { MachineOnDisk, Row } from './rows.ts';
 import type { Sessions } from './sessions.ts';
 import { rowsUnreadable, writeFailed } from './stopped.ts';
+import { UnsavedRows } from './unsaved-rows.ts';
 
 export interface RowsPolicy {
   /** Writes a batch when the unwritten rows have this size, and in any case this many ms after the first of them. */
@@ -109,6 +110,11 @@ export class StateOnDisk {
     );
   }
 
+  /** Whether a full disk has refused the last write. */
+  get isRefused(): boolean {
+    return this.#isRefused;
+  }
+
   /** Whether the state at `index` is durable, and nothing is being written. */
   isSaved(index: Index): boolean {
     return !this.isWriting && this.saved?.snapshot.lastIncludedIndex === index;
@@ -140,14 +146,19 @@ export class StateOnDisk {
     this.#turnBegan = this.isWriting ? this.rows.bytes : 0;
     if (this.isWriting || this.#isFilling || this.rows.isHeld) return;
     if (at < this.#dueAt && this.rows.bytes < this.#policy.batchBytes) return;
-    this.#machine.save();
-    for (const [id, session] of sessions.takeChanged()) {
-      this.rows.write(nameOfSession(id), session === null ? null : encode(session));
-    }
+    this.#complete(sessions);
     const saved = { ...describe(), dropped: this.rows.dropped };
     this.#dueAt = Infinity;
     this.#writing = { ...this.rows.take(), saved };
     this.#issue();
+  }
+
+  /** Puts what is kept in memory into the rows. */
+  #complete(sessions: Sessions): void {
+    this.#machine.save();
+    for (const [id, session] of sessions.takeChanged()) {
+      this.rows.write(nameOfSession(id), session === null ? null : encode(session));
+    }
   }
 
   // ------------------------------------------------------------------------------------------------------ a received snapshot
@@ -186,11 +197,18 @@ export class StateOnDisk {
   // ------------------------------------------------------------------------------------------------------------- frozen views
 
   /** The saved state, whose pieces can be read while later batches are written. Only while nothing is being written. */
-  freeze(saved = this.saved!, view = 0): FrozenRows {
+  freeze(saved = this.saved!, view = 0, reads: RowReads | UnsavedRows = this.#reads): FrozenRows {
     const end = (one: FrozenRows): void => void this.#frozen.delete(one);
-    const frozen = new FrozenRows(this.#store, this.#reads, this.#machine, saved, end, view);
+    const frozen = new FrozenRows(this.#store, reads, this.#machine, saved, end, view);
     this.#frozen.add(frozen);
     return frozen;
+  }
+
+  /** The present state, which a full disk keeps from being saved. Called between two entries. */
+  freezeUnsaved(sessions: Sessions, present: Omit<SavedState, 'dropped'>): FrozenRows {
+    this.#complete(sessions);
+    const reads = new UnsavedRows(this.#reads, this.rows.unsaved());
+    return this.freeze({ ...present, dropped: this.rows.dropped }, 0, reads);
   }
 
   /** The saved state for followers. Only while nothing is being written. */

@@ -4,6 +4,7 @@
  */
 import { CodecError, type Digest, decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
 import type { Configuration, Entry, Index, SnapshotMetadata, Term } from 'seedraft/core';
+import { type Capacity, SnapshotMeter, UNLIMITED } from './capacity.ts';
 import type { ClusterTime } from './cluster-time.ts';
 import {
   BATCH,
@@ -11,6 +12,7 @@ import {
   COMMAND,
   decodeEnvelope,
   type Envelope,
+  JUMP,
   OPEN_SESSION,
   RAISE_LEVEL,
   TICK,
@@ -41,6 +43,9 @@ export type Outcome =
 /** Ends the id of a state in rows that this member has applied itself. */
 export const OWN_ROWS = '-rows';
 
+/** More elections than can pass between proposing a jump and committing it (index-jump.ts). */
+const TERM_JUMP = 1_000_000;
+
 const NOTHING: Outcome = { refused: null, value: undefined };
 const NO_DIGEST: Digest = { hi: 0, lo: 0 };
 /** The result of a command that waits for its rows. */
@@ -56,6 +61,8 @@ export class ReplicatedState {
   readonly #machine: StateMachine;
   readonly #tracer: Tracer | undefined;
   readonly #highestLevel: number;
+  /** The largest state that `restore` loads. */
+  capacity: Capacity = UNLIMITED;
   /** The cluster's feature level (levels.ts). */
   level = 1;
   /** Index of the last applied entry, and its term. */
@@ -162,6 +169,11 @@ export class ReplicatedState {
       outcome = this.#expire(entry.index) ? this.#carryOut(envelope, entry.index) : null;
       if (outcome === null) return null;
       this.#begun = null;
+      if (envelope.kind === JUMP) {
+        this.index = envelope.body as Index;
+        this.term = entry.term + TERM_JUMP;
+        return outcome;
+      }
     } else if (entry.kind === 'configuration') {
       this.configuration = entry.configuration!;
       this.configurationIndex = entry.index;
@@ -197,9 +209,10 @@ export class ReplicatedState {
   /**
    * The current state as pieces, which may be read while further entries are applied, to the end or until `return()`: the state machine may
    * record changes for it. The first chunk is read at once, because a `snapshot` that is a generator function freezes its state only then. On disk,
-   * this is the saved state, and a piece is null while it is being read.
+   * this is the saved state unless the disk is full, and a piece is null while it is being read.
    */
   freeze(): Iterator<Uint8Array | null> {
+    if (this.disk?.isRefused) return this.disk.freezeUnsaved(this.sessions, this.#describe());
     if (this.disk !== null) return this.disk.freeze();
     const chunks = this.#machine.snapshot();
     const all = pieces(this.level, this.time.now, this.sessions.freeze(), chunks.next(), chunks);
@@ -234,7 +247,7 @@ export class ReplicatedState {
 
   /** The state that `freeze` freezes. */
   get frozen(): Omit<SavedState, 'dropped'> {
-    return this.disk?.saved ?? this.#describe();
+    return (!this.disk?.isRefused && this.disk?.saved) || this.#describe();
   }
 
   #describe(): Omit<SavedState, 'dropped'> {
@@ -296,6 +309,11 @@ export class ReplicatedState {
     this.#settle(snapshot);
   }
 
+  /** Measures a snapshot that is to be loaded into memory. */
+  meter(): SnapshotMeter {
+    return new SnapshotMeter(this.#machine, this.capacity);
+  }
+
   /** Replaces the whole state with a complete, verified snapshot. */
   restore(snapshot: SnapshotMetadata, bytes: Uint8Array, at: number): void {
     const pieces = readPieces(bytes);
@@ -303,7 +321,7 @@ export class ReplicatedState {
     for (; !piece.done && piece.value.kind !== MACHINE; piece = pieces.next()) {
       this.#restoreHead(snapshot, piece.value, at);
     }
-    this.#machine.restore(machineChunks(piece, pieces));
+    this.#machine.restore(machineChunks(piece, pieces, this.meter()));
     this.#settle(snapshot);
   }
 
@@ -369,6 +387,7 @@ export class ReplicatedState {
         return value === WAITS ? null : { refused: null, value };
       }
       case TICK:
+      case JUMP:
         return NOTHING;
       case RAISE_LEVEL:
         this.level = Math.max(this.level, envelope.body as number);
@@ -475,8 +494,12 @@ function* pieces(
 function* machineChunks(
   first: IteratorResult<Piece, undefined>,
   rest: Iterator<Piece, undefined>,
+  meter: SnapshotMeter,
 ): Generator<unknown, undefined> {
-  for (let piece = first; !piece.done; piece = rest.next()) yield piece.value.value;
+  for (let piece = first; !piece.done; piece = rest.next()) {
+    meter.addChunk(piece.value.value);
+    yield piece.value.value;
+  }
 }
 
 /** Describes a received snapshot whose state lies in rows. Equal names would mean equal bytes. */

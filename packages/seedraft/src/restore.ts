@@ -4,7 +4,9 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { firstConfiguration } from 'seedraft/core';
-import type { FirstMember } from 'seedraft/node';
+import { KvMachine } from 'seedraft/kv';
+import { type FirstMember, stateLimits } from 'seedraft/node';
+import { snapshotFits } from 'seedraft/replica';
 import { type BackupFile, restoreDirectory } from 'seedraft/store/level';
 import { UsageError } from './exit-codes.ts';
 
@@ -23,6 +25,16 @@ export function forcedClusterId(clusterId: string): string {
   return `${clusterId.replace(SUFFIX, '')}-forced-${randomBytes(4).toString('hex')}`;
 }
 
+/** Whether a member like this process would be beyond its limit with the state in memory. */
+export function needsDisk(backup: BackupFile): boolean {
+  const { maxStateBytes: bytes, maxHeapBytes: heapBytes } = stateLimits();
+  if (backup.chunks.size > bytes) return true;
+  function* parts(): Generator<Uint8Array> {
+    for (const at of backup.chunks.extents.keys()) yield backup.readChunk(at);
+  }
+  return !snapshotFits(parts(), new KvMachine(), { bytes, heapBytes });
+}
+
 /** Creates the data directory of member `id`. Throws UsageError if that fails, and then leaves nothing behind. */
 export async function restoreMember(
   backup: BackupFile,
@@ -30,6 +42,7 @@ export async function restoreMember(
   clusterId: string,
   id: number,
   members: readonly FirstMember[],
+  jump?: number,
 ): Promise<void> {
   const { name } = members.find((member) => member.id === id)!;
   const incarnation = randomBytes(16).toString('hex');
@@ -45,6 +58,6 @@ export async function restoreMember(
     })),
   );
   const identity = { clusterId, id, incarnation, name };
-  const made = await restoreDirectory(directory, identity, configuration, backup);
+  const made = await restoreDirectory(directory, identity, configuration, backup, undefined, jump);
   if (made.outcome === 'refused') throw new UsageError(`${made.code}: ${made.sentence}.`);
 }

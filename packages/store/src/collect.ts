@@ -65,6 +65,8 @@ export class Collection {
   readonly snapshots = new Map<string, FoundSnapshot>();
   /** Snapshots that were sealed or installed. Each is a committed state if its bytes are complete. */
   readonly sealed: SnapshotMetadata[] = [];
+  /** Keys of the groups and bases that name a snapshot without bytes. */
+  readonly withoutBytes: string[] = [];
   readonly defects: Defect[];
   /** Readable slots of the witness file, newest first. */
   readonly witnesses: FoundWitness[] = [];
@@ -124,7 +126,8 @@ export class Collection {
     }
     const isKept = this.#bytes <= KEPT_BYTES || group.lastIndex >= this.#applied;
     this.groups.set(seq, isKept ? { group, hash } : new AppliedGroup(record, hash));
-    for (const step of group.steps) if (step.kind !== 'append') this.sealed.push(step.snapshot);
+    for (const step of group.steps)
+      if (step.kind !== 'append') this.#noteSealed(step.snapshot, record);
     this.newestSeq = Math.max(this.newestSeq, seq);
   }
 
@@ -135,7 +138,12 @@ export class Collection {
       return;
     }
     this.bases.push(base);
-    if (base.snapshot !== null) this.sealed.push(base.snapshot);
+    if (base.snapshot !== null) this.#noteSealed(base.snapshot, record);
+  }
+
+  #noteSealed(snapshot: SnapshotMetadata, { key }: FoundRecord): void {
+    this.sealed.push(snapshot);
+    if (isWithoutBytes(snapshot)) this.withoutBytes.push(key);
   }
 
   /** The newest configuration in any intact record, committed or not; null: none. */

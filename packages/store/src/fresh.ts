@@ -15,6 +15,7 @@ import { encodeGroup, type Group, hashOfGroup } from './group.ts';
 import { assertStore } from './invariant.ts';
 import { baseKey } from './keys.ts';
 import type { Resumption } from './resumption.ts';
+import { isWithoutBytes } from './without-bytes.ts';
 import { encodeWitness } from './witness.ts';
 
 export interface FreshState {
@@ -83,7 +84,12 @@ export function layOut(state: FreshState): FreshDirectory {
   const witness = encodeWitness(witnessOf(chain));
   const snapshots = new Map<string, ChunkIndex>();
   if (snapshot !== null) snapshots.set(snapshot.id, state.chunks);
-  return { puts, witness, resumption: { chain, snapshots, garbage: [], nextSlot: 0 } };
+  const withoutBytes = snapshot !== null && isWithoutBytes(snapshot) ? [baseKey(firstSeq)] : [];
+  return {
+    puts,
+    witness,
+    resumption: { chain, snapshots, garbage: [], withoutBytes, nextSlot: 0 },
+  };
 }
 
 /** Splits entries into groups of about one MiB; at least one, because the hard state needs a group. */

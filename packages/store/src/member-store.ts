@@ -87,6 +87,8 @@ export class MemberStore implements Store {
   /** Snapshots to delete when no durable record depends on them. */
   #dropped: string[] = [];
   #pendingBase: Base | null = null;
+  /** Set by `forgetRows`, while records are left that name a snapshot without bytes. */
+  #forgetting: { readonly keys: Set<string>; readonly done: () => void } | null = null;
   /** Set by any failure but NO_SPACE: only a new start with recovery helps. */
   #broken: string | null = null;
   /** After NO_SPACE, the persist that must be repeated first. Later ones were sent before the member heard of it, and are ignored. */
@@ -175,11 +177,37 @@ export class MemberStore implements Store {
 
   /** Whether a batch of deletions is worth a sync of its own. Otherwise they wait for the next write. */
   get #isCluttered(): boolean {
+    if (this.#forgetting !== null && (this.#pendingBase !== null || this.#garbage.size > 0)) {
+      return true;
+    }
     let keys = this.#garbage.size;
     for (const id of this.#dropped) {
       if (id !== this.#chain.snapshot?.id) keys += this.#snapshots.get(id)?.extents.length ?? 0;
     }
     return keys >= this.#policy.deletes;
+  }
+
+  /**
+   * For a state that is in memory from now on: deletes the records that name rows, which 0.1.0 cannot
+   * read, as soon as a snapshot covers the entries before them. Until then no entry that a snapshot
+   * covers is kept for followers.
+   */
+  forgetRows(done: () => void): void {
+    this.#forgetting = { keys: new Set(this.#options.resumption.withoutBytes), done };
+    const { snapshot } = this.#chain;
+    if (snapshot !== null && !isWithoutBytes(snapshot)) {
+      this.#pendingBase = this.#chain.baseFor(snapshot.lastIncludedIndex);
+    }
+    if (this.#flight === null && this.#isCluttered) this.#writeNext();
+  }
+
+  #noteDeleted(deletes: readonly string[]): void {
+    const forgetting = this.#forgetting;
+    if (forgetting === null) return;
+    for (const key of deletes) forgetting.keys.delete(key);
+    if (forgetting.keys.size > 0) return;
+    this.#forgetting = null;
+    forgetting.done();
   }
 
   writeBootstrap(configuration: Configuration): void {
@@ -215,6 +243,7 @@ export class MemberStore implements Store {
       else this.#planBase(operation);
     }
     this.#reclaim(flight.batch.deletes);
+    this.#noteDeleted(flight.batch.deletes);
     const seq = lastSeqOf(flight);
     if (seq !== null) this.#events.durable(seq);
     this.#unwitnessed.push(flight);
@@ -320,7 +349,8 @@ export class MemberStore implements Store {
           ? (operation.write.snapshot?.lastIncludedIndex ?? null)
           : null;
     if (compactTo === null) return;
-    this.#pendingBase = this.#chain.baseFor(compactTo) ?? this.#pendingBase;
+    const upTo = this.#forgetting === null ? compactTo : this.#chain.snapshot!.lastIncludedIndex;
+    this.#pendingBase = this.#chain.baseFor(upTo) ?? this.#pendingBase;
   }
 
   // ---------------------------------------------------------------------------------------------------------------- witness

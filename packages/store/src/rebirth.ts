@@ -13,6 +13,7 @@ import type {
   MemberId,
   SnapshotMetadata,
 } from 'seedraft/core';
+import { isJump } from 'seedraft/replica';
 import type { BackupAbout } from './backup.ts';
 import type { ChunkIndex } from './chunk.ts';
 import type { Put } from './engine.ts';
@@ -97,15 +98,20 @@ export function forcing(id: MemberId, { member, missing }: Salvaged): Forcing | 
   const configuration = { members: [alone], outgoing: null, autoLeave: false, highestId };
   const committed = snapshot?.lastIncludedIndex ?? 0;
   const lastIndex = Math.max(committed, entries.at(-1)?.index ?? 0);
-  const term = hardState.term + 1;
+  const term = Math.max(hardState.term, snapshot?.lastIncludedTerm ?? 0) + 1;
   const data = new Uint8Array(0);
   const index = lastIndex + 1;
   const kind = 'configuration';
   const lostLast = missing.at(-1)?.to ?? 0;
   const last: Entry = { index, term, kind, data, checksum: crc32c(data), configuration };
+  // A jump that was not carried out would skip the last entry. A new one follows that.
+  const kept = entries.map(
+    (entry): Entry =>
+      isJump(entry) ? { ...entry, kind: 'noop', data, checksum: last.checksum } : entry,
+  );
   return {
     hardState: { term, votedFor: 0 },
-    entries: [...entries, last],
+    entries: [...kept, last],
     configuration,
     previously,
     committed,

@@ -255,7 +255,7 @@ class Recovery {
       const isLiveGroup = parsed?.kind === 'group' && parsed.seq >= chain.base.firstSeq;
       if (!isLiveGroup && !needed.has(key)) garbage.push(key);
     }
-    return { chain, snapshots, garbage, nextSlot };
+    return { chain, snapshots, garbage, withoutBytes: this.#found.withoutBytes, nextSlot };
   }
 
   /** Null if bytes of the snapshot are missing or damaged; an empty index if there is no snapshot. */
@@ -330,5 +330,8 @@ function withoutSuperseded(state: FreshState): FreshState {
   const joins = floor === lastIncludedIndex;
   const atBase = entries[lastIncludedIndex - floor - 1];
   if (joins || atBase?.term === lastIncludedTerm) return state;
-  return { ...state, entries: [], floor: lastIncludedIndex };
+  // Rows are saved after a jump of index and term before the log follows them.
+  const isBehind = state.hardState.term < lastIncludedTerm;
+  const hardState = isBehind ? { term: lastIncludedTerm, votedFor: 0 } : state.hardState;
+  return { ...state, hardState, entries: [], floor: lastIncludedIndex };
 }

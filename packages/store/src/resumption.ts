@@ -9,6 +9,8 @@ export interface Resumption {
   readonly snapshots: Map<string, ChunkIndex>;
   /** Unnecessary keys, which are deleted along with later groups. */
   readonly garbage: readonly string[];
+  /** Keys of the records that name a snapshot without bytes, needed or not. Default: none. */
+  readonly withoutBytes?: readonly string[];
   /** The slot that does not hold the newest witness. */
   readonly nextSlot: Slot;
 }

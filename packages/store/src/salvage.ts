@@ -6,7 +6,7 @@
  */
 import { crc32c } from 'seedraft/codec';
 import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
-import type { RecoveredMember } from 'seedraft/replica';
+import { MIN_JUMP, type RecoveredMember } from 'seedraft/replica';
 import { ChunkIndex } from './chunk.ts';
 import { Collection } from './collect.ts';
 import type { Put, Scan } from './engine.ts';
@@ -58,6 +58,11 @@ export function salvage(
   if (snapshot === null && wasCompacted && missing[0]?.from === 1) {
     return { outcome: 'groundless', upTo: missing[0].to };
   }
+  // The snapshot with which the log jumped is lost, and an older one is left.
+  const jumped = log.find(
+    ({ floor }, at) => floor - (at > 0 ? endOf(log[at - 1]!) : ground) > MIN_JUMP / 2,
+  );
+  if (jumped !== undefined) return { outcome: 'groundless', upTo: jumped.floor };
   const [own] = found;
   const configuration = own!.bases[0]?.configuration ?? firstConfigurationIn(found) ?? otherwise;
   const hardState = highestHardState(found);

@@ -60,7 +60,7 @@ export type PeerDecoded = { readonly ok: true; readonly message: MemberMessage }
 
 /** Encodes a message as a whole frame. An InstallSnapshot must already contain its bytes. `version`: that of the connection, from its handshakes. */
 export function encodePeer(message: MemberMessage, version = NEWEST_PEER_VERSION): Uint8Array {
-  const put = version === 1 ? putOldPeer : putPeer;
+  const put = version === 1 ? putOldPeer : version === 2 ? putPeerWithoutLimit : putPeer;
   return sealFrame(FRAME_KIND.peer, encodeBy(HEADER_BYTES, put, message));
 }
 
@@ -96,6 +96,11 @@ function putPeer(m: MemberMessage): void {
   if (m.type === 'AppendEntries') putAppend(m);
   else if (m.type === 'AppendEntriesReply') putAppendReply(m);
   else putValue(peerTuple(m));
+}
+
+function putPeerWithoutLimit(m: MemberMessage): void {
+  if (m.type === 'About') putValue(aboutTuple(m).slice(0, 10));
+  else putPeer(m);
 }
 
 function putOldPeer(m: MemberMessage): void {
@@ -193,7 +198,19 @@ function peerTuple(m: Exclude<MemberMessage, Frequent>): unknown[] {
 
 function aboutTuple(m: About): unknown[] {
   const { from, to, term, level, process, version, name, peerAddress, clientAddress } = m;
-  return [NUMBER.About, from, to, term, level, process, version, name, peerAddress, clientAddress];
+  const tuple = [
+    NUMBER.About,
+    from,
+    to,
+    term,
+    level,
+    process,
+    version,
+    name,
+    peerAddress,
+    clientAddress,
+  ];
+  return m.limit === undefined ? tuple : [...tuple, [m.limit.bytes, m.limit.heapBytes]];
 }
 
 function installTuple(m: InstallSnapshot): unknown[] {
@@ -208,7 +225,7 @@ function installTuple(m: InstallSnapshot): unknown[] {
 
 // ------------------------------------------------------------------------------------------------------------------- reading
 
-/** Length of the tuple for each type, without `repairUntil`; version 1 has other types and lengths. */
+/** Length of the tuple for each type, without `repairUntil` and `limit`; version 1 has other types and lengths. */
 const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10];
 const OLD_LENGTHS: readonly number[] = LENGTHS.slice(0, 15).with(5, 11);
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
@@ -222,9 +239,9 @@ function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
   const type = field.choice(field.identity(first, 'message type') - 1, PEER_TYPES, 'message type');
   const length = lengths[NUMBER[type] - 1];
   if (length === undefined) field.refuse(`this version of the protocol has no ${type}`);
-  const isFeed = type === 'AppendEntries' || type === 'InstallSnapshot';
-  const bearsRepair = isFeed && lengths === LENGTHS && all.length === length + 1;
-  const t = bearsRepair ? all : field.tuple(value, length, type);
+  const mayBeLonger = type === 'AppendEntries' || type === 'InstallSnapshot' || type === 'About';
+  const isLonger = mayBeLonger && lengths === LENGTHS && all.length === length + 1;
+  const t = isLonger ? all : field.tuple(value, length, type);
   const from = field.identity(t[1], 'from');
   const to = field.identity(t[2], 'to');
   const term = field.natural(t[3], 'term');
@@ -310,7 +327,13 @@ function readAbout(t: readonly unknown[], from: number, to: number, term: number
     name: field.text(t[7], 'name'),
     peerAddress: field.text(t[8], 'peerAddress'),
     clientAddress: field.text(t[9], 'clientAddress'),
+    ...(t.length > 10 && { limit: readLimit(t[10]) }),
   };
+}
+
+function readLimit(value: unknown): NonNullable<About['limit']> {
+  const [bytes, heapBytes] = field.tuple(value, 2, 'limit');
+  return { bytes: field.natural(bytes, 'limit'), heapBytes: field.natural(heapBytes, 'limit') };
 }
 
 /** A position in a log: only index 0 has term 0, and no term exceeds that of the message. */

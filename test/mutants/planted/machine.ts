@@ -193,9 +193,9 @@ export const machine: readonly Mutant[] = [
     id: 'STATE-CUT',
     title: 'a state machine gets the first parts of its snapshot only',
     file: 'packages/replica/src/state.ts',
-    find: '  for (let piece = first; !piece.done; piece = rest.next()) yield piece.value.value;',
+    find: '  for (let piece = first; !piece.done; piece = rest.next()) {',
     replace:
-      '  let n = 0;\n  for (let piece = first; !piece.done; piece = rest.next()) if ((n += 1) < 3) yield piece.value.value;',
+      '  for (let piece = first, n = 1; !piece.done && n < 3; piece = rest.next(), n += 1) {',
     expectedRule: 'S19',
     scenarios: [],
     source: 'as SESSIONS-CUT, for keys and values',

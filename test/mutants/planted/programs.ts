@@ -143,8 +143,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'LIMIT-WITHOUT-A-WAY-OUT',
     title: 'at the state limit nothing can be deleted',
     file: 'packages/replica/src/clients.ts',
-    find: 'if (this.#isFull() && mayGrow(request, state))',
-    replace: 'if (this.#isFull() && (mayGrow(request, state) || this.#isFull()))',
+    find: 'if (full !== 0 && limits.mayGrow(commandsOf(request)))',
+    replace: 'if (full !== 0)',
     rule: 'at the limit of the state there is room again after a deletion',
     test: {
       file: 'test/replica/requests.test.ts',

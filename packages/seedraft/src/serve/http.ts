@@ -122,6 +122,7 @@ export function whyNotReady(node: RunningNode): string | null {
   if (!configuration.members.some((member) => member.id === id)) {
     return 'this member is not yet in the configuration of the cluster';
   }
+  if (appliedIndex > commitIndex) return `revisions are jumping ahead to ${appliedIndex}`;
   return appliedIndex < commitIndex
     ? `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`
     : null;

@@ -93,6 +93,7 @@ export function describeEvent(event: NodeEvent): string {
     case 'Started':
       return `started as member ${event.id} of ${event.clusterId}; members at ${event.peerAddress}, clients at ${event.clientAddress || 'no port'}`;
     case 'StorageWarning':
+    case 'StateMove':
       return event.sentence;
     case 'ProblemRaised':
       return event.sentence;
@@ -152,7 +153,7 @@ function describeRaft(event: RaftEvent): string {
         "its machine from a snapshot? See 'Never restore a member's directory from a copy' in docs/disaster-recovery.md"
       );
     case 'SnapshotInstalled':
-      return `installed a snapshot up to entry ${event.snapshot.lastIncludedIndex} from its leader`;
+      return `installed a snapshot up to entry ${event.snapshot.lastIncludedIndex}`;
     case 'SnapshotNeeded':
       return `needs a snapshot (${event.reason})`;
     case 'HighWater':

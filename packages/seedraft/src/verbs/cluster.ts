@@ -27,12 +27,13 @@ import {
 import { LocalCluster, type LocalMember } from '../local-cluster/local-cluster.ts';
 import type { Exit } from '../local-cluster/process-member.ts';
 import { flawOfPort } from '../local-cluster/taken-ports.ts';
-import { restoredClusterId, restoreMember } from '../restore.ts';
+import { needsDisk, restoredClusterId, restoreMember } from '../restore.ts';
 import { type ApiWish, parseApi } from '../serve/settings.ts';
 import { commandLine, shownPath } from '../shell.ts';
 import { writeProblem } from '../write-problem.ts';
 import { type HeldBackup, holdBackup } from './held-backup.ts';
 import { ENDING_SIGNALS } from './interrupt.ts';
+import { describeJump } from './jump-flag.ts';
 import { note, out } from './output.ts';
 import { addEndpointOption, addLatestOption, type S3Flags } from './s3-flags.ts';
 import type { Verb } from './verb.ts';
@@ -132,6 +133,9 @@ async function start(flags: UpFlags, directory: string, held: HeldBackup | null)
   const kept = await whatToStart(flags, folder, backup);
   const apis = (flags.api ?? []).map(apiWish);
   let phase: 'starting' | 'up' | 'stopping' = 'starting';
+  const isLarge = backup !== null && flags.state === undefined && needsDisk(backup);
+  if (isLarge)
+    note('The state is too large for memory: using --state disk. Give it at each start.');
   let firstExit: Exit | null = null;
   const cluster = await LocalCluster.plan({
     cluster: kept.cluster,
@@ -139,7 +143,7 @@ async function start(flags: UpFlags, directory: string, held: HeldBackup | null)
     size: kept.ports.length / 3,
     ports: kept.ports,
     apis,
-    flags: serveFlags(flags),
+    flags: serveFlags(isLarge ? { ...flags, state: 'disk' } : flags),
     onLine: (member, line) => note(`${colourOf(member)(member.name.padEnd(3))} ${line}`),
     onExit: (member, exit) => {
       firstExit ??= exit;
@@ -244,6 +248,7 @@ async function restoreAll(backup: BackupFile, cluster: LocalCluster, name: strin
   for (const { data, place } of cluster.members) {
     await restoreMember(backup, data, name, place, members);
   }
+  note(describeJump());
 }
 
 function clusterFile(cluster: LocalCluster, name: string) {

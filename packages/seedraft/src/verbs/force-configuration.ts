@@ -6,11 +6,12 @@ import { EXIT, UsageError } from '../exit-codes.ts';
 import { forcedClusterId } from '../restore.ts';
 import { commandLine, shownPath } from '../shell.ts';
 import { describeMembers } from './describe-members.ts';
+import { addJumpOption, describeJump, type JumpFlag, parseJump } from './jump-flag.ts';
 import { type MemberAddresses, refuseFlawedAddresses } from './member-addresses.ts';
 import { note, out } from './output.ts';
 import type { Verb } from './verb.ts';
 
-interface ForceFlags extends MemberAddresses {
+interface ForceFlags extends MemberAddresses, JumpFlag {
   readonly also?: readonly string[];
   readonly yes?: boolean;
   readonly cluster?: string;
@@ -40,6 +41,7 @@ export function addForceConfiguration(debug: Verb): void {
     .option('--cluster <text>', 'the new name (default: the old one and a random suffix)')
     .option('--peer <host:port>', 'where members will reach it, if that changes')
     .option('--client <host:port>', 'where clients will')
+    .use(addJumpOption)
     .option('--json', 'print one JSON object on stdout')
     .examples(
       ['debug persisted data-n1', 'how far its log goes'],
@@ -55,6 +57,7 @@ export function addForceConfiguration(debug: Verb): void {
 
 async function force(directory: string, flags: ForceFlags): Promise<number> {
   refuseFlawedAddresses(flags);
+  const jump = parseJump(flags);
   let seen: Forceable | null = null;
   const decide = async (what: Forceable): Promise<string | null> => {
     seen = what;
@@ -62,7 +65,7 @@ async function force(directory: string, flags: ForceFlags): Promise<number> {
     if (!(flags.yes === true || (await isTyped(what)))) return null;
     return flags.cluster ?? forcedClusterId(what.identity.clusterId);
   };
-  const forced = await forceConfiguration(directory, decide, undefined, flags.also);
+  const forced = await forceConfiguration(directory, decide, undefined, flags.also, jump);
   if (forced.outcome === 'refused') throw new UsageError(`${forced.code}: ${forced.sentence}.`);
   if (forced.outcome === 'left') {
     throw new UsageError('nothing was changed. Give --yes, or type the name of the cluster.');
@@ -74,7 +77,7 @@ async function force(directory: string, flags: ForceFlags): Promise<number> {
 function report(
   directory: string,
   { identity: { clusterId, id, name }, kept }: Extract<Forced, { outcome: 'forced' }>,
-  { identity, forcing }: Forceable,
+  { identity, forcing, state }: Forceable,
   flags: ForceFlags,
 ): void {
   // A member without others records its own address at the next start.
@@ -83,13 +86,15 @@ function report(
   // '': the record with the address is damaged.
   const at = (address: string): string => address || 'HOST:PORT';
   const listen = ['--peer-listen', at(peerAddress), '--client-listen', at(clientAddress)];
-  const start = commandLine('serve', '--data', shownPath(directory), ...listen);
-  const join = commandLine('serve', '--join', at(clientAddress), '--data', 'NEW_DIR');
+  const kind = state === 'disk' ? ['--state', 'disk'] : [];
+  const jump = parseJump(flags);
+  const start = commandLine('serve', '--data', shownPath(directory), ...kind, ...listen);
+  const join = commandLine('serve', '--join', at(clientAddress), '--data', 'NEW_DIR', ...kind);
   if (flags.json) {
     const { lastIndex, committed, lostUntil, missing, hardState } = forcing;
     const log = { lastIndex, committed, lostUntil, missing };
     const old = { oldClusterId: identity.clusterId, ...log, kept };
-    out(JSON.stringify({ clusterId, id, name, ...old, term: hardState.term, start, join }));
+    out(JSON.stringify({ clusterId, id, name, ...old, term: hardState.term, jump, start, join }));
     return;
   }
   out(
@@ -99,6 +104,7 @@ function report(
       `  ${start}`,
       'Then let others join it, each with an empty directory and addresses of its own:',
       `  ${join} --peer-listen HOST:PORT --client-listen HOST:PORT`,
+      describeJump(jump),
       ...kept.map(
         (place) => `The damaged files are still in ${place}: remove them when all is well.`,
       ),

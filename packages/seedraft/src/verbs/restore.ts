@@ -3,16 +3,17 @@
 import { type FirstMember, parseAddress } from 'seedraft/node';
 import type { BackupFile } from 'seedraft/store/level';
 import { EXIT, UsageError } from '../exit-codes.ts';
-import { restoredClusterId, restoreMember } from '../restore.ts';
+import { needsDisk, restoredClusterId, restoreMember } from '../restore.ts';
 import { parseFirstMember } from '../serve/settings.ts';
 import { commandLine, shownPath } from '../shell.ts';
 import { figuresAbove } from './figures-above.ts';
 import { holdBackup } from './held-backup.ts';
+import { addJumpOption, describeJump, type JumpFlag, parseJump } from './jump-flag.ts';
 import { out } from './output.ts';
 import { addEndpointOption, addLatestOption, type S3Flags } from './s3-flags.ts';
 import type { Verb } from './verb.ts';
 
-interface RestoreFlags extends S3Flags {
+interface RestoreFlags extends S3Flags, JumpFlag {
   readonly data: string;
   readonly members: readonly string[];
   readonly id?: string;
@@ -46,6 +47,7 @@ export function addRestore(program: Verb): void {
       '--cluster <text>',
       'the name of the new cluster (default: derived from the file and --members)',
     )
+    .use(addJumpOption)
     .option('--json', 'print one JSON object on stdout')
     .examples(
       [
@@ -68,9 +70,10 @@ export function addRestore(program: Verb): void {
 async function restore(file: string, flags: RestoreFlags): Promise<number> {
   const members = firstMembers(flags.members);
   const member = ownMember(members, flags.id);
+  const jump = parseJump(flags);
   const { backup, release } = await holdBackup(file, flags);
   try {
-    return await restoreFrom(backup, members, member, flags);
+    return await restoreFrom(backup, members, member, jump, flags);
   } finally {
     release();
   }
@@ -80,6 +83,7 @@ async function restoreFrom(
   backup: BackupFile,
   members: readonly FirstMember[],
   member: FirstMember,
+  jump: number,
   flags: RestoreFlags,
 ): Promise<number> {
   const clusterId = flags.cluster ?? restoredClusterId(backup, JSON.stringify(members));
@@ -88,18 +92,23 @@ async function restoreFrom(
       `--cluster ${JSON.stringify(clusterId)}: give a name, and not the old cluster's: members of the two must never hear each other.`,
     );
   }
-  await restoreMember(backup, flags.data, clusterId, member.id, members);
+  await restoreMember(backup, flags.data, clusterId, member.id, members, jump);
   const { index, term, stateDigest } = backup.about;
-  const start = startLine(flags.data, member, members);
+  const isLarge = needsDisk(backup);
+  const start = startLine(flags.data, member, members, isLarge);
   if (flags.json) {
     const identity = { clusterId, id: member.id, name: member.name };
-    out(JSON.stringify({ data: flags.data, ...identity, index, term, stateDigest, start }));
+    out(JSON.stringify({ data: flags.data, ...identity, index, term, stateDigest, jump, start }));
     return EXIT.pass;
   }
   const others = members.filter(({ id }) => id !== member.id).map(({ id }) => id);
   out(
     [
       `${shownPath(flags.data)} is member ${member.id} of the new cluster ${clusterId}, as of entry ${index} (term ${term}), state ${stateDigest}.`,
+      describeJump(jump),
+      ...(isLarge
+        ? ['The state is too large for the memory of a member here: it needs --state disk.']
+        : []),
       ...(others.length > 0
         ? [`Make the directories of members ${others.join(', ')} with the same file and --members.`]
         : []),
@@ -135,9 +144,22 @@ function ownMember(members: readonly FirstMember[], id: string | undefined): Fir
   throw new UsageError(`--id: say for which of --members this directory is (${ids}).`);
 }
 
-function startLine(data: string, own: FirstMember, members: readonly FirstMember[]): string {
+function startLine(
+  data: string,
+  own: FirstMember,
+  members: readonly FirstMember[],
+  isOnDisk: boolean,
+): string {
+  const state = isOnDisk ? ['--state', 'disk'] : [];
   const listen = ['--peer-listen', own.peerAddress, '--client-listen', own.clientAddress];
-  return commandLine('serve', '--data', shownPath(data), ...listen, ...figures(own, members));
+  return commandLine(
+    'serve',
+    '--data',
+    shownPath(data),
+    ...state,
+    ...listen,
+    ...figures(own, members),
+  );
 }
 
 /** Members on the same host would all use the default port for /metrics and /status, so each gets one above its other ports. */

@@ -26,6 +26,7 @@ import {
   removeUnfinished,
 } from './generation.ts';
 import { type Identity, readIdentity } from './identity.ts';
+import { planJump } from './planned-jump.ts';
 import { type Refused, refused } from './refusal.ts';
 import { forcingCommand } from './remedy.ts';
 import { hasRows, setAside } from './row-folders.ts';
@@ -36,6 +37,8 @@ export interface Forceable {
   readonly forcing: Forcing;
   /** Describes the damage; '' if there is none. */
   readonly sentence: string;
+  /** Where the member has kept its state. */
+  readonly state: 'memory' | 'disk';
 }
 
 export type Forced =
@@ -48,17 +51,18 @@ export type Forced =
 /**
  * `decide` is called once, after the directory was locked and verified. It returns the new cluster id, or null to change nothing. The operation
  * needs as much free space as the directory takes. `others`: directories of other members, or copies of them. They are only read, to replace
- * what is damaged here.
+ * what is damaged here. `jump`: as for `restoreDirectory`.
  */
 export async function forceConfiguration(
   directory: string,
   decide: (what: Forceable) => Promise<string | null>,
   files = new DurableFiles(),
   others: readonly string[] = [],
+  jump?: number,
 ): Promise<Forced> {
   const prepare = () => (isVacant(directory) ? nothingThere(directory) : undefined);
   return exclusively<Forced>(files, directory, prepare, (found) =>
-    force(directory, found, decide, others, files),
+    force(directory, found, decide, others, files, jump),
   );
 }
 
@@ -68,6 +72,7 @@ async function force(
   decide: (what: Forceable) => Promise<string | null>,
   others: readonly string[],
   files: DurableFiles,
+  amount: number | undefined,
 ): Promise<Forced> {
   if (found.newest === 0) return nothingThere(directory);
   removeUnfinished(files, directory, found);
@@ -91,10 +96,13 @@ async function force(
   if (salvaged.outcome === 'groundless') return groundless(directory, salvaged.upTo);
   const plan = salvaged.outcome === 'nothing' ? null : forcing(identity.id, salvaged);
   if (plan === null) return nothingHeld(directory);
+  const jump = planJump(plan.entries.at(-1)!.index, amount);
+  if ('outcome' in jump) return jump;
 
   const [first] = own.sources;
   const sentence = damageIn(first);
-  const clusterId = await decide({ identity, forcing: plan, sentence });
+  const state = first.rows ? 'disk' : 'memory';
+  const clusterId = await decide({ identity, forcing: plan, sentence, state });
   if (clusterId === null) return { outcome: 'left' };
   if (clusterId === identity.clusterId) {
     return refused(
@@ -108,7 +116,7 @@ async function force(
   // A start verifies large rows only later, and would build on them meanwhile.
   const areRowsLost = wasDamaged && first.rows === null && hasRows(directory);
   const kept = areRowsLost ? setAside(files, directory) : [];
-  await makeGeneration(files, directory, found.newest + 1, renamed, fresh);
+  await makeGeneration(files, directory, found.newest + 1, renamed, fresh, jump);
   if (wasDamaged) kept.unshift(...keepReplaced(files, directory, 'old'));
   if (!wasDamaged) removeReplaced(files, directory);
   return { outcome: 'forced', identity: renamed, kept };

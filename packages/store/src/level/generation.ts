@@ -8,6 +8,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
+import type { PlannedJump } from 'seedraft/replica';
 import type { Batch, Put } from '../engine.ts';
 import type { FreshDirectory } from '../fresh.ts';
 import { scanLevelDirectory } from '../leveldb/scan.ts';
@@ -16,6 +17,7 @@ import { SLOT_OFFSETS, WITNESS_BYTES, WITNESS_FILE } from '../witness.ts';
 import { openDatabase } from './database.ts';
 import { type DurableFiles, RealDirectory } from './files.ts';
 import { type Identity, writeIdentity } from './identity.ts';
+import { writeJump } from './planned-jump.ts';
 
 const GENERATION = /^store-(\d{6,})$/;
 const UNFINISHED = /^store-\d{6,}\.new$/;
@@ -107,6 +109,7 @@ export async function makeGeneration(
   number: number,
   identity: Identity,
   fresh: FreshDirectory | null,
+  jump?: PlannedJump,
 ): Promise<void> {
   const made = generationPath(directory, number);
   const unfinished = `${made}.new`;
@@ -116,6 +119,7 @@ export async function makeGeneration(
     await fill(unfinished, fresh.puts);
     files.write(path.join(unfinished, WITNESS_FILE), witnessFile(fresh.witness));
   }
+  if (jump !== undefined) writeJump(files, unfinished, jump);
   writeIdentity(files, unfinished, identity);
   files.syncAll(unfinished);
   if (fresh !== null) assertReadable(unfinished);

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Configuration } from 'seedraft/core';
-import type { RecoveredMember, RowStore, Store } from 'seedraft/replica';
+import type { PlannedJump, RecoveredMember, RowStore, Store } from 'seedraft/replica';
 import { MemberStore } from '../member-store.ts';
 import { MemberRows, recoverRows, STATE_DAMAGED } from '../rows.ts';
 import type { StoreEvents } from '../store-events.ts';
@@ -29,6 +29,7 @@ import { type Identity, mendIdentity } from './identity.ts';
 import { LaterEvents } from './later-store.ts';
 import { LevelEngine, type LevelEngineOptions } from './level-engine.ts';
 import { type LevelRows, LOG_TUNING, openRows } from './level-rows.ts';
+import { readJump } from './planned-jump.ts';
 import { type Refused, refusalOf } from './refusal.ts';
 import { otherVoters, REMEDY_OF_LOST_STATE, remedyOfRepair } from './remedy.ts';
 import { hasRows, keepEarlier } from './row-folders.ts';
@@ -63,6 +64,11 @@ export interface OpenDirectory {
   readonly recovered: RecoveredMember;
   /** Describes repaired damage, and entries that are missing until a leader sends them; null if there are none. */
   readonly warning: string | null;
+  /**
+   * Present if the state is in memory, and records of a state on disk are left. Resolves when they
+   * are deleted, which takes a snapshot of all entries that the log has now.
+   */
+  readonly rowsForgotten?: Promise<void>;
   /** Resolves when all calls so far have been reported. */
   settled(): Promise<void>;
   /** Call it when the store is no longer used. Waits for open operations, syncs the witness file, and releases the directory. */
@@ -157,7 +163,8 @@ class Start {
       warnings.push('one of two copies of IDENTITY was unreadable and has been written again');
     }
     if (verdict.outcome === 'repairable') warnings.push(verdict.sentence);
-    const ready = await this.#makeReady(verdict, found.newest, identity);
+    const jump = readJump(place);
+    const ready = await this.#makeReady(verdict, found.newest, identity, jump);
     const isUnderRepair = verdict.member.core.repairUntil > 0;
     if (isUnderRepair) keepReplaced(this.#files, directory);
     else removeReplaced(this.#files, directory);
@@ -170,7 +177,8 @@ class Start {
       isStateLost ? REMEDY_OF_LOST_STATE : remedyOfRepair(directory, identity.id, configuration);
     const warning = warnings.length === 0 ? null : isUnderRepair ? `${said}. ${remedy()}` : said;
     const usable = await this.#withRows(verdict, saved, isAlone);
-    return this.#serve(ready, identity, usable, warning);
+    const member = jump === undefined ? usable.member : { ...usable.member, jump };
+    return this.#serve(ready, identity, { ...usable, member }, warning);
   }
 
   /**
@@ -198,12 +206,17 @@ class Start {
   }
 
   /** Carries out the repairs that recovery asks for, before the database is opened. Returns the folder to open. */
-  async #makeReady(verdict: Usable, number: number, identity: Identity): Promise<string> {
+  async #makeReady(
+    verdict: Usable,
+    number: number,
+    identity: Identity,
+    jump: PlannedJump | undefined,
+  ): Promise<string> {
     const { directory } = this.#options;
     const place = generationPath(directory, number);
     const files = this.#files;
     if (verdict.rewrite !== null) {
-      await makeGeneration(files, directory, number + 1, identity, verdict.rewrite);
+      await makeGeneration(files, directory, number + 1, identity, verdict.rewrite, jump);
       return generationPath(directory, number + 1);
     }
     if (verdict.cut !== null) {
@@ -243,6 +256,8 @@ class Start {
     };
     const store = new MemberStore({ engine, events, resumption, durability, onRepaired });
     engine.attach(store);
+    const isLeavingDisk =
+      this.#options.state !== 'disk' && Boolean(resumption.withoutBytes?.length);
     const held = this.#held;
     let closing: Promise<void> | null = null;
     const close = async (): Promise<void> => {
@@ -260,6 +275,7 @@ class Start {
       rows: rows && new MemberRows(rows, events, identity.incarnation),
       recovered: member,
       warning,
+      ...(isLeavingDisk && { rowsForgotten: new Promise<void>((done) => store.forgetRows(done)) }),
       settled: async () => {
         await engine.settled();
         await later.drained();

@@ -21,6 +21,8 @@ export type RefusalCode =
   /** An error of the operating system, as for directories. */
   | 'FILE_UNUSABLE'
   | 'NOT_A_BACKUP'
+  /** Revisions cannot jump ahead by this amount. */
+  | 'INVALID_JUMP'
   /** The file is incomplete or was changed. */
   | 'BACKUP_DAMAGED';
 

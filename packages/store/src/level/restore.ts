@@ -14,11 +14,14 @@ import { exclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';
 import { announceFirst, makeGeneration } from './generation.ts';
 import type { Identity } from './identity.ts';
+import { planJump } from './planned-jump.ts';
 import { type Refused, refused } from './refusal.ts';
 
 /**
  * `configuration`: the first members, the same for all of them, with '' as their incarnations (the leader binds each when it first hears it).
  * Refused if the directory holds anything but the remains of an interrupted attempt.
+ * `jump`: revisions and fencing tokens continue at least this far beyond the backup's index, and
+ * beyond the clock in microseconds. Default and least: 10^9.
  */
 export async function restoreDirectory(
   directory: string,
@@ -26,7 +29,10 @@ export async function restoreDirectory(
   configuration: Configuration,
   backup: BackupFile,
   files = new DurableFiles(),
+  jump?: number,
 ): Promise<Created> {
+  const planned = planJump(backup.about.index, jump, backup.about.takenAt);
+  if ('outcome' in planned) return planned;
   const prepare = (): Refused | undefined => {
     files.makeDirectory(directory);
     return isFree(directory) ? void announceFirst(files, directory) : occupied(directory);
@@ -37,7 +43,7 @@ export async function restoreDirectory(
     const snapshot = restoredSnapshot(backup.about, backup.chunks, configuration);
     const records = chunkRecords(backup, snapshot.id);
     const fresh = layOutRestored(identity.incarnation, snapshot, backup.chunks, records);
-    await makeGeneration(files, directory, 1, identity, fresh);
+    await makeGeneration(files, directory, 1, identity, fresh, planned);
     return { outcome: 'ok' };
   });
 }

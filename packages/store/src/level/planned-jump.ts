@@ -1,0 +1,49 @@
+/**
+ * The jump that the log of a new cluster makes before it takes commands (replica/index-jump.ts). It
+ * is the name of an empty file in the generation, `JUMP-from-to`, which older versions ignore.
+ */
+import { readdirSync } from 'node:fs';
+import path from 'node:path';
+import type { Index } from 'seedraft/core';
+import { MIN_JUMP, type PlannedJump } from 'seedraft/replica';
+import type { DurableFiles } from './files.ts';
+import { type Refused, refused } from './refusal.ts';
+
+const NAME = /^JUMP-(\d+)-(\d+)$/;
+/** Leaves 10^15 entries until indexes are no longer safe integers. */
+const MAX_TARGET = 8e15;
+
+/**
+ * No cluster writes an entry per microsecond. So the clock, in microseconds, is ahead of every index
+ * that was given out, also by an earlier restore of the same backup. If `from` is ahead of the clock,
+ * the time since `writtenAt` (ms since 1970) serves the same purpose.
+ */
+export function planJump(
+  from: Index,
+  jump = MIN_JUMP,
+  writtenAt = Infinity,
+): PlannedJump | Refused {
+  const now = Date.now();
+  const start = Math.max(1000 * now, from + 1000 * Math.max(0, now - writtenAt));
+  const most = MAX_TARGET - start;
+  if (Number.isInteger(jump) && jump >= MIN_JUMP && jump <= most) return { from, to: start + jump };
+  return refused(
+    'INVALID_JUMP',
+    most < MIN_JUMP
+      ? `revisions cannot jump beyond ${start} and stay safe integers: check the clock of this host`
+      : `revisions cannot jump by ${jump}: give a whole number from ${MIN_JUMP} to ${most}`,
+  );
+}
+
+export function writeJump(files: DurableFiles, generation: string, jump: PlannedJump): void {
+  files.write(path.join(generation, `JUMP-${jump.from}-${jump.to}`), new Uint8Array(0));
+}
+
+export function readJump(generation: string): PlannedJump | undefined {
+  for (const name of readdirSync(generation)) {
+    const [, from, to] = NAME.exec(name)?.map(Number) ?? [];
+    if (from === undefined || to === undefined) continue;
+    if (to >= from + MIN_JUMP && to <= MAX_TARGET) return { from, to };
+  }
+  return undefined;
+}
