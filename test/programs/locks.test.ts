@@ -143,42 +143,44 @@ describe('waiters', () => {
 });
 
 describe('outages', () => {
-  test.each([
-    ['is lost', 0],
-    ['waits for a quorum', 1],
-  ])(
-    'a lock whose answer comes after its ttl is held when it is returned: it %s',
-    async (_, how) => {
-      const seen = await told(async ({ client, sleep, outage, deafen }) => {
-        const [one, rival] = [await client(), await client()];
-        const first = await rival.lock('job');
-        const taking = one.lock('job', { ttl: 2000, timeout: 60_000 });
+  test('a lock whose answer comes after its ttl is held when it is returned', async () => {
+    const seen = await told(async ({ client, sleep, outage, deafen }) => {
+      const [one, rival] = [await client(), await client()];
+      const seen = [];
+      for (const [name, delay] of Object.entries({ outage, deafen })) {
+        const first = await rival.lock(name);
+        const taking = one.lock(name, { ttl: 2000, timeout: 60_000 });
         await sleep(300);
-        // The waiter hears of the release, and its request to take the lock is the next to be sent.
-        const heard = one.watch(['watch', 'locks', 'job']);
+        // The waiter hears of the release too, and its next request takes the lock.
+        const heard = one.watch(['watch', 'locks', name]);
         await heard.next();
-        void first.release();
+        void first.release().catch(() => {});
         await heard.next();
-        const away = how === 0 ? deafen(8000) : outage(8000);
+        const away = delay(8000);
         const lock = await taking;
         const { isHeld } = lock;
         await away;
         await sleep(5000);
-        return [isHeld, lock.isHeld, await codeOf(rival.lock('job', { timeout: 0 }))];
-      });
-      expect(seen).toEqual([true, true, 'LOCK_HELD']);
-    },
-  );
+        seen.push([isHeld, lock.isHeld, await codeOf(rival.lock(name, { timeout: 0 }))]);
+      }
+      return seen;
+    });
+    expect(seen).toEqual(Array(2).fill([true, true, 'LOCK_HELD']));
+  });
 
-  test.each([4600, 1000])('a lock outlives one of 6 s that begins after %i ms', async (start) => {
-    const isHeld = await told(async ({ client, sleep, outage }) => {
-      const lock = await (await client()).lock('job');
-      await sleep(start);
+  test('a lock outlives one of 6 s, whenever that begins', async () => {
+    const areHeld = await told(async ({ client, sleep, outage }) => {
+      const one = await client();
+      const locks = [];
+      for (let age = 0; age < 10; age += 1) {
+        locks.push(await one.lock(`job ${age}`));
+        await sleep(500);
+      }
       await outage(6000);
       await sleep(20_000);
-      return lock.isHeld;
+      return locks.map(({ isHeld }) => isHeld);
     });
-    expect(isHeld).toBe(true);
+    expect(areHeld).toEqual(Array(10).fill(true));
   });
 
   test('a holder is told before its ttl is over', async () => {
@@ -198,37 +200,37 @@ describe('outages', () => {
     expect(after).toBeLessThan(4000);
   });
 
-  test.each([true, false])(
-    'waits and watches last through 90 s (exactlyOnce: %s)',
-    async (exactlyOnce) => {
-      const seen = await told(async ({ client, sleep, outage }) => {
-        const [holder, one] = [await client(), await client({ exactlyOnce })];
-        await holder.elect('chair', 'old');
-        const candidacy = one.elect('chair', 'new', { timeout: Infinity });
-        const heard = { holders: [], keys: [] };
-        const listen = async (events, list, show) => {
-          for await (const event of events) list.push(...show(event));
-        };
-        const listening = Promise.all([
-          listen(one.holders('chair'), heard.holders, (who) => (who === null ? [] : [who.value])),
-          listen(one.kv().watch('after'), heard.keys, ({ items, item }) => items ?? [item]),
-        ]);
-        await sleep(500);
-        const away = outage(90_000);
-        await sleep(5000);
-        const late = one.lock('begun meanwhile', { timeout: 3_600_000 });
-        await away;
-        const locks = await Promise.all([candidacy, late]);
-        await holder.kv().put('after', 1);
-        await sleep(5000);
-        const areHeld = locks.map(({ isHeld }) => isHeld);
-        await one.close();
-        await listening;
-        return { areHeld, holders: heard.holders, key: heard.keys.at(-1)?.key };
-      });
-      expect(seen).toEqual({ areHeld: [true, true], holders: ['old', 'new'], key: 'after' });
-    },
-  );
+  async function throughLongOutage(exactlyOnce) {
+    const seen = await told(async ({ client, sleep, outage }) => {
+      const [holder, one] = [await client(), await client({ exactlyOnce })];
+      await holder.elect('chair', 'old');
+      const candidacy = one.elect('chair', 'new', { timeout: Infinity });
+      const heard = { holders: [], keys: [] };
+      const listen = async (events, list, show) => {
+        for await (const event of events) list.push(...show(event));
+      };
+      const listening = Promise.all([
+        listen(one.holders('chair'), heard.holders, (who) => (who === null ? [] : [who.value])),
+        listen(one.kv().watch('after'), heard.keys, ({ items, item }) => items ?? [item]),
+      ]);
+      await sleep(500);
+      const away = outage(90_000);
+      await sleep(5000);
+      const late = one.lock('begun meanwhile', { timeout: 3_600_000 });
+      await away;
+      const locks = await Promise.all([candidacy, late]);
+      await holder.kv().put('after', 1);
+      await sleep(5000);
+      const areHeld = locks.map(({ isHeld }) => isHeld);
+      await one.close();
+      await listening;
+      return { areHeld, holders: heard.holders, key: heard.keys.at(-1)?.key };
+    });
+    expect(seen).toEqual({ areHeld: [true, true], holders: ['old', 'new'], key: 'after' });
+  }
+
+  test('waits and watches last through 90 s', () => throughLongOutage(true));
+  test('also for a client without a session', () => throughLongOutage(false));
 
   test('a wait ends at its own timeout', async () => {
     const ends = await told(async ({ client, sleep, now, outage }) => {

@@ -40,7 +40,10 @@ export const PROGRAMS: readonly ProgramMutant[] = [
       },
     ],
     rule: 'a holder that reaches the cluster keeps its lock',
-    test: { file: 'test/programs/locks.test.ts', name: 'a lock outlives one of 6 s' },
+    test: {
+      file: 'test/programs/locks.test.ts',
+      name: 'a lock outlives one of 6 s, whenever that begins',
+    },
   },
   {
     id: 'WATCH-GIVES-UP',

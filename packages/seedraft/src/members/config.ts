@@ -11,8 +11,9 @@ const isAnswered = (operation: SeenOperation): boolean =>
 /** An acknowledged write that is gone shows when somebody reads. */
 function isReadBack({ operations }: Seen): boolean {
   const last = new Map<unknown, string>();
-  for (const { name, input } of operations.filter(isAnswered)) {
-    last.set((input as { readonly key: string }).key, name);
+  for (const { name, input, outcome } of operations) {
+    const { key } = input as { readonly key?: string };
+    if (outcome === 'ok' && key !== undefined) last.set(key, name);
   }
   return last.size > 0 && [...last.values()].every((name) => name === 'get');
 }

@@ -33,9 +33,9 @@ interface Inputs {
 }
 type Typed<Name extends keyof Inputs> = SeenOperation & { readonly input: Inputs[Name] };
 
-const NAMES: readonly string[] = ['lock', 'hold', 'fenced write', 'ttl'] satisfies (keyof Inputs)[];
+const NAMES: readonly (keyof Inputs)[] = ['hold', 'lock', 'ttl', 'fenced write'];
 export const isCoordination = ({ name }: Pick<SeenOperation, 'name'>): boolean =>
-  NAMES.includes(name);
+  NAMES.includes(name as keyof Inputs);
 
 /** Up to this drift of clocks, a holder stops before its lock expires (docs/api.md). */
 const MAX_LOCK_DRIFT = 0.02;
@@ -114,8 +114,10 @@ export const always: ServiceRules = {
 /** `soon`: the time in which a healed cluster serves again, ms. */
 export const eventually = (soon: number): ServiceRules => ({
   'keys expire soon after their ttl, and waits end': (seen) => {
-    const open = seen.operations.find((one) => isCoordination(one) && one.outcome === 'open');
-    if (open !== undefined) return `operation ${open.id} (${open.name}) of ${open.client} is open`;
+    for (const name of NAMES) {
+      const open = named(seen, name).findLast(({ outcome }) => outcome === 'open');
+      if (open !== undefined) return `operation ${open.id} (${name}) of ${open.client} is open`;
+    }
     // The client reads at intervals of a fifth of the ttl.
     const late = named(seen, 'ttl').find(
       ({ input, ended }) => ended! > seen.healed! + soon + 1.2 * input.ttl,

@@ -30,7 +30,8 @@ export function coordinate(number: number, visit: number): void {
     start(join, number);
     return;
   }
-  start(takeTurn, client);
+  start(compete, client);
+  start(keepOwn, { client, name: `own-${number}` });
   start(outlive, { client, key: `${number}-${visit}` });
 }
 
@@ -52,12 +53,20 @@ async function join(number: number): Promise<void> {
   observe(client).catch(report);
 }
 
-async function takeTurn(client: Client): Promise<void> {
-  const request: LockRequest = {
-    name: pick([...LOCKS, ELECTION]),
-    ttl: pick([1000, 1500, 3000]),
-    timeout: pick([0, 500, 3000, 12_000]),
-  };
+function compete(client: Client): Promise<void> {
+  const name = pick([...LOCKS, ELECTION]);
+  const ttl = pick([1000, 1500, 3000]);
+  const work = pick([0.1, 1, 3]) * ttl * Math.random();
+  return takeTurn(client, { name, ttl, timeout: pick([0, 500, 3000, 12_000]) }, work);
+}
+
+/** Nobody else wants this lock, so it is held through most faults. */
+function keepOwn({ client, name }: { client: Client; name: string }): Promise<void> {
+  return takeTurn(client, { name, ttl: pick([2000, 4000, 6000, 8000]), timeout: 3000 }, 12_000);
+}
+
+/** `work`: how long it holds the lock, ms. */
+async function takeTurn(client: Client, request: LockRequest, work: number): Promise<void> {
   const { name, ...options } = request;
   let lock: Lock | undefined;
   await operation('lock', request, async (): Promise<Attempt> => {
@@ -72,16 +81,16 @@ async function takeTurn(client: Client): Promise<void> {
     }
   });
 
-  if (lock !== undefined) await hold(lock, request);
+  if (lock !== undefined) await hold(lock, request, work);
   await wait(500 * Math.random());
 }
 
 /** Works until it is done or the lock's signal says to stop, as programs of users do. */
-async function hold(lock: Lock, { name, ttl }: LockRequest): Promise<void> {
+async function hold(lock: Lock, { name, ttl }: LockRequest, work: number): Promise<void> {
   const { token, signal } = lock;
   const held: Hold = { name, ttl, token };
   let isWorking = true;
-  const work = async (): Promise<void> => {
+  const keepWriting = async (): Promise<void> => {
     for (; isWorking; await wait(ttl / 16)) {
       const write: FencedWrite = { token };
       await operation('fenced write', write, async () => {
@@ -91,10 +100,10 @@ async function hold(lock: Lock, { name, ttl }: LockRequest): Promise<void> {
   };
 
   await operation('hold', held, () => {
-    void work();
+    void keepWriting();
     return new Promise((end) => {
       signal.addEventListener('abort', () => end('lost'));
-      setTimeout(() => end('done'), pick([0.1, 1, 3]) * ttl * Math.random());
+      setTimeout(() => end('done'), work);
     });
   });
   isWorking = false;
