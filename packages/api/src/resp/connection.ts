@@ -94,7 +94,7 @@ export class RedisConnection implements ReplySink {
     );
   }
 
-  /** Executes all complete commands. More may arrive meanwhile, so it repeats until there are none. */
+  /** Executes all complete commands. `#onDone` calls it again for those that arrive meanwhile. */
   async #carryOut(): Promise<void> {
     while (!this.#isEnding && !this.#socket.destroyed) {
       const { commands, last } = this.#parse();
@@ -111,7 +111,7 @@ export class RedisConnection implements ReplySink {
       }
       this.#send();
       if (last.at === 'flaw' || this.#session.isOver || this.#isDraining) this.#end();
-      else if (last.at === 'more' && commands.length === 0) return;
+      else if (last.at === 'more') return;
     }
   }
 
