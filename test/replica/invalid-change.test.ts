@@ -1,5 +1,6 @@
 /** An impossible change of members is refused with its cause and a remedy. */
 import { expect, test } from 'vitest';
+import { whyMalformed } from '../../packages/replica/src/malformed-change.ts';
 import { TestCluster } from './cluster.ts';
 
 test('each refusal names what is wrong', () => {
@@ -35,4 +36,25 @@ test('each refusal names what is wrong', () => {
   expect(change({ type: 'remove', id: leader })).toMatchObject(
     refused(expect.stringMatching(/^No voter would be left/)),
   );
+});
+
+test.each([
+  [[{ type: 'remove', id: 2 }], 'both', "The mode must be 'single', 'joint' or 'explicit'."],
+  [undefined, 'single', 'The changes must be an array.'],
+  [
+    [
+      { type: 'remove', id: 2 },
+      { type: 'remove', id: '3' },
+    ],
+    'joint',
+    'changes[1].id must be an integer.',
+  ],
+  [
+    [{ type: 'add', member: { id: 4 } }],
+    'single',
+    "changes[0].member.incarnation must be 32 hex digits, or ''.",
+  ],
+  [[{ type: 'remove', id: 2 }], 'single', null],
+])('the refusal of a malformed change names the field: %j', (changes, mode, reason) => {
+  expect(whyMalformed(changes, mode)).toBe(reason);
 });

@@ -156,7 +156,12 @@ describe('taking', () => {
     expect(raft.configurationIndex).toBeGreaterThan(0);
     const at = raft.configurationIndex;
     cluster.passes = (message) => message.from !== leader;
-    const member = { ...applied.members[0]!, id: 9, incarnation: 'nine', role: 'learner' as const };
+    const member = {
+      ...applied.members[0]!,
+      id: 9,
+      incarnation: '9'.repeat(32),
+      role: 'learner' as const,
+    };
     const changes = [{ type: 'add' as const, member }];
     cluster.ask(leader, { type: 'ChangeMembership', changes, mode: 'single' });
     expect(raft.configuration.members).toHaveLength(4);

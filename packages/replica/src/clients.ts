@@ -20,6 +20,7 @@ import { Capture } from './capture.ts';
 import { type CommandRequest, encodeRequest } from './envelope.ts';
 import type { IndexJump } from './index-jump.ts';
 import { whyInvalid } from './invalid-change.ts';
+import { whyMalformed } from './malformed-change.ts';
 import type { Member } from './member.ts';
 import type { ReadMode } from './ports.ts';
 import type { RaiseLevel } from './raise-level.ts';
@@ -240,6 +241,8 @@ export class Clients {
         return this.#query(at, requestId, request.mode, WHOLE_STATE);
       case 'ChangeMembership': {
         const { mode } = request;
+        const reason = whyMalformed(request.changes, mode);
+        if (reason !== null) return { type: 'Refused', code: 'BAD_REQUEST', leader: 0, reason };
         const lasting = this.#member.state.level >= 2;
         const changes = request.changes.map((change) =>
           change.type === 'demote' ? { ...change, lasting } : change,
