@@ -4,6 +4,7 @@ name: sticky clients
 story: Clients stay with one member while leaders change, and while the leader's messages to followers wait.
 cluster: { voters: 3, raft: { forwardProposals: true } }
 workload: { kind: kv, clients: 6, rate: 80, keys: 2, sticky: 100%, for: 6s }
+network: { drop: 2% }
 faults:
   - { at: 1s, clog: { from: leader, to: follower }, for: 250ms }
   - { at: 2s, crash: leader, restart: 500ms }

@@ -9,7 +9,7 @@ import { Watches } from '../../packages/replica/src/watches.ts';
 
 function member() {
   const machine = new KvMachine();
-  const progress = { startedIndex: 0 };
+  const progress = { index: 0, startedIndex: 0 };
   const watches = new Watches(machine, progress);
   const write = (index, key) => {
     progress.startedIndex = index;

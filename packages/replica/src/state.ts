@@ -278,7 +278,6 @@ export class ReplicatedState {
     this.#machine.disk!.restorer();
     this.#restoreHead(this.place, { kind: HEADER, value: [1, 0] }, at);
     this.#begun = null;
-    this.startedIndex = this.index;
     this.watches.loseAll();
     this.#tracer?.onReset?.();
   }
@@ -345,7 +344,6 @@ export class ReplicatedState {
 
   #settle(snapshot: SnapshotMetadata): void {
     this.index = snapshot.lastIncludedIndex;
-    this.startedIndex = this.index;
     this.term = snapshot.lastIncludedTerm;
     this.configuration = snapshot.configuration;
     this.configurationIndex = snapshot.configurationIndex;

@@ -23,6 +23,7 @@ export interface Watch {
 
 /** How far the state machine has come. */
 interface Progress {
+  readonly index: Index;
   /** The last entry that has begun to change the state. It may be half applied. */
   readonly startedIndex: Index;
 }
@@ -40,7 +41,7 @@ export class Watches {
   /** Null: the state machine does not know this query. */
   begin(query: unknown, watcher: Watcher): Watch | null {
     // An entry that waits for rows has made some of its changes already, so the watch skips it.
-    const index = this.#progress.startedIndex;
+    const index = Math.max(this.#progress.index, this.#progress.startedIndex);
     const stop = this.#subscribe(query, (at, change) => {
       if (at > index) watcher.onChange(at, change);
     });

@@ -1,6 +1,7 @@
 export type { BackupAbout } from './backup.ts';
 export { BackupCheck, type BackupFlaw, type CheckedBackup } from './backup-check.ts';
 export { encodeChunk, MAX_CHUNK_BYTES } from './chunk.ts';
+export { type Space, spaceIn } from './contents.ts';
 export type * from './engine.ts';
 export { describeDefect } from './engine.ts';
 export { createDirectory, type FreshDirectory } from './fresh.ts';

@@ -7,20 +7,38 @@ import * as kv from 'seedraft/kv';
 import {
   type BloomOptions,
   type KvCommand,
+  type KvExpectation,
+  type KvGuard,
   type KvQuery,
   type KvValue,
   MAX_KEY_LENGTH,
   MAX_RING_SIZE,
   MAX_SCAN_LIMIT,
+  type PutOptions,
 } from 'seedraft/kv';
 import type { Stream } from '../time/random.ts';
 
 /** Several, so that namespaces come and go while others are used. */
 const NAMESPACES = ['any', 'any more', ''];
 /** Some begin with another one, and UTF-8 needs more bytes from U+0080 and from U+0800 on. */
-const KEYS = ['', 'a', 'ab', 'a\0', '\u0080', '\u0800a', 'b', 'counter'];
+// In UTF-16 the last two have another order than in UTF-8.
+const KEYS = ['', 'a', 'ab', 'a\0', '\u0080', '\u0800a', 'b', 'counter', '\u{1f600}', '\uffff'];
+const LONGEST_KEY = 'a'.repeat(MAX_KEY_LENGTH);
 /** Names of one key in some lists. */
 const REPEATED = 40;
+
+const RARE_VALUES: readonly KvValue[] = [
+  null,
+  false,
+  0.5,
+  Number.MAX_SAFE_INTEGER,
+  '007',
+  '-9223372036854775808',
+  'größer \u{1f600}',
+  Uint8Array.of(0x34, 0x32),
+  Uint8Array.of(0xff),
+  { b: [], a: { c: null } },
+];
 
 /** The limit of the simulated machine. Clients that are judged ask for at most 30 values at a time, which fit. */
 export const ANSWER_BYTES = 20_000;
@@ -32,18 +50,29 @@ export function bytesOfItem(key: string, value: KvValue): number {
 
 type Step = Exclude<KvCommand, readonly ['transact', ...unknown[]]>;
 
+/** A client's last write to one key. */
+export interface Written {
+  readonly namespace: string;
+  readonly key: string;
+  readonly revision: number;
+}
+
 class Some {
   readonly #stream: Stream;
   readonly #bytes: number;
   /** Most commands of one transaction meet on two keys. */
   readonly #namespace: string;
   readonly #keys: readonly string[];
+  readonly #revision: number;
 
-  constructor(stream: Stream, bytes: number) {
+  /** Half of the commands go on with the key of the client's last write, whose revision it knows. */
+  constructor(stream: Stream, bytes: number, last?: Written) {
     this.#stream = stream;
     this.#bytes = bytes;
-    this.#namespace = this.of(NAMESPACES);
-    this.#keys = [this.of(KEYS), this.of(KEYS)];
+    const known = stream.chance(500_000) ? last : undefined;
+    this.#namespace = known?.namespace ?? this.of(NAMESPACES);
+    this.#keys = [known?.key ?? this.of(KEYS), this.of(KEYS)];
+    this.#revision = known?.revision ?? 0;
   }
 
   of<T>(from: readonly T[]): T {
@@ -59,7 +88,8 @@ class Some {
   }
 
   get key(): string {
-    return this.of(this.#strays ? KEYS : this.#keys);
+    if (!this.#strays) return this.of(this.#keys);
+    return this.#stream.chance(20_000) ? LONGEST_KEY : this.of(KEYS);
   }
 
   get #strays(): boolean {
@@ -72,7 +102,39 @@ class Some {
   }
 
   get ttl(): number {
-    return this.#stream.between(1, 3000);
+    return this.#strays ? this.of([1, 2 ** 32, 2 ** 52]) : this.#stream.between(1, 3000);
+  }
+
+  /** An optional last operand. */
+  maybe<T>(value: T): [] | [T] {
+    return this.of<[] | [T]>([[], [value], [value]]);
+  }
+
+  /** Each of these options is absent, false or true. */
+  flags<Name extends string>(...names: Name[]): { [N in Name]?: boolean } {
+    const given = names.filter(() => this.of([true, false]));
+    return Object.fromEntries(given.map((name) => [name, this.of([true, true, false])])) as never;
+  }
+
+  /** Any that do not exclude each other. */
+  get putOptions(): PutOptions {
+    const expiry = this.of([this.flags('keepTtl'), { ttl: this.ttl }]);
+    const condition = this.flags(this.of(['ifAbsent', 'ifPresent']));
+    return { ...expiry, ...condition, ...this.flags('previous', 'anyType') };
+  }
+
+  get expected(): KvExpectation {
+    const revision = this.#revision + this.of([0, 0, 0, -1, 1]);
+    return this.of<KvExpectation>([['absent'], ['value', this.value], ['revision', revision]]);
+  }
+
+  get guard(): KvGuard {
+    return [this.namespace, this.key, this.expected];
+  }
+
+  get amount(): number | string {
+    const extremes = [Number.MAX_SAFE_INTEGER, '9223372036854775807', '-9223372036854775808'];
+    return this.of([1, -1, 0, '-7', this.of(extremes)]);
   }
 
   get limit(): number {
@@ -81,7 +143,7 @@ class Some {
 
   get bloom(): BloomOptions {
     const error = this.of([1e-9, 0.01, 0.5]);
-    return { capacity: 1 + this.size, error, fixed: this.of([true, false]) };
+    return { capacity: 1 + this.size, error, ...this.flags('fixed') };
   }
 
   /** Most have the size of the other clients' values. */
@@ -95,10 +157,12 @@ class Some {
 
   get value(): KvValue {
     const number = this.#stream.between(-3, 3);
+    if (this.#strays) return this.of(RARE_VALUES);
     return this.of<KvValue>([number, String(number), this.text, new Uint8Array(9), [null, true]]);
   }
 
-  get elements(): string[] {
+  get elements(): (string | Uint8Array)[] {
+    if (this.#strays) return this.list(3, () => this.of(['', '1', Uint8Array.of(0x31, 0xff)]));
     const first = this.#stream.between(0, 1000);
     return Array.from({ length: 2 + this.size }, (_, n) => `${first + n}`);
   }
@@ -119,11 +183,11 @@ const ANY_TYPE: Family = {
     (some) => kv.scan(some.namespace, some.key, some.limit, some.of([null, some.key])),
     (some) => kv.scan(some.namespace, '', some.limit),
     (some) => kv.scan('default', 'k', some.limit),
-    (some) => kv.keys(some.namespace, some.of([0, 0x8000_0000]), some.limit),
+    (some) => kv.keys(some.namespace, some.of([0, 0, 1, 0x8000_0000, 0x1_0000_0000]), some.limit),
     (some) => kv.count(some.namespace),
   ],
   writes: [
-    (some) => kv.remove(some.namespace, some.key, { valueOnly: some.of([true, false]) }),
+    (some) => kv.remove(some.namespace, some.key, ...some.maybe(some.flags('valueOnly'))),
     (some) => kv.removeMany(some.namespace, some.keys),
     (some) => kv.flush(some.namespace),
     (some) => kv.expire(some.namespace, some.key, some.ttl),
@@ -141,20 +205,25 @@ const VALUES: Family = {
   writes: [
     (some) => kv.put(some.namespace, some.key, some.value, { anyType: true, previous: true }),
     (some) => kv.put(some.namespace, some.key, some.value, { anyType: true, ttl: some.ttl }),
-    (some) => kv.put(some.namespace, some.key, some.value, { keepTtl: true, ifPresent: true }),
-    (some) => kv.put(some.namespace, some.key, some.value, { ttl: some.ttl, ifAbsent: true }),
-    (some) => kv.cas(some.namespace, some.key, ['absent'], some.value, { ttl: some.ttl }),
-    (some) => kv.cas(some.namespace, some.key, ['value', some.value], some.value),
-    (some) => kv.cas(some.namespace, some.key, ['revision', 1], some.value),
-    (some) => kv.increment(some.namespace, some.key, some.of([1, -1, '9223372036854775807'])),
-    (some) => kv.append(some.namespace, some.key, some.of([some.text, new Uint8Array(3)])),
+    (some) => kv.put(some.namespace, some.key, some.value, some.putOptions),
+    (some) => kv.put(some.namespace, some.key, some.value, ...some.maybe(some.putOptions)),
+    (some) => kv.cas(some.namespace, some.key, some.expected, some.value, { ttl: some.ttl }),
+    (some) => kv.cas(some.namespace, some.key, some.expected, some.value, ...some.maybe({})),
+    (some) => kv.increment(some.namespace, some.key, some.amount),
+    (some) => kv.append(some.namespace, some.key, some.of([some.text, 'é', new Uint8Array(3)])),
   ],
 };
 
 const RINGS: Family = {
   queries: [(some) => kv.ring(some.namespace, some.key)],
   writes: [
-    (some) => kv.ringSize(some.namespace, some.key, 16, some.of(['continuous', 'minimal'])),
+    (some) =>
+      kv.ringSize(
+        some.namespace,
+        some.key,
+        some.of([1, 2, 7, 16]),
+        ...some.maybe(some.of(['continuous', 'minimal'] as const)),
+      ),
     (some) => kv.ringAdd(some.namespace, some.key, some.key),
     (some) => kv.ringRemove(some.namespace, some.key, some.key),
   ],
@@ -233,8 +302,8 @@ export function anyQuery(stream: Stream, bytes: number): KvQuery {
 }
 
 /** Half are transactions, whose commands build on each other: they keep to one type, and some begin with keys of their own. */
-export function anyCommand(stream: Stream, bytes: number): KvCommand {
-  const some = new Some(stream, bytes);
+export function anyCommand(stream: Stream, bytes: number, last?: Written): KvCommand {
+  const some = new Some(stream, bytes, last);
   const family = some.of(FAMILIES);
   const step = (): Step => {
     const { writes, queries } = some.of([family, family, ANY_TYPE]);
@@ -243,7 +312,8 @@ export function anyCommand(stream: Stream, bytes: number): KvCommand {
   if (stream.chance(30_000)) return atTheLimit(some);
   if (stream.chance(500_000)) return step();
   const clear = some.list(1, () => kv.removeMany(some.namespace, [some.key, some.key]));
-  return ['transact', [], [...clear, ...some.list(10, step)]];
+  const guards = stream.chance(400_000) ? some.list(3, () => some.guard) : [];
+  return ['transact', guards, [...clear, ...some.list(10, step)]];
 }
 
 /** A scan stands among the commands: on disk the entry is half applied while it waits for rows. */
@@ -263,5 +333,35 @@ function atTheLimit(some: Some): KvCommand {
 }
 
 export function malformedCommand(stream: Stream): unknown {
-  return MALFORMED[stream.below(MALFORMED.length)];
+  if (stream.chance(400_000)) return MALFORMED[stream.below(MALFORMED.length)];
+  return withWrongField(anyCommand(stream, 1), stream);
+}
+
+/** A write is no query. */
+export function malformedQuery(stream: Stream): unknown {
+  if (stream.chance(300_000)) return MALFORMED[stream.below(MALFORMED.length)];
+  return stream.chance(200_000) ? kv.flush('any') : withWrongField(anyQuery(stream, 1), stream);
+}
+
+/** No field but a value can be one of these, and no option. */
+const WRONG: readonly unknown[] = [-0.5, [[0.5]], { unknown: true }];
+
+/** A copy in which one field, option or step is wrong, or one field too many. */
+function withWrongField(command: KvCommand, stream: Stream): unknown {
+  const tuple: readonly unknown[] = command;
+  const wrong = WRONG[stream.below(WRONG.length)];
+  const at = stream.below(tuple.length);
+  const isValue = (command[0] === 'put' && at === 3) || (command[0] === 'cas' && at === 4);
+  if (isValue) return [...tuple, wrong];
+
+  if (command[0] === 'transact' && at === 2 && command[2].length > 0) {
+    const step = stream.below(command[2].length);
+    const steps: readonly unknown[] = command[2];
+    return tuple.with(at, steps.with(step, withWrongField(command[2][step]!, stream)));
+  }
+
+  const field = tuple[at];
+  const options = field?.constructor === Object ? Object.keys(field) : [];
+  if (options.length === 0) return tuple.with(at, wrong);
+  return tuple.with(at, { ...(field as object), [options[stream.below(options.length)]!]: wrong });
 }

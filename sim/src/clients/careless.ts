@@ -28,7 +28,10 @@ const FIELDS = {
   Batch: [...IN_A_SESSION, { commands: 'none' }, { commands: [undefined] }],
 } as const;
 
-export function judgeCareless({ request }: Submission, reply: { readonly type: string }): void {
+export function judgeCareless(
+  { request }: Pick<Submission, 'request'>,
+  reply: { readonly type: string },
+): void {
   const { type, code = '' } = reply as Partial<Extract<ClientReply, { code: unknown }>>;
   if (code === 'BAD_REQUEST' || code === 'OVERLOADED') return;
   const asked = JSON.stringify(request);

@@ -81,12 +81,14 @@ export class Clients extends Invocations implements ClientsDoor {
     const drawn = (purpose: string, of: number, ppm: number): boolean =>
       core === null && randomness.stream(purpose, of).chance(ppm);
     const hasSession = !drawn('client.sessionless', owner, plan.workload.sessionless);
-    const isReader = drawn('client.reader', index, plan.workload.readers);
     const isVisitor = drawn('client.visitor', owner, plan.workload.visitors ?? 0);
     // The first is not, or in some runs nobody would be served.
     const isStranger = owner > 0 && drawn('client.stranger', owner, plan.workload.strangers ?? 0);
     const isNewcomer = owner > 0 && drawn('client.newcomer', owner, plan.workload.newcomers ?? 0);
-    const isSticky = drawn('client.sticky', owner, plan.workload.sticky ?? 0);
+    // The first is not, so that somebody writes.
+    const isSticky = owner > 0 && drawn('client.sticky', owner, plan.workload.sticky ?? 0);
+    const mayWrite = !isSticky || (plan.raft.forwardProposals && plan.raft.maxForwardHops > 0);
+    const isReader = !mayWrite || drawn('client.reader', index, plan.workload.readers);
     const canWatch = index === owner && this.subject.canWatch === true;
     const isWatcher = canWatch && drawn('client.watcher', index, plan.workload.watchers ?? 0);
     const nature = { hasSession, isVisitor, isStranger, isNewcomer, isSticky };
@@ -122,7 +124,8 @@ export class Clients extends Invocations implements ClientsDoor {
       const timeouts = { silence: Math.ceil(timeout / 1000), search: Infinity };
       const own = isVisitor ? longest : ofSession;
       const session = hasSession ? own : null;
-      const given = isNewcomer || isSticky ? [members[index % members.length]!] : members;
+      const place = isSticky ? this.#stickyPlace(index) : index;
+      const given = isNewcomer || isSticky ? [members[place % members.length]!] : members;
       const idle = isNewcomer ? longest : IDLE;
       return {
         members: given,
@@ -147,6 +150,12 @@ export class Clients extends Invocations implements ClientsDoor {
       isStranger,
       isSticky,
     };
+  }
+
+  /** Most stay with the same member, so that their requests meet there. */
+  #stickyPlace(index: number): number {
+    const shared = this.#world.randomness.stream('client.home', 0).below(1000);
+    return index % 4 === 3 ? shared + 1 : shared;
   }
 
   // -------------------------------------------------------------------------------------------------------------------- inputs

@@ -5,6 +5,7 @@
 import type { Operation, Witness } from 'seedraft/check';
 import type { Entry } from 'seedraft/core';
 import { decodeEnvelope } from 'seedraft/replica';
+import { leasesHold } from '../plan/drift.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Intent } from './kv-workload.ts';
@@ -70,7 +71,8 @@ function isJudged(operation: Invocation, plan: Plan): boolean {
   // The result of the read is unknown.
   if (operation.readOnly && operation.outcome !== 'ok') return false;
   if (operation.mode === 'stale') return false;
-  return !(operation.mode === 'lease' && plan.beyondDriftBound);
+  const { mode, invokedAt, completedAt } = operation;
+  return mode !== 'lease' || leasesHold(plan, invokedAt, completedAt);
 }
 
 function judged(

@@ -30,6 +30,8 @@ import {
   anyQuery,
   bytesOfItem,
   malformedCommand,
+  malformedQuery,
+  type Written,
 } from './any-command.ts';
 import { addressOf } from './connection.ts';
 import { entryBearing, type Invocation } from './history.ts';
@@ -131,6 +133,11 @@ export const kvSubject: Subject = {
   },
 };
 
+/** Takes the place of `fresh` where the state may be at its limit. */
+export function freshDeletion(id: number): Intent {
+  return write('delete', { key: `fresh ${id}` });
+}
+
 function write(f: string, input: unknown): Intent {
   return { f, input, readOnly: false, mode: 'write', isJudged: true };
 }
@@ -155,6 +162,7 @@ class KvWorkload implements ClientWorkload {
   readonly #keys: number;
   /** The last known value of each key, which a cas expects. */
   readonly #known = new Map<string, unknown>();
+  #written: Written | undefined;
 
   constructor(
     plan: Plan,
@@ -242,15 +250,16 @@ class KvWorkload implements ClientWorkload {
       return { ...write('any batch', { commands }), isJudged: false };
     }
     if (this.#other.chance(700_000)) {
-      const command = anyCommand(this.#other, valueBytes);
+      const command = anyCommand(this.#other, valueBytes, this.#written);
       return { ...write('any', { command }), isJudged: false };
     }
-    const query = anyQuery(this.#other, valueBytes);
+    const f = this.#other.chance(100_000) ? 'malformed' : 'any';
+    const query = f === 'any' ? anyQuery(this.#other, valueBytes) : malformedQuery(this.#other);
     // A stale read takes another way through a member.
     const mode = this.#other.chance(300_000)
       ? 'stale'
       : (pick(this.#modes, this.#mode) ?? 'linearizable');
-    return { f: 'any', input: { query }, readOnly: true, mode, isJudged: false };
+    return { f, input: { query }, readOnly: true, mode, isJudged: false };
   }
 
   /** Remembers values for a later cas. */
@@ -259,6 +268,10 @@ class KvWorkload implements ClientWorkload {
     if (f === 'get') this.#known.set(key, output);
     else if (f === 'put' || (isSwap(f) && output === true)) this.#known.set(key, value);
     else if (f === 'delete') this.#known.set(key, null);
+    else if (f === 'any' && output !== null) {
+      const [, namespace, written] = (input as { command: [string, string, string] }).command;
+      this.#written = { namespace, key: written, revision: output as number };
+    }
   }
 
   #expected(key: string): unknown {
@@ -387,11 +400,13 @@ function outputOf(f: string, answer: unknown): unknown {
   }
 }
 
-function judgedByForm(f: 'any' | 'malformed', answer: KvResult): null {
+/** Returns the revision of a value that was stored. */
+function judgedByForm(f: 'any' | 'malformed', answer: KvResult): number | null {
   const isMalformed = answer.status === 'refused' && answer.code === 'BAD_COMMAND';
   if (isMalformed !== (f === 'malformed')) {
     throw strange(f, isMalformed ? answer.reason : answer.status);
   }
+  if (answer.status === 'stored') return answer.revision;
   const items = (answer.status === 'done' ? answer.results : [answer])
     .flatMap((one) => (one.status === 'items' ? one.items : []))
     .filter((item) => item !== null);

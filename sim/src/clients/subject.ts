@@ -4,7 +4,7 @@ import { OwnMistake } from '../engine/ending.ts';
 import type { Plan } from '../plan/plan.ts';
 import { ANSWER_BYTES } from './any-command.ts';
 import { builtInSystem } from './built-in.ts';
-import { kvSubject, type Subject } from './kv-workload.ts';
+import { freshDeletion, kvSubject, type Subject } from './kv-workload.ts';
 import { onProbation } from './own-machine.ts';
 import type { OwnSystem } from './own-system.ts';
 import { ownSubject } from './own-workload.ts';
@@ -30,9 +30,11 @@ export function subjectOf(
   const system = builtInSystem(plan);
   // So that the state has several chunks wherever its snapshot has.
   const chunkBytes = plan.raft.snapshotChunkBytes;
+  const mayBeFull = plan.memberLimits?.maxStateBytes !== undefined;
+  const fresh = mayBeFull ? freshDeletion : kvSubject.fresh;
   const subject =
     system === null
-      ? { ...kvSubject, machine: () => new KvMachine({ chunkBytes, ...SMALL }) }
+      ? { ...kvSubject, fresh, machine: () => new KvMachine({ chunkBytes, ...SMALL }) }
       : ownSubject(system);
   if (strange === undefined) return subject;
   return {

@@ -36,6 +36,7 @@ import { flipBit } from './flip-bit.ts';
 import { Hindrance, resolveCrash } from './hindrance.ts';
 import { SimulatedLevel } from './leveldb.ts';
 import { SimulatedRows } from './rows.ts';
+import { StoreParts } from './store-parts.ts';
 import { Thrift } from './thrift.ts';
 
 /** Delay after which an unsynced change of the witness file is synced, as in the production engine. */
@@ -72,10 +73,11 @@ export class ByteDisk implements Disk, Engine {
   readonly #writeBuffer: number;
   readonly #durability: 'default' | 'paranoid';
   readonly #rows: SimulatedRows | null;
+  readonly #parts: StoreParts;
   #level: SimulatedLevel | null = null;
   #store: MemberStore | null = null;
   #thrift!: Thrift;
-  /** A fault may have stopped the store, or kept it from deleting. */
+  /** A write has failed, and none has succeeded since: that keeps the store from deleting. */
   #isTroubled = false;
   /** A bit will flip in the next entry with data. */
   #isSpoiling = false;
@@ -100,6 +102,7 @@ export class ByteDisk implements Disk, Engine {
     this.#rows = options.hasRows
       ? new SimulatedRows(options, this.#hindrance, this.#writeBuffer)
       : null;
+    this.#parts = new StoreParts(host, this.files, this.#rows, this.#writeBuffer);
     this.#format(createDirectory(bootstrap, incarnation));
   }
 
@@ -129,6 +132,7 @@ export class ByteDisk implements Disk, Engine {
     const at = write.entries.findLastIndex(({ data }) => data.length > 0);
     if (at < 0) return write;
     this.#isSpoiling = false;
+    this.#isTroubled = true;
     const entry = write.entries[at]!;
     const data = flipBit(entry.data, this.#host.draw('disk/bit'));
     return { ...write, entries: write.entries.with(at, { ...entry, data }) };
@@ -254,12 +258,18 @@ export class ByteDisk implements Disk, Engine {
     return () => {
       log();
       rows?.();
+      this.#parts.forgetCopies();
     };
   }
 
   inject(fault: DiskFault): boolean {
-    this.#isTroubled = true;
     switch (fault.kind) {
+      case 'copy-store':
+        return this.#parts.copy(fault.store);
+      case 'old-store':
+        return !this.#tainted && this.#forge(() => this.#parts.setBack(fault.store));
+      case 'lost-store':
+        return !this.#tainted && this.#damage(() => this.#parts.lose(fault.store));
       case 'bit-rot':
         return this.#damage(() => this.#rotRow() || this.files.rot((names) => this.#pick(names)));
       case 'record-rot':
@@ -326,6 +336,7 @@ export class ByteDisk implements Disk, Engine {
 
   write(token: number, batch: Batch): void {
     const failure = this.#hindrance.takeWriteFailure();
+    this.#isTroubled = failure !== null;
     if (failure === null) this.#live.append(batch);
     else if (failure === 'EIO') this.#live.appendPartly(batch);
     const delay = this.#hindrance.writeDelay();
@@ -335,6 +346,7 @@ export class ByteDisk implements Disk, Engine {
     }
     this.#later(delay + this.#hindrance.fsyncDelay(), () => {
       if (this.#hindrance.takeFsyncFailure()) {
+        this.#isTroubled = true;
         this.#live.failSyncLog();
         this.#running.writeFailed(token, 'FSYNC_FAILED');
       } else {
@@ -360,6 +372,7 @@ export class ByteDisk implements Disk, Engine {
     this.#thrift.syncsWitness(bytes, this.#isAskedToSync || this.#durability === 'paranoid');
     this.#later(this.#hindrance.fsyncDelay(), () => {
       if (this.#hindrance.takeFsyncFailure()) {
+        this.#isTroubled = true;
         this.files.failFsync(WITNESS_FILE);
         this.#running.witnessFailed(token, 'FSYNC_FAILED');
       } else {

@@ -1,4 +1,4 @@
-import { lengthOfWhole, type Place } from 'seedraft/store';
+import { lengthOfWhole, type Place, type Space } from 'seedraft/store';
 import { flipBit } from './flip-bit.ts';
 
 /** Contents by the places at which they were written. */
@@ -28,6 +28,15 @@ export class ContentTable {
 
   get areWhole(): boolean {
     return this.#parts.every(({ place, bytes }) => lengthOfWhole(place, bytes) === bytes.length);
+  }
+
+  /** Whether all contents are there that rows may name. */
+  covers({ first, next }: Space): boolean {
+    let end = first;
+    for (const { place, bytes } of this.#parts) {
+      if (place <= end) end = Math.max(end, place + bytes.length);
+    }
+    return end >= next;
   }
 
   /** False: there are none. */

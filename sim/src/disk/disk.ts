@@ -61,6 +61,8 @@ export interface Disk extends Store {
   readonly pending: boolean;
   /** Whether the disk was damaged since the last recovery. */
   readonly tainted: boolean;
+  /** Whether a read error still waits for its read, after a recovery. */
+  readonly willFailRead?: boolean;
 }
 
 export interface DiskOptions {

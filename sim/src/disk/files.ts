@@ -270,13 +270,17 @@ export class SimulatedFiles implements Directory {
     this.disarm();
   }
 
-  /** What a power loss at this moment would leave; the answer puts it back in the place of everything. */
-  copy(): () => void {
-    const files = [...this.#durableNames].map(
-      ([name, { platter, platterSize }]) => [name, platter.slice(0, platterSize)] as const,
-    );
+  /**
+   * What a power loss at this moment would leave of the files that `isPart` selects. The answer puts
+   * it back in the place of all such files.
+   */
+  copy(isPart?: (name: string) => boolean): () => void {
+    const files = [...this.#durableNames]
+      .filter(([name]) => isPart?.(name) ?? true)
+      .map(([name, { platter, platterSize }]) => [name, platter.slice(0, platterSize)] as const);
     return () => {
-      this.clear();
+      if (isPart === undefined) this.clear();
+      else this.removeAll(isPart);
       for (const [name, bytes] of files) {
         this.create(name);
         this.append(name, bytes);
@@ -284,6 +288,14 @@ export class SimulatedFiles implements Directory {
       }
       this.syncNames();
     };
+  }
+
+  /** Durable at once. False: there was no such file. */
+  removeAll(isPart: (name: string) => boolean): boolean {
+    const names = this.list().filter(isPart);
+    for (const name of names) this.remove(name);
+    this.syncNames();
+    return names.length > 0;
   }
 
   hasDirty(name: string): boolean {

@@ -48,6 +48,10 @@ export class Hindrance {
     return true;
   }
 
+  get willFailRead(): boolean {
+    return this.#readErrors > 0;
+  }
+
   get isFull(): boolean {
     return this.#full;
   }

@@ -97,6 +97,10 @@ class ObjectDisk implements Disk {
     return this.#flight.length + this.#queue.length > 0;
   }
 
+  get willFailRead(): boolean {
+    return this.#hindrance.willFailRead;
+  }
+
   get tainted(): boolean {
     return false;
   }

@@ -14,10 +14,11 @@ import {
   type Put,
   type RowEngine,
   recoverRows,
+  spaceIn,
   tablesOf,
   type WriteFailure,
 } from 'seedraft/store';
-import type { RowStep } from '../plan/observer.ts';
+import type { RowStep, StorePart } from '../plan/observer.ts';
 import { ContentTable } from './contents.ts';
 import type { DiskHost, DiskOptions } from './disk.ts';
 import { SimulatedFiles } from './files.ts';
@@ -196,12 +197,37 @@ export class SimulatedRows implements RowEngine {
     };
   }
 
+  /**
+   * Copies a part of the state; null: the state is not here. The answer sets it back, and says false
+   * if the rows were deleted since: new ones have another folder, and do not meet the copy.
+   */
+  copyPart(part: StorePart): (() => boolean) | null {
+    if (this.#table.get(HEAD_KEY) === null) return null;
+    const contents = this.#contents;
+    const setBack =
+      part === 'state' ? this.copy() : part === 'rows' ? this.#table.copy!() : contents.copy();
+    return () => {
+      if (part !== 'state' && contents !== this.#contents) return false;
+      setBack();
+      return true;
+    };
+  }
+
+  /** False: the state is not here. */
+  lose(part: StorePart): boolean {
+    if (this.#table.get(HEAD_KEY) === null) return false;
+    if (part !== 'contents') this.#table.clear();
+    if (part !== 'rows') this.#contents = new ContentTable();
+    return true;
+  }
+
   /** Null: there is no state in the rows. `givenTo` must follow. */
   recover(): RecoveredMember['rows'] | null {
     // A start verifies all tables and contents.
     const isWhole = !this.#isRotten && this.#contents.areWhole && this.#table.open();
-    const rows = isWhole ? recoverRows(this.#found(), this.#incarnation) : null;
-    return rows;
+    const space = isWhole ? spaceIn(this.#table) : null;
+    const isThere = space !== null && this.#contents.covers(space);
+    return isThere ? recoverRows(this.#found(), this.#incarnation) : null;
   }
 
   /** Adds the rows to a member that starts with the state in them. Otherwise they are emptied. */

@@ -87,6 +87,8 @@ export interface RaftFaultWorld extends FaultWorld {
   /** Sends an operator's request to the leader, and repeats it until the outcome is known or 5 s have passed. The outcomes are counted. */
   changeMembership(changes: readonly MemberChange[], mode: 'single' | 'joint' | 'explicit'): void;
   ask(id: MemberId, request: ClientRequest): void;
+  /** Asks from within the member's process, so that no frame has checked the request. */
+  askMalformed(id: MemberId, request: ClientRequest): void;
   /** Copies the member's state, with a pause before each further piece. */
   backUp(id: MemberId, pause: Micros): void;
   campaign(id: MemberId): void;

@@ -15,17 +15,21 @@ export const add = defineFault({
   schema: z.strictObject({
     with: newcomer().default('new'),
     role: z.enum(['learner', 'voter']).default('learner'),
+    priority: z.int().optional(),
   }),
   subject: 'with',
   variants: ['learner', 'voter'],
   draw(draw, variant = draw.pick('variant', ['learner', 'voter'])) {
-    return { with: 'new', role: variant === 'voter' ? 'voter' : 'learner' } as const;
+    const role = variant === 'voter' ? 'voter' : 'learner';
+    const priority = draw.chance('preferred', 300_000) && { priority: draw.between('by', -1, 3) };
+    return { with: 'new', role, ...priority } as const;
   },
   inject(world: RaftFaultWorld, parameters) {
     if (parameters.with === 'new' && currentVoters(world).length >= MOST_VOTERS) return null;
     const member = newMember(world, parameters.with);
-    const { role } = parameters;
-    world.changeMembership([{ type: 'add', member: memberOf(member, role) }], 'single');
+    const { role, priority = 0 } = parameters;
+    const added = { ...memberOf(member, role), priority };
+    world.changeMembership([{ type: 'add', member: added }], 'single');
     return {
       sentence: `the operator adds ${member.name} as a ${role}`,
       classes: [`add:${role}`],

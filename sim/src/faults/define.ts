@@ -14,14 +14,19 @@ export function defineFault<Schema extends ZodType, W extends FaultWorld>(
 }
 
 interface MemberFault<Shape extends ZodRawShape, W extends FaultWorld>
-  extends Pick<Fault, 'name' | 'group' | 'summary' | 'window'> {
+  extends Pick<Fault, 'name' | 'group' | 'summary' | 'window' | 'variants'> {
   /** Targets for random faults. */
   readonly targets: readonly string[];
   /** Parameters besides the target. */
   readonly parameters?: Shape;
-  draw?(draw: Draw): z.output<z.ZodObject<Shape>>;
+  draw?(draw: Draw, variant?: string): z.output<z.ZodObject<Shape>>;
   /** Null if the fault cannot be applied to this member now. */
-  hit(world: W, member: MemberView, parameters: z.output<z.ZodObject<Shape>>): Injected | null;
+  hit(
+    world: W,
+    member: MemberView,
+    parameters: z.output<z.ZodObject<Shape>>,
+    draw: Draw,
+  ): Injected | null;
 }
 
 /** Defines a fault of one member. */
@@ -33,10 +38,10 @@ export function memberFault<Shape extends ZodRawShape, W extends FaultWorld>(
     ...fault,
     schema: z.strictObject({ target: target().default('random'), ...parameters }),
     subject: 'target',
-    draw: (from) => ({ target: from.pick('target', targets), ...draw?.(from) }),
+    draw: (from, variant) => ({ target: from.pick('target', targets), ...draw?.(from, variant) }),
     inject(world: W, { target: word, ...rest }, from) {
       const member = resolveOne(world, String(word), from);
-      return member && hit(world, member, rest as z.output<z.ZodObject<Shape>>);
+      return member && hit(world, member, rest as z.output<z.ZodObject<Shape>>, from);
     },
   });
 }

@@ -24,10 +24,12 @@ import { fsyncFailure } from './fsync-failure.ts';
 import { hold } from './hold.ts';
 import { interruptJoint } from './interrupt-joint.ts';
 import { jointChange } from './joint-change.ts';
+import { lateMessages } from './late-messages.ts';
 import { misdirectedWrite } from './misdirected-write.ts';
 import { mistakenRequest } from './mistaken-request.ts';
 import { network } from './network.ts';
 import { oldCopy } from './old-copy.ts';
+import { lostStore, oldStore } from './one-store.ts';
 import { own } from './own.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
@@ -42,6 +44,7 @@ import { staleRead } from './stale-read.ts';
 import { stranded } from './stranded.ts';
 import { swizzle } from './swizzle.ts';
 import { transfer } from './transfer.ts';
+import { update } from './update.ts';
 import { wipe } from './wipe.ts';
 
 /** By group, in the order of the documentation. */
@@ -50,6 +53,7 @@ export const FAULTS: readonly Fault[] = [
   clog,
   swizzle,
   hold,
+  lateMessages,
   partition,
   crash,
   crashAll,
@@ -75,11 +79,14 @@ export const FAULTS: readonly Fault[] = [
   misdirectedWrite,
   staleRead,
   oldCopy,
+  oldStore,
+  lostStore,
   add,
   remove,
   promote,
   demote,
   replace,
+  update,
   jointChange,
   interruptJoint,
   concurrentChanges,

@@ -45,7 +45,7 @@ export function drawJointChange(draw: Draw): FaultParameters {
   return {
     add: draw.pick('size', [['new'], ['new'], ['new', 'new']]),
     remove: draw.pick('remove', [['leader'], ['follower'], ['leader', 'follower']]),
-    demote: [],
+    demote: draw.pick('demote', [[], [], [], ['follower']]),
     ...(draw.chance('explicit', 400_000)
       ? { leave: draw.between('leave', 50_000, 1_500_000) }
       : {}),

@@ -38,6 +38,19 @@ const MISTAKES = {
     first.incarnation === ''
       ? undefined
       : change([{ type: 'update', member: { ...first, incarnation: OTHER_DIRECTORY } }]),
+  'promote an unknown member': (_, unknown) => change([{ type: 'promote', id: unknown }]),
+  'demote an unknown member': (_, unknown) => change([{ type: 'demote', id: unknown }], 'joint'),
+  'update an unknown member': ([first], unknown) =>
+    change([{ type: 'update', member: { ...first, id: unknown } }]),
+  'demote a voter twice': ([{ id }]) =>
+    change(
+      [id, id].map(() => ({ type: 'demote', id })),
+      'explicit',
+    ),
+  'add a member twice': ([first], id) =>
+    change([id, id].map(() => ({ type: 'add', member: { ...first, id, role: 'learner' } }))),
+  'add a member that is leaving': ([first], id) =>
+    change([{ type: 'add', member: { ...first, id, role: 'leaving' } }]),
   'hand leadership to an unknown member': (_, unknown) => ({
     type: 'TransferLeadership',
     target: unknown,
@@ -48,13 +61,43 @@ const MISTAKES = {
 >;
 type Mistake = keyof typeof MISTAKES;
 const NAMES = Object.keys(MISTAKES) as [Mistake, ...Mistake[]];
+const MALFORMED = 'make malformed changes' as const;
 const ALL = 'do all that is impossible' as const;
 
 function change(
   changes: readonly MemberChange[],
-  mode: 'single' | 'joint' = 'single',
+  mode: 'single' | 'joint' | 'explicit' = 'single',
 ): ClientRequest {
   return { type: 'ChangeMembership', changes, mode };
+}
+
+/** Each has one wrong field. No frame can carry them, but a program can ask its own member. */
+function malformedChanges(known: Member, unknown: MemberId): ClientRequest[] {
+  const fields = [
+    { id: 0.5 },
+    { incarnation: 'no hex digits' },
+    { name: undefined },
+    { name: '\ud800' },
+    { peerAddress: 7400 },
+    { clientAddress: null },
+    { role: 'Voter' },
+    { priority: 0.5 },
+    { priority: undefined },
+  ];
+  const added = { ...known, id: unknown, role: 'learner' };
+  const changes = [
+    ...fields.map((field) => ({ type: 'add', member: { ...added, ...field } })),
+    ...fields.map((field) => ({ type: 'update', member: { ...known, ...field } })),
+    { type: 'add' },
+    { type: 'remove', id: `${known.id}` },
+    { type: 'delete', id: known.id },
+    null,
+  ];
+  return [
+    ...changes.map((one) => change([one as MemberChange])),
+    change(undefined as never),
+    change([{ type: 'update', member: known }], 'both' as never),
+  ];
 }
 
 export const mistakenRequest = defineFault({
@@ -63,7 +106,7 @@ export const mistakenRequest = defineFault({
   summary: 'an operator asks a member for what it must refuse',
   schema: z.strictObject({
     target: target().default('leader'),
-    request: z.enum([...NAMES, ALL]).default(NAMES[0]),
+    request: z.enum([...NAMES, MALFORMED, ALL]).default(NAMES[0]),
   }),
   subject: 'request',
   draw(draw) {
@@ -78,10 +121,13 @@ export const mistakenRequest = defineFault({
     const [first, ...others] = draw.shuffle('voters', voters);
     if (member === null || first === undefined) return null;
     const unknown = Number.MAX_SAFE_INTEGER;
-    const names = parameters.request === ALL ? NAMES : [parameters.request];
+    const { request: asked } = parameters;
+    const names = asked === ALL ? NAMES : asked === MALFORMED ? [] : [asked];
     const requests = names.flatMap((name) => MISTAKES[name]([first, ...others], unknown) ?? []);
-    if (requests.length === 0) return null;
+    const malformed = asked === ALL || asked === MALFORMED ? malformedChanges(first, unknown) : [];
+    if (requests.length + malformed.length === 0) return null;
     for (const request of requests) world.ask(member.id, request);
+    for (const request of malformed) world.askMalformed(member.id, request);
     return { sentence: `${member.name} is asked by mistake to ${parameters.request}` };
   },
 });

@@ -41,7 +41,10 @@ export interface MemberView {
   readonly status: 'up' | 'down' | 'paused' | 'gone';
   /** Whether its disk was damaged between its previous and its latest boot. */
   readonly metDamage: boolean;
-  /** The most serious fault of its disk since it was formatted. */
+  /**
+   * `hindered`: it has heard of a failed write, which has not succeeded since. Otherwise `damaged`:
+   * stored bytes are wrong, until the next recovery. A slow disk has no fault.
+   */
   readonly diskFaults: 'none' | 'hindered' | 'damaged';
   /** The write to its state on disk that is not durable yet. */
   readonly rowStep?: RowStep | null;
@@ -147,6 +150,18 @@ export class Violation extends Error {
   }
 }
 
+/** The stores on a member's disk. `state` is `rows` and `contents` together. */
+export const STORE_PARTS = [
+  'log',
+  'log-file',
+  'witness',
+  'snapshot',
+  'state',
+  'rows',
+  'contents',
+] as const;
+export type StorePart = (typeof STORE_PARTS)[number];
+
 export type DiskFault =
   | { readonly kind: 'bit-rot' }
   | { readonly kind: 'record-rot' }
@@ -161,6 +176,10 @@ export type DiskFault =
   | { readonly kind: 'full'; readonly on: boolean }
   | { readonly kind: 'stall'; readonly duration: number }
   | { readonly kind: 'slow'; readonly factor: number }
+  /** No fault by itself: a later `old-store` sets the store back to this copy. */
+  | { readonly kind: 'copy-store'; readonly store: StorePart }
+  | { readonly kind: 'old-store'; readonly store: StorePart }
+  | { readonly kind: 'lost-store'; readonly store: StorePart }
   /** The disk is an older copy of itself. Its leader remembers that entries up to `until` were acknowledged. */
   | { readonly kind: 'old-copy'; readonly until: Index };
 

@@ -142,8 +142,12 @@ export interface Plan {
     readonly everyEntries: number;
     readonly everyBytes: number;
     readonly keep: number;
+    readonly mostBytes?: number;
+    readonly keepBytes?: number;
     readonly storedBytes?: number;
   };
+  /** What each member accepts from clients. Default: more than any run needs. */
+  readonly memberLimits?: { readonly maxStateBytes?: number; readonly maxOpenRequests?: number };
   /**
    * Members work in turns, like the production node: they collect inputs for up to this long, with a random duration for each turn, and handle
    * them together, with all client requests in one call. 0: each input is handled at once.

@@ -6,6 +6,10 @@ import type { MemberId, RaftConfig } from 'seedraft/core';
 import { HIGHEST_LEVEL } from 'seedraft/replica';
 import type { MixedSettings, Plan } from './plan.ts';
 
+export function memberLimits(plan: Plan): Required<NonNullable<Plan['memberLimits']>> {
+  return { maxStateBytes: 256 * 1024 * 1024, maxOpenRequests: 10_000, ...plan.memberLimits };
+}
+
 type Settings = Pick<Plan, 'raft' | 'mixed'>;
 
 export interface MemberSettings {

@@ -17,6 +17,7 @@ import type {
   Term,
 } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
+import { leasesHold } from '../plan/drift.ts';
 import {
   type ClientOperation,
   type Digest,
@@ -348,13 +349,13 @@ export class Ledger {
 
   /** A client received `ok`. Reads that are not linearizable create no obligation. */
   acknowledge(operation: ClientOperation): void {
-    if (operation.outcome !== 'ok' || !this.promises(operation.mode)) return;
+    if (operation.outcome !== 'ok' || !this.promises(operation.mode, operation.invokedAt)) return;
     if (operation.index > this.acknowledged) this.acknowledged = operation.index;
   }
 
-  /** Whether answers in this mode claim to be linearizable. In plans that exceed the drift bound, lease reads do not. */
-  promises(mode: ClientOperation['mode']): boolean {
-    if (mode === 'lease') return !this.world.plan.beyondDriftBound;
+  /** Whether answers in this mode claim to be linearizable, for a request that began at `since`. */
+  promises(mode: ClientOperation['mode'], since: Micros): boolean {
+    if (mode === 'lease') return leasesHold(this.world.plan, since, this.now);
     return mode !== 'stale';
   }
 

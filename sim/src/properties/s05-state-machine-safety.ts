@@ -17,7 +17,7 @@ export class StateMachineSafety extends Rule implements Hooks {
     definition:
       'If a member has applied an entry at an index, no member ever applies a different entry at that index.',
     antecedent: 'entries applied at an index that another member had applied before',
-    catches: ['M5', 'M9', 'M11', 'M13'],
+    catches: ['M5', 'M9', 'M11', 'M13', 'OLD-ROWS'],
   };
 
   onCommit(step: Step): void {

@@ -3,7 +3,7 @@
  * acknowledged to any client before the read began.
  *
  * The order of events is that of true time, which only a simulator knows; a read begins when its client invokes it. The rule applies to both
- * read modes, ReadIndex and lease. In plans whose clocks exceed the drift bound of leases (`beyondDriftBound`), only lease reads are skipped.
+ * read modes, ReadIndex and lease. While clocks exceed the drift bound of leases (plan/drift.ts), only lease reads are skipped.
  * A lease relies on promises of followers to vote for nobody else. A vote that breaks one is reported even if no read needed it. Without a lease, a
  * quorum must have confirmed the leader since the read arrived, even if nobody else led. A round that no read needs, and a read that waits
  * longer than for its round, only cost time, so no other rule would notice them.
@@ -196,7 +196,7 @@ export class LinearizableReads extends Rule implements Hooks {
   }
 
   onInvoke(operation: ClientOperation): void {
-    if (!operation.readOnly || !this.ledger.promises(operation.mode)) return;
+    if (!operation.readOnly || !this.ledger.promises(operation.mode, operation.invokedAt)) return;
     this.#floors.set(operation.id, this.ledger.acknowledged);
   }
 
@@ -207,7 +207,7 @@ export class LinearizableReads extends Rule implements Hooks {
     _readIndex: Index,
     appliedIndex: Index,
   ): void {
-    if (operation === null || !this.ledger.promises(mode)) return;
+    if (operation === null || !this.ledger.promises(mode, operation.invokedAt)) return;
     const floor = this.#floors.get(operation.id);
     if (floor === undefined) return;
     const { now, leaderChangedAt } = this.ledger;

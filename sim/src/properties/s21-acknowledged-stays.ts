@@ -17,7 +17,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
     definition:
       'A write acknowledged to a client is committed at the acknowledged index, and at the end it is durable on a quorum, on a disk that is left, and no quorum could go on without it.',
     antecedent: 'writes acknowledged to clients',
-    catches: ['M1', 'M4', 'M5', 'M7', 'M8', 'M15'],
+    catches: ['M1', 'M4', 'M5', 'M7', 'M8', 'M15', 'FORWARD-OLDEST'],
   };
   /** The acknowledged write with the highest index. */
   #last: { readonly index: Index; readonly operation: ClientOperation } | null = null;

@@ -45,7 +45,15 @@ export class Bounds extends Rule implements Hooks {
     definition:
       'Messages, appends in flight and the log stay within their configured limits, snapshots are taken when they are due, nothing piles up in memory or on the disk, a follower that has its snapshot gets entries at once, every frame arrives as it was sent, and no error escapes unhandled.',
     antecedent: 'AppendEntries with entries and InstallSnapshots sent',
-    catches: ['FRAME', 'HOLD-ALL', 'JOINED-FRAMES', 'LEVEL-GUESS', 'SNAPSHOT-AGAIN'],
+    catches: [
+      'FRAME',
+      'HOLD-ALL',
+      'JOINED-FRAMES',
+      'LEVEL-GUESS',
+      'SNAPSHOT-AGAIN',
+      'COMPACT-ONCE',
+      'SNAPSHOT-GIVEN-UP',
+    ],
   };
   readonly sends = ['AppendEntries', 'InstallSnapshot'] as const;
   readonly receives = ['AppendEntriesReply'] as const;

@@ -10,6 +10,7 @@ import {
   type ChangeMembership,
   type Configuration,
   incomingVoters,
+  type Member,
   type MemberId,
   type PeerMessage,
   type Persist,
@@ -21,7 +22,10 @@ import {
 import { longestTimeout } from '../plan/settings.ts';
 import type { Ledger } from './ledger.ts';
 import { type Hooks, isRefused, Rule, type RuleDefinition, type Step } from './rule.ts';
+import type { MemberShadow } from './shadow.ts';
 import { rolesAfter } from './valid-change.ts';
+
+const FIELDS = ['incarnation', 'name', 'peerAddress', 'clientAddress', 'priority'] as const;
 
 export class AnswersAreTrue extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
@@ -40,6 +44,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
       'READ-FOR-EVER',
       'SWALLOW',
       'SECOND-DIRECTORY',
+      'UPDATE-PRIORITY',
     ],
   };
   readonly sends = ['ForwardProposalReply', 'TimeoutNowReply'] as const;
@@ -97,7 +102,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     const holds: Partial<Record<RefusalCode, boolean>> = {
       NOT_VOTER: !raft.status().isElectable,
       NOT_LEADER: raft.leader !== to || message.rpc.term < term,
-      NO_SPACE: member.diskFaults !== 'none',
+      NO_SPACE: member.diskFaults === 'hindered',
       NOT_READY: true,
     };
     if (holds[reason]) return;
@@ -126,10 +131,22 @@ export class AnswersAreTrue extends Rule implements Hooks {
     }
     const staying = next.members.filter(({ role }) => role !== 'leaving');
     if (staying.length === roles.size && staying.every(({ id, role }) => roles.get(id) === role)) {
+      for (const member of staying) this.#judgeFields(shadow, member, before, change);
       return;
     }
     throw this.violation(
       `${shadow.name} turns ${this.ledger.describe(before)} into ${this.ledger.describe(next)}, but was asked for ${described(change)}`,
+    );
+  }
+
+  /** A member has the fields that were asked for, or else those that it had. */
+  #judgeFields(shadow: MemberShadow, has: Member, before: Configuration, change: ChangeMembership) {
+    const named = change.changes.flatMap((one) => ('member' in one ? [one.member] : []));
+    const asked = [...before.members, ...named].findLast(({ id }) => id === has.id)!;
+    const field = FIELDS.find((name) => has[name] !== asked[name]);
+    if (field === undefined) return;
+    throw this.violation(
+      `${shadow.name} gives ${this.ledger.name(has.id)} the ${field} "${has[field]}" instead of "${asked[field]}", asked for ${described(change)}`,
     );
   }
 

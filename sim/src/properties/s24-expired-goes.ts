@@ -96,7 +96,8 @@ export class ExpiredGoes extends Rule implements Hooks {
     }
     if (message.type !== 'Tick' || role !== 'leader') return;
     const { lastIndex } = raft.log;
-    if (lastIndex !== shadow.applied || member.diskFaults !== 'none') return;
+    if (member.diskFaults === 'hindered') this.#silences[shadow.id] = undefined;
+    if (lastIndex !== shadow.applied || member.diskFaults === 'hindered') return;
     const known = this.#silences[shadow.id];
     const { at } = message;
     const isSame = known?.raft === raft && known.term === step.term && known.index === lastIndex;

@@ -221,7 +221,7 @@ export class FairElections extends Rule implements Hooks {
       throw this.violation(`${shadow.name} grants ${what}, although it could not grant the vote`);
     }
     // A member whose disk has failed answers nobody.
-    if (isBound || member.diskFaults !== 'none' || !mayGrant(step, rpc)) return;
+    if (isBound || member.diskFaults === 'hindered' || !mayGrant(step, rpc)) return;
     throw this.violation(`${shadow.name} refuses ${what} without a reason`);
   }
 }

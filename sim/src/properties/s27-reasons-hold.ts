@@ -22,7 +22,7 @@ export class ReasonsHold extends Rule implements Hooks {
     definition:
       'A refusal names a cause that is there: another leader or none, a full log or disk, a change in flight. A member reports each change of its role and each truncation, and a leader reports high and low water by turns, at three quarters and at half of its limit for uncommitted entries.',
     antecedent: 'requests that a member refused',
-    catches: ['FULL-TOO-SOON'],
+    catches: ['FULL-TOO-SOON', 'OPEN-LEAK'],
   };
   /** By leader: whether its last report in this term was of high water. */
   readonly #isHigh: boolean[] = [];
@@ -77,7 +77,7 @@ export class ReasonsHold extends Rule implements Hooks {
         return raft.leader === 0 || raft.leader === shadow.id;
       case 'NO_SPACE':
       case 'STOPPED':
-        return member.diskFaults !== 'none';
+        return member.diskFaults === 'hindered';
       case 'NO_COMMIT_IN_TERM':
         return shadow.claimed.termAt(shadow.commit) !== step.term;
       case 'CHANGE_IN_FLIGHT':

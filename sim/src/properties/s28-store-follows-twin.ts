@@ -21,7 +21,7 @@ interface LocalWatch {
 }
 
 /** Watches of one member. Each new one replaces the oldest. */
-const MAX_WATCHES = 4;
+const MAX_WATCHES = 6;
 
 export class StoreFollowsTwin extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
@@ -30,7 +30,7 @@ export class StoreFollowsTwin extends Rule implements Hooks {
     definition:
       'The built-in key-value store answers every command, as a slow and obvious store does, and a watch hears every change after its index.',
     antecedent: 'commands compared with the twin, in workloads with any command',
-    catches: ['RING-REVISION', 'TORN-WATCH'],
+    catches: ['RING-REVISION', 'TORN-WATCH', 'FIRST-GUARD'],
   };
   readonly #twin = new Twin();
   #applied: Index = 0;
@@ -43,10 +43,12 @@ export class StoreFollowsTwin extends Rule implements Hooks {
   }
 
   /** This step also follows when an entry has begun, and waits for its rows. */
-  onStep({ message, shadow }: Step): void {
+  onStep({ message, shadow, raft }: Step): void {
     if (message.type !== 'Applied') return;
     const watches = this.#watches.get(shadow);
-    if (watches !== undefined) this.#watch(shadow, watches);
+    if (watches === undefined) return;
+    const count = message.index < raft.commitIndex ? MAX_WATCHES : 1;
+    for (let n = 0; n < count; n += 1) this.#watch(shadow, watches);
   }
 
   onApply(shadow: MemberShadow, entry: Entry, result: unknown): void {

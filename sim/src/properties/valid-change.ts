@@ -14,7 +14,7 @@ export function rolesAfter(
     const id = 'member' in change ? change.member.id : change.id;
     const role = roles.get(id);
     if (change.type === 'add') {
-      if (id <= highest) return null;
+      if (id <= highest || change.member.role === 'leaving') return null;
       highest = id;
       roles.set(id, change.member.role);
     } else if (change.type === 'update') {

@@ -1,6 +1,6 @@
 /**
- * What a member must do without being asked, and the steps of its core do not show. It is checked at its ticks, and only with the state in memory: rows on
- * disk may take any time to be read or saved.
+ * What a member must do without being asked, and the steps of its core do not show. It is checked at its ticks,
+ * except while it waits for rows on its disk, which may take any time.
  */
 import type { Replica } from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';
@@ -14,14 +14,21 @@ export class Chores {
   readonly #plan: Plan;
   /** Its newest snapshot, and what it had applied at the first tick with it. A member looks whether the next is due when it applies an entry. */
   #base = { id: '', applied: 0 };
+  #failedAt = 0;
 
   constructor(member: SimMember, plan: Plan) {
     this.#member = member;
     this.#plan = plan;
   }
 
+  /** The next attempt follows after the usual number of entries. */
+  snapshotFailed({ appliedIndex }: Replica): void {
+    this.#failedAt = appliedIndex;
+  }
+
   judge(replica: Replica, open: ReadonlyMap<number, Submission | Order>): void {
-    if (this.#plan.state !== undefined) return;
+    const { rows, diskFaults } = this.#member;
+    if (rows?.isBusy || (rows !== null && diskFaults === 'hindered')) return;
     if (open.size > 0) this.#judgeWaiting(replica, open.values());
     this.#judgeSnapshots(replica);
   }
@@ -41,13 +48,16 @@ export class Chores {
     const { everyEntries } = this.#plan.snapshot;
     const id = raft.snapshot?.id ?? '';
     if (id !== this.#base.id) this.#base = { id, applied: appliedIndex };
-    const entries = appliedIndex - (raft.snapshot?.lastIncludedIndex ?? 0);
+    // A snapshot on disk shows the rows that were saved last, which may be older than its time.
+    const takenAt = member.rows?.isUsed ? this.#base.applied : 0;
+    const since = Math.max(raft.snapshot?.lastIncludedIndex ?? 0, takenAt, this.#failedAt);
+    const entries = appliedIndex - since;
     const isDue = entries >= everyEntries && appliedIndex > this.#base.applied;
     // Without a snapshot, a member may wait for its first change of members: only that tells it the configuration for certain.
     const isUnknown =
       raft.configurationIndex > appliedIndex || raft.configuration.members.length === 0;
     const waits = raft.snapshot === null && isUnknown;
-    if (!isDue || waits || member.diskFaults !== 'none' || member.store!.awaited > 0) return;
+    if (!isDue || waits || member.store!.isWritingSnapshot) return;
     throw new Violation(
       'S22',
       `${member.name} has applied ${entries} entries since its snapshot and takes none, although one is due after ${everyEntries}`,

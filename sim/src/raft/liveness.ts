@@ -379,7 +379,7 @@ class LivenessPhase {
 
   /** A leader may hand over to members that are preferred to it, one after the other, and must if a late request of an operator removes it. */
   *#keptFor(bound: Micros): Phase<boolean> {
-    let former = -1;
+    let former = -Infinity;
     while (yield* this.#runUntil(() => this.#leader() !== null, bound)) {
       const raft = this.#leader()!.raft!;
       const { currentTerm: term, configuration } = raft;
@@ -390,7 +390,7 @@ class LivenessPhase {
       if (!(yield* this.#runUntil(lost, TENURE * this.#timeout))) return true;
       if (isEarly && this.#world.now <= this.#lateUntil + this.#timeout) continue;
       const isVoter = votersEver(raft.configuration).includes(raft.id);
-      former = isVoter ? priority : -1;
+      former = isVoter ? priority : -Infinity;
     }
     return false;
   }

@@ -40,7 +40,9 @@ import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
 import { Chores } from './chores.ts';
+import { DiskFaults } from './disk-faults.ts';
 import { tryGreeting } from './greeting.ts';
+import { Limits } from './limits.ts';
 import { throughOldWire, type Versions } from './versions.ts';
 import type { WatchedRows } from './watched-rows.ts';
 import type { WatchedStore } from './watched-store.ts';
@@ -83,8 +85,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   gone = false;
   /** Runs under an old id with an empty disk. */
   hasAmnesia = false;
-  /** Faults of this disk since it was formatted. Only these excuse a member that stops itself or reports a damaged disk. */
-  diskFaults: 'none' | 'hindered' | 'damaged' = 'none';
+  readonly faultsOfDisk = new DiskFaults();
   metDamage = false;
   /** The disk was set back to an older state, and the member had acknowledged entries up to here. */
   forgotten = 0;
@@ -106,6 +107,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   #bootedAt = 0;
   readonly #requests = new Map<number, Submission | Order>();
   #chores: Chores | null = null;
+  #limits: Limits | null = null;
   readonly #reception = new Reception(this, (submitted) =>
     this.#world.network.sendReply(this.id, submitted.submission.client, submitted),
   );
@@ -117,6 +119,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.settings = world.plan.raft;
   }
 
+  get diskFaults(): MemberView['diskFaults'] {
+    return this.faultsOfDisk.current;
+  }
   get rowStep(): RowStep | null {
     return this.disk?.rowStep ?? null;
   }
@@ -148,6 +153,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.replica = replica;
     this.machine = machine;
     this.#chores = new Chores(this, this.#world.plan);
+    this.#limits = new Limits(this, this.#world.plan);
     this.busyUntil = this.#world.now;
     for (const observer of this.#world.observers.boot) observer.onBoot(this, recovered);
     this.rearm();
@@ -197,6 +203,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     } else if (kind === EventKind.Persisted) {
       this.store!.persisted(ordinal);
       replica.persisted(at, ordinal);
+      this.faultsOfDisk.written('log');
     } else {
       this.#takeRare(replica, at, kind, ordinal, item);
     }
@@ -220,10 +227,11 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   #takeRare(replica: Replica, at: number, kind: number, ordinal: number, item: unknown): void {
     switch (kind) {
       case EventKind.PersistFailed:
+        this.faultsOfDisk.failed(item as string, 'log');
         replica.persistFailed(at, ordinal, item as string);
         return;
       case EventKind.SnapshotWritten:
-        this.store!.written();
+        this.store!.written(item as string);
         replica.snapshotWritten(at, item as string, ordinal);
         return;
       case EventKind.SnapshotSealed:
@@ -237,6 +245,9 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       }
       case EventKind.SnapshotFailed: {
         const { id, code } = item as { id: string; code: string };
+        this.faultsOfDisk.failed(code);
+        this.store!.failed(id);
+        this.#chores!.snapshotFailed(replica);
         replica.snapshotFailed(at, id, code);
         return;
       }
@@ -245,19 +256,25 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
         return;
       case EventKind.RowsRead: {
         const { rows, isLast } = item as { rows: readonly Row[]; isLast: boolean };
+        this.rows!.answered(ordinal);
         replica.rowsRead(at, ordinal, rows, isLast);
         return;
       }
       case EventKind.RowsWritten:
+        this.rows!.answered(ordinal);
         replica.rowsWritten(at, ordinal);
+        this.faultsOfDisk.written('rows');
         return;
       case EventKind.RowsFailed:
+        this.rows!.answered(ordinal);
+        this.faultsOfDisk.failed(item as string, 'rows');
         replica.rowsFailed(at, ordinal, item as string);
         return;
       case EventKind.BootstrapWritten:
         replica.bootstrapWritten(at);
         return;
       case EventKind.BootstrapFailed:
+        this.faultsOfDisk.failed(item as string);
         replica.bootstrapFailed(at, item as string);
         return;
       case EventKind.ClientRequest:
@@ -290,6 +307,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     if ('client' in asked && this.#reception.takes(asked)) return null;
     const requestId = this.#world.nextRequestId();
     this.#requests.set(requestId, asked);
+    this.#limits!.asked(requestId, asked.request, this.#requests.size);
     if (!('client' in asked)) {
       if (asked.request.type === 'Capture') this.rows?.wanted('backup');
       for (const observer of this.#world.observers.order) observer.onOrder(this, asked.request);
@@ -319,6 +337,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     if (asked === undefined) {
       throw new Violation('S22', `${this.name} answers request ${requestId}, which is not open`);
     }
+    this.#limits!.answered(requestId, reply, this.#requests.size);
     this.#world.hosting += 1;
     this.#requests.delete(requestId);
     if ('client' in asked) {

@@ -170,6 +170,9 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
   ask(id: MemberId, request: ClientRequest): void {
     this.#operators.ask(this.#world.member(id), request);
   }
+  askMalformed(id: MemberId, request: ClientRequest): void {
+    this.#operators.askMalformed(this.#world.member(id), request);
+  }
   backUp(id: MemberId, pause: Micros): void {
     this.#operators.backUp(this.#world.member(id), pause);
   }

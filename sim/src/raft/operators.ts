@@ -5,6 +5,7 @@
 
 import type { MemberChange, MemberId, RefusalCode } from 'seedraft/core';
 import type { Capture, ClientReply, ClientRequest } from 'seedraft/replica';
+import { judgeCareless } from '../clients/careless.ts';
 import { passedRequest } from '../clients/passage.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { keepsQuorum, memberOf, replaceMember } from '../faults/operator.ts';
@@ -62,6 +63,10 @@ export class Operators {
   /** Sends a request to one member, once. */
   ask(member: SimMember, request: ClientRequest): void {
     this.#order(member, request, (reply) => this.#count(request, reply));
+  }
+
+  askMalformed(member: SimMember, request: ClientRequest): void {
+    this.#enter(member, { request, answer: (reply) => judgeCareless({ request }, reply) });
   }
 
   /** Copies the state of this member. */
@@ -157,7 +162,10 @@ export class Operators {
     if (member.replica === null) return;
     const isOnWire = this.#world.plan.bytes && ON_WIRE.has(request.type);
     const heard = isOnWire ? passedRequest(request as ClientRequest) : request;
-    const order = { request: heard, answer };
+    this.#enter(member, { request: heard, answer });
+  }
+
+  #enter(member: SimMember, order: Order): void {
     this.#world.defer(0, EventKind.Later, member.id, () => {
       if (member.replica !== null) member.input(EventKind.Operator, 0, 0, order);
     });

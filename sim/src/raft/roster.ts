@@ -14,7 +14,7 @@ import {
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';
 import { type CrashFate, type DiskFault, Violation } from '../plan/observer.ts';
-import { hasVersions, settingsAt } from '../plan/settings.ts';
+import { hasVersions, memberLimits, settingsAt } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock, type Micros } from '../time/clock.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
@@ -31,9 +31,6 @@ function recalling(recovered: RecoveredMember, promised: number): RecoveredMembe
 
 /** The log and term of a disk to which nothing was ever written. */
 const BLANK = { log: null, term: 0 };
-/** Far above the state of any simulated workload: the tests of the node cover this limit. */
-const MAX_STATE_BYTES = 256 * 1024 * 1024;
-const MAX_OPEN_REQUESTS = 10_000;
 /** So small that batches, full caches and waiting entries are frequent. */
 const ROWS = {
   ...{ batchBytes: 3072, batchAfter: 200, mostBytes: 8192, cacheBytes: 4096 },
@@ -50,6 +47,8 @@ const DAMAGING: ReadonlySet<DiskFault['kind']> = new Set([
   'stale-read',
   'short-read',
   'read-error',
+  'old-store',
+  'lost-store',
 ]);
 
 /** The roster's interface to its world. */
@@ -141,7 +140,6 @@ export class Roster {
   /** Gives a member a new disk. */
   format(member: SimMember, bootstrap: RecoveredMember): void {
     member.incarnation = bootstrap.incarnation;
-    member.diskFaults = 'none';
     member.forgotten = 0;
     member.disk = this.#disk({
       host: member,
@@ -170,8 +168,8 @@ export class Roster {
     if (!member.disk.inject(fault)) return false;
     if (damaging) {
       atlas.impair(member.id);
-      member.diskFaults = 'damaged';
-    } else if (member.diskFaults === 'none') member.diskFaults = 'hindered';
+      member.faultsOfDisk.damaged();
+    }
     for (const observer of observers.diskFault) observer.onDiskFault(member, fault);
     return true;
   }
@@ -180,7 +178,6 @@ export class Roster {
   setBack(member: SimMember, copy: () => void, until: Index): void {
     copy();
     this.#world.atlas.impair(member.id);
-    member.diskFaults = 'damaged';
     member.forgotten = until;
     for (const observer of this.#world.observers.diskFault) {
       observer.onDiskFault(member, { kind: 'old-copy', until });
@@ -205,6 +202,8 @@ export class Roster {
       this.#world.note('recovery:repairable');
       this.#world.tell('recovery', `${member.name} must repair its log: ${recovery.sentence}`);
     }
+    member.faultsOfDisk.recovered();
+    if (member.disk.willFailRead) member.faultsOfDisk.damaged();
     const machine = this.createMachine();
     const rows = member.disk.openRows?.();
     const isUsed = !!rows && this.#isOnDisk(member);
@@ -228,8 +227,7 @@ export class Roster {
       store: member.store,
       ...(member.rows && { rows: { store: member.rows, isUsed, ...ROWS } }),
       tracer: member,
-      maxStateBytes: MAX_STATE_BYTES,
-      maxOpenRequests: MAX_OPEN_REQUESTS,
+      ...memberLimits(this.#world.plan),
       highestLevel: member.level,
       raiseLevelAfter: this.#versions === null ? Infinity : raft.electionTimeoutMax,
     });
@@ -260,8 +258,9 @@ export class Roster {
    */
   excuses(member: SimMember, thrown: unknown): thrown is MemberStopped {
     if (!(thrown instanceof MemberStopped)) return false;
-    if (this.#versions?.isOutdated(member, thrown)) member.isUpgraded = true;
-    return member.isUpgraded || member.diskFaults !== 'none';
+    if (!this.#versions?.isOutdated(member, thrown)) return member.faultsOfDisk.excusesStop;
+    member.isUpgraded = true;
+    return true;
   }
 
   /** A member stopped by itself, perhaps before it was running. Its machine continues to run, so no written data is lost. */

@@ -11,6 +11,8 @@ const MOST_UNSWEPT = 2;
 export class WatchedRows implements RowStore {
   readonly #rows: RowStore;
   readonly #name: string;
+  /** False: the state leaves the rows. */
+  readonly isUsed: boolean;
   /** Whether a follower or a backup has needed the whole state. */
   #isWanted: boolean;
   /** The view of a backup cannot be told from that of a snapshot. */
@@ -24,12 +26,22 @@ export class WatchedRows implements RowStore {
   /** Batches with dropped prefixes before the first of their rows were read. */
   readonly #unswept = new Set<RowBatch>();
   #isSweeping = false;
+  /** Tokens of the reads and writes whose end the member has not heard of. */
+  readonly #awaited = new Set<number>();
 
-  /** `isUsed`: false if the state leaves the rows. */
   constructor(rows: RowStore, name: string, isUsed: boolean) {
     this.#rows = rows;
     this.#name = name;
+    this.isUsed = isUsed;
     this.#isWanted = !isUsed;
+  }
+
+  get isBusy(): boolean {
+    return this.#awaited.size > 0;
+  }
+
+  answered(token: number): void {
+    this.#awaited.delete(token);
   }
 
   wanted(by: 'follower' | 'backup'): void {
@@ -71,11 +83,13 @@ export class WatchedRows implements RowStore {
     } else if (!this.#isSweeping && this.#unswept.add(batch).size > MOST_UNSWEPT) {
       throw this.#violation('S22', `does not delete the dropped rows ${JSON.stringify(prefix)}`);
     }
+    this.#awaited.add(token);
     this.#rows.write(token, batch);
   }
 
   read(...asked: Parameters<RowStore['read']>): void {
-    const [, , , , , withContents] = asked;
+    const [token, , , , , withContents] = asked;
+    this.#awaited.add(token);
     // Only rows that are to be deleted are read without their contents.
     this.#isSweeping ||= withContents === false;
     this.#rows.read(...asked);
@@ -83,6 +97,7 @@ export class WatchedRows implements RowStore {
 
   clear(token: number): void {
     this.#unswept.clear();
+    this.#awaited.add(token);
     this.#rows.clear(token);
   }
 

@@ -38,8 +38,8 @@ export class WatchedStore implements Store {
   #base = '';
   #replacedAt = -Infinity;
   #lastDurable = 0;
-  /** Writes and seals of snapshots whose success the member has not heard of. */
-  awaited = 0;
+  /** By snapshot: its writes and seals whose end the member has not heard of. */
+  readonly #awaited = new Map<string, number>();
   /** The disk may have deleted the entries before this one. */
   #storedFrom: Index = 0;
   /** The same for each snapshot that is being sealed. */
@@ -61,12 +61,26 @@ export class WatchedStore implements Store {
     this.#lastDurable = seq;
   }
 
-  written(): void {
-    this.awaited -= 1;
+  get isWritingSnapshot(): boolean {
+    return this.#awaited.size > 0;
+  }
+
+  written(id: string): void {
+    this.#await(id, -1);
+  }
+
+  failed(id: string): void {
+    this.#awaited.delete(id);
+  }
+
+  #await(id: string, more: number): void {
+    const count = (this.#awaited.get(id) ?? 0) + more;
+    if (count > 0) this.#awaited.set(id, count);
+    else this.#awaited.delete(id);
   }
 
   sealed(id: string): void {
-    this.awaited -= 1;
+    this.#await(id, -1);
     this.#storedFrom = Math.max(this.#storedFrom, this.#sealing.get(id) ?? 0);
     this.#sealing.delete(id);
   }
@@ -91,13 +105,13 @@ export class WatchedStore implements Store {
   }
 
   writeSnapshot(id: string, offset: number, bytes: Uint8Array): void {
-    this.awaited += 1;
+    this.#await(id, 1);
     this.#used.set(id, this.#user.clock());
     this.#store.writeSnapshot(id, offset, bytes);
   }
 
   sealSnapshot(metadata: SnapshotMetadata, compactTo: Index, storedFrom?: Index): void {
-    this.awaited += 1;
+    this.#await(metadata.id, 1);
     this.#replace(metadata.id);
     this.#user.rows?.sealed(metadata.id);
     if (storedFrom !== undefined && storedFrom < this.#storedFrom) {

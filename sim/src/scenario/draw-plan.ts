@@ -27,6 +27,7 @@ import {
   drawClusterDuration,
   drawDisk,
   drawDuration,
+  drawMemberLimits,
   drawMembership,
   drawMixed,
   drawNetwork,
@@ -110,6 +111,10 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
   const members = planMembers(scenario, draw, switches, raft);
   const duration =
     scenario.workload.for ?? (leaves('clients') ? drawClusterDuration(draw) : DEFAULTS.duration);
+  const memberLimits = {
+    ...(leaves('cluster') && drawMemberLimits(draw, workload)),
+    ...given(scenario.cluster.limits ?? {}),
+  };
   const honest = draw.chance('honest clocks', 500_000);
   // Faults of the scenario are always kept, whatever they do to clocks.
   const faults = planFaults(scenario, begun, duration).filter(
@@ -125,6 +130,7 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
       ...(leaves('raft') ? drawSnapshot(draw, switches) : CALM_SNAPSHOT),
       ...given(scenario.cluster.snapshot ?? {}),
     },
+    ...(Object.keys(memberLimits).length > 0 && { memberLimits }),
     turn,
     ...(state !== 'memory' && { state }),
     ...(unbound && { unbound }),

@@ -135,6 +135,7 @@ export function drawRaft(draw: Draw, switches: Switches, pace: Pace): RaftConfig
     snapshotChunkBytes: tiny('tiny-entries', 'snapshot chunk', [32, 256, 4_096], 65_536),
     autoPromote: draw.chance('auto-promote', switches.has('demote') ? 400_000 : 200_000),
     forwardProposals: draw.chance('forward', 300_000),
+    maxForwardHops: draw.pick('forward hops', [0, 1, 1, 1, 2, 2, 2, 2]),
   };
 }
 
@@ -161,7 +162,12 @@ function drawTimeouts(draw: Draw, tight: boolean, trip: number) {
     heartbeatInterval,
     electionTimeoutMin,
     electionTimeoutMax,
-    transferTimeout: electionTimeoutMax * 2,
+    transferTimeout: draw.pick('transfer timeout', [
+      heartbeatInterval,
+      electionTimeoutMax,
+      electionTimeoutMax * 2,
+      electionTimeoutMax * 2,
+    ]),
   };
 }
 
@@ -188,11 +194,32 @@ export function drawSnapshot(draw: Draw, switches: Switches): Plan['snapshot'] {
   const stored = draw.chance('stored log', isOn(switches, 'tiny-entries') ? 600_000 : 250_000)
     ? { storedBytes: draw.pick('stored bytes', [1_000, 20_000, 1_000_000]) }
     : {};
+  const sizes = draw.chance('snapshots by bytes', 200_000) && {
+    everyBytes: draw.pick('every bytes', [500, 4_000]),
+    mostBytes: draw.pick('most bytes', [4_000, 20_000]),
+    keepBytes: draw.pick('keep bytes', [0, 300, 5_000]),
+  };
   if (!isOn(switches, 'tiny-snapshot-threshold')) {
-    return { ...CALM_SNAPSHOT, ...stored, everyEntries: draw.pick('every', [200, 500, 1_000]) };
+    return {
+      ...CALM_SNAPSHOT,
+      ...stored,
+      ...sizes,
+      everyEntries: draw.pick('every', [200, 500, 1_000]),
+    };
   }
   const everyEntries = draw.pick('every tiny', [1, 2, 5, 10, 20, 50]);
-  return { ...CALM_SNAPSHOT, ...stored, everyEntries, keep: draw.pick('keep', [0, 0, 1, 5, 20]) };
+  const keep = draw.pick('keep', [0, 0, 1, 5, 20]);
+  return { ...CALM_SNAPSHOT, ...stored, ...sizes, everyEntries, keep };
+}
+
+/** Only clients of the key-value store know how to go on with a full state. */
+export function drawMemberLimits(draw: Draw, { kind }: WorkloadPlan): Plan['memberLimits'] {
+  const isStateSmall = kind === 'kv' && draw.chance('small state', 100_000);
+  const areRequestsFew = kind !== 'own' && draw.chance('few requests', 120_000);
+  return {
+    ...(isStateSmall && { maxStateBytes: draw.pick('state bytes', [300, 1_000, 3_000]) }),
+    ...(areRequestsFew && { maxOpenRequests: draw.pick('open requests', [2, 4, 8]) }),
+  };
 }
 
 export function drawWorkload(
@@ -240,7 +267,10 @@ export function drawWorkload(
     strangers: draw.pick('strangers', [0, 0, 50_000]),
     newcomers: draw.pick('newcomers', [0, 0, 300_000]),
     // A follower that forwards nothing only serves their reads.
-    sticky: draw.pick('sticky', raft.forwardProposals ? [0, 400_000, 800_000] : [0, 0, 300_000]),
+    sticky: draw.pick(
+      'sticky',
+      raft.forwardProposals ? [0, 400_000, 800_000] : [0, 300_000, 500_000],
+    ),
     watchers: draw.pick('watchers', [0, 0, 200_000, 600_000]),
     sessionTimeout: draw.pick('session timeout', [3_000_000, 10_000_000, 60_000_000]),
   };

@@ -68,7 +68,16 @@ const clusterSchema = z.strictObject({
       everyEntries: z.int().min(1).optional(),
       everyBytes: z.int().min(1).optional(),
       keep: z.int().min(0).optional(),
+      mostBytes: z.int().min(1).optional(),
+      keepBytes: z.int().min(0).optional(),
       storedBytes: z.int().min(0).optional(),
+    })
+    .optional(),
+  /** What each member accepts from clients. */
+  limits: z
+    .strictObject({
+      maxStateBytes: z.int().min(1).optional(),
+      maxOpenRequests: z.int().min(1).optional(),
     })
     .optional(),
   /** Members work in turns, like the production node: inputs that arrive within up to this long are handled together. */

@@ -69,4 +69,25 @@ export const clients: readonly Mutant[] = [
     scenarios: [],
     source: 'a check for presence in place of one for the range',
   },
+  {
+    id: 'OPEN-LEAK',
+    title: 'a request that is refused as one too many stays counted',
+    file: 'packages/replica/src/clients.ts',
+    find: '    this.#open -= 1;',
+    replace: "    if (reply.type !== 'Refused' || reply.code !== 'OVERLOADED') this.#open -= 1;",
+    expectedRule: 'S27',
+    scenarios: [],
+    source: 'docs/wire-protocol.md: OVERLOADED passes',
+  },
+  {
+    id: 'FORWARD-OLDEST',
+    title: 'a follower gives the answer to a forwarded command to the oldest that waits',
+    file: 'packages/core/src/proposal.ts',
+    find: '  const at = raft.forwardedProposals.findIndex((forwarded) => forwarded.request === rpc.id);',
+    replace:
+      '  const at = raft.forwardedProposals.findIndex((forwarded) => forwarded.request <= rpc.id);',
+    expectedRule: 'S21',
+    scenarios: ['reads/sticky-clients'],
+    source: 'dissertation, section 6.2: a follower may forward requests to the leader',
+  },
 ];

@@ -151,4 +151,15 @@ export const membership: readonly Mutant[] = [
     scenarios: ['membership/mistaken-requests'],
     source: 'an id belongs to one data directory permanently',
   },
+  {
+    id: 'UPDATE-PRIORITY',
+    title: 'an update of a member keeps its old priority',
+    file: 'packages/core/src/configuration.ts',
+    find: '      members[at] = changedMember(change.member, { role: known.role, demoted: known.demoted });',
+    replace:
+      '      members[at] = changedMember({ ...change.member, priority: known.priority }, { role: known.role, demoted: known.demoted });',
+    expectedRule: 'S23',
+    scenarios: [],
+    source: 'docs/api.md: an update changes addresses, name and priority',
+  },
 ];

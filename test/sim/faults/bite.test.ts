@@ -56,8 +56,9 @@ function planOf(name: string, seed: string): Plan {
   const bytes = found.group === 'disk';
   const before = PREPARED[name];
   const prepared = { id: 0, at: 1_200_000, duration: 0, fault: '', parameters: {}, ...before };
-  const state = name === 'state-rot' && { state: 'disk' as const };
-  return { ...plan, ...state, bytes, faults: before === undefined ? [strike] : [strike, prepared] };
+  const state = /^(state-rot|old-store)/.test(name) && { state: 'disk' as const };
+  const faults = before === undefined ? [strike] : [strike, prepared];
+  return { ...plan, ...state, bytes, faults, beyondDriftBound: found.group === 'clock' };
 }
 
 describe('every fault class bites', () => {
@@ -76,6 +77,35 @@ describe('every fault class bites', () => {
         `${name} was never counted; seen: ${JSON.stringify(result.faults)}`,
       ).toBeLessThan(4);
     }
+  });
+});
+
+describe('each store can be old or missing by itself', () => {
+  test.each([
+    ['old-store', 'log', 'repairable'],
+    ['old-store', 'witness', 'intact'],
+    ['old-store', 'state', 'repairable'],
+    ['old-store', 'rows', 'repairable'],
+    ['old-store', 'contents', 'repairable'],
+    ['lost-store', 'log', 'damaged'],
+    ['lost-store', 'witness', 'damaged'],
+    ['lost-store', 'snapshot', 'repairable'],
+    ['lost-store', 'state', 'repairable'],
+    ['lost-store', 'rows', 'repairable'],
+    ['lost-store', 'contents', 'repairable'],
+  ])('%s: with its %s, the disk is %s', (fault, store, outcome) => {
+    const state = store === 'snapshot' ? 'memory' : 'disk';
+    const scenario = defineScenario({
+      name: 'stores',
+      cluster: { voters: 3, state, snapshot: { everyEntries: 5, keep: 0 } },
+      workload: { clients: 2, rate: 30, mix: { put: 1 }, valueBytes: 40, for: '2s' },
+      faults: [{ at: '900ms', [fault]: 'follower', store, restart: '50ms' }],
+      liveness: false,
+    });
+    const { verdict, faults, notes } = run(scenarioToPlan(scenario, '1'));
+    const found = ['repairable', 'damaged'].find((one) => notes[`recovery:${one}`]) ?? 'intact';
+    const count = faults[fault] ?? faults[`${fault}:${store}`];
+    expect([verdict, count, found]).toEqual(['pass', 1, outcome]);
   });
 });
 

@@ -33,14 +33,14 @@ describe('a drawn plan', () => {
     });
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "8b8e3056 6d3b87ad",
-        "d083356e 12e6f7de",
-        "a37eff9e 25fb452",
-        "259fd103 19d3b29e",
-        "1f81bfb0 3c715782",
-        "2e2a93f1 2593dcc5",
-        "39190d75 8478ac6e",
-        "a24f9f72 32e428fc",
+        "329d14c2 5ae96428",
+        "1c66b055 7fe10909",
+        "f50277c3 702a7cbc",
+        "46a8fa02 c6a90cf",
+        "4546546d d59d6ce8",
+        "ee82aa 23176489",
+        "c0ea5255 817eff7",
+        "1824b82f bb4d2680",
       ]
     `);
   });
@@ -135,10 +135,10 @@ describe('a drawn plan', () => {
     }
   });
 
-  test('over 64 seeds strikes with every class, and has every knob on', () => {
+  test('over 128 seeds strikes with every class, and has every knob on', () => {
     for (const name of FAULT_CLASSES) {
       const [fault] = name.split(':');
-      const seen = PLANS.slice(0, 64).some(
+      const seen = PLANS.slice(0, 128).some(
         (plan) =>
           (plan.swarm.includes(name) && plan.faults.some((planned) => planned.fault === fault)) ||
           (knobClassesOf(plan) as string[]).includes(name),

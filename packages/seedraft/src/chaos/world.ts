@@ -200,6 +200,7 @@ export class ChaosWorld implements RaftFaultWorld {
   disk = (): never => onlySimulated('damage to disks');
   setBack = (): never => onlySimulated('old-copy');
   campaign = (): never => onlySimulated('campaign');
+  askMalformed = (): never => onlySimulated('mistaken-request');
   hears = (): never => onlySimulated('peer-down');
   spawn = (): never => onlySimulated('a member that joins without asking');
   changeMembership = (): never => onlySimulated('a change that is not the operator’s');

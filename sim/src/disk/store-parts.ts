@@ -1,0 +1,80 @@
+/** The stores of a disk of bytes, each by itself: copied, set back or deleted between two boots. */
+import { parseKey, scanLevelDirectory, WITNESS_FILE } from 'seedraft/store';
+import type { StorePart } from '../plan/observer.ts';
+import type { DiskHost } from './disk.ts';
+import type { SimulatedFiles } from './files.ts';
+import { SimulatedLevel } from './leveldb.ts';
+import type { SimulatedRows } from './rows.ts';
+
+const isWitness = (name: string): boolean => name === WITNESS_FILE;
+const isLog = (name: string): boolean => name !== WITNESS_FILE;
+
+export class StoreParts {
+  readonly #host: DiskHost;
+  readonly #files: SimulatedFiles;
+  readonly #rows: SimulatedRows | null;
+  readonly #writeBuffer: number;
+  readonly #copies = new Map<StorePart, () => boolean>();
+
+  constructor(
+    host: DiskHost,
+    files: SimulatedFiles,
+    rows: SimulatedRows | null,
+    writeBuffer: number,
+  ) {
+    this.#host = host;
+    this.#files = files;
+    this.#rows = rows;
+    this.#writeBuffer = writeBuffer;
+  }
+
+  /** False: this disk has no such store. */
+  copy(part: StorePart): boolean {
+    if (part === 'log' || part === 'witness') {
+      const setBack = this.#files.copy(part === 'log' ? isLog : isWitness);
+      this.#copies.set(part, () => {
+        setBack();
+        return true;
+      });
+      return true;
+    }
+    const setBack = this.#rows?.copyPart(part);
+    if (setBack) this.#copies.set(part, setBack);
+    return !!setBack;
+  }
+
+  setBack(part: StorePart): boolean {
+    const isSetBack = this.#copies.get(part)?.() ?? false;
+    if (isSetBack) this.forgetCopies();
+    return isSetBack;
+  }
+
+  /** After a disk went back in time, other copies may show a future that it no longer has. */
+  forgetCopies(): void {
+    this.#copies.clear();
+  }
+
+  /** False: this disk has no such store. */
+  lose(part: StorePart): boolean {
+    if (part === 'log') return this.#files.removeAll(isLog);
+    if (part === 'witness') return this.#files.removeAll(isWitness);
+    if (part === 'snapshot') return this.#loseSnapshots();
+    if (part !== 'log-file') return this.#rows?.lose(part) ?? false;
+
+    const names = this.#files.list().filter(isLog);
+    const lost = names[this.#host.draw('disk/file') % names.length];
+    return this.#files.removeAll((name) => name === lost);
+  }
+
+  /** The bytes of snapshots are records in the database of the log. */
+  #loseSnapshots(): boolean {
+    const { records, defects } = scanLevelDirectory(this.#files);
+    const kept = records.filter(({ key }) => parseKey(key)?.kind !== 'chunk');
+    if (defects.length > 0 || kept.length === records.length) return false;
+    const puts = kept.map(({ key, value }) => ({ key, value }));
+    this.#files.removeAll(isLog);
+    SimulatedLevel.create(this.#files, this.#writeBuffer, puts);
+    this.#files.syncNames();
+    return true;
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * One of a member's stores is old or missing, and the others are as they were: after a partial
+ * restore, or a hasty clean-up. Must stay recoverable: the atlas permits it only while the other
+ * voters hold a quorum of intact copies.
+ */
+import { z } from 'zod';
+import type { FaultWorld, RaftFaultWorld } from '../engine/fault.ts';
+import { type MemberView, STORE_PARTS } from '../plan/observer.ts';
+import type { Micros } from '../time/clock.ts';
+import { duration } from '../time/units.ts';
+import { isRunning, restartIfDown } from './crash.ts';
+import { memberFault } from './define.ts';
+
+/** Snapshots and the files of LevelDB are never changed in place, so they have no older version. */
+const AGING = ['log', 'witness', 'state', 'rows', 'contents'] as const;
+/** Longest wait until the member runs, and its disk may be damaged. */
+const PATIENCE: Micros = 5_000_000;
+const TARGETS = ['leader', 'follower', 'random'];
+
+export const oldStore = memberFault({
+  name: 'old-store',
+  group: 'disk',
+  summary: "one of a member's stores is set back to an older copy",
+  targets: TARGETS,
+  parameters: {
+    store: z.enum(AGING).default('log'),
+    /** Of the copy. */
+    age: duration().default(500_000),
+    restart: duration().default(500_000),
+    /** The member is asked for a snapshot in between, so that the other stores move on. */
+    snapshot: z.boolean().default(false),
+    /** Each further copy is made as the member has restarted. */
+    times: z.int().min(1).max(100).default(1),
+  },
+  variants: AGING,
+  draw: (draw, variant = draw.pick('variant', AGING)) => ({
+    store: variant as (typeof AGING)[number],
+    age: draw.between('age', 100_000, 1_000_000),
+    restart: draw.between('restart', 10_000, 300_000),
+    snapshot: draw.chance('snapshot', 750_000),
+    times: draw.between('times', 2, 5),
+  }),
+  hit(world: RaftFaultWorld, member, { store, age, restart, snapshot, times }) {
+    const whenPossible = (action: () => void): void => {
+      if (canStrike(world, member)) action();
+      else world.when(() => canStrike(world, member), PATIENCE, action);
+    };
+    const copy = (left: number): void => {
+      if (!world.disk(member.id, { kind: 'copy-store', store })) return;
+      if (snapshot)
+        world.after(Math.floor(age / 2), () => world.ask(member.id, { type: 'Snapshot' }));
+      world.after(age, () => whenPossible(() => setBack(left - 1)));
+    };
+    const setBack = (left: number): void => {
+      interrupt(world, member, restart);
+      if (left > 0) whenPossible(() => copy(left));
+      if (!world.disk(member.id, { kind: 'old-store', store })) return;
+      const sentence = `${member.name} restarts with its ${store} as it was before`;
+      world.report('old-store', sentence, [`old-store:${store}`]);
+    };
+
+    whenPossible(() => copy(times));
+    return {
+      sentence: `the ${store} of ${member.name} will be set back by ${age / 1000} ms`,
+      classes: [],
+    };
+  },
+});
+
+export const lostStore = memberFault({
+  name: 'lost-store',
+  group: 'disk',
+  summary: "one of a member's stores is deleted",
+  targets: TARGETS,
+  parameters: {
+    /** Default: one that the member has. */
+    store: z.enum(STORE_PARTS).optional(),
+    restart: duration().default(500_000),
+  },
+  draw: (draw) => ({ restart: draw.between('restart', 10_000, 1_000_000) }),
+  hit(world, member, { store: named, restart }, draw) {
+    if (!canStrike(world, member)) return null;
+    interrupt(world, member, restart);
+    const store = (named === undefined ? draw.shuffle('store', STORE_PARTS) : [named]).find(
+      (part) => world.disk(member.id, { kind: 'lost-store', store: part }),
+    );
+    const sentence = `${member.name} restarts after ${restart / 1000} ms`;
+    if (store === undefined) return { sentence, classes: [] };
+    return { sentence: `${sentence}, without its ${store}` };
+  },
+});
+
+function canStrike(world: FaultWorld, member: MemberView): boolean {
+  return isRunning(member) && world.permits(member.id);
+}
+
+/** Stops the member for a while, so that its disk can be changed. */
+function interrupt(world: FaultWorld, member: MemberView, restart: Micros): void {
+  world.crash(member.id, 'kept');
+  world.after(restart, () => restartIfDown(world, member));
+}
