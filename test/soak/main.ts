@@ -21,6 +21,7 @@ const join = path.join(HOUSE, 'test/dist/soak/join.js');
 const endurance = path.join(HOUSE, 'test/dist/soak/endurance.js');
 const protocols = path.join(HOUSE, 'test/dist/soak/protocols.js');
 const libraries = path.join(HOUSE, 'test/dist/soak/libraries.js');
+const coverage = path.join(HOUSE, 'test/dist/soak/coverage.js');
 const mutants = path.join(HOUSE, 'test/dist/mutants/main.js');
 
 const exampleProof = (name: string) => {
@@ -34,6 +35,7 @@ const proofs: readonly (readonly [name: string, title: string, ...args: string[]
   ['scenarios', 'every shipped scenario, 20 seeds each', command, 'fuzz', '--seeds', '20'],
   ...['counter', 'job-queue', 'two-phase-commit'].map(exampleProof),
   ['members', 'three whole members', command, 'fuzz', 'members', '--seeds', '2000'],
+  ['coverage', 'the lines that swarm and members reach', coverage],
   ['libraries', 'services with the libraries of others', libraries],
   ['mutants', 'every planted bug', mutants],
   ['flips', '500 changed bytes in each database of real members', flips, '--flips', '500'],

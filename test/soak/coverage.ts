@@ -1,0 +1,85 @@
+/**
+ * `npm run soak -- coverage`: the lines of client, node, api and kv that `seedraft fuzz swarm` and
+ * `seedraft fuzz members` reach together, and what they never reach.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { parseArgs } from 'node:util';
+import { HOUSE } from '../mutants/house.ts';
+import { coverageOf, PACKAGES, type Reached, reachedIn } from './coverage/reached.ts';
+
+const COMMAND = 'packages/seedraft/bin/seedraft.js';
+const PRELOAD = new URL('./coverage/preload.js', import.meta.url).href;
+
+const { values } = parseArgs({
+  options: {
+    checkout: { type: 'string', default: HOUSE },
+    swarm: { type: 'string', default: '60' },
+    members: { type: 'string', default: '4' },
+    workers: { type: 'string', default: '1' },
+    json: { type: 'boolean', default: false },
+  },
+});
+const checkout = path.resolve(values.checkout);
+
+/** False: the campaign has failed, and has said why. */
+function fuzz(name: 'swarm' | 'members', folder: string): boolean {
+  const flags = ['--seeds', values[name], '--workers', values.workers, '--no-config'];
+  const args = [COMMAND, 'fuzz', name, ...flags, '--out', path.join(folder, 'runs')];
+  const { status } = spawnSync(process.execPath, ['--import', PRELOAD, ...args], {
+    cwd: checkout,
+    env: { ...process.env, NODE_V8_COVERAGE: folder },
+    stdio: ['ignore', 2, 2],
+  });
+  return status === 0;
+}
+
+function packageCoverage(name: string, reached: Reached) {
+  const folder = path.join(checkout, 'packages', name, 'src');
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  const files = names
+    .filter((file) => file.endsWith('.ts'))
+    .sort()
+    .map((file) => {
+      const text = readFileSync(path.join(folder, file), 'utf8');
+      return { file, ...coverageOf(text, reached.get(`${name}/src/${file}`) ?? []) };
+    });
+  const lines = files.reduce((sum, file) => sum + file.lines, 0);
+  const missed = files.reduce((sum, file) => sum + file.missedLines.length, 0);
+  return { name, lines, reached: lines - missed, files };
+}
+
+function print(packages: readonly ReturnType<typeof packageCoverage>[]): void {
+  console.log('Never reached:');
+  for (const { name, files } of packages) {
+    for (const { file, missedFunctions, calledFunctions } of files) {
+      if (missedFunctions.length === 0) continue;
+      const what = calledFunctions === 0 ? 'the whole file' : missedFunctions.join(', ');
+      console.log(`  ${name}/src/${file}: ${what}`);
+    }
+  }
+
+  console.log(`\nSeeds 1..${values.swarm} of swarm, 1..${values.members} of members:\n`);
+  console.log('| package | lines | reached | share |\n| --- | --- | --- | --- |');
+  for (const { name, lines, reached } of packages) {
+    console.log(`| ${name} | ${lines} | ${reached} | ${((100 * reached) / lines).toFixed(1)} % |`);
+  }
+}
+
+if (!existsSync(path.join(checkout, 'packages/programs/dist/source-lines.js'))) {
+  console.error(`--checkout ${checkout}: give a checkout of 0.2.0 or later, after npm run build.`);
+  process.exit(64);
+}
+
+const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-coverage-'));
+const hasPassed = fuzz('swarm', folder) && fuzz('members', folder);
+// A failed campaign has its run folders there, and says nothing about coverage.
+if (!hasPassed) process.exit(1);
+
+const reached = reachedIn(folder);
+rmSync(folder, { recursive: true });
+const packages = PACKAGES.map((name) => packageCoverage(name, reached));
+if (values.json) console.log(JSON.stringify({ packages }));
+else print(packages);
