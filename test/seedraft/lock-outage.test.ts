@@ -7,9 +7,9 @@ import { test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';
 import { BIN } from '../tools/ended.ts';
 
-async function setUp({ onTestFinished }) {
-  const cluster = await NodeCluster.start(1);
-  const { clientAddress } = await cluster.leader();
+async function setUp({ onTestFinished }, members = 1) {
+  const cluster = await NodeCluster.start(members);
+  const { id, clientAddress } = await cluster.leader();
   const client = await connect({ endpoints: [clientAddress] });
   onTestFinished(async () => {
     await client.close({ within: 0 });
@@ -23,7 +23,7 @@ async function setUp({ onTestFinished }) {
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (it) => (one.text += it));
     return one;
   };
-  return { cluster, client, seedraft };
+  return { cluster, client, seedraft, leader: id };
 }
 
 test.concurrent('a standby waits longer than the default timeout', async (context) => {
@@ -53,4 +53,12 @@ test.concurrent('watches and a candidate last through an outage', async (context
   await expect.poll(() => elected.text).toMatch(/^b:80$/m);
   for (const { child } of [keys, elected, candidate]) child.kill('SIGHUP');
   expect(await Promise.all([keys.code, elected.code, candidate.code])).toEqual([0, 0, 143]);
+});
+
+test.concurrent('a single question who is elected ends with its timeout', async (context) => {
+  const { cluster, seedraft, leader } = await setUp(context, 2);
+  await cluster.node(3 - leader).stop();
+  const asked = seedraft('elect', 'boss', '--timeout', '3s');
+  context.expect(await asked.code).toBe(69);
+  context.expect(asked.text).toMatch(/TIMEOUT/);
 });

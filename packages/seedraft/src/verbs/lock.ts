@@ -1,6 +1,7 @@
 /** `seedraft lock` and `seedraft elect`: run a command on one machine at a time, or only on the elected one. */
 import { type Client, type Lock, SeedraftError } from 'seedraft/client';
 import type { KvValue } from 'seedraft/kv';
+import { holderOf } from 'seedraft/kv/lock';
 import { EXIT, UsageError } from '../exit-codes.ts';
 import { runLocked } from '../job/run-locked.ts';
 import { listenForStopSignals } from '../job/stop-signals.ts';
@@ -168,14 +169,19 @@ function show(name: string, flags: ElectFlags): Promise<number> {
     text: `${value ?? '(nobody)'}`,
     json: { name, elected: value },
   });
-  return reach({ timeout: DEFAULT_TIMEOUT, ...flags }, (client) =>
+  const once = async (client: Client) => {
+    // `holders` would wait through an outage, past --timeout.
+    const item = await client.kv('locks').get(name);
+    const holder = item === null ? null : holderOf(item);
+    return { ...told(holder?.value ?? null), code: holder === null ? EXIT.missing : EXIT.pass };
+  };
+  const watch = (client: Client) =>
     interruptible(async (signal) => {
       for await (const holder of client.holders(name, { signal })) {
         const one = told(holder?.value ?? null);
-        if (!flags.watch) return { ...one, code: holder === null ? EXIT.missing : EXIT.pass };
         out(flags.json ? JSON.stringify(one.json) : one.text);
       }
       return { text: '', json: null };
-    }),
-  );
+    });
+  return reach({ timeout: DEFAULT_TIMEOUT, ...flags }, flags.watch ? watch : once);
 }
