@@ -142,12 +142,13 @@ test('a state beyond the heap: the start is refused, and commands print the flag
     expect(refused.output).toMatch(/does not fit into memory.*with --state disk/);
   }
 
+  const again = await start(TODAY, 'large', 'disk');
+  expect(await again.keys()).toBe(4000);
+  await again.node.stop();
+
   const force = ['debug', 'force-configuration', 'large', '--yes', '--json'];
   const forced = JSON.parse((await seedraft({ cwd: root }, ...force)).stdout);
   expect([forced.start, forced.join]).toEqual(
     Array(2).fill(expect.stringContaining('--state disk')),
   );
-  const again = await start(TODAY, 'large', 'disk');
-  expect(await again.keys()).toBe(4000);
-  await again.node.stop();
 });

@@ -146,6 +146,7 @@ test.each(VERSIONS)(
     await load.more(20);
     for (const member of members) await restart(member, CURRENT);
     for (const member of members) await restart(member, old);
+    expect(lines.filter((line) => line.includes('BAD_MESSAGE'))).toEqual([]);
     // 0.2.0 has the highest level too.
     if (version === '0.2.0') return await expectOneHistory(load, endpoints);
     await restart(members[0]!, CURRENT);

@@ -60,7 +60,7 @@ describe('peer messages', () => {
     );
   });
 
-  test('About has its limit from version 3 on', () => {
+  test('About may end with a limit', () => {
     const facts = {
       process: 'a'.repeat(32),
       version: '0.3.0',
@@ -70,8 +70,7 @@ describe('peer messages', () => {
     };
     const about = { type: 'About', from: 1, to: 2, term: 0, level: 2, ...facts } as const;
     const message = { ...about, limit: { bytes: Number.MAX_SAFE_INTEGER, heapBytes: 0 } };
-    expect(decodePeer(encodePeer(message, 3))).toEqual({ ok: true, message });
-    expect(decodePeer(encodePeer(message, 2))).toEqual({ ok: true, message: about });
+    expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message });
     const negative = { ...about, limit: { bytes: -1, heapBytes: 0 } };
     expect(decodePeer(encodePeer(negative)).ok).toBe(false);
   });

@@ -29,6 +29,8 @@ export class IncomingPeer implements SocketOwner {
   peer: Handshake | null = null;
   /** Random id of the process at the other end; '': unknown yet, or a member of version 0.1.0. */
   process = '';
+  /** Whether its version takes an About with a limit. 0.2.0 would close the connection. */
+  readsLimit = false;
   /** True once messages of this connection are accepted. */
   #isSettled = false;
   /** Called when the peer answers a request for a sign of life. */

@@ -196,8 +196,7 @@ export class PeerLink implements SocketOwner, Flushable {
     if (!this.#isOpen || socket === null) return;
     if (socket.backlog >= SOCKET_BYTES) return;
     for (const message of this.#queue.takeUrgent()) {
-      // It repeats the first message for a new limit, which older versions do not have.
-      if (message.type === 'About' && this.#version < 3) continue;
+      if (message.type === 'About' && this.#version === 1) continue;
       socket.send(this.#context.encoder.encode(message, this.#version));
       this.#silence.sent(message);
       this.#context.figures.messagesSent += 1;

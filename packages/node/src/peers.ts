@@ -117,7 +117,11 @@ export class Peers {
       ...parts,
       figures: this.figures,
       encoder: new PeerEncoder(),
-      about: (to) => this.#host.about(to),
+      about: (to) => {
+        const about = this.#host.about(to);
+        const { limit: _, ...withoutLimit } = about;
+        return this.#readsLimit(to) ? about : withoutLimit;
+      },
       opened: () => this.#tellMoved(),
       addressesOf: (id) => this.#addressesOf(id),
       down: (id) => this.#host.onDown(id),
@@ -144,7 +148,13 @@ export class Peers {
     for (const incoming of this.#incoming.values()) incoming.judgeAgain();
   }
 
+  #readsLimit(id: MemberId): boolean {
+    return this.#incoming.get(id)?.readsLimit === true;
+  }
+
   send(message: MemberMessage): void {
+    // About is repeated only for the sake of its limit.
+    if (message.type === 'About' && !this.#readsLimit(message.to)) return;
     // The message is for a temporary peer that has disconnected, and whose address is unknown.
     if (!this.#links.has(message.to) && this.#addressesOf(message.to).length === 0) {
       this.figures.messagesDropped += 1;
@@ -237,6 +247,12 @@ export class Peers {
 
   #settle(incoming: IncomingPeer, peer: Handshake, about: About | null): void {
     if (about !== null) this.#host.receive(peer.incarnation, about);
+    if (about !== null && !incoming.readsLimit && hasLimits(about.version)) {
+      incoming.readsLimit = true;
+      // A connection that opens later begins with it.
+      const link = this.#links.get(peer.id);
+      if (link?.isOpen) link.send(this.#host.about(peer.id));
+    }
     this.#strangers.delete(incoming);
     const before = this.#incoming.get(peer.id);
     if (before === incoming) return;
@@ -389,4 +405,10 @@ export class Peers {
 
 function find(configuration: Configuration, id: MemberId) {
   return configuration.members.find((member) => member.id === id);
+}
+
+/** Members announce the limits of their state from 0.3.0 on. */
+function hasLimits(version: string): boolean {
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  return major > 0 || minor >= 3;
 }

@@ -12,12 +12,9 @@ import { type Flaw, flaw } from './flaw.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
 
-/**
- * Versions of the peer protocol. Version 2 adds About, and `promise` in AppendEntriesReply; version 3
- * adds `limit` in About. Frames and the client protocol use WIRE_VERSION.
- */
+/** Versions of the peer protocol. Version 2 adds About, and `promise` in AppendEntriesReply. Frames and the client protocol use WIRE_VERSION. */
 export const OLDEST_PEER_VERSION = 1;
-export const NEWEST_PEER_VERSION = 3;
+export const NEWEST_PEER_VERSION = 2;
 
 /** How members authenticate each other. `tls`: by certificates, below this protocol. */
 export const AUTHENTICATIONS = ['open', 'secret', 'tls'] as const;

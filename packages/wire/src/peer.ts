@@ -60,7 +60,7 @@ export type PeerDecoded = { readonly ok: true; readonly message: MemberMessage }
 
 /** Encodes a message as a whole frame. An InstallSnapshot must already contain its bytes. `version`: that of the connection, from its handshakes. */
 export function encodePeer(message: MemberMessage, version = NEWEST_PEER_VERSION): Uint8Array {
-  const put = version === 1 ? putOldPeer : version === 2 ? putPeerWithoutLimit : putPeer;
+  const put = version === 1 ? putOldPeer : putPeer;
   return sealFrame(FRAME_KIND.peer, encodeBy(HEADER_BYTES, put, message));
 }
 
@@ -96,11 +96,6 @@ function putPeer(m: MemberMessage): void {
   if (m.type === 'AppendEntries') putAppend(m);
   else if (m.type === 'AppendEntriesReply') putAppendReply(m);
   else putValue(peerTuple(m));
-}
-
-function putPeerWithoutLimit(m: MemberMessage): void {
-  if (m.type === 'About') putValue(aboutTuple(m).slice(0, 10));
-  else putPeer(m);
 }
 
 function putOldPeer(m: MemberMessage): void {
