@@ -5,7 +5,7 @@ story: One store of a member is set back or deleted, again and again. The member
 cluster: { voters: 5, state: mixed, snapshot: { everyEntries: 10, keep: 2 } }
 workload: { kind: kv, clients: 4, rate: 40, keys: 5, valueBytes: 40, for: 9s }
 faults:
-  - { at: 1s, old-store: leader, store: state, age: 400ms, snapshot: true, restart: 100ms }
+  - { at: 1s, old-store: leader, store: state, age: 400ms, compact: true, restart: 100ms }
   - { at: 2s, old-store: follower, store: log, age: 400ms, restart: 100ms }
   - { at: 3s, old-store: random, store: rows, age: 700ms, restart: 100ms }
   - { at: 4s, old-store: follower, store: witness, age: 400ms, restart: 100ms }

@@ -28,7 +28,7 @@ export const oldStore = memberFault({
     age: duration().default(500_000),
     restart: duration().default(500_000),
     /** The member is asked for a snapshot in between, so that the other stores move on. */
-    snapshot: z.boolean().default(false),
+    compact: z.boolean().default(false),
     /** Each further copy is made as the member has restarted. */
     times: z.int().min(1).max(100).default(1),
   },
@@ -37,17 +37,17 @@ export const oldStore = memberFault({
     store: variant as (typeof AGING)[number],
     age: draw.between('age', 100_000, 1_000_000),
     restart: draw.between('restart', 10_000, 300_000),
-    snapshot: draw.chance('snapshot', 750_000),
+    compact: draw.chance('snapshot', 750_000),
     times: draw.between('times', 2, 5),
   }),
-  hit(world: RaftFaultWorld, member, { store, age, restart, snapshot, times }) {
+  hit(world: RaftFaultWorld, member, { store, age, restart, compact, times }) {
     const whenPossible = (action: () => void): void => {
       if (canStrike(world, member)) action();
       else world.when(() => canStrike(world, member), PATIENCE, action);
     };
     const copy = (left: number): void => {
       if (!world.disk(member.id, { kind: 'copy-store', store })) return;
-      if (snapshot)
+      if (compact)
         world.after(Math.floor(age / 2), () => world.ask(member.id, { type: 'Snapshot' }));
       world.after(age, () => whenPossible(() => setBack(left - 1)));
     };
