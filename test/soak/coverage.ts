@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { HOUSE } from '../mutants/house.ts';
-import { coverageOf, PACKAGES, type Reached, reachedIn } from './coverage/reached.ts';
+import { coverageOf, PACKAGES, type Reached, reachedIn } from './lines/reached.ts';
 
 const COMMAND = 'packages/seedraft/bin/seedraft.js';
-const PRELOAD = new URL('./coverage/preload.js', import.meta.url).href;
+const PRELOAD = new URL('./lines/preload.js', import.meta.url).href;
 
 const { values } = parseArgs({
   options: {
