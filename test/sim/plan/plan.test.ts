@@ -38,9 +38,9 @@ describe('a drawn plan', () => {
         "f50277c3 702a7cbc",
         "46a8fa02 c6a90cf",
         "4546546d d59d6ce8",
-        "ee82aa 23176489",
+        "a77eb884 64498fe3",
         "c0ea5255 817eff7",
-        "1824b82f bb4d2680",
+        "21ea3a36 255b69e8",
       ]
     `);
   });
