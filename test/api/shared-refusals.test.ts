@@ -1,6 +1,6 @@
 /**
  * Proves: a command that shares an entry gets the answer that it would get alone, in the native
- * client and in a Redis pipeline; scripts that only delete or set expiry go on at the state's limit.
+ * client and in a Redis pipeline; scripts that only delete or set expiry go on at the limit.
  */
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,4 +1,4 @@
-/** Proves: a read never waits in silence for an entry that a full disk keeps its member from applying. */
+/** Proves: a read never waits for an entry that a full disk keeps its member from applying. */
 import { expect, test } from 'vitest';
 import { TestCluster } from './cluster.ts';
 

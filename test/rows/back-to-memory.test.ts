@@ -138,7 +138,7 @@ test('a state beyond the heap: the start is refused, and commands print the flag
   ];
   for (const data of ['large', 'restored']) {
     const refused = new ServedMember(['--data', data, ...listen], root, env);
-    expect(await refused.ended).toBeGreaterThan(0);
+    expect(await refused.ended).toBe(64);
     expect(refused.output).toMatch(/does not fit into memory.*with --state disk/);
   }
 

@@ -19,7 +19,7 @@ export interface OpenedStorage {
   readonly recovered: RecoveredMember;
   /** Describes damage that the other members repair; null: none. */
   readonly warning: string | null;
-  /** Present if the state is in memory, and records of a state on disk are left: see `OpenDirectory`. */
+  /** See `OpenDirectory`. */
   readonly rowsForgotten?: Promise<void>;
   /** Completes open writes, and releases the directory. */
   close(): Promise<void>;

@@ -179,8 +179,8 @@ export interface StateMachine {
    */
   heapBytes?(): number;
   /**
-   * What `restore` adds to `heapBytes` for one chunk of a snapshot. With it, a member refuses a state
-   * that would end its process.
+   * What `restore` adds to `heapBytes` for one chunk of a snapshot. With it, a member refuses a
+   * state that would end its process.
    */
   heapBytesOfChunk?(chunk: unknown): number;
   /**

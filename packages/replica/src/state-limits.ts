@@ -1,6 +1,6 @@
 /**
  * The limits of the state. Every member holds all of it, so it may grow only while all voters have
- * room, whatever their kinds and sizes. Members announce their limits, and the leader enforces them.
+ * room, whatever their kinds and sizes. Members announce limits, which the leader enforces.
  */
 import { type ForwardProposal, isVoterIn, type MemberId } from 'seedraft/core';
 import { commandsIn } from './envelope.ts';
@@ -57,9 +57,9 @@ export class StateLimits {
   }
 
   /**
-   * A leader with its state on disk cannot know how much heap the state takes elsewhere. So a member
-   * whose heap is full announces the size at which it is. Unlike a flag, that does not hold up the
-   * write that follows a deletion.
+   * A leader with its state on disk cannot know how much heap the state takes elsewhere. So a
+   * member whose heap is full announces the size at which it is. Unlike a flag, that does not hold
+   * up the write that follows a deletion.
    */
   onStateChanged(): void {
     const announced = this.#announced;

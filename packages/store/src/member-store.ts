@@ -188,9 +188,9 @@ export class MemberStore implements Store {
   }
 
   /**
-   * For a state that is in memory from now on: deletes the records that name rows, which 0.1.0 cannot
-   * read, as soon as a snapshot covers the entries before them. Until then no entry that a snapshot
-   * covers is kept for followers.
+   * For a state that is in memory from now on: deletes the records that name rows, which 0.1.0
+   * cannot read, as soon as a snapshot covers the entries before them. Until then no entry that a
+   * snapshot covers is kept for followers.
    */
   forgetRows(done: () => void): void {
     this.#forgetting = { keys: new Set(this.#options.resumption.withoutBytes), done };

@@ -36,6 +36,7 @@ const USAGE_CODES: readonly string[] = [
   'IDENTITY_MISMATCH',
   'JOIN_UNFINISHED',
   'FORMAT_NEWER',
+  'STATE_TOO_LARGE',
   'PORT_TAKEN',
   'PORT_FORBIDDEN',
   'ADDRESS_UNKNOWN',
@@ -216,6 +217,7 @@ async function run(
     }
     const isAlone = node.status().configuration.members.length === 1;
     if (first.code === 'STATE_DAMAGED' && !isAlone) return 'damaged';
+    if (first.code === 'STATE_TOO_LARGE') return EXIT.usage;
     return first.code === 'STOPPED' ? EXIT.pass : EXIT.internal;
   } finally {
     await apis.stop();

@@ -14,9 +14,9 @@ const NAME = /^JUMP-(\d+)-(\d+)$/;
 const MAX_TARGET = 8e15;
 
 /**
- * No cluster writes an entry per microsecond. So the clock, in microseconds, is ahead of every index
- * that was given out, also by an earlier restore of the same backup. If `from` is ahead of the clock,
- * the time since `writtenAt` (ms since 1970) serves the same purpose.
+ * No cluster writes an entry per microsecond. So the clock, in microseconds, is ahead of every
+ * index that was given out, also by an earlier restore of the same backup. If `from` is ahead of
+ * the clock, the time since `writtenAt` (ms since 1970) serves the same purpose.
  */
 export function planJump(
   from: Index,
