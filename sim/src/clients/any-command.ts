@@ -102,7 +102,9 @@ class Some {
   }
 
   get ttl(): number {
-    return this.#strays ? this.of([1, 2 ** 32, 2 ** 52]) : this.#stream.between(1, 3000);
+    return this.#strays
+      ? this.of([1, 0x1_0000_0000, 0x10_0000_0000_0000])
+      : this.#stream.between(1, 3000);
   }
 
   /** An optional last operand. */

@@ -8,7 +8,8 @@ export function leasesHold(plan: Plan, from: Micros, to: Micros): boolean {
   if (!plan.beyondDriftBound) return true;
   const bound = plan.raft.clockDriftBound * 1_000_000;
   const faults = plan.faults.filter((one) => largestDrift({ members: [], faults: [one] }) > bound);
-  if (faults.length === 0 || largestDrift({ members: plan.members, faults: [] }) > bound) return false;
+  if (faults.length === 0 || largestDrift({ members: plan.members, faults: [] }) > bound)
+    return false;
 
   // No lease lasts longer than an election timeout.
   const earliest = from - longestTimeout(plan) * 1000;
