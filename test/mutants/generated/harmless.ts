@@ -9,7 +9,6 @@ export const HARMLESS: Readonly<Record<string, string>> = {
   '5c280405a3': 'Only a sentence of the status changes, which is for people.',
   bdf03eb30c: 'Members compare no digests of the core.',
   '2a69cc808e': 'Nothing is copied from a piece that ends before the part.',
-  fc4954e60c: 'A limit that is reached exactly may refuse as well.',
   '4e7736a538':
     'A member that is heard for the first time, and each change of the configuration, have the same effect.',
   fd85de0e84: 'Of successors that are equal, any will do.',
