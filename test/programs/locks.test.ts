@@ -125,6 +125,27 @@ describe('waiters', () => {
     expect(left).toBe(0);
   });
 
+  test('one that returns has its place again', async () => {
+    const order = await told(async ({ client, sleep }) => {
+      const [holder, one] = [await client(), await client()];
+      const order = [];
+      const turn = (name, ttl) =>
+        one
+          .lock('turn', { ttl, timeout: 60_000 })
+          .then((lock) => order.push(name) && lock.release());
+      const first = await holder.lock('turn');
+      const turns = [turn('returned', 2000), turn('second', 15_000)];
+      await sleep(200);
+      const waiters = holder.kv('$waiters');
+      await waiters.delete((await waiters.scan('')).items.at(-1).key);
+      await sleep(1500);
+      await first.release();
+      await Promise.all(turns);
+      return order;
+    });
+    expect(order).toEqual(['returned', 'second']);
+  });
+
   test('locks whose names or namespaces begin alike have separate queues', async () => {
     const codes = await told(async ({ client, sleep }) => {
       const one = await client();
@@ -146,17 +167,27 @@ describe('outages', () => {
   test('a lock whose answer comes after its ttl is held when it is returned', async () => {
     const seen = await told(async ({ client, sleep, outage, deafen }) => {
       const [one, rival] = [await client(), await client()];
+      // A lock's value is encoded when the request that takes it is sent.
+      let onEncoded = () => {};
+      const onRequestToTake = (action) => {
+        onEncoded = () => {
+          onEncoded = () => {};
+          action();
+        };
+      };
+      const value = {
+        get host() {
+          onEncoded();
+          return 'one';
+        },
+      };
       const seen = [];
       for (const [name, delay] of Object.entries({ outage, deafen })) {
         const first = await rival.lock(name);
-        const taking = one.lock(name, { ttl: 2000, timeout: 60_000 });
+        const taking = one.lock(name, { ttl: 2000, timeout: 60_000, value });
         await sleep(300);
-        // The waiter hears of the release too, and its next request takes the lock.
-        const heard = one.watch(['watch', 'locks', name]);
-        await heard.next();
+        const away = new Promise((over) => onRequestToTake(() => over(delay(8000))));
         void first.release().catch(() => {});
-        await heard.next();
-        const away = delay(8000);
         const lock = await taking;
         const { isHeld } = lock;
         await away;

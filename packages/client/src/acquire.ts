@@ -13,7 +13,7 @@ import { timerDelay } from 'seedraft/wire';
 import type { CallOptions, Driver } from './driver.ts';
 import { failure, SeedraftError } from './error.ts';
 import { followKey, LOCKS } from './holders.ts';
-import { answeredAs, resultsOf } from './kv-answers.ts';
+import { answeredAs, resultsOf, unlessMissing } from './kv-answers.ts';
 import { isFresh, Lock, transact } from './lock.ts';
 import { QueuePlace, WAITERS } from './lock-queue.ts';
 
@@ -35,7 +35,7 @@ const LEAVE_WITHIN = 250;
 /** The outcome of a write is unknown, and another one may succeed. */
 const RETRIED: readonly unknown[] = ['SESSION_EXPIRED', 'CONNECTION_LOST', 'UNKNOWN_OUTCOME'];
 
-const COUNTED = answeredAs('counted');
+const DESCRIBED = unlessMissing('described');
 const TAKEN = answeredAs('stored', 'conflict');
 
 /** Waits until the lock is free, and takes it. Throws LOCK_HELD after the timeout. */
@@ -57,11 +57,11 @@ class Waiter {
   #isContended = false;
 
   constructor(driver: Driver, name: string, ttl: number, options: LockOptions) {
-    const { value = null, namespace = LOCKS, timeout = driver.timeout } = options;
+    const { value = null, namespace = LOCKS } = options;
     this.#driver = driver;
     this.#lock = { namespace, name, value };
     this.#ttl = ttl;
-    this.#timeout = timeout;
+    this.#timeout = timeoutOf(options, driver.timeout);
     this.#signal = options.signal;
     this.#place = new QueuePlace(driver, namespace, name, ttl);
   }
@@ -100,27 +100,25 @@ class Waiter {
   async #step(): Promise<Lock | null> {
     const { namespace, name } = this.#lock;
     const place = this.#place;
-    const exists = {
-      type: 'query',
-      mode: 'linearizable',
-      query: ['exists', namespace, [name]],
-    } as const;
-    const [predecessor, { count }] = await Promise.all([
+    const query = ['describe', namespace, name];
+    const [predecessor, held] = await Promise.all([
       place.predecessor(this.#options),
-      this.#driver.ask(exists, this.#options, COUNTED),
+      this.#driver.ask({ type: 'query', mode: 'linearizable', query }, this.#options, DESCRIBED),
     ]);
-    if (predecessor === null && count === 0) return this.#take();
+    if (predecessor === null && held === null) return this.#take();
 
     this.#isContended = true;
     if (this.#remaining <= 0) return null;
     if (performance.now() >= place.renewAt) await place.renew(this.#options);
-    if (predecessor !== null) await this.#untilGone(WAITERS, predecessor);
-    else if (await this.#untilGone(namespace, name)) return this.#take();
+    // The next step reads the queue again, since an earlier waiter may have returned to it.
+    await (predecessor === null
+      ? this.#untilGone(namespace, name)
+      : this.#untilGone(WAITERS, predecessor));
     return null;
   }
 
-  /** False: the key is still there, and it is time to renew the place or to give up. */
-  async #untilGone(namespace: string, key: string): Promise<boolean> {
+  /** Also returns when it is time to renew the place, or to give up. */
+  async #untilGone(namespace: string, key: string): Promise<void> {
     const stop = new AbortController();
     const abort = (): void => stop.abort();
     const delay = Math.min(this.#place.renewAt - performance.now(), this.#remaining);
@@ -129,9 +127,8 @@ class Waiter {
     if (this.#signal?.aborted) abort();
     try {
       for await (const item of followKey(this.#driver, namespace, key, stop.signal)) {
-        if (item === null) return true;
+        if (item === null) return;
       }
-      return false;
     } finally {
       clearTimeout(timer);
       this.#signal?.removeEventListener('abort', abort);
@@ -193,6 +190,13 @@ class Waiter {
       `${name} was not confirmed within its ttl; allow more time, or raise the ttl`,
     );
   }
+}
+
+function timeoutOf({ timeout }: LockOptions, otherwise: number): number {
+  const milliseconds = Number(timeout ?? otherwise);
+  if (!Number.isNaN(milliseconds)) return milliseconds;
+  process.emitWarning(`timeout: give milliseconds, not ${timeout}; waiting for ${otherwise} ms`);
+  return otherwise;
 }
 
 async function within(ms: number, work: Promise<void>): Promise<void> {

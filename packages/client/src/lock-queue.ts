@@ -12,6 +12,9 @@ export const WAITERS = '$waiters';
 /** A waiter that has died holds up the queue for the ttl of its lock, but at most this long, ms. */
 const MAX_TTL = 15_000;
 
+/** Closing a client waits for this call, ms. */
+const LEAVE_TIMEOUT = 2000;
+
 const SCANNED = answeredAs('scanned');
 const STORED = answeredAs('stored');
 
@@ -81,8 +84,7 @@ export class QueuePlace {
     if (!this.isQueued) return;
     this.isQueued = false;
     const ask = { type: 'command', command: this.removal, apart: this.#key } as const;
-    const timeout = Math.min(this.#ttl, this.#driver.timeout);
-    await this.#driver.ask(ask, { timeout }, () => {}).catch(() => {});
+    await this.#driver.ask(ask, { timeout: LEAVE_TIMEOUT }, () => {}).catch(() => {});
   }
 }
 

@@ -116,7 +116,7 @@ export class Lock {
   }
 
   #lose(): SeedraftError {
-    const why = `${this.name} expired or went to somebody else; stop what it protects`;
+    const why = `${this.name} expired, was released or went to somebody else; stop what it protects`;
     const error = failure('LOCK_LOST', why);
     this.#end(error);
     return error;
