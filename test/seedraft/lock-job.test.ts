@@ -113,14 +113,28 @@ describe.runIf(process.platform === 'linux')('the job', () => {
   });
 
   test('SIGKILL to seedraft kills the job, and leaves the lock to expire', async () => {
-    // The job may speak before seedraft has told the watchdog of it, but not before a renewal.
     const job = locked(`${STUBBORN}; echo finished`, '--ttl', '5s');
     const pid = await job.pid();
-    const expiry = async () => (await client.kv('locks').get(job.name)).expires;
-    const first = await expiry();
-    await expect.poll(expiry).toBeGreaterThan(first);
     process.kill(-job.child.pid, 'SIGKILL');
     await expect.poll(() => isRunning(pid)).toBe(false);
+  });
+
+  const KILLER = `sh -c 'trap "" HUP; echo pid $$; kill -9 $0; exec sleep 600' $PPID`;
+  const withEnvironment = (env, ...command) =>
+    run(process.execPath, [BIN, 'lock', `job-${++count}`, '--', ...command], env);
+
+  test.each([
+    ['without its environment', () => locked(`exec env -i ${KILLER}`)],
+    ['in a session of its own', () => locked(`setsid ${KILLER} & wait`)],
+    ['at a terminal', () => atTerminal(`${KILLER} & wait`)],
+    ['that no shell may start', () => withEnvironment({ 'a.b': '1' }, 'sh', '-c', KILLER)],
+  ])('SIGKILL to seedraft in the first moment kills a job %s', async (_, start) => {
+    const pid = await start().pid();
+    await expect.poll(() => isRunning(pid)).toBe(false);
+  });
+
+  test('gets variables whose names a shell would drop', async () => {
+    await withEnvironment({ 'a.b': 'kept' }, 'printenv', 'a.b').says(/kept/);
   });
 
   test('reads its terminal and /dev/tty, and gets Ctrl-C', async () => {

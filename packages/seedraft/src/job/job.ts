@@ -6,11 +6,12 @@
  * Programs also leave their group (`timeout`, `setsid`). Therefore a process belongs to the job if
  * its group, its parent or a mark in its environment says so.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { closeSync, constants as files, openSync } from 'node:fs';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type Gated, spawnGated } from './gate.ts';
 import { environmentOf, listProcesses, type ProcessInfo } from './process-table.ts';
 import { Watchdog } from './watchdog.ts';
 
@@ -26,7 +27,7 @@ export class Job {
   /** The first process's exit code, or 128 plus its signal. Rejects if it cannot be started. */
   readonly exitCode: Promise<number>;
   readonly #mark = randomUUID();
-  readonly #watchdog = new Watchdog();
+  readonly #watchdog = new Watchdog(this.#mark);
   readonly #first: ChildProcess;
   /** The job's processes at the last scan. */
   #processes = new Map<number, ProcessInfo>();
@@ -34,12 +35,12 @@ export class Job {
   #groups = new Set<number>();
   #isKilled = false;
 
-  constructor([file = '', ...args]: readonly string[], env: NodeJS.ProcessEnv) {
+  constructor(command: readonly string[], env: NodeJS.ProcessEnv) {
     // A job within a job belongs to both.
     const marks = `${env.SEEDRAFT_JOB ?? ''} ${this.#mark}`.trim();
+    let gated: Gated;
     try {
-      this.#first = spawn(file, args, {
-        stdio: 'inherit',
+      gated = spawnGated(command, {
         env: { ...env, SEEDRAFT_JOB: marks },
         detached: !this.sharesTerminal,
       });
@@ -48,6 +49,7 @@ export class Job {
       throw error;
     }
 
+    this.#first = gated.child;
     const { pid } = this.#first;
     if (pid !== undefined && !this.sharesTerminal) this.#groups.add(pid);
     const scanning = setInterval(() => this.#scan(), SCAN_INTERVAL);
@@ -60,7 +62,10 @@ export class Job {
       });
       this.#first.once('exit', (code, signal) => resolve(code ?? 128 + constants.signals[signal!]));
     }).finally(() => clearInterval(scanning));
-    if (pid !== undefined) this.#scan();
+
+    if (pid === undefined) return;
+    this.#scan();
+    this.#watchdog.whenInformed(gated.open);
   }
 
   /** The processes at the last scan. */
