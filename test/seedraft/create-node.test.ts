@@ -1,5 +1,5 @@
 /** `createNode` takes the values that `serve` takes, warns of others, and names a bundle. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { build } from 'esbuild';
@@ -81,13 +81,57 @@ test('a member with a wrong option starts and warns, and its limit in words hold
   await expect(more).rejects.toMatchObject({ code: 'STATE_LIMIT' });
 });
 
-test.each([{ data: undefined }, { machine: {} }, { address: '127.example.test:7400' }])(
-  '%j is INVALID_OPTIONS',
-  async (wrong) => {
-    const starting = createNode({ ...(await member('b')), ...wrong });
-    await expect(starting).rejects.toMatchObject({ code: 'INVALID_OPTIONS' });
-  },
-);
+function muteWarnings() {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+}
+
+test.each([
+  { data: undefined },
+  { data: '' },
+  { machine: {} },
+  { machine: class {} },
+  { machine: async () => ({}) },
+  { address: '127.example.test:7400' },
+  { clientAddress: ['127.0.0.1:0'] },
+  { cluster: 5 },
+  { cluster: null },
+  { log: { info() {} } },
+  { apis: null },
+  { peers: {} },
+  { peers: [null] },
+  { peers: [{ id: 2 }] },
+  { peers: [{ id: 2, address: 7400 }] },
+  { join: 7401 },
+  { ticket: '{}' },
+  { secret: 1234 },
+  { tokens: ['a'.repeat(20)] },
+  { tokens: 'a'.repeat(20) },
+  { security: { peers: { kind: 'tls' } } },
+  { security: { clients: null } },
+])('%o is INVALID_OPTIONS, and nothing is written', async (wrong) => {
+  muteWarnings();
+  const options = await member('b');
+  const starting = createNode({ ...options, ...wrong });
+  await expect(starting).rejects.toMatchObject({ code: 'INVALID_OPTIONS' });
+  expect(existsSync(options.data)).toBe(false);
+});
+
+test('wrong types with which a member works still start it', async () => {
+  muteWarnings();
+  const wrong = { log: false, tokens: null, secret: Buffer.alloc(16), peers: new Set(), config: 5 };
+  await (await createNode({ ...(await member('c')), ...wrong })).stop();
+});
+
+// An error that was thrown later would fail the run.
+test('a start that fails half way frees its port and its directory', async () => {
+  const options = await member('d');
+  const log = () => {
+    throw new Error('no log');
+  };
+  await expect(createNode({ ...options, log })).rejects.toThrow(/no log/);
+  await (await createNode(options)).stop();
+});
 
 test.each([
   ['cjs', 'cjs'],

@@ -8,6 +8,12 @@ type Reached = Pick<NodeOptions, 'advertise' | 'peerListen' | 'clientListen' | '
 
 /** Null if other members can use the addresses of this new member. */
 export function flawOfNewMember({ advertise, ...options }: Reached): string | null {
+  const members = options.start.how === 'bootstrap' ? options.start.members : [];
+  for (const { id, peerAddress, clientAddress } of members) {
+    if (typeof peerAddress === 'string' && typeof clientAddress === 'string') continue;
+    return `An address of member ${id} is missing or not a string. Write it as 'host:port'.`;
+  }
+
   const first = firstMemberOf(options);
   const said = (listen: NodeOptions['peerListen']) =>
     listen === null ? '' : formatAddress(listen);

@@ -127,34 +127,49 @@ export class Member implements RunningNode {
     });
     const { directory } = options;
     this.#promise = new LeasePromise(directory, environment.settings.raft, clock);
-    this.#peers = this.#makePeers();
-    this.#clients = this.#makeClients();
-    this.#driver = this.#makeDriver();
-    environment.driver = this.#driver;
-    environment.onPeer = (socket) => this.#peers.accept(socket);
-    environment.onClient = (socket) => this.#clients.accept(socket);
-    if (storage.warning !== null) log({ type: 'StorageWarning', sentence: storage.warning });
-    environment.problems.watch('DAMAGED', () => this.#damaged());
-    environment.problems.watch('FOUNDING', () => this.#founding());
-    this.#resources = watchResources(environment, this.#machine, () => this.#driver);
-    this.#upkeep = new Upkeep({
-      environment,
-      replica: this.#driver.replica,
-      peers: this.#peers,
-      peerAddress: this.peerAddress,
-      incarnation: identity.incarnation,
-      request: (request) => this.request(request),
-    });
-    const { peerAddress, clientAddress } = this;
-    const { id, clusterId } = this;
-    const { incarnation } = identity;
-    const seed = this.#seed;
-    log({ type: 'Started', id, clusterId, incarnation, peerAddress, clientAddress, seed });
-    this.#move = new StateMove(environment, storage, this.#driver.replica, () =>
-      this.request({ type: 'Snapshot' }),
-    );
-    environment.turn.request();
-    this.#becomeVoter();
+    try {
+      this.#peers = this.#makePeers();
+      this.#clients = this.#makeClients();
+      this.#driver = this.#makeDriver();
+      environment.driver = this.#driver;
+      environment.onPeer = (socket) => this.#peers.accept(socket);
+      environment.onClient = (socket) => this.#clients.accept(socket);
+      if (storage.warning !== null) log({ type: 'StorageWarning', sentence: storage.warning });
+      environment.problems.watch('DAMAGED', () => this.#damaged());
+      environment.problems.watch('FOUNDING', () => this.#founding());
+      this.#resources = watchResources(environment, this.#machine, () => this.#driver);
+      this.#upkeep = new Upkeep({
+        environment,
+        replica: this.#driver.replica,
+        peers: this.#peers,
+        peerAddress: this.peerAddress,
+        incarnation: identity.incarnation,
+        request: (request) => this.request(request),
+      });
+      const { peerAddress, clientAddress } = this;
+      const { id, clusterId } = this;
+      const { incarnation } = identity;
+      const seed = this.#seed;
+      log({ type: 'Started', id, clusterId, incarnation, peerAddress, clientAddress, seed });
+      this.#move = new StateMove(environment, storage, this.#driver.replica, () =>
+        this.request({ type: 'Snapshot' }),
+      );
+      environment.turn.request();
+      this.#becomeVoter();
+    } catch (thrown) {
+      this.#abandon();
+      throw thrown;
+    }
+  }
+
+  /** Stops the parts that a failed constructor has made. The caller closes ports and storage. */
+  #abandon(): void {
+    this.#isOver = true;
+    this.#driver?.stop();
+    this.#upkeep?.stop();
+    this.#move?.stop();
+    this.#peers?.stop();
+    this.#promise.stop();
   }
 
   get peerAddress(): string {

@@ -60,7 +60,11 @@ async function isMeant(
       `${directory} belongs to member ${id} of cluster "${clusterId}", not to member ${start.id} of "${start.clusterId}". Give this member its own directory, or start it with the id and cluster that the directory belongs to.`,
     );
   }
-  const there = mayJoin ? await context.clusterThere() : null;
+  const asking = mayJoin ? context.clusterThere() : Promise.resolve(null);
+  const there = await asking.catch(async (thrown: unknown) => {
+    await opened.close();
+    throw thrown;
+  });
   if (there === null) return opened;
   if (there.clusterId !== clusterId) {
     await opened.close();

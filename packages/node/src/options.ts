@@ -233,6 +233,7 @@ function flawsOf(options: NodeOptions, credentials: Credentials, limits: NodeLim
     if (ids.some((id) => !Number.isSafeInteger(id) || id < 1)) {
       wrong.push('The ids of members must be integers of at least 1.');
     }
+    if (typeof start.clusterId !== 'string') wrong.push('The id of a cluster must be a string.');
     if (start.clusterId === '') wrong.push('A cluster needs an id.');
   }
   if (joinWishOf(start)?.endpoints.length === 0) {

@@ -34,6 +34,7 @@ export async function startNode(options: NodeOptions): Promise<Starting> {
 class StartingNode {
   readonly #environment: NodeEnvironment;
   node: Member | null = null;
+  #opened: OpenedStorage | null = null;
   #failed: string | null = null;
 
   constructor(options: NodeOptions, settings: Settings) {
@@ -42,26 +43,33 @@ class StartingNode {
 
   /** Null if the start succeeded; `node` then runs. */
   async run(): Promise<StorageRefusal | null> {
+    try {
+      return await this.#start();
+    } finally {
+      if (this.node === null) {
+        this.#environment.close();
+        await this.#opened?.close();
+      }
+    }
+  }
+
+  async #start(): Promise<StorageRefusal | null> {
     const environment = this.#environment;
     const { signal, state } = environment.options;
-    if (state === 'disk' && environment.machine.disk === undefined) {
-      environment.close();
-      return NOT_FOR_DISKS;
-    }
+    if (typeof environment.machine?.apply !== 'function') return NOT_A_MACHINE;
+    if (state === 'disk' && environment.machine.disk === undefined) return NOT_FOR_DISKS;
+
     const opened = await this.#open();
-    if (opened.outcome === 'refused') {
-      environment.close();
-      return signal?.aborted ? INTERRUPTED : opened;
-    }
+    if (opened.outcome === 'refused') return signal?.aborted ? INTERRUPTED : opened;
+    this.#opened = opened;
+
     const isUnreadable =
       opened.recovered.rows !== undefined && environment.machine.disk === undefined;
     const known = isUnreadable ? IS_ON_DISK : signal?.aborted ? INTERRUPTED : null;
     const refusal = known ?? (await environment.listen());
-    if (refusal !== null || this.#failed !== null) {
-      environment.close();
-      await opened.close();
-      return refusal ?? storeFailed(this.#failed ?? '');
-    }
+    if (refusal !== null) return refusal;
+    if (this.#failed !== null) return storeFailed(this.#failed);
+
     const node = new Member(environment, opened);
     this.node = node;
     if (state === 'disk' || opened.recovered.rows === undefined) return null;
@@ -95,6 +103,13 @@ class StartingNode {
     return refusal ?? joiningOf(this.#environment);
   }
 }
+
+const NOT_A_MACHINE: StorageRefusal = {
+  outcome: 'refused',
+  code: 'INVALID_OPTIONS',
+  sentence:
+    'machine: the state machine has no method `apply`. Return the state machine itself, not a promise: () => new Machine().',
+};
 
 const NOT_FOR_DISKS: StorageRefusal = {
   outcome: 'refused',

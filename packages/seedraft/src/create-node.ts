@@ -22,6 +22,7 @@ import type { ReadOptions } from './read-node-options.ts';
 import type { ApiPortError } from './serve/apis.ts';
 import type { ApiWish } from './serve/settings.ts';
 import { withLocalCommands } from './shell.ts';
+import { unusableOption } from './unusable-options.ts';
 
 /** Another first member of a new cluster. */
 export interface PeerAddress {
@@ -139,10 +140,9 @@ function blameBundle(error: unknown): never {
 }
 
 async function start(options: ReadOptions): Promise<NodeHandle> {
-  if (typeof options.data !== 'string') throw invalid('data: give the path of a directory.');
-  if (options.machine != null && typeof options.machine !== 'function') {
-    throw invalid('machine: give a function that creates the state machine: () => new Machine().');
-  }
+  const unusable = unusableOption(options, securityOf(options));
+  if (unusable !== null) throw invalid(unusable);
+
   // With the node come sockets and LevelDB; who only fuzzes needs neither.
   const { Credentials, parseAddress, startNode } = await import('seedraft/node');
   const { KvMachine } = await import('seedraft/kv');

@@ -1,7 +1,7 @@
 /**
  * Reads the options of `createNode`, which often come from JavaScript or the environment. Texts are
  * taken as `seedraft serve` takes them. Other mistakes are warnings, because programs that make
- * them have always started; those that prevent a start are refused where the value is used.
+ * them have always started; those that prevent a start are refused (unusable-options.ts).
  */
 import { defaultConfig } from 'seedraft/core';
 import type { CreateNodeOptions } from './create-node.ts';
