@@ -64,3 +64,28 @@ test('scripts at every member that count the same key lose nothing', async () =>
   );
   expect(await peer.ask('GET', 'tally')).toBe(bulk('60'));
 });
+
+test('a script may name keys after random numbers, which differ between calls', async () => {
+  const script = `local key = 'r' .. math.random(1e9) .. '-' .. math.random(1e9)
+    redis.call('incr', key)
+    return key`;
+  const keys = new Set();
+  for (let call = 0; call < 3; call += 1) keys.add((await evaluate(script)).split('\r\n')[1]);
+  expect(await peer.ask('MGET', ...keys)).toBe(`*3\r\n${bulk('1').repeat(3)}`);
+});
+
+test('a script may name keys after the time', async () => {
+  const script = `local function now() return table.concat(redis.call('time'), '.') end
+    local first = now()
+    repeat until now() ~= first
+    return redis.call('incr', 't' .. first)`;
+  expect(await evaluate(script)).toBe(':1\r\n');
+});
+
+test('math.randomseed decides the numbers of its own call only', async () => {
+  const draw = 'return {math.random(1e9), math.random(1e9)}';
+  const both = async () => [await evaluate(`math.randomseed(7) ${draw}`), await evaluate(draw)];
+  const [first, second] = [await both(), await both()];
+  expect(second[0]).toBe(first[0]);
+  expect(second[1]).not.toBe(first[1]);
+});

@@ -70,6 +70,8 @@ export interface LuaJob {
   readonly source: string;
   readonly keys: readonly string[];
   readonly args: readonly string[];
+  /** The next 32 random bits. */
+  random(): number;
   /** Executes a command of the script. Null: the script cannot continue, and is abandoned. */
   command(words: readonly string[]): LuaValue | undefined;
 }
@@ -123,7 +125,8 @@ export class Lua {
 
   /** Describes the error in a script; null: none. */
   compile(sha: string, source: string): string | null {
-    const end = this.#carryOut({ sha, source, keys: [], args: [], command: () => null }, false);
+    const job = { sha, source, keys: [], args: [], random: () => 0, command: () => null };
+    const end = this.#carryOut(job, false);
     return end.how === 'failed' ? end.text : null;
   }
 
@@ -209,6 +212,7 @@ export class Lua {
       (caller) => this.#json(caller, (text) => valueOfJson(text as string)),
       (caller) => this.#bitwise(caller),
       (caller) => this.#native(caller, callFirst),
+      (caller) => this.#random(caller),
     ];
     for (const work of given) {
       const place = module.addFunction((caller) => work(caller!), 'ii');
@@ -261,6 +265,11 @@ export class Lua {
     const line = this.#module._lua_tonumber(state, 2);
     this.#end ??= { how: 'failed', text: this.#textAt(state, 1), line };
     return 0;
+  }
+
+  #random(state: Pointer): number {
+    this.#push(state, this.#job!.random());
+    return 1;
   }
 
   #sha1(state: Pointer): number {

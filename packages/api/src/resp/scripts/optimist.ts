@@ -103,10 +103,13 @@ export class Optimist {
     limit: TimeLimit,
   ): Promise<{ state: ScriptState; reply: Reply }> {
     const isLate = (): boolean => performance.now() >= limit.until;
+    // Not kept after a conflict: the script would see a time before that of the write that won.
+    const timeReplies: Reply[] = [];
     let mayGuess = true;
     for (let runs = 1; ; runs += 1) {
       const state = new ScriptState(reads, work.places, {
         time: this.#clock.now,
+        timeReplies,
         mayGuess,
         isLate,
       });

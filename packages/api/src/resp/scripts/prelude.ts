@@ -4,7 +4,7 @@
  * long within one Lua step are limited here, since nothing can interrupt them.
  */
 export const PRELUDE = `
-local command, arguments, answer, failed, sha1hex, encode, decode, bitwise, native = ...
+local command, arguments, answer, failed, sha1hex, encode, decode, bitwise, native, draw = ...
 local type, tostring, error, select, unpack = type, tostring, error, select, unpack
 local xpcall, plainPcall, loadstring, setfenv = xpcall, pcall, loadstring, setfenv
 local getinfo, format, gsub, concat = debug.getinfo, string.format, string.gsub, table.concat
@@ -38,6 +38,16 @@ table.insert = function(list, ...)
     error('a place in a list is 1 or more', 2)
   end
   return insert(list, ...)
+end
+-- The generator of C is shared by all scripts, so each number is seeded unless the script did that.
+local random, randomseed, isSeeded = math.random, math.randomseed, false
+math.randomseed = function(...)
+  randomseed(...)
+  isSeeded = true
+end
+math.random = function(...)
+  if not isSeeded then randomseed(draw()) end
+  return (random(...))
 end
 string.dump = nil
 getmetatable('').__metatable = false
@@ -182,6 +192,7 @@ local function run(sha, source, isMeant)
     compiled[sha], count = script, count + 1
   end
   if not isMeant then return end
+  isSeeded = false
   local isDone, problem = xpcall(function()
     library.KEYS, library.ARGV = arguments()
     answer((script()))

@@ -1,4 +1,5 @@
 /** The commands for scripts, such as EVAL, which clients for locks and rate limiters use. */
+import { randomUUID } from 'node:crypto';
 import { mayDo } from '../../protocol.ts';
 import { arityFailure, failure, integerOf, shown, wordOf } from '../arguments.ts';
 import { type CommandTable, commandsOf, type RedisCommand } from '../command.ts';
@@ -52,7 +53,7 @@ function planEval(
   const source = scripts.sourceOf(sha);
   if (source === undefined) throw failure('NOSCRIPT No matching script. Please use EVAL.');
   const [keys, args] = [rest.slice(0, Number(given)), rest.slice(Number(given))];
-  const script: Script = { sha, source, keys, args, isReadOnly };
+  const script: Script = { sha, source, keys, args, isReadOnly, seed: randomUUID() };
   const { namespace, readsStale } = session;
   const asked = session.forScript();
   const work: Work = {

@@ -7,6 +7,7 @@
  * it first goes on with guessed values, for as many commands as it has executed before. The result
  * of such a run is discarded. So a loop over n keys takes about log n runs, and O(n) commands.
  */
+
 import {
   bloomReserve,
   describe,
@@ -26,6 +27,7 @@ import {
   ringSize,
 } from 'seedraft/kv';
 import type { Asking, Step } from '../plan.ts';
+import type { Reply } from '../reply.ts';
 
 export interface Place {
   readonly namespace: string;
@@ -59,6 +61,8 @@ export interface ReadData {
 export interface RunOptions {
   /** Cluster time, ms. Null: unknown. */
   readonly time: number | null;
+  /** The replies to TIME in earlier runs, in order. A run appends those beyond them. */
+  readonly timeReplies: Reply[];
   readonly mayGuess: boolean;
   /** True: the run must end at once. */
   isLate(): boolean;
@@ -89,6 +93,7 @@ export class ScriptState {
   /** Keys in a loop mostly have values of one form, so the last one that was read is the guess. */
   #guess: Pick<Found, 'known' | 'item'> = { known: null, item: null };
   #commands = 0;
+  #timeCalls = 0;
   #maxCommands = Infinity;
 
   /** `declared`: keys that were read, and are guarded even if the script does not use them. */
@@ -97,6 +102,13 @@ export class ScriptState {
     this.#options = options;
     this.#time = options.time ?? 0;
     for (const place of declared) this.#use(place);
+  }
+
+  /** The reply that this call of TIME had in earlier runs, since keys may be named after it. */
+  repeatableTime(now: Reply): Reply {
+    const { timeReplies } = this.#options;
+    if (this.#timeCalls === timeReplies.length) timeReplies.push(now);
+    return timeReplies[this.#timeCalls++]!;
   }
 
   /** Null: the run had all the data that it needs. Otherwise its result must be discarded. */

@@ -12,6 +12,7 @@ import { NOT_ALLOWED, replyIn } from './in-state.ts';
 import { Lua, type LuaEnd, sha1Of } from './lua.ts';
 import { type LuaValue, luaOf, replyOf } from './lua-values.ts';
 import type { Optimist, Work } from './optimist.ts';
+import { randomWords } from './random-words.ts';
 import type { ScriptState } from './script-state.ts';
 
 /** Limit for all stored scripts; the least recently used one is dropped first, and clients send it again. */
@@ -26,6 +27,8 @@ export interface Script {
   readonly keys: readonly Buffer[];
   readonly args: readonly Buffer[];
   readonly isReadOnly: boolean;
+  /** Decides the random numbers of all runs of this call. */
+  readonly seed: string;
 }
 
 export class Scripts {
@@ -102,6 +105,7 @@ export class Scripts {
       source: withoutMark(source),
       keys: keys.map((key) => key.toString('latin1')),
       args: args.map((argument) => argument.toString('latin1')),
+      random: randomWords(script.seed),
       command: (words) => this.#command(words, script, own, state),
     });
     if (end.how === 'abandoned') return undefined;
@@ -137,7 +141,7 @@ export class Scripts {
     const plan = planned(command!, args, session);
     const reply = replyIn(state, plan);
     if (reply === undefined) return undefined;
-    return luaOf(reply);
+    return luaOf(name === 'time' ? state.repeatableTime(reply) : reply);
   }
 }
 
