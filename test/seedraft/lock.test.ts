@@ -1,7 +1,8 @@
 /** `seedraft lock` and `seedraft elect` as processes, at a real cluster: one command at a time, its exit code passed on, and who is elected. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { connect } from 'seedraft/client';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';
 
 const COMMAND = new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url).pathname;
@@ -45,4 +46,29 @@ test('the value of who is elected is shown, until its command has ended', async 
   await elected.ended;
   const json = await start('elect', 'boss', '--json').ended;
   expect(json).toMatchObject({ code: 1, out: '{"name":"boss","elected":null}\n' });
+});
+
+async function ownClient() {
+  const client = await connect({ endpoints: [env.SEEDRAFT_ENDPOINTS] });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+test('--timeout 0 makes one attempt', async () => {
+  const attempt = () => start('lock', 'once', '--timeout', '0', '--', 'echo', 'ran').ended;
+  expect(await attempt()).toMatchObject({ code: 0, out: 'ran\n' });
+  await (await ownClient()).lock('once');
+  expect(await attempt()).toMatchObject({ code: 1, out: '' });
+});
+
+test.each([
+  ['kv watch w', (client) => client.kv().put('w', 1)],
+  ['elect w --watch', (client) => client.lock('w', { value: 'me' })],
+])('%s ends quietly at the first change after its reader has gone', async (line, change) => {
+  const { child, ended } = start(...line.split(' '));
+  onTestFinished(() => child.kill('SIGKILL'));
+  await once(child.stdout, 'data');
+  await once(child.stdout.destroy(), 'close');
+  await change(await ownClient());
+  expect(await ended).toMatchObject({ code: 0, err: expect.not.stringMatching(/error|warning/) });
 });

@@ -6,7 +6,7 @@ import type { KvItem, KvValue } from 'seedraft/kv';
 import { EXIT, UsageError } from '../exit-codes.ts';
 import { shellWord } from '../shell.ts';
 import { ENDING_SIGNALS } from './interrupt.ts';
-import { jsonText, note, out } from './output.ts';
+import { jsonText, note, out, outputClosed } from './output.ts';
 import { addReachOptions, type ReachFlags, reach } from './reach.ts';
 import { parseTime } from './time.ts';
 import type { Verb } from './verb.ts';
@@ -182,6 +182,7 @@ function scan(prefix: string, flags: KvFlags): Action {
       after = page.items.at(-1)?.key;
       if (flags.json) items.push(...page.items.map(plain));
       else if (page.items.length > 0) out(page.items.map(lineOf).join('\n'));
+      if (outputClosed.aborted) return { text: '', json: null };
       if (page.more && left > 0) continue;
       if (page.more) note(`there are more: --after ${shellWord(after!)} goes on from here`);
       return { text: '', json: { items, more: page.more, index: page.index } };
@@ -198,6 +199,7 @@ function watch(prefix: string, flags: KvFlags): Action {
   return async (client: Client) => {
     const stop = (): void => void client.close({ within: 0 });
     for (const name of ENDING_SIGNALS) process.once(name, stop);
+    outputClosed.addEventListener('abort', stop);
     const kv = client.kv(flags.namespace);
     note(`first everything that is there: the namespace has ${await kv.count()} keys`);
     const alive = setInterval(() => note('still reads what is there ...'), ALIVE_EVERY);

@@ -6,9 +6,9 @@ import { EXIT, UsageError } from '../exit-codes.ts';
 import { runLocked } from '../job/run-locked.ts';
 import { listenForStopSignals } from '../job/stop-signals.ts';
 import { interruptible } from './interrupt.ts';
-import { note, out } from './output.ts';
+import { note, out, outputClosed } from './output.ts';
 import { addReachOptions, DEFAULT_TIMEOUT, type ReachFlags, reach } from './reach.ts';
-import { parseTime } from './time.ts';
+import { parseTime, parseTimeOrZero } from './time.ts';
 import type { Verb } from './verb.ts';
 
 interface LockFlags extends Omit<ReachFlags, 'timeout'> {
@@ -41,7 +41,7 @@ export function addLock(program: Verb): void {
     .argument('[command...]')
     .examples(
       ['lock nightly -- ./backup.sh', 'one machine at a time'],
-      ['lock nightly --timeout 1s -- ./backup.sh', 'not at all if another machine holds it'],
+      ['lock nightly --timeout 0 -- ./backup.sh', 'not at all if another machine holds it'],
     )
     .runs((name: string, command: string[], flags: LockFlags) => hold(name, null, command, flags));
 }
@@ -83,7 +83,8 @@ function hold(
 ): Promise<number> {
   const ttl = parseTime('--ttl', flags.ttl);
   if (ttl < 1000) throw new UsageError(`--ttl ${flags.ttl}: give at least 1s.`);
-  const limit = flags.timeout === undefined ? Infinity : parseTime('--timeout', flags.timeout);
+  const limit =
+    flags.timeout === undefined ? Infinity : parseTimeOrZero('--timeout', flags.timeout);
   const deadline = performance.now() + limit;
 
   const stop = listenForStopSignals();
@@ -108,7 +109,9 @@ function hold(
       await release(lock, ttl);
     }
   };
-  return reach({ timeout: DEFAULT_TIMEOUT, ...flags }, action, deadline);
+  // The one attempt of --timeout 0 still needs time for its answer.
+  const timeout = limit === 0 ? DEFAULT_TIMEOUT : (flags.timeout ?? DEFAULT_TIMEOUT);
+  return reach({ ...flags, timeout }, action, deadline);
 }
 
 /** A lock that is held. Null: interrupted, or somebody else holds it, which is printed. */
@@ -176,7 +179,8 @@ function show(name: string, flags: ElectFlags): Promise<number> {
     return { ...told(holder?.value ?? null), code: holder === null ? EXIT.missing : EXIT.pass };
   };
   const watch = (client: Client) =>
-    interruptible(async (signal) => {
+    interruptible(async (interrupted) => {
+      const signal = AbortSignal.any([interrupted, outputClosed]);
       for await (const holder of client.holders(name, { signal })) {
         const one = told(holder?.value ?? null);
         out(flags.json ? JSON.stringify(one.json) : one.text);

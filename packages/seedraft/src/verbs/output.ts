@@ -12,6 +12,10 @@ const STDOUT = 1;
 
 let isFile: boolean | undefined;
 let isLost = false;
+const closing = new AbortController();
+
+/** Aborted when a write to stdout has failed. A command that only prints should then end. */
+export const outputClosed: AbortSignal = closing.signal;
 
 export const out = (text: string): void => {
   try {
@@ -47,6 +51,7 @@ export function exitWith(verdict: number, isSomethingLost: boolean): number {
 
 /** Reports that stdout cannot be written. A pipe that was closed early (`| head`) is not an error. */
 function onOutputError(error: NodeJS.ErrnoException): void {
+  closing.abort();
   if (error.code === 'EPIPE' || isLost) return;
   isLost = true;
   warn(`standard output ${writeProblem(error)}. The exit code says how it ended.`);
