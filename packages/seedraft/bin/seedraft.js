@@ -9,7 +9,14 @@ function fail(sentence) {
   process.exit(70);
 }
 
-if (!existsSync(main)) fail('seedraft is not built yet. Run: npm run build');
+if (!existsSync(main)) {
+  // Only a clone has sources. Its .npmrc turns scripts off, so `npm pack` there cannot build.
+  fail(
+    existsSync(new URL('../src', import.meta.url))
+      ? 'seedraft is not built yet. Run: npm run build'
+      : 'seedraft was packed before it was built. In its clone, run: npm run build && npm pack\nThen install the new tarball.',
+  );
+}
 try {
   await import(main.href);
 } catch (error) {
