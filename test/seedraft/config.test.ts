@@ -124,7 +124,8 @@ describe('a machine that never returns', () => {
     let stderr = '';
     child.stderr.on('data', (text) => {
       stderr += text;
-      if (stderr.includes('has been running for')) child.kill('SIGINT');
+      // A second signal would end it at once.
+      if (stderr.includes('has been running for') && !child.killed) child.kill('SIGINT');
     });
     expect(await new Promise((resolve) => child.once('close', resolve))).toBe(130);
     expect(stderr).toMatch(

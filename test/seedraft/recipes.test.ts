@@ -50,6 +50,8 @@ async function begin(): Promise<void> {
   folder = mkdtempSync(path.join(root, 'recipe-'));
   for (const line of recipe('--bootstrap')) await run(line);
   await run('seedraft kv put greeting hello --timeout 50s --endpoints a:7401,b:7401,c:7401');
+  // Two members can take that write while the third has no data directory yet.
+  for (const member of members.values()) await member.said(/follows member|leads the cluster/);
 }
 
 afterEach(async () => {
