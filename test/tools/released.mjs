@@ -10,6 +10,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { homedir } from 'node:os';
@@ -86,9 +87,15 @@ function build() {
   const place = mkdtempSync(`${folder}.part-`);
   try {
     execFileSync('tar', ['-x'], { cwd: place, input: archive() });
-    run(place, 'npm', 'ci', '--prefer-offline', '--no-audit', '--no-fund');
-    run(place, process.execPath, 'node_modules/typescript/bin/tsc', '-b', 'packages/seedraft');
-    run(place, 'npm', 'prune', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund');
+    const quietly = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
+    run(place, 'npm', 'ci', '--omit=dev', ...quietly);
+    // This checkout's compiler and types serve: a release needs no second check of its types.
+    const types = path.join(place, 'node_modules/@types');
+    rmSync(types, { recursive: true, force: true });
+    symlinkSync(path.join(top, 'node_modules/@types'), types);
+    const compiler = path.join(top, 'node_modules/typescript/bin/tsc');
+    run(place, process.execPath, compiler, '-b', '--noCheck', 'packages/seedraft');
+    rmSync(types);
     renameSync(place, folder);
   } finally {
     rmSync(place, { recursive: true, force: true });
