@@ -1,4 +1,4 @@
-/** Proves: whatever the released version exports, types included, can still be imported by its name. */
+/** Proves: whatever the released versions export, types included, can still be imported by its name. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,6 +8,7 @@ import { releasedBuild } from './build.ts';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));
 const released = await releasedBuild();
+const latest = await releasedBuild('0.2.0');
 
 /** The files with the types of each module of a package, by the module's path. */
 function modulesOf(folder: string): [module: string, types: string][] {
@@ -17,7 +18,7 @@ function modulesOf(folder: string): [module: string, types: string][] {
     .map(([module, { types }]) => [module, path.join(folder, types!)]);
 }
 
-test.skipIf(released === null)('every export of the released version', () => {
+test.skipIf(released === null || latest === null)('every export of the released versions', () => {
   const now = new Map(modulesOf(house));
   const rooms = [...readdirSync(path.join(released!, 'packages')), '../sim'];
   const pairs = rooms.flatMap((room) => {
@@ -30,6 +31,10 @@ test.skipIf(released === null)('every export of the released version', () => {
       return { today, before: types, after: now.get(today) ?? 'missing' };
     });
   });
+  // Since 0.2.0 there is one package.
+  for (const [today, before] of modulesOf(latest!)) {
+    pairs.push({ today, before, after: now.get(today) ?? 'missing' });
+  }
   const program = ts.createProgram(
     pairs.flatMap(({ before, after }) => [before, after]),
     { module: ts.ModuleKind.NodeNext, skipLibCheck: true, noEmit: true },

@@ -9,8 +9,12 @@ import { incarnationOf, TestCluster } from './cluster.ts';
 const NONE = Number.MAX_SAFE_INTEGER;
 const SMALL = 3;
 
-/** Reports no heap, as a state on disk does. */
+/** Reports no heap and a smaller size, as a state on disk does. */
 class WithoutHeap extends KvMachine {
+  override size(): number {
+    return Math.floor(super.size() / 4);
+  }
+
   override heapBytes(): number {
     return 0;
   }
@@ -70,6 +74,7 @@ function fill(cluster: TestCluster, id: number, code = 'STATE_LIMIT'): number {
 test.each([
   ['size', 1, { bytes: 4000 }, false],
   ['size', 2, { bytes: 4000 }, false],
+  ['size, which is smaller at the others,', 1, { bytes: 4000 }, true],
   ['heap', 1, { heapBytes: 4000 }, false],
   ['heap, which the others do not have,', 1, { heapBytes: 4000 }, true],
   ['heap, which the others do not have,', 2, { heapBytes: 4000 }, true],
@@ -83,6 +88,7 @@ test.each([
 
 test('the leader refuses what a follower forwards that knows of no limit, as one of 0.2.0', () => {
   const cluster = clusterWith({ bytes: 4000 });
+  cluster.passes = ({ type, to }) => type !== 'About' || to !== 2;
   cluster.crash(2);
   cluster.start(2);
   cluster.run(100);

@@ -69,8 +69,11 @@ describe('peer messages', () => {
       clientAddress: '',
     };
     const about = { type: 'About', from: 1, to: 2, term: 0, level: 2, ...facts } as const;
-    const message = { ...about, limit: { bytes: Number.MAX_SAFE_INTEGER, heapBytes: 0 } };
-    expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message });
+    const limit = { bytes: Number.MAX_SAFE_INTEGER, heapBytes: 0 };
+    for (const one of [limit, { ...limit, isFull: true }]) {
+      const message = { ...about, limit: one };
+      expect(decodePeer(encodePeer(message))).toEqual({ ok: true, message });
+    }
     const negative = { ...about, limit: { bytes: -1, heapBytes: 0 } };
     expect(decodePeer(encodePeer(negative)).ok).toBe(false);
   });

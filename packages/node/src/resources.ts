@@ -206,5 +206,5 @@ function calmed(clock: HostClock, look: () => string | null): () => string | nul
 }
 
 function mebibytes(bytes: number): string {
-  return `${Math.floor(bytes / MIB)} MiB`;
+  return bytes < MIB ? `${Math.floor(bytes / 1024)} KiB` : `${Math.floor(bytes / MIB)} MiB`;
 }

@@ -20,6 +20,8 @@ export interface ProcessFacts {
 export interface StateLimit {
   readonly bytes: number;
   readonly heapBytes: number;
+  /** The member is at its limit now. Absent: it is not. */
+  readonly isFull?: true;
 }
 
 /** The first message on each connection between members, sent by the member that connected. */

@@ -218,6 +218,7 @@ export class Replica {
     if (message.type === 'About') {
       this.peers.note(incarnation, message);
       this.#limits.heard(message.from, at);
+      this.#limits.announced(message.from);
       this.#raiseLevel.reconsider(at);
       return;
     }

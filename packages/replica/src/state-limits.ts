@@ -17,6 +17,8 @@ export class StateLimits {
   /** What the driver announced at the start. */
   readonly #announced: StateLimit | undefined;
   readonly #heardAt = new Map<MemberId, number>();
+  /** The size of the state here when a member announced that it is full. */
+  readonly #fullAt = new Map<MemberId, number>();
 
   constructor(member: Member, peers: KnownPeers, own: StateLimit) {
     this.#member = member;
@@ -29,6 +31,12 @@ export class StateLimits {
     this.#heardAt.set(id, at);
   }
 
+  /** A member has announced its limit, for the first time or again. */
+  announced(id: MemberId): void {
+    if (this.#peers.get(id)?.limit?.isFull !== true) this.#fullAt.delete(id);
+    else if (!this.#fullAt.has(id)) this.#fullAt.set(id, this.#member.state.size);
+  }
+
   /** The member for whose sake the state must not grow; 0: none. Only a leader hears all voters. */
   get fullMember(): MemberId {
     const { id, isLeader, now, config } = this.#member;
@@ -38,10 +46,13 @@ export class StateLimits {
 
   /** Another voter that is at its limit, and was heard since this time; 0: none. */
   fullVoter(since = -Infinity): MemberId {
-    const { configuration } = this.#member.raft;
+    const { raft, state } = this.#member;
+    const { configuration } = raft;
     for (const { id } of configuration.members) {
       const limit = this.#peers.get(id)?.limit;
-      if (limit === undefined || !this.#exceeds(limit) || !isVoterIn(configuration, id)) continue;
+      if (limit === undefined) continue;
+      const isFull = this.#exceeds(limit) || state.size >= (this.#fullAt.get(id) ?? Infinity);
+      if (!isFull || !isVoterIn(configuration, id)) continue;
       if ((this.#heardAt.get(id) ?? -Infinity) >= since) return id;
     }
     return 0;
@@ -57,21 +68,18 @@ export class StateLimits {
   }
 
   /**
-   * A leader with its state on disk cannot know how much heap the state takes elsewhere. So a
-   * member whose heap is full announces the size at which it is. Unlike a flag, that does not hold
-   * up the write that follows a deletion.
+   * The same state has other sizes on disk and in memory, so only a member itself knows that it is
+   * full, and announces it. The others note their own size then: below it they accept writes, so
+   * the one that follows a deletion need not wait for the next announcement.
    */
   onStateChanged(): void {
     const announced = this.#announced;
     if (announced === undefined) return;
-    const { state, raft, transport, id } = this.#member;
-    const { heapBytes } = state;
-    const isFull = heapBytes > announced.heapBytes;
-    const fitting = isFull ? Math.floor((state.size * announced.heapBytes) / heapBytes) : Infinity;
-    const bytes = Math.min(announced.bytes, fitting);
-    if (bytes === this.#peers.limit!.bytes) return;
+    const isFull = this.#exceeds(announced);
+    if (isFull === (this.#peers.limit!.isFull === true)) return;
 
-    this.#peers.setLimit({ ...announced, bytes });
+    const { raft, transport, id } = this.#member;
+    this.#peers.setLimit(isFull ? { ...announced, isFull } : announced);
     for (const other of raft.configuration.members) {
       if (other.id !== id) transport.send(this.#peers.introduction(other.id));
     }

@@ -205,7 +205,9 @@ function aboutTuple(m: About): unknown[] {
     peerAddress,
     clientAddress,
   ];
-  return m.limit === undefined ? tuple : [...tuple, [m.limit.bytes, m.limit.heapBytes]];
+  const { limit } = m;
+  if (limit === undefined) return tuple;
+  return [...tuple, [limit.bytes, limit.heapBytes, limit.isFull === true]];
 }
 
 function installTuple(m: InstallSnapshot): unknown[] {
@@ -327,8 +329,12 @@ function readAbout(t: readonly unknown[], from: number, to: number, term: number
 }
 
 function readLimit(value: unknown): NonNullable<About['limit']> {
-  const [bytes, heapBytes] = field.tuple(value, 2, 'limit');
-  return { bytes: field.natural(bytes, 'limit'), heapBytes: field.natural(heapBytes, 'limit') };
+  const [bytes, heapBytes, isFull] = field.tuple(value, 3, 'limit');
+  return {
+    bytes: field.natural(bytes, 'limit'),
+    heapBytes: field.natural(heapBytes, 'limit'),
+    ...(field.flag(isFull, 'limit') && { isFull: true }),
+  };
 }
 
 /** A position in a log: only index 0 has term 0, and no term exceeds that of the message. */
