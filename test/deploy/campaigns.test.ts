@@ -4,9 +4,10 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync }
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect } from 'vitest';
 import { parse } from 'yaml';
 import { EXIT } from '../../packages/seedraft/src/exit-codes.ts';
+import { soakTest } from '../tools/soak.ts';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-campaigns-'));
@@ -29,7 +30,7 @@ function merged(...files: string[]): unknown {
   return JSON.parse(text);
 }
 
-test('the Action: inputs become arguments, shards add up, and the summary is there', () => {
+soakTest('the Action: inputs become arguments, shards add up, and the summary is there', () => {
   const file = readFileSync(path.join(house, 'deploy/github-action/action.yml'), 'utf8');
   const [{ run, env }] = parse(file).runs.steps as [{ run: string; env: Record<string, string> }];
   const inputs = Object.keys(parse(file).inputs);
@@ -51,7 +52,7 @@ test('the Action: inputs become arguments, shards add up, and the summary is the
   expect(merged(...results)).toMatchObject({ seeds: '1..2', runs: 4, missing: null, failed: 0 });
 });
 
-test('the Indexed Job: as many shards as completions, each with results of its own', () => {
+soakTest('the Indexed Job: as many shards as completions, each with results of its own', () => {
   const { spec } = parse(readFileSync(path.join(house, 'deploy/fuzz-job.yaml'), 'utf8'));
   const pod = spec.template.spec;
   // The user of the image, who could not write to a volume of root's.

@@ -1,13 +1,14 @@
 /** The shop as its README has it: fuzzing finds the double charge, one fault is left of it, `explain` names the requests, and the mended bank passes. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect } from 'vitest';
 import { OwnFolder } from '../tools/own-folder.ts';
+import { soakTest } from '../tools/soak.ts';
 
 const folder = new OwnFolder('examples/shop');
 afterAll(() => folder.remove());
 
-test('a double charge is found, shrunk to one fault, and explained', async () => {
+soakTest('a double charge is found, shrunk to one fault, and explained', async () => {
   const found = await folder.seedraft(['fuzz', '--seeds', '2', '--shrink']);
   expect(found.text).toMatch(/SAFETY VIOLATION.*\n.* order \d-\d+ was charged 2 times/);
   expect(found.text).toMatch(/3 machines, \d clients?, 1 fault/);
@@ -24,7 +25,7 @@ test('a double charge is found, shrunk to one fault, and explained', async () =>
   ).toContain('seedraft-report');
 });
 
-test('the mended bank charges once', async () => {
+soakTest('the mended bank charges once', async () => {
   const readme = readFileSync(path.join(folder.path, 'README.md'), 'utf8');
   const [, mended = ''] = /```js\n(.*)\n```/.exec(readme) ?? [];
   const bank = path.join(folder.path, 'bank.js');

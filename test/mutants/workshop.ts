@@ -112,7 +112,13 @@ async function failedTest({ id, test }: ProgramMutant, copy: string): Promise<st
 
 /** Standard output and standard error. */
 async function outputOf(cwd: string, words: readonly string[], timeout = 0): Promise<string[]> {
-  const child = spawn(process.execPath, words, { cwd, timeout, stdio: ['ignore', 'pipe', 'pipe'] });
+  const env = { ...process.env, SOAK_TESTS: '1' };
+  const child = spawn(process.execPath, words, {
+    cwd,
+    env,
+    timeout,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   const said = ['', ''];
   for (const [at, stream] of [child.stdout, child.stderr].entries()) {
     stream.setEncoding('utf8').on('data', (text: string) => {

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { loadConfig, simulate } from 'seedraft';
 import { afterAll, describe, expect, test } from 'vitest';
 import { OwnFolder } from '../tools/own-folder.ts';
+import { soakTest } from '../tools/soak.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 const folder = new OwnFolder('test/programs/bank');
@@ -89,14 +90,14 @@ describe('a model', () => {
   });
 
   test('judges three whole members: `seedraft fuzz members`', async () => {
-    const { code, text } = await folder.seedraft(['fuzz', 'members', '--seeds', '4..4']);
-    expect(text).toMatch(/2 passed, 0 failed/);
+    const { code, text } = await folder.seedraft(['fuzz', 'members', 'members', '--seeds', '4..4']);
+    expect(text).toMatch(/1 passed, 0 failed/);
     expect(Number(/; (\d+) acknowledged/.exec(text.replaceAll(',', ''))?.[1])).toBeGreaterThan(100);
     expect(code).toBe(0);
   });
 });
 
-test('operators stop members in order, and start them at other addresses', async () => {
+soakTest('operators stop members in order, and start them at other addresses', async () => {
   const members = path.join(TOP, 'packages/seedraft/dist/members/config.js');
   const config = await loadConfig(members);
   const fault = (at: string, signal: string) =>

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { parseScenario } from 'seedraft';
 import { run, type Scenario, scenarioJsonSchema, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
+import { isSoak } from '../tools/soak.ts';
 
 const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));
 const FILES = readdirSync(FOLDER, { recursive: true, encoding: 'utf8' })
@@ -39,7 +40,8 @@ describe('regressions', () => {
 
   /** Those that a file says it failed under, or some. */
   const seedsOf = (file: string): readonly string[] =>
-    /Failed under seeds (.+)\.$/m.exec(textOf(file))?.[1]?.split(', ') ?? ['6', '7', '9', '10'];
+    /Failed under seeds (.+)\.$/m.exec(textOf(file))?.[1]?.split(', ') ??
+    (isSoak ? ['6', '7', '9', '10'] : ['6']);
 
   test.each(regressions)('%s stays fixed', (file) => {
     for (const seed of seedsOf(file)) {

@@ -148,22 +148,25 @@ describe('a campaign of a protocol, merged', () => {
     return folder;
   };
 
-  test('fails for a message that was never exercised, though no shard could judge that', async () => {
-    const folder = booking('silent', {});
-    const file = path.join(folder, CONFIG);
-    const text = readFileSync(file, 'utf8');
-    writeFileSync(file, text.replace("'Abort', 'Ask']", "'Abort', 'Ask', 'Cancel']"));
-    for (const shard of ['1', '2']) {
-      const flags = ['--seeds', '64', '--shard', `${shard}/2`, '--results', `${shard}.ndjson`];
-      const run = await seedraft(folder, 'fuzz', 'swarm', ...flags, '--config', CONFIG);
-      expect(run.code, run.stdout + run.stderr).toBe(0);
-    }
-    const merged = await seedraft(folder, 'corpus', 'merge', '1.ndjson', '2.ndjson');
-    expect(merged.stdout).toContain(
-      'never exercised: no member ever handled a message of type Cancel',
-    );
-    expect(merged.code).toBe(14);
-  });
+  soakTest(
+    'fails for a message that was never exercised, though no shard could judge that',
+    async () => {
+      const folder = booking('silent', {});
+      const file = path.join(folder, CONFIG);
+      const text = readFileSync(file, 'utf8');
+      writeFileSync(file, text.replace("'Abort', 'Ask']", "'Abort', 'Ask', 'Cancel']"));
+      for (const shard of ['1', '2']) {
+        const flags = ['--seeds', '64', '--shard', `${shard}/2`, '--results', `${shard}.ndjson`];
+        const run = await seedraft(folder, 'fuzz', 'swarm', ...flags, '--config', CONFIG);
+        expect(run.code, run.stdout + run.stderr).toBe(0);
+      }
+      const merged = await seedraft(folder, 'corpus', 'merge', '1.ndjson', '2.ndjson');
+      expect(merged.stdout).toContain(
+        'never exercised: no member ever handled a message of type Cancel',
+      );
+      expect(merged.code).toBe(14);
+    },
+  );
 
   test('fails for a broken rule with its definition; lines and the shrunk test name the config', async () => {
     const folder = booking('hasty', {
@@ -228,6 +231,7 @@ ${tail} { machine, workload, model };
     writeFileSync(path.join(folder, 'data.txt'), ' was loaded');
     const uses = `import { readFileSync } from 'node:fs';
 import older from 'older';
+import { soakTest } from '../tools/soak.ts';
 const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
 `;
     writeFileSync(

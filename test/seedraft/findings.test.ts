@@ -16,8 +16,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { BIN, type Ended, ended, type How, seedraft } from '../tools/ended.ts';
+import { soakTest } from '../tools/soak.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-findings-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -95,7 +96,7 @@ const ONE = ['--seeds', '1', '--workers', '1'];
 describe('without room', () => {
   const nowhere = 'cannot be written: it is too large for this file system';
 
-  test('for its folder, a failing run is told, and leaves nothing', async () => {
+  soakTest('for its folder, a failing run is told, and leaves nothing', async () => {
     const passed = await confined(1, { cwd: plain }, 'run', 'short.yaml', '--seed', '1', '--save');
     expect(passed).toMatchObject({ code: 69, stdout: expect.stringMatching(/^pass {2}short/) });
     expect(passed.stderr).toContain(`warning: the run folder below runs ${nowhere}`);
@@ -115,7 +116,7 @@ describe('without room', () => {
     expect(readdirSync(path.join(crying, 'cramped'))).toEqual([]);
   });
 
-  test.runIf(FULL)('for JUnit XML, the result is told and its exit code kept', async () => {
+  soakTest.runIf(FULL)('for JUnit XML, the result is told and its exit code kept', async () => {
     const fuzz = ['fuzz', ...ONE, '--junit'];
     const failed = await seedraft({ cwd: crying }, ...fuzz, '/dev/full');
     expect(failed.code).toBe(10);
@@ -134,7 +135,7 @@ describe('without room', () => {
     expect(existsSync('/dev/full')).toBe(true);
   });
 
-  test('for JUnit XML, no empty file is left', async () => {
+  soakTest('for JUnit XML, no empty file is left', async () => {
     writeFileSync(path.join(plain, 'wrong.yaml'), `${SHORT}expect: violation S1\n`);
     const words = ['fuzz', 'wrong.yaml', ...ONE, '--junit', 'j.xml'];
     const failed = await confined(1, { cwd: plain }, ...words);
@@ -159,7 +160,7 @@ describe('without room', () => {
     expect(existsSync(path.join(plain, 'j.xml'))).toBe(false);
   });
 
-  test('for results, the verdict is told, and what is missing', async () => {
+  soakTest('for results, the verdict is told, and what is missing', async () => {
     const words = ['--results', 'r.ndjson', ...ONE];
     /** Leaves room in the results file for the line that says which campaign it is, and for nothing more. */
     const fill = async (cwd: string, ...names: string[]): Promise<void> => {
@@ -191,14 +192,14 @@ describe('without room', () => {
     expect(passed.stderr).not.toContain('report it');
   });
 
-  test('for a page, nothing is left of it', async () => {
+  soakTest('for a page, nothing is left of it', async () => {
     const words = ['report', 'story.yaml', '--seed', '1', '--out', 'page.html'];
     const refused = await cramped({ cwd: crying }, ...words);
     expect(refused).toMatchObject({ code: 64, stderr: expect.stringContaining(nowhere) });
     expect(readdirSync(crying).filter((name) => name.startsWith('page'))).toEqual([]);
   });
 
-  test.runIf(FULL)('for the output, it is said, and the exit code is the verdict', async () => {
+  soakTest.runIf(FULL)('for the output, it is said, and the exit code is the verdict', async () => {
     for (const words of ['run story.yaml --seed 1', 'fuzz --seeds 1 --json']) {
       const failed = await into('/dev/full', { cwd: crying }, words);
       expect(failed.code).toBe(10);
@@ -209,7 +210,7 @@ describe('without room', () => {
     expect(passed.code).toBe(69);
   });
 
-  test('for all of the output, what passed does not end as if it had been told', async () => {
+  soakTest('for all of the output, what passed does not end as if it had been told', async () => {
     const cut = await into('trace', { cwd: plain }, 'run short.yaml --seed 1 --trace');
     expect(statSync(path.join(plain, 'trace')).size).toBeLessThanOrEqual(16_384);
     expect(cut.code).toBe(69);
@@ -245,7 +246,7 @@ describe('shrinking', () => {
     );
   }
 
-  test('that is interrupted tells and keeps the least it has', async () => {
+  soakTest('that is interrupted tells and keeps the least it has', async () => {
     const words = ['shrink', folder, '--for', '1h', '--runs', '100000'];
     const text = await interrupted(...words);
     expect(text.code).toBe(130);
@@ -265,7 +266,7 @@ describe('shrinking', () => {
     });
   });
 
-  test('within fuzz --json is told with its failure', async () => {
+  soakTest('within fuzz --json is told with its failure', async () => {
     const { code, stdout } = await seedraft({ cwd: crying }, 'fuzz', ...ONE, '--shrink', '--json');
     expect(code).toBe(10);
     const { failures } = JSON.parse(stdout);
@@ -273,7 +274,7 @@ describe('shrinking', () => {
     expect(existsSync(path.join(crying, failures[0].shrunk, 'scenario.yaml'))).toBe(true);
   });
 
-  test('without room for its folder tells what it found', async () => {
+  soakTest('without room for its folder tells what it found', async () => {
     const before = readdirSync(path.join(crying, 'runs'));
     const fresh = await seedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '2', '--json');
     const { folder: raw } = JSON.parse(fresh.stdout);
@@ -285,7 +286,7 @@ describe('shrinking', () => {
   });
 
   // Root may write anywhere.
-  test('of a folder that cannot be written is refused at once', async ({ skip }) => {
+  soakTest('of a folder that cannot be written is refused at once', async ({ skip }) => {
     chmodSync(place, 0o755);
     chmodSync(path.join(slow, folder), 0o555);
     const how = { cwd: slow, ...(process.getuid?.() === 0 && { uid: 65_534 }) };
@@ -305,7 +306,7 @@ describe('text of a run', () => {
   /** What a runner takes for a command, and what a terminal obeys. */
   const isOrder = (line: string): boolean => /^\s*::|##\[|\p{Cc}/u.test(line);
 
-  test.each([
+  soakTest.each([
     [['run', 'story.yaml', '--seed', '1']],
     [['fuzz', ...ONE]],
     [['fuzz', ...ONE, '--json']],
@@ -325,17 +326,22 @@ describe('text of a run', () => {
     expect(orders).toEqual(own);
   });
 
-  test('names its last event as traces, explain and pages do, and what can be done next', async () => {
-    const run = await seedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '1', '--trace');
-    const [, last] = /^#(\d+) (?!.*^#\d)/ms.exec(run.stdout) ?? [];
-    expect(run.stdout).toMatch(new RegExp(`^At t=\\d+\\.\\d{3} s, event #${last}: n1 cries`, 'm'));
-    expect(run.stdout).toMatch(/^Explain it: .* explain runs\/story-seed-1/m);
-    const explained = await seedraft({ cwd: crying }, 'explain', 'story.yaml', '--seed', '1');
-    expect(explained.stdout).toMatch(new RegExp(`^#${last} `, 'm'));
-  });
+  soakTest(
+    'names its last event as traces, explain and pages do, and what can be done next',
+    async () => {
+      const run = await seedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '1', '--trace');
+      const [, last] = /^#(\d+) (?!.*^#\d)/ms.exec(run.stdout) ?? [];
+      expect(run.stdout).toMatch(
+        new RegExp(`^At t=\\d+\\.\\d{3} s, event #${last}: n1 cries`, 'm'),
+      );
+      expect(run.stdout).toMatch(/^Explain it: .* explain runs\/story-seed-1/m);
+      const explained = await seedraft({ cwd: crying }, 'explain', 'story.yaml', '--seed', '1');
+      expect(explained.stdout).toMatch(new RegExp(`^#${last} `, 'm'));
+    },
+  );
 });
 
-test('a working directory that was deleted is no failure of the command', async () => {
+soakTest('a working directory that was deleted is no failure of the command', async () => {
   const gone = path.join(place, 'gone');
   mkdirSync(gone);
   const script = `rmdir '${gone}'; exec "$0" "$@"`;

@@ -22,6 +22,7 @@ const endurance = path.join(HOUSE, 'test/dist/soak/endurance.js');
 const protocols = path.join(HOUSE, 'test/dist/soak/protocols.js');
 const libraries = path.join(HOUSE, 'test/dist/soak/libraries.js');
 const coverage = path.join(HOUSE, 'test/dist/soak/coverage.js');
+const vitest = path.join(HOUSE, 'node_modules/vitest/vitest.mjs');
 const mutants = path.join(HOUSE, 'test/dist/mutants/main.js');
 
 const exampleProof = (name: string) => {
@@ -34,6 +35,7 @@ const proofs: readonly (readonly [name: string, title: string, ...args: string[]
   ['swarm', `${seeds} swarm seeds`, command, 'fuzz', 'swarm', '--seeds', seeds],
   ['scenarios', 'every shipped scenario, 20 seeds each', command, 'fuzz', '--seeds', '20'],
   ...['counter', 'job-queue', 'two-phase-commit'].map(exampleProof),
+  ['tests', 'all tests, with those that CI skips', vitest, 'run', '-c', '.config/vitest.config.ts'],
   ['members', 'three whole members', command, 'fuzz', 'members', '--seeds', '2000'],
   ['coverage', 'the lines that swarm and members reach', coverage],
   ['libraries', 'services with the libraries of others', libraries],
@@ -56,6 +58,7 @@ const proofs: readonly (readonly [name: string, title: string, ...args: string[]
   ['endurance', 'ten minutes of writes at full speed', endurance],
 ];
 
+const env = { ...process.env, SOAK_TESTS: '1' };
 const only = proofs.filter(([name]) => name === asked);
 if (only.length === 0 && asked !== seeds) {
   console.error(
@@ -66,7 +69,7 @@ if (only.length === 0 && asked !== seeds) {
 for (const [name, title, ...parts] of only.length > 0 ? only : proofs) {
   const args = [...parts, ...(name === asked ? process.argv.slice(3) : [])];
   console.error(`\n=== ${title}: node ${args.join(' ')}`);
-  const { status } = spawnSync(process.execPath, args, { stdio: 'inherit', cwd: HOUSE });
+  const { status } = spawnSync(process.execPath, args, { stdio: 'inherit', cwd: HOUSE, env });
   if (status !== 0) {
     console.error(`${title}: exit code ${status}`);
     process.exit(status ?? 70);
