@@ -20,6 +20,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BIN, type Ended, ended } from '../tools/ended.ts';
+import { soakTest } from '../tools/soak.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-config-'));
@@ -231,7 +232,6 @@ ${tail} { machine, workload, model };
     writeFileSync(path.join(folder, 'data.txt'), ' was loaded');
     const uses = `import { readFileSync } from 'node:fs';
 import older from 'older';
-import { soakTest } from '../tools/soak.ts';
 const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
 `;
     writeFileSync(
