@@ -6,7 +6,7 @@ const house = fileURLToPath(new URL('..', import.meta.url));
 
 export default function build(): void {
   for (const program of [
-    ['node_modules/typescript/bin/tsc', '-b'],
+    ['node_modules/@typescript/native/bin/tsc', '-b'],
     ['packages/viewer/build.mjs'],
   ]) {
     const { status } = spawnSync(process.execPath, program, { cwd: house, stdio: 'inherit' });

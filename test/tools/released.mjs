@@ -93,7 +93,7 @@ function build() {
     const types = path.join(place, 'node_modules/@types');
     rmSync(types, { recursive: true, force: true });
     symlinkSync(path.join(top, 'node_modules/@types'), types);
-    const compiler = path.join(top, 'node_modules/typescript/bin/tsc');
+    const compiler = path.join(top, 'node_modules/@typescript/native/bin/tsc');
     run(place, process.execPath, compiler, '-b', '--noCheck', 'packages/seedraft');
     rmSync(types);
     renameSync(place, folder);
