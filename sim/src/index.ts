@@ -3,13 +3,7 @@
  *
  * @module seedraft/sim
  */
-export { builtInSystem, isBuiltInSystem, isUsersSystem } from './clients/built-in.ts';
-export type {
-  OwnClient,
-  OwnDraw,
-  OwnOperation,
-  OwnSystem,
-} from './clients/own-system.ts';
+
 export { createByteDisk } from './disk/byte.ts';
 export type * from './disk/disk.ts';
 export { createObjectDisk } from './disk/object.ts';
@@ -51,20 +45,20 @@ export {
   runLiveness,
 } from './raft/liveness.ts';
 export { formatEntries, formatMessage } from './raft/trace.ts';
-export type { About } from './recording/about.ts';
-export { causalPast } from './recording/causal-past.ts';
-export { cutRecording, type Range } from './recording/cut.ts';
-export { type PackedRecording, packRecording, unpackRecording } from './recording/pack.ts';
-export { type Recorded, type RecordingPrograms, record } from './recording/record.ts';
-export type * from './recording/recording.ts';
+export type { About } from './recording/explanation/about.ts';
+export { causalPast } from './recording/explanation/causal-past.ts';
+export { cutRecording, type Range } from './recording/explanation/cut.ts';
 export {
   type RelevantPast,
   type RelevantStep,
   relevantPast,
-} from './recording/relevant-past.ts';
-export { stateAt } from './recording/state-at.ts';
-export { thinned } from './recording/thinned.ts';
-export { type Waiting, whoWaits } from './recording/waiting.ts';
+} from './recording/explanation/relevant-past.ts';
+export { type Waiting, whoWaits } from './recording/explanation/waiting.ts';
+export type * from './recording/format/recording.ts';
+export { stateAt } from './recording/format/state-at.ts';
+export { thinned } from './recording/format/thinned.ts';
+export { type PackedRecording, packRecording, unpackRecording } from './recording/recorder/pack.ts';
+export { type Recorded, type RecordingPrograms, record } from './recording/recorder/record.ts';
 export {
   type Divergence,
   firstDivergence,
@@ -126,3 +120,10 @@ export { EventQueue } from './time/queue.ts';
 export type { Draw } from './time/random.ts';
 export { expandSeed, Randomness, type Root, STREAM_VERSION, Stream, scale } from './time/random.ts';
 export { formatDuration, formatRatio, parseDuration, parseRatio } from './time/units.ts';
+export { builtInSystem, isBuiltInSystem, isUsersSystem } from './workloads/built-in.ts';
+export type {
+  OwnClient,
+  OwnDraw,
+  OwnOperation,
+  OwnSystem,
+} from './workloads/own-system.ts';

@@ -1,23 +1,24 @@
 /** For other folders of this repository that run a system of their own in the simulator. Not exported by the package. */
+
+export { Hindrance, resolveCrash } from './disk/disk-faults.ts';
 export { SimulatedFiles } from './disk/files.ts';
-export { Hindrance, resolveCrash } from './disk/hindrance.ts';
 export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
-export { type Ending, endingOf, inconclusive, OwnMistake, PASS } from './engine/ending.ts';
 export { Engine } from './engine/engine.ts';
 export { Injector } from './engine/injector.ts';
 export { Process } from './engine/process.ts';
 export { rangeOf } from './engine/result.ts';
+export { type Ending, endingOf, inconclusive, OwnMistake, PASS } from './engine/stop-reason.ts';
 export type { Phase, System, Wait } from './engine/system.ts';
 export type { Wire } from './engine/wire.ts';
 export { largestDrift } from './plan/settings.ts';
-export { judgedBy } from './protocol/judged.ts';
-export type { Invocation } from './protocol/witness.ts';
-export { EventNotes } from './recording/event-notes.ts';
-export { recordEvents } from './recording/events.ts';
-export { FaultLog } from './recording/fault-log.ts';
-export { headerOf } from './recording/header.ts';
-export { type Contents, MessageLog, type Moment } from './recording/message-log.ts';
-export { ownPatch } from './recording/own-state.ts';
-export { marksOf, shown } from './recording/shown.ts';
-export { StateLog } from './recording/state-log.ts';
+export { judgedBy } from './protocol/checked-history.ts';
+export type { Invocation } from './protocol/early-observer.ts';
+export { ownPatch } from './recording/format/own-state.ts';
+export { marksOf, shown } from './recording/format/shown.ts';
+export { EventNotes } from './recording/recorder/event-notes.ts';
+export { recordEvents } from './recording/recorder/events.ts';
+export { FaultLog } from './recording/recorder/fault-log.ts';
+export { headerOf } from './recording/recorder/header.ts';
+export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';
+export { StateLog } from './recording/recorder/state-log.ts';
 export { Run } from './run/run.ts';

@@ -5,7 +5,7 @@
 import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
 import type { KvValue } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
-import { DoorDouble, member } from './door-double.ts';
+import { DoorDouble, member } from './gateway-double.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './launcher.ts';
 

@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { DoorDouble, member } from './door-double.ts';
+import { DoorDouble, member } from './gateway-double.ts';
 
 let api: OpenedApi;
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { bundleProgram } from '#programs';
 import type * as http from '../../packages/api/src/http.ts';
 import type * as listener from '../../packages/api/src/listener.ts';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 import { type Load, simulated } from '../programs/simulated.ts';
 
 /** Carries out each request after a second, and returns the bodies when it is asked for them. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { DoorDouble, member } from './door-double.ts';
+import { DoorDouble, member } from './gateway-double.ts';
 import { raw } from './http-client.ts';
 
 const PAGE = 'http://localhost:3000';

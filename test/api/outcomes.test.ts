@@ -4,7 +4,7 @@ import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
 import type { ClientReply } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { DoorDouble, member } from './door-double.ts';
+import { DoorDouble, member } from './gateway-double.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './launcher.ts';
 import { RedisPeer } from './redis-peer.ts';

@@ -9,7 +9,7 @@ import { type DoorRequest, type OpenedApi, openApi, type ProtocolName } from 'se
 import type { ClientReply } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { DoorDouble, member } from './door-double.ts';
+import { DoorDouble, member } from './gateway-double.ts';
 import { encoded } from './redis-peer.ts';
 
 const COMMIT_TURNS = 6;

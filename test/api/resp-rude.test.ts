@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { DoorDouble, member } from './door-double.ts';
+import { DoorDouble, member } from './gateway-double.ts';
 
 let door: DoorDouble;
 let api: OpenedApi;

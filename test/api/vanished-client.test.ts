@@ -3,7 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { bundleProgram } from '#programs';
 import type * as listener from '../../packages/api/src/listener.ts';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 import { type Load, simulated } from '../programs/simulated.ts';
 
 /** Ends when its one connection has, s. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseScenario } from 'seedraft';
 import { type Plan, run, scenarioToPlan } from 'seedraft/sim';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 import { bareLoop } from './bare-loop.ts';
 import { interleaveSteady, perCpuSecond, type Steady } from './rounds.ts';
 

@@ -179,26 +179,26 @@ export const CHECKERS: readonly Planted[] = [
   {
     id: 'CHECK-CLAIM-REAL-TIME',
     title: 'a claimed order may contradict real time',
-    file: 'packages/check/src/witness.ts',
+    file: 'packages/check/src/linearization-order.ts',
     find: 'if (latest !== null && operation.returned < latest.invoked) {',
     replace: 'if (latest !== null && operation.returned < 0) {',
   },
   {
     id: 'CHECK-CLAIM-INDEX',
     title: 'two writes may claim one place',
-    file: 'packages/check/src/witness.ts',
+    file: 'packages/check/src/linearization-order.ts',
     find: 'if (first.witness.index !== second.witness.index) continue;',
     replace: 'if (first.witness.index >= 0) continue;',
   },
   {
     id: 'CHECK-CLAIM-OUTPUT',
     title: 'a claimed order is not asked of the model',
-    file: 'packages/check/src/witness.ts',
+    file: 'packages/check/src/linearization-order.ts',
     find: '    if (after === null) {',
     replace: '    if (after === null && operation.returned < 0) {',
     also: [
       {
-        file: 'packages/check/src/witness.ts',
+        file: 'packages/check/src/linearization-order.ts',
         find: '    const changed = after !== state && model.key(after) !== model.key(state);\n    partitions.set(name, { state: after,',
         replace: '    const changed = false;\n    partitions.set(name, { state: after ?? state,',
       },
@@ -207,7 +207,7 @@ export const CHECKERS: readonly Planted[] = [
   {
     id: 'CHECK-CLAIM-MISSING',
     title: 'an operation that returned and claims no place is overlooked',
-    file: 'packages/check/src/witness.ts',
+    file: 'packages/check/src/linearization-order.ts',
     find: '  if (ended !== undefined) {',
     replace: '  if (ended !== undefined && operations.length < 0) {',
   },

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect } from 'vitest';
 import { parse } from 'yaml';
-import { EXIT } from '../../packages/seedraft/src/exit-codes.ts';
+import { EXIT } from '../../packages/seedraft/src/support/exit-codes.ts';
 import { soakTest } from '../tools/soak.ts';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));

@@ -8,18 +8,18 @@ import { KvMachine } from 'seedraft/kv';
 import { formatAddress, startNode } from 'seedraft/node';
 import { expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { PROBLEMS } from '../../packages/node/src/problems.ts';
-import { program } from '../../packages/seedraft/src/program.ts';
-import { openApis } from '../../packages/seedraft/src/serve/apis.ts';
-import { metricsText } from '../../packages/seedraft/src/serve/metrics.ts';
-import { apiPorts, nodeOptions } from '../../packages/seedraft/src/serve/node-options.ts';
+import { PROBLEMS } from '../../packages/node/src/runtime/problems.ts';
+import { program } from '../../packages/seedraft/src/cli/program.ts';
+import { openApis } from '../../packages/seedraft/src/server/serve/apis.ts';
+import { metricsText } from '../../packages/seedraft/src/server/serve/metrics.ts';
+import { apiPorts, nodeOptions } from '../../packages/seedraft/src/server/serve/node-options.ts';
 import {
   environmentName,
   mergeSettings,
   SETTINGS,
   type SettingName,
-} from '../../packages/seedraft/src/serve/settings.ts';
-import { readSettingsFile } from '../../packages/seedraft/src/serve/settings-file.ts';
+} from '../../packages/seedraft/src/server/serve/settings.ts';
+import { readSettingsFile } from '../../packages/seedraft/src/server/serve/settings-file.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { NO_BACKUPS, NO_METRICS, NO_STATUS } from './no-metrics.ts';
 

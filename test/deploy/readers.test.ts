@@ -12,8 +12,8 @@ import { validateAction, validateWorkflow } from '@action-validator/core';
 import { Ajv2019 } from 'ajv/dist/2019.js';
 import { afterAll, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { layoutHere } from '../../packages/seedraft/src/init/layout.ts';
-import { githubWorkflow } from '../../packages/seedraft/src/init/pipelines.ts';
+import { layoutHere } from '../../packages/seedraft/src/testbed/init/layout.ts';
+import { githubWorkflow } from '../../packages/seedraft/src/testbed/init/pipelines.ts';
 import { hasProgram } from './required.ts';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 
 const everything = entriesBelow('');
 const pages = everything.filter((entry) => entry.endsWith('.md'));

@@ -17,7 +17,7 @@ import {
   type ScenarioInput,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 import { echo, hasty } from '../sim/counter-protocol.ts';
 import { ELECTION, type Played, SCHEDULES } from './schedules.ts';
 

@@ -30,9 +30,9 @@ import {
   watch,
 } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
-import { DiskTable } from '../../packages/kv/src/disk-table.ts';
-import { HashFilter } from '../../packages/kv/src/hash-filter.ts';
-import { RowTable } from '../../packages/replica/src/row-table.ts';
+import { DiskTable } from '../../packages/kv/src/storage/disk-table.ts';
+import { HashFilter } from '../../packages/kv/src/storage/hash-filter.ts';
+import { RowTable } from '../../packages/replica/src/rows/row-table.ts';
 import { command, space } from './commands.ts';
 import { Database, MachineOnRows } from './rows.ts';
 

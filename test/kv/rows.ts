@@ -1,8 +1,8 @@
 /** Drives a machine as a member does whose state is on disk, over the member's own rows and a small database. */
 import { KvMachine, type KvResult } from 'seedraft/kv';
 import type { Row, RowBatch, RowStore } from 'seedraft/replica';
-import { RowReads } from '../../packages/replica/src/row-reads.ts';
-import { MACHINE_ROWS, RowTable } from '../../packages/replica/src/row-table.ts';
+import { RowReads } from '../../packages/replica/src/rows/row-reads.ts';
+import { MACHINE_ROWS, RowTable } from '../../packages/replica/src/rows/row-table.ts';
 
 /** Answers each call at once. */
 export class Database implements RowStore {

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { build, type Plugin } from 'esbuild';
-import { HOUSE } from './house.ts';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
+import { HOUSE } from './root.ts';
 
 /** The patched files, by path. A bug in the core and one in a rule may be planted together. */
 function patchedFiles(mutants: readonly Planted[]): Map<string, string> {

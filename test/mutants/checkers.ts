@@ -12,10 +12,10 @@ import { type Golden, readGoldens } from '../check/golden.ts';
 import { CHECKERS } from '../check/mutants.ts';
 import { buildWith } from './build.ts';
 import { Ground, place, seedRange } from './ground.ts';
-import { HOUSE } from './house.ts';
 import type { Planted } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
 import { BLINDINGS, type Blinding } from './planted/rules.ts';
+import { HOUSE } from './root.ts';
 
 /** What became of a bug in a judge. */
 export interface Sentence {

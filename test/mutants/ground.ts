@@ -5,7 +5,6 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { buildWith } from './build.ts';
-import { HOUSE } from './house.ts';
 import type {
   HuntResult,
   HuntTask,
@@ -17,6 +16,7 @@ import type {
   Task,
 } from './hunt.ts';
 import type { Planted } from './mutant.ts';
+import { HOUSE } from './root.ts';
 
 /** A shipped scenario under these seeds. */
 export function place(scenario: string, seeds: readonly string[]): Place {

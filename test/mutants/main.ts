@@ -9,12 +9,12 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { CHECKER_IDS, type Sentence, tryChecker } from './checkers.ts';
 import { Ground } from './ground.ts';
-import { HOUSE } from './house.ts';
 import { type Row, type TrialOptions, tryMutant } from './judge.ts';
 import { inLanes } from './lanes.ts';
 import { applyMutant, type Mutant, type Planted, patchesOf, reversed } from './mutant.ts';
 import { MUTANTS, SMOKE } from './mutants.ts';
 import { PROGRAMS } from './planted/programs.ts';
+import { HOUSE } from './root.ts';
 import { jsonOf, lineOf, lineOfChecker, saveTable } from './table.ts';
 import { MEMBER_IDS, PROGRAM_IDS, tryAmongMembers, tryProgram } from './workshop.ts';
 

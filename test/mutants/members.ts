@@ -4,14 +4,14 @@ import path from 'node:path';
 import type { Plugin } from 'esbuild';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { defineScenario, type RunResult, scenarioToPlan } from 'seedraft/sim';
-import { bundleMember } from '#members/bundle';
+import { bundleMember } from '#command/testbed/programs/member-bundle';
 import members from '#members/config';
 import { bundleService, drive, MEMBER, machinesOf, Program, ProgramsSystem } from '#programs';
 import { Run } from '#simulator';
-import { HOUSE } from './house.ts';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
+import { HOUSE } from './root.ts';
 
-const SOURCE = 'packages/seedraft/src/members';
+const SOURCE = 'packages/seedraft/src/chaos/simulated';
 
 export interface Played {
   readonly result: RunResult;

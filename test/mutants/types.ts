@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import ts from 'typescript';
-import { HOUSE } from './house.ts';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
+import { HOUSE } from './root.ts';
 
 const filesOf = (planted: Planted): string[] => [
   ...new Set(patchesOf(planted).map(({ file }) => path.join(HOUSE, file))),

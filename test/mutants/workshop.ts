@@ -8,10 +8,10 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSyn
 import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { Sentence } from './checkers.ts';
-import { HOUSE } from './house.ts';
 import type { MembersFinding, MembersHunt } from './members-hunt.ts';
 import { applyMutant, type ProgramMutant, patchesOf } from './mutant.ts';
 import { PROGRAMS } from './planted/programs.ts';
+import { HOUSE } from './root.ts';
 
 /** What a copy can do without, or has its own of. */
 const LEFT_OUT = new Set(['.git', 'node_modules', 'runs']);

@@ -12,7 +12,7 @@ import {
   startNode,
 } from 'seedraft/node';
 import type { ClientReply } from 'seedraft/replica';
-import { flawOfPort } from '../../packages/seedraft/src/local-cluster/taken-ports.ts';
+import { flawOfPort } from '../../packages/seedraft/src/server/local-cluster/taken-ports.ts';
 import { freePort } from './free-ports.ts';
 import { MemoryStorage } from './memory-storage.ts';
 

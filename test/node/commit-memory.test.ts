@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { CommitMemory } from '../../packages/node/src/commit-memory.ts';
+import { CommitMemory } from '../../packages/node/src/storage/commit-memory.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-commits-'));
 afterAll(() => rmSync(root, { recursive: true }));

@@ -15,7 +15,7 @@ import {
 } from 'seedraft/node';
 import { encodeClient, WIRE_VERSION } from 'seedraft/wire';
 import { afterEach, expect, test } from 'vitest';
-import { dial } from '../../packages/node/src/frame-socket.ts';
+import { dial } from '../../packages/node/src/net/frame-socket.ts';
 import { NodeCluster } from './cluster.ts';
 import { Raw, RawClient } from './raw.ts';
 

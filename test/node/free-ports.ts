@@ -9,7 +9,7 @@ import { createServer, type Server } from 'node:net';
 const HOST = '127.0.0.1';
 const FIRST = 10_000;
 const COUNT = 1500;
-/** Above them the product looks for ports of its own (packages/seedraft/src/local-cluster/free-ports.ts). */
+/** Above them the product looks for ports of its own (packages/seedraft/src/server/local-cluster/free-ports.ts). */
 const RANGES = 8;
 
 let range: Promise<number> | undefined;

@@ -1,7 +1,7 @@
 /** A joiner gives up by the code of a refusal, and a host counts as loopback by its address. */
 import { expect, test } from 'vitest';
-import { isLoopbackHost } from '../../packages/node/src/address.ts';
-import { join } from '../../packages/node/src/join.ts';
+import { join } from '../../packages/node/src/join/join.ts';
+import { isLoopbackHost } from '../../packages/node/src/net/address.ts';
 
 /** The number of requests within ten seconds of virtual time. */
 async function attempts(host, answer) {

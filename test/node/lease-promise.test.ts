@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { defaultConfig } from 'seedraft/core';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { HostClock } from '../../packages/node/src/clock.ts';
-import { LeasePromise } from '../../packages/node/src/lease-promise.ts';
+import { HostClock } from '../../packages/node/src/runtime/clock.ts';
+import { LeasePromise } from '../../packages/node/src/storage/lease-promise.ts';
 
 let directory: string;
 beforeEach(() => {

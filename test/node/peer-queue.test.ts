@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import type { MemberMessage } from 'seedraft/replica';
 import { expect, test } from 'vitest';
-import { PeerQueue } from '../../packages/node/src/peer-queue.ts';
+import { PeerQueue } from '../../packages/node/src/peers/peer-queue.ts';
 
 const beat = (round: number): MemberMessage => ({
   type: 'AppendEntries',

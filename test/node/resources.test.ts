@@ -4,11 +4,15 @@
  */
 import { Socket } from 'node:net';
 import { expect, test } from 'vitest';
-import type { HostClock } from '../../packages/node/src/clock.ts';
-import { ConnectionLimit } from '../../packages/node/src/connection-limit.ts';
-import { stateLimits } from '../../packages/node/src/heap.ts';
-import { Problems } from '../../packages/node/src/problems.ts';
-import { type DiskSpace, type Resources, watchAll } from '../../packages/node/src/resources.ts';
+import {
+  type DiskSpace,
+  type Resources,
+  watchAll,
+} from '../../packages/node/src/health/resources.ts';
+import { ConnectionLimit } from '../../packages/node/src/net/connection-limit.ts';
+import type { HostClock } from '../../packages/node/src/runtime/clock.ts';
+import { Problems } from '../../packages/node/src/runtime/problems.ts';
+import { stateLimits } from '../../packages/node/src/settings/memory-limits.ts';
 
 const MIB = 1024 * 1024;
 

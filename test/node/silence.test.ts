@@ -1,8 +1,8 @@
 /** A peer is given more time each time it stays silent; once it has answered, its next silence is noticed after two seconds again. */
 import type { MemberMessage } from 'seedraft/replica';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { HostClock } from '../../packages/node/src/clock.ts';
-import { SILENCE_MS, Silence } from '../../packages/node/src/silence.ts';
+import { SILENCE_MS, Silence } from '../../packages/node/src/peers/silence.ts';
+import { HostClock } from '../../packages/node/src/runtime/clock.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

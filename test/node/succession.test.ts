@@ -2,7 +2,7 @@
 import type { Member } from 'seedraft/core';
 import { firstConfiguration } from 'seedraft/core';
 import { expect, test } from 'vitest';
-import { heirsAt, predecessorOf } from '../../packages/node/src/succession.ts';
+import { heirsAt, predecessorOf } from '../../packages/node/src/peers/succession.ts';
 
 const member = (id: number, peerAddress: string, more: Partial<Member> = {}): Member => ({
   ...{ id, incarnation: `i${id}`, name: `n${id}`, peerAddress, clientAddress: '' },

@@ -1,8 +1,8 @@
 /** What a member's settings say of it, against what the log says: which of the two holds. */
 import { firstConfiguration, type Member } from 'seedraft/core';
 import { expect, test } from 'vitest';
-import { factsOf } from '../../packages/node/src/advertised-addresses.ts';
-import { corrections } from '../../packages/node/src/moved-members.ts';
+import { factsOf } from '../../packages/node/src/join/advertised-addresses.ts';
+import { corrections } from '../../packages/node/src/join/moved-members.ts';
 
 const logged: Member = {
   ...{ id: 1, incarnation: 'i', name: 'a', role: 'voter', priority: 0 },

@@ -5,8 +5,8 @@
 import type { Persist } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
-import { StoreOutbox } from '../../packages/node/src/store-outbox.ts';
-import { Turn } from '../../packages/node/src/turn.ts';
+import { StoreOutbox } from '../../packages/node/src/driver/store-outbox.ts';
+import { Turn } from '../../packages/node/src/runtime/turn.ts';
 
 function write(seq: number): Persist {
   const hardState = { term: 1, votedFor: 0 };

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { TlsMaterial } from 'seedraft/node';
 import { afterEach, describe, expect, test } from 'vitest';
-import { describeFailure } from '../../packages/node/src/dial-failure.ts';
+import { describeFailure } from '../../packages/node/src/net/dial-failure.ts';
 import { NodeCluster, type Overrides } from './cluster.ts';
 import { freePort } from './free-ports.ts';
 

@@ -1,6 +1,6 @@
 /** A client is sent to the leader; only one that keeps coming back has its writes passed on, until another member leads. */
 import { expect, test } from 'vitest';
-import { WriteForwarding } from '../../packages/node/src/write-forwarding.ts';
+import { WriteForwarding } from '../../packages/node/src/clients/write-forwarding.ts';
 
 const asked = (...writes: readonly (readonly [now: number, leader: number])[]) => {
   const forwarding = new WriteForwarding();

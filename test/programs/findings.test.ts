@@ -98,7 +98,7 @@ describe('a model', () => {
 });
 
 soakTest('operators stop members in order, and start them at other addresses', async () => {
-  const members = path.join(TOP, 'packages/seedraft/dist/members/config.js');
+  const members = path.join(TOP, 'packages/seedraft/dist/chaos/simulated/config.js');
   const config = await loadConfig(members);
   const fault = (at: string, signal: string) =>
     ({ at, own: signal, target: 'n3', for: '1s' }) as const;

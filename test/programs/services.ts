@@ -2,7 +2,7 @@
 import path from 'node:path';
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { bundleProgram, drive, Program, ProgramWorld } from '#programs';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 
 const scenario = defineScenario({ name: 'services', workload: { kind: 'none', for: '1s' } });
 const compiled = new Map<string, Promise<Program>>();

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { afterAll, expect, test } from 'vitest';
-import { encodePiece, HEADER } from '../../packages/replica/src/snapshot-stream.ts';
+import { encodePiece, HEADER } from '../../packages/replica/src/contract/snapshot-stream.ts';
 import { encodeBackup, writeBackup } from '../../packages/store/src/level/backup-file.ts';
 
 const COMMAND = fileURLToPath(new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url));

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { VERSION } from 'seedraft/node';
 import { expect, test } from 'vitest';
-import { LEVELS } from '../../packages/replica/src/levels.ts';
+import { LEVELS } from '../../packages/replica/src/contract/levels.ts';
 
 const top = new URL('../../', import.meta.url);
 const read = (file: string) => readFileSync(new URL(file, top), 'utf8');

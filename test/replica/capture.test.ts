@@ -2,9 +2,9 @@
 import { crc32c } from 'seedraft/codec';
 import type { Capture, ClientReply } from 'seedraft/replica';
 import { expect, test } from 'vitest';
-import { ClusterTime } from '../../packages/replica/src/cluster-time.ts';
-import { OwnSnapshots } from '../../packages/replica/src/own-snapshots.ts';
-import { ReplicatedState } from '../../packages/replica/src/state.ts';
+import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
+import { OwnSnapshots } from '../../packages/replica/src/snapshots/own-snapshots.ts';
+import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { NEVER, TestCluster } from './cluster.ts';
 import { Ledger } from './ledger.ts';
 

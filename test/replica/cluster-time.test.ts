@@ -1,7 +1,7 @@
 /** Cluster time never goes back, keeps the pace of the leader's clock, and survives a change of leader between unlike clocks. */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { ClusterTime } from '../../packages/replica/src/cluster-time.ts';
+import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 
 describe('cluster time', () => {
   test('a new leader continues from the last applied stamp plus its own elapsed time, whatever its clock shows', () => {

@@ -7,7 +7,7 @@ import {
   COMMAND,
   decodeEnvelope,
   encodeRequest,
-} from '../../packages/replica/src/envelope.ts';
+} from '../../packages/replica/src/contract/envelope.ts';
 
 const COMMAND_REQUEST = {
   type: 'Command',

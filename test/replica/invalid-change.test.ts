@@ -1,6 +1,6 @@
 /** An impossible change of members is refused with its cause and a remedy. */
 import { expect, test } from 'vitest';
-import { whyMalformed } from '../../packages/replica/src/malformed-change.ts';
+import { whyMalformed } from '../../packages/replica/src/clients/malformed-change.ts';
 import { TestCluster } from './cluster.ts';
 
 test('each refusal names what is wrong', () => {

@@ -6,9 +6,9 @@
 import { crc32c } from 'seedraft/codec';
 import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
-import { ClusterTime } from '../../packages/replica/src/cluster-time.ts';
-import { encodeRequest } from '../../packages/replica/src/envelope.ts';
-import { ReplicatedState } from '../../packages/replica/src/state.ts';
+import { encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
+import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
+import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { NEVER, TestCluster } from './cluster.ts';
 
 const RAISE = { type: 'RaiseLevel' } as const;

@@ -1,9 +1,9 @@
 /** What the core's word on a proposal means to the client, case by case; and that one tick entry is on its way at a time. */
 import type { Entry } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
-import { ClusterTime } from '../../packages/replica/src/cluster-time.ts';
-import { Requests } from '../../packages/replica/src/requests.ts';
-import { TickEntries } from '../../packages/replica/src/tick-entries.ts';
+import { Requests } from '../../packages/replica/src/clients/proposals.ts';
+import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
+import { TickEntries } from '../../packages/replica/src/sessions/tick-entries.ts';
 
 const entry = (index: number, term: number): Entry => ({
   index,

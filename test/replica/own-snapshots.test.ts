@@ -2,9 +2,9 @@
 import { EMPTY_CONFIGURATION, type SnapshotMetadata } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';
 import { expect, test } from 'vitest';
-import { ClusterTime } from '../../packages/replica/src/cluster-time.ts';
-import { OwnSnapshots } from '../../packages/replica/src/own-snapshots.ts';
-import { ReplicatedState } from '../../packages/replica/src/state.ts';
+import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
+import { OwnSnapshots } from '../../packages/replica/src/snapshots/own-snapshots.ts';
+import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { Ledger } from './ledger.ts';
 
 function setUp() {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RowTable } from '../../packages/replica/src/row-table.ts';
+import { RowTable } from '../../packages/replica/src/rows/row-table.ts';
 import { Database } from '../kv/rows.ts';
 
 test('rows of a dropped prefix stay away when they are deleted from the disk', () => {

@@ -1,8 +1,12 @@
 /** The session table against a slow obvious one, and what its digest and its frozen copy are worth. */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { ExpiryQueue } from '../../packages/replica/src/expiry.ts';
-import { type Admission, MAX_REMEMBERED, Sessions } from '../../packages/replica/src/sessions.ts';
+import { ExpiryQueue } from '../../packages/replica/src/sessions/expiry.ts';
+import {
+  type Admission,
+  MAX_REMEMBERED,
+  Sessions,
+} from '../../packages/replica/src/sessions/sessions.ts';
 
 const NO_RESULT = new Uint8Array(0);
 

@@ -10,7 +10,7 @@ import {
   readPieces,
   SESSIONS,
   SnapshotWriter,
-} from '../../packages/replica/src/snapshot-stream.ts';
+} from '../../packages/replica/src/contract/snapshot-stream.ts';
 
 const piece = fc.record({
   kind: fc.constantFrom(HEADER, SESSIONS, MACHINE),

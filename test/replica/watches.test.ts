@@ -5,7 +5,7 @@
 import { KvMachine, put, watch } from 'seedraft/kv';
 import { ClientWatches } from 'seedraft/replica';
 import { expect, test } from 'vitest';
-import { Watches } from '../../packages/replica/src/watches.ts';
+import { Watches } from '../../packages/replica/src/state/watches.ts';
 
 function member() {
   const machine = new KvMachine();

@@ -6,10 +6,10 @@ import path from 'node:path';
 import { KvMachine, put } from 'seedraft/kv';
 import type { MachineOnDisk, RowStore, SavedState } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
-import { FrozenRows } from '../../packages/replica/src/frozen-rows.ts';
-import { RowReads } from '../../packages/replica/src/row-reads.ts';
-import type { Sessions } from '../../packages/replica/src/sessions.ts';
-import { StateOnDisk } from '../../packages/replica/src/state-on-disk.ts';
+import { FrozenRows } from '../../packages/replica/src/rows/frozen-rows.ts';
+import { RowReads } from '../../packages/replica/src/rows/row-reads.ts';
+import { StateOnDisk } from '../../packages/replica/src/rows/state-on-disk.ts';
+import type { Sessions } from '../../packages/replica/src/sessions/sessions.ts';
 import { command, NodeCluster } from '../node/cluster.ts';
 
 let cluster: NodeCluster;

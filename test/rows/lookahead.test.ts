@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { expect, test } from 'vitest';
-import { BATCH } from '../../packages/replica/src/envelope.ts';
-import { Lookahead } from '../../packages/replica/src/lookahead.ts';
+import { BATCH } from '../../packages/replica/src/contract/envelope.ts';
+import { Lookahead } from '../../packages/replica/src/rows/prefetch.ts';
 import { MachineOnRows } from '../kv/rows.ts';
 
 /** Entry n has 100 commands, which name the rows `n/0` to `n/99`. */

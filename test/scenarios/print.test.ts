@@ -3,7 +3,7 @@ import { fc, test } from '@fast-check/vitest';
 import { defineScenario, type Plan, planToScenario, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect } from 'vitest';
 import { stringify } from 'yaml';
-import { parseScenario } from '../../packages/seedraft/src/scenario-file.ts';
+import { parseScenario } from '../../packages/seedraft/src/testbed/scenario-file.ts';
 
 const SWARM = defineScenario({ name: 'swarm', swarm: 'all' });
 

@@ -1,10 +1,10 @@
 /** Flags: what is accepted means what it says, what is not names the flag and says what it takes. */
 import { describe, expect, test } from 'vitest';
-import { UsageError } from '../../packages/seedraft/src/exit-codes.ts';
-import { nearestNames } from '../../packages/seedraft/src/nearest-names.ts';
-import { compareRules, RULE_DEFINITIONS } from '../../packages/seedraft/src/rules.ts';
-import { parseWorkers, seedRange } from '../../packages/seedraft/src/verbs/arguments.ts';
-import { parseTime } from '../../packages/seedraft/src/verbs/time.ts';
+import { parseWorkers, seedRange } from '../../packages/seedraft/src/cli/shared/arguments.ts';
+import { parseTime } from '../../packages/seedraft/src/cli/shared/time.ts';
+import { UsageError } from '../../packages/seedraft/src/support/exit-codes.ts';
+import { nearestNames } from '../../packages/seedraft/src/support/nearest-names.ts';
+import { compareRules, RULE_DEFINITIONS } from '../../packages/seedraft/src/testbed/rules.ts';
 
 test.each([
   ['60s', 60_000],

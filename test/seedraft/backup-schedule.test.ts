@@ -4,14 +4,14 @@
  */
 import type { RunningNode } from 'seedraft/node';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { S3Backups } from '../../packages/seedraft/src/s3/backups.ts';
-import { Bucket } from '../../packages/seedraft/src/s3/bucket.ts';
+import { S3Backups } from '../../packages/seedraft/src/server/s3/backups.ts';
+import { Bucket } from '../../packages/seedraft/src/server/s3/bucket.ts';
 import {
   type BackupPlan,
   BackupSchedule,
-} from '../../packages/seedraft/src/serve/backup-schedule.ts';
-import type { Logger } from '../../packages/seedraft/src/serve/log.ts';
-import { metricsText } from '../../packages/seedraft/src/serve/metrics.ts';
+} from '../../packages/seedraft/src/server/serve/backup-schedule.ts';
+import type { Logger } from '../../packages/seedraft/src/server/serve/log.ts';
+import { metricsText } from '../../packages/seedraft/src/server/serve/metrics.ts';
 import { NO_METRICS } from '../deploy/no-metrics.ts';
 import { NodeCluster } from '../node/cluster.ts';
 import { S3Server } from './s3-server.ts';

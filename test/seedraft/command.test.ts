@@ -186,7 +186,7 @@ test('help of topics and commands', async () => {
     await (await program('help')).parseAsync(['', '', 'help', ...'${topic}'.split(' ')]);
     console.log('---');`,
   );
-  const file = new URL('../../packages/seedraft/dist/program.js', import.meta.url);
+  const file = new URL('../../packages/seedraft/dist/cli/program.js', import.meta.url);
   const script = `import { program } from '${file}';${asked.join('')}`;
   const { code, stdout } = await ended(
     process.execPath,

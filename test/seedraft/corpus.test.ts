@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fc, test as property } from '@fast-check/vitest';
 import { afterAll, describe, expect, test } from 'vitest';
-import { CampaignTally } from '../../packages/seedraft/src/campaign/tally.ts';
-import type { UnitResult } from '../../packages/seedraft/src/campaign/unit.ts';
+import { CampaignTally } from '../../packages/seedraft/src/testbed/campaign/tally.ts';
+import type { UnitResult } from '../../packages/seedraft/src/testbed/campaign/unit.ts';
 import {
   BLOCK,
   type CampaignLine,
@@ -17,9 +17,9 @@ import {
   isTorn,
   parseLine,
   type SeedsLine,
-} from '../../packages/seedraft/src/corpus/line.ts';
-import { merge, missingFrom } from '../../packages/seedraft/src/corpus/merge.ts';
-import { CorpusRecorder } from '../../packages/seedraft/src/corpus/recorder.ts';
+} from '../../packages/seedraft/src/testbed/corpus/line.ts';
+import { merge, missingFrom } from '../../packages/seedraft/src/testbed/corpus/merge.ts';
+import { CorpusRecorder } from '../../packages/seedraft/src/testbed/corpus/recorder.ts';
 import { unitResult } from './unit-results.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-corpus-'));

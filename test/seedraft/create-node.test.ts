@@ -5,7 +5,7 @@ import path from 'node:path';
 import { build } from 'esbuild';
 import { createNode } from 'seedraft';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { readNodeOptions } from '../../packages/seedraft/src/read-node-options.ts';
+import { readNodeOptions } from '../../packages/seedraft/src/server/read-node-options.ts';
 import { freePort } from '../node/free-ports.ts';
 import { ended } from '../tools/ended.ts';
 

@@ -9,7 +9,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { connect } from 'seedraft/client';
 import { afterAll, expect, test } from 'vitest';
-import { ProcessMember } from '../../packages/seedraft/src/local-cluster/process-member.ts';
+import { ProcessMember } from '../../packages/seedraft/src/server/local-cluster/process-member.ts';
 import { freePort } from '../node/free-ports.ts';
 
 const BIN = fileURLToPath(new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url));

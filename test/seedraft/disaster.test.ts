@@ -13,8 +13,8 @@ import { afterAll, afterEach, expect, test } from 'vitest';
 import {
   LocalCluster,
   type LocalMember,
-} from '../../packages/seedraft/src/local-cluster/local-cluster.ts';
-import { ProcessMember } from '../../packages/seedraft/src/local-cluster/process-member.ts';
+} from '../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
+import { ProcessMember } from '../../packages/seedraft/src/server/local-cluster/process-member.ts';
 import { freePort, memberPorts } from '../node/free-ports.ts';
 import { until } from '../tools/until.ts';
 

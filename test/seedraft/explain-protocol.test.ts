@@ -24,7 +24,7 @@ import {
   explain,
   explanationNdjson,
   explanationText,
-} from '../../packages/seedraft/src/reporters/explanation.ts';
+} from '../../packages/seedraft/src/testbed/reporters/explanation.ts';
 import { hastyPlan, hastyProtocol, soundProtocol } from './hasty.ts';
 
 const { result, recording } = record(hastyPlan(), { own: hastyProtocol });

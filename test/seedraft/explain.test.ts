@@ -13,8 +13,8 @@ import {
   explain,
   explanationNdjson,
   explanationText,
-} from '../../packages/seedraft/src/reporters/explanation.ts';
-import { SHIVIZ_LINE, shivizLog } from '../../packages/seedraft/src/reporters/shiviz.ts';
+} from '../../packages/seedraft/src/testbed/reporters/explanation.ts';
+import { SHIVIZ_LINE, shivizLog } from '../../packages/seedraft/src/testbed/reporters/shiviz.ts';
 import { buildWith } from '../mutants/build.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
 import { BIN, ended } from '../tools/ended.ts';

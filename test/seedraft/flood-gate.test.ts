@@ -1,6 +1,6 @@
 /** Lines that strangers can cause are few, and none goes missing without being counted. */
 import { expect, test } from 'vitest';
-import { FloodGate } from '../../packages/seedraft/src/serve/flood-gate.ts';
+import { FloodGate } from '../../packages/seedraft/src/server/serve/flood-gate.ts';
 
 test('ten of a kind in ten seconds; the next one says how many were withheld', () => {
   const gate = new FloodGate();

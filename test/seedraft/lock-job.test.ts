@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'seedraft/client';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { listProcesses } from '../../packages/seedraft/src/job/process-table.ts';
+import { listProcesses } from '../../packages/seedraft/src/cli/job/process-table.ts';
 import { NodeCluster } from '../node/cluster.ts';
 import { BIN } from '../tools/ended.ts';
 

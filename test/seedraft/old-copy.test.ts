@@ -11,7 +11,7 @@ import { afterAll, test } from 'vitest';
 import {
   LocalCluster,
   type LocalMember,
-} from '../../packages/seedraft/src/local-cluster/local-cluster.ts';
+} from '../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
 import { memberPorts } from '../node/free-ports.ts';
 import { until } from '../tools/until.ts';
 import { statusAt } from './served-member.ts';

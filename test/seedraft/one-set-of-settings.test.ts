@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, expect, test } from 'vitest';
-import { EXIT } from '../../packages/seedraft/src/exit-codes.ts';
+import { EXIT } from '../../packages/seedraft/src/support/exit-codes.ts';
 import { freePorts } from '../node/free-ports.ts';
 import { until } from '../tools/until.ts';
 import { BIN, isReady, ServedMember, statusAt } from './served-member.ts';

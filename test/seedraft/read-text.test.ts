@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { bundleConfig } from '../../packages/seedraft/src/config/bundle.ts';
-import { readText } from '../../packages/seedraft/src/read-text.ts';
-import { findScenarios, loadScenario } from '../../packages/seedraft/src/scenarios.ts';
-import { nodeOptions } from '../../packages/seedraft/src/serve/node-options.ts';
-import { mergeSettings } from '../../packages/seedraft/src/serve/settings.ts';
+import { nodeOptions } from '../../packages/seedraft/src/server/serve/node-options.ts';
+import { mergeSettings } from '../../packages/seedraft/src/server/serve/settings.ts';
+import { readText } from '../../packages/seedraft/src/support/read-text.ts';
+import { bundleConfig } from '../../packages/seedraft/src/testbed/config/bundle.ts';
+import { findScenarios, loadScenario } from '../../packages/seedraft/src/testbed/scenarios.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-text-'));
 afterAll(() => rmSync(place, { recursive: true }));

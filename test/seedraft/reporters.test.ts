@@ -3,20 +3,20 @@ import { stripVTControlCharacters } from 'node:util';
 import { fc, test as property } from '@fast-check/vitest';
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
 import { describe, expect, test } from 'vitest';
-import type { DetailedFailure } from '../../packages/seedraft/src/campaign/failure-detail.ts';
-import { CampaignTally } from '../../packages/seedraft/src/campaign/tally.ts';
-import type { UnitResult } from '../../packages/seedraft/src/campaign/unit.ts';
-import { campaignVerdict } from '../../packages/seedraft/src/campaign/verdict.ts';
 import {
   harmless,
   harmlessBlock,
   harmlessJson,
   harmlessLine,
-} from '../../packages/seedraft/src/harmless.ts';
-import type { CampaignReport } from '../../packages/seedraft/src/reporters/campaign-report.ts';
-import { campaignText } from '../../packages/seedraft/src/reporters/campaign-text.ts';
-import { annotations, stepSummary } from '../../packages/seedraft/src/reporters/github.ts';
-import { junitXml } from '../../packages/seedraft/src/reporters/junit.ts';
+} from '../../packages/seedraft/src/support/escape.ts';
+import type { DetailedFailure } from '../../packages/seedraft/src/testbed/campaign/failure-detail.ts';
+import { CampaignTally } from '../../packages/seedraft/src/testbed/campaign/tally.ts';
+import type { UnitResult } from '../../packages/seedraft/src/testbed/campaign/unit.ts';
+import { campaignVerdict } from '../../packages/seedraft/src/testbed/campaign/verdict.ts';
+import type { CampaignReport } from '../../packages/seedraft/src/testbed/reporters/campaign-report.ts';
+import { campaignText } from '../../packages/seedraft/src/testbed/reporters/campaign-text.ts';
+import { annotations, stepSummary } from '../../packages/seedraft/src/testbed/reporters/github.ts';
+import { junitXml } from '../../packages/seedraft/src/testbed/reporters/junit.ts';
 import { unitResult } from './unit-results.ts';
 
 const EVIL = 'n1 said </failure> ]]> & "so"\u0000\u001b[31m\n::error::x | <b> `';

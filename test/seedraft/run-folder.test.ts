@@ -17,20 +17,20 @@ import path from 'node:path';
 import { fc, test } from '@fast-check/vitest';
 import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, beforeAll, beforeEach, describe, expect } from 'vitest';
-import { UsageError } from '../../packages/seedraft/src/exit-codes.ts';
-import { readPlan } from '../../packages/seedraft/src/run-folder/plan-file.ts';
-import { readRunFolder } from '../../packages/seedraft/src/run-folder/read.ts';
+import { UsageError } from '../../packages/seedraft/src/support/exit-codes.ts';
+import { readPlan } from '../../packages/seedraft/src/testbed/run-folder/plan-file.ts';
+import { readRunFolder } from '../../packages/seedraft/src/testbed/run-folder/read.ts';
 import {
   checksumOf,
   RUN_FILES,
   type RunRecord,
   sha256,
-} from '../../packages/seedraft/src/run-folder/record.ts';
+} from '../../packages/seedraft/src/testbed/run-folder/record.ts';
 import {
   assertWritable,
   runFolderName,
   writeRunFolder,
-} from '../../packages/seedraft/src/run-folder/write.ts';
+} from '../../packages/seedraft/src/testbed/run-folder/write.ts';
 
 const scenario = defineScenario({
   name: 'short story',

@@ -1,7 +1,11 @@
 /** Units of a campaign: a crash is an error that names its unit, and a run that is not reproduced is found and placed. */
 import { type Plan, type RunOptions, type RunResult, run } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { isRunTwice, placeOf, UnitRunner } from '../../packages/seedraft/src/campaign/runner.ts';
+import {
+  isRunTwice,
+  placeOf,
+  UnitRunner,
+} from '../../packages/seedraft/src/testbed/campaign/runner.ts';
 
 const TINY = 'name: tiny\nworkload: { for: 1s }\nliveness: false\n';
 const OTHER = 'name: other\nworkload: { for: 1s, rate: 10 }\nliveness: false\n';

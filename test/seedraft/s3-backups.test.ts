@@ -9,15 +9,15 @@ import type { Configuration } from 'seedraft/core';
 import type { BackupAbout } from 'seedraft/store';
 import { readBackup } from 'seedraft/store/level';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { lineageOf, S3Backups } from '../../packages/seedraft/src/s3/backups.ts';
-import { Bucket } from '../../packages/seedraft/src/s3/bucket.ts';
+import { oneBackup, openLocation } from '../../packages/seedraft/src/cli/shared/s3-flags.ts';
+import { lineageOf, S3Backups } from '../../packages/seedraft/src/server/s3/backups.ts';
+import { Bucket } from '../../packages/seedraft/src/server/s3/bucket.ts';
 import {
   folderOf,
   nameOf,
   readLocation,
   readName,
-} from '../../packages/seedraft/src/s3/location.ts';
-import { oneBackup, openLocation } from '../../packages/seedraft/src/verbs/s3-flags.ts';
+} from '../../packages/seedraft/src/server/s3/location.ts';
 import { S3Server } from './s3-server.ts';
 
 let server: S3Server;

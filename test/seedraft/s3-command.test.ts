@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
   ProcessMember,
   type ReadyMessage,
-} from '../../packages/seedraft/src/local-cluster/process-member.ts';
+} from '../../packages/seedraft/src/server/local-cluster/process-member.ts';
 import { Launchers } from '../api/launcher.ts';
 import { freePort } from '../node/free-ports.ts';
 import { until } from '../tools/until.ts';

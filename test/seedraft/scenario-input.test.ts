@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fc, test } from '@fast-check/vitest';
 import { afterAll, describe, expect } from 'vitest';
-import { UsageError } from '../../packages/seedraft/src/exit-codes.ts';
-import { parseScenario } from '../../packages/seedraft/src/scenario-file.ts';
-import { findScenarios } from '../../packages/seedraft/src/scenarios.ts';
+import { UsageError } from '../../packages/seedraft/src/support/exit-codes.ts';
+import { parseScenario } from '../../packages/seedraft/src/testbed/scenario-file.ts';
+import { findScenarios } from '../../packages/seedraft/src/testbed/scenarios.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-scenarios-'));
 afterAll(() => rmSync(place, { recursive: true }));

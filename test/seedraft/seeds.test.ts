@@ -7,7 +7,7 @@ import {
   seedsIn,
   seedText,
   shardOf,
-} from '../../packages/seedraft/src/campaign/seeds.ts';
+} from '../../packages/seedraft/src/testbed/campaign/seeds.ts';
 
 describe('a seed range', () => {
   test.each([

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { KvMachine } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
-import { nodeOptions } from '../../packages/seedraft/src/serve/node-options.ts';
+import { nodeOptions } from '../../packages/seedraft/src/server/serve/node-options.ts';
 import {
   environmentName,
   mergeSettings,
   SETTINGS,
   type Sources,
-} from '../../packages/seedraft/src/serve/settings.ts';
-import { readSettingsFile } from '../../packages/seedraft/src/serve/settings-file.ts';
+} from '../../packages/seedraft/src/server/serve/settings.ts';
+import { readSettingsFile } from '../../packages/seedraft/src/server/serve/settings-file.ts';
 
 const NOTHING: Sources = { flags: {}, environment: {}, file: null };
 type Written = Partial<Omit<Sources, 'file'>> & { readonly file?: string };

@@ -13,8 +13,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { program } from '../../packages/seedraft/src/program.ts';
-import { shellWord, shownPath } from '../../packages/seedraft/src/shell.ts';
+import { program } from '../../packages/seedraft/src/cli/program.ts';
+import { shellWord, shownPath } from '../../packages/seedraft/src/support/shell.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -57,7 +57,7 @@ test.each([
   symlinkSync(TOP, path.join(folder, 'node_modules/seedraft'));
   writeFileSync(path.join(commands, 'seedraft'), '#!/bin/sh\nexec node "$basedir/..." "$@"\n');
   writeFileSync(path.join(folder, lockfile), '');
-  const shell = path.join(TOP, 'packages/seedraft/dist/shell.js');
+  const shell = path.join(TOP, 'packages/seedraft/dist/support/shell.js');
   const script = `import { commandLine, withLocalCommands } from ${JSON.stringify(shell)};
     console.log(commandLine('run', 'calm') + withLocalCommands(': see \`npx seedraft status\`'));`;
   const words = ['--input-type=module', '-e', script];

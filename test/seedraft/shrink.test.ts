@@ -25,9 +25,9 @@ import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { ddmin } from '../../sim/src/shrink/ddmin.ts';
 import { knobEdits, timingEdits } from '../../sim/src/shrink/edits.ts';
 import { buildWith } from '../mutants/build.ts';
-import { HOUSE } from '../mutants/house.ts';
 import type * as Lab from '../mutants/lab.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
+import { HOUSE } from '../mutants/root.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-shrink-'));
 afterAll(() => rmSync(place, { recursive: true }));

@@ -5,14 +5,14 @@
 import type { Member } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
 import { expect, test } from 'vitest';
+import { outline } from '../../packages/seedraft/src/cli/commands/debug-node.ts';
 import {
   type Answer,
   advice,
   levelLine,
   see,
   title,
-} from '../../packages/seedraft/src/cluster-view.ts';
-import { outline } from '../../packages/seedraft/src/verbs/debug-node.ts';
+} from '../../packages/seedraft/src/server/cluster-view.ts';
 
 function member(id: number, more: Partial<Member> = {}): Member {
   return {

@@ -5,10 +5,10 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { afterAll, describe, expect, test } from 'vitest';
-import { coverageOf } from '../../packages/seedraft/src/steering/coverage.ts';
-import { Learner } from '../../packages/seedraft/src/steering/learner.ts';
-import { newSeedsOf } from '../../packages/seedraft/src/steering/new-seeds.ts';
-import { ranked } from '../../packages/seedraft/src/steering/ranking.ts';
+import { coverageOf } from '../../packages/seedraft/src/testbed/campaign/coverage.ts';
+import { Learner } from '../../packages/seedraft/src/testbed/steering/learner.ts';
+import { newSeedsOf } from '../../packages/seedraft/src/testbed/steering/new-seeds.ts';
+import { ranked } from '../../packages/seedraft/src/testbed/steering/ranking.ts';
 import { seedraft } from '../tools/ended.ts';
 
 const range = (startOffset: number, endOffset: number, count: number) => ({

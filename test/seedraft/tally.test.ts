@@ -1,8 +1,8 @@
 /** A campaign's figures and hash: the same in any order, additive over shards, and changed by any change of any run. */
 import { fc, test } from '@fast-check/vitest';
 import { expect } from 'vitest';
-import { CampaignTally } from '../../packages/seedraft/src/campaign/tally.ts';
-import type { UnitResult } from '../../packages/seedraft/src/campaign/unit.ts';
+import { CampaignTally } from '../../packages/seedraft/src/testbed/campaign/tally.ts';
+import type { UnitResult } from '../../packages/seedraft/src/testbed/campaign/unit.ts';
 import { unitResult } from './unit-results.ts';
 
 function tallyOf(units: readonly UnitResult[]): CampaignTally {

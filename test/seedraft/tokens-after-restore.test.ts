@@ -17,7 +17,7 @@ import {
   writeBackup,
 } from 'seedraft/store/level';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { restoreMember } from '../../packages/seedraft/src/restore.ts';
+import { restoreMember } from '../../packages/seedraft/src/server/restore.ts';
 import { startAgain } from '../node/cluster.ts';
 import { freePort } from '../node/free-ports.ts';
 import { seedraft } from '../tools/ended.ts';

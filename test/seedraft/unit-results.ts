@@ -1,5 +1,5 @@
 /** Results of runs that nobody ran. */
-import type { UnitResult } from '../../packages/seedraft/src/campaign/unit.ts';
+import type { UnitResult } from '../../packages/seedraft/src/testbed/campaign/unit.ts';
 
 export function unitResult(unit: number, over: Partial<UnitResult> = {}): UnitResult {
   return {

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ProcessMember } from '../../packages/seedraft/src/local-cluster/process-member.ts';
-import { v8Flags } from '../../packages/seedraft/src/serve/v8-flags.ts';
+import { ProcessMember } from '../../packages/seedraft/src/server/local-cluster/process-member.ts';
+import { v8Flags } from '../../packages/seedraft/src/server/serve/v8-flags.ts';
 
 test('every flag is one that this V8 knows; a version that was not tried gets none', () => {
   const known = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });

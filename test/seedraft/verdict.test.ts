@@ -8,16 +8,16 @@ import {
   VACUITY_RUNS,
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import type { CampaignResult } from '../../packages/seedraft/src/campaign/campaign.ts';
-import { CampaignTally } from '../../packages/seedraft/src/campaign/tally.ts';
-import type { UnitVerdict } from '../../packages/seedraft/src/campaign/unit.ts';
+import type { CampaignResult } from '../../packages/seedraft/src/testbed/campaign/campaign.ts';
+import { CampaignTally } from '../../packages/seedraft/src/testbed/campaign/tally.ts';
+import type { UnitVerdict } from '../../packages/seedraft/src/testbed/campaign/unit.ts';
 import {
   expectedFrom,
   judgeVacuity,
   leavesAllToTheSeed,
   RARE_RUNS,
-} from '../../packages/seedraft/src/campaign/vacuity.ts';
-import { campaignVerdict } from '../../packages/seedraft/src/campaign/verdict.ts';
+} from '../../packages/seedraft/src/testbed/campaign/vacuity.ts';
+import { campaignVerdict } from '../../packages/seedraft/src/testbed/campaign/verdict.ts';
 import { unitResult } from './unit-results.ts';
 
 interface Case {

@@ -1,6 +1,10 @@
 /** Runs that take long: named after a minute, or soon once nothing else is awaited; given up after the time that one may take; never between two. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { markIn, UnitWatch, type WatchedTask } from '../../packages/seedraft/src/campaign/watch.ts';
+import {
+  markIn,
+  UnitWatch,
+  type WatchedTask,
+} from '../../packages/seedraft/src/testbed/campaign/watch.ts';
 
 const task = { from: 8, to: 11 };
 

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ProtocolName } from 'seedraft/api';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 import { freePort } from '../node/free-ports.ts';
 import { until } from '../tools/until.ts';
 import type { MemberFigures, MemberOptions } from './node-member.ts';

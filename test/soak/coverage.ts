@@ -7,7 +7,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 import { coverageOf, PACKAGES, type Reached, reachedIn } from './lines/reached.ts';
 
 const COMMAND = 'packages/seedraft/bin/seedraft.js';
@@ -68,7 +68,7 @@ function print(packages: readonly ReturnType<typeof packageCoverage>[]): void {
   }
 }
 
-if (!existsSync(path.join(checkout, 'packages/programs/dist/source-lines.js'))) {
+if (!existsSync(path.join(checkout, 'packages/programs/dist/loader/source-lines.js'))) {
   console.error(`--checkout ${checkout}: give a checkout of 0.2.0 or later, after npm run build.`);
   process.exit(64);
 }

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 import type { Told } from './cuts-client.ts';
 import { Hosts, whyNoHosts } from './hosts.ts';
 import { Report } from './report.ts';

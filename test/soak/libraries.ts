@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 import { PROJECTS, type Project } from './libraries/projects.ts';
 
 const CALM = { name: 'calm', workload: { for: '5s', clients: 2, rate: 10 } } as const;

@@ -6,7 +6,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
-import { HOUSE } from '../mutants/house.ts';
+import { HOUSE } from '../mutants/root.ts';
 
 const asked = process.argv[2] ?? '10000';
 const seeds = /^\d+$/.test(asked) ? asked : '10000';

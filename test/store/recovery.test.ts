@@ -16,7 +16,7 @@ import {
   recover,
 } from 'seedraft/store';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { Collection } from '../../packages/store/src/collect.ts';
+import { Collection } from '../../packages/store/src/recovery/collect.ts';
 import {
   bootstrap,
   entries,

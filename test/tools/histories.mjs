@@ -5,8 +5,8 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { parseOperations } from 'seedraft/check';
-import { judge } from '../../packages/seedraft/dist/histories/judge.js';
-import { MODELS } from '../../packages/seedraft/dist/histories/models.js';
+import { judge } from '../../packages/seedraft/dist/testbed/histories/check.js';
+import { MODELS } from '../../packages/seedraft/dist/testbed/histories/models.js';
 
 const KNOSSOS = /(cas-register|multi-register|mutex)\/(good|bad)\/[^/]+\.edn$/;
 const INITIAL = { 'cas-register': 0, 'multi-register': { x: 0, y: 0 } };

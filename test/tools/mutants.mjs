@@ -7,7 +7,9 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));
-const compiler = fileURLToPath(new URL('../../node_modules/@typescript/native/bin/tsc', import.meta.url));
+const compiler = fileURLToPath(
+  new URL('../../node_modules/@typescript/native/bin/tsc', import.meta.url),
+);
 const words = process.argv.slice(2);
 const name = words.includes('--generated') ? 'generated/main' : 'main';
 const program = fileURLToPath(new URL(`../dist/mutants/${name}.js`, import.meta.url));

@@ -2,4 +2,4 @@
 
 export { shrinkRun } from 'seedraft';
 export * from 'seedraft/sim';
-export { recordRun } from '../../packages/seedraft/src/report/report-of.ts';
+export { recordRun } from '../../packages/seedraft/src/testbed/report/report-of.ts';

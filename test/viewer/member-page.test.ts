@@ -5,11 +5,11 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { pageOf } from '../../packages/seedraft/src/serve/cluster-report.ts';
-import { type HttpDoor, openHttpDoor } from '../../packages/seedraft/src/serve/http.ts';
-import { eventWriter } from '../../packages/seedraft/src/serve/log.ts';
-import { WatchedMember } from '../../packages/seedraft/src/serve/watched-member.ts';
-import { HOUSE } from '../mutants/house.ts';
+import { pageOf } from '../../packages/seedraft/src/server/serve/cluster-report.ts';
+import { type HttpDoor, openHttpDoor } from '../../packages/seedraft/src/server/serve/http.ts';
+import { eventWriter } from '../../packages/seedraft/src/server/serve/log.ts';
+import { WatchedMember } from '../../packages/seedraft/src/server/serve/watched-member.ts';
+import { HOUSE } from '../mutants/root.ts';
 import { NodeCluster } from '../node/cluster.ts';
 import { findChromium, silentPages } from './browser.ts';
 

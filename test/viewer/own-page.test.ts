@@ -16,8 +16,12 @@ import {
 } from 'seedraft/sim';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ReportedRun } from '#viewer';
-import { LARGEST_PAGE, pageOf, readTemplate } from '../../packages/seedraft/src/report/page.ts';
-import { recordRun } from '../../packages/seedraft/src/report/report-of.ts';
+import {
+  LARGEST_PAGE,
+  pageOf,
+  readTemplate,
+} from '../../packages/seedraft/src/testbed/report/page.ts';
+import { recordRun } from '../../packages/seedraft/src/testbed/report/report-of.ts';
 import { hastyPlan, hastyProtocol } from '../seedraft/hasty.ts';
 import { findChromium, silentPages } from './browser.ts';
 

@@ -11,10 +11,14 @@ import { parseScenario } from 'seedraft';
 import type { RecordedOperation } from 'seedraft/sim';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ReportedRun } from '#viewer';
-import { LARGEST_PAGE, pageOf, readTemplate } from '../../packages/seedraft/src/report/page.ts';
+import {
+  LARGEST_PAGE,
+  pageOf,
+  readTemplate,
+} from '../../packages/seedraft/src/testbed/report/page.ts';
 import { buildWith } from '../mutants/build.ts';
-import { HOUSE } from '../mutants/house.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
+import { HOUSE } from '../mutants/root.ts';
 import { findChromium, silentPages } from './browser.ts';
 import type * as Lab from './lab.ts';
 

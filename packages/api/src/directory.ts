@@ -6,7 +6,7 @@
  * client may be sent.
  */
 import { get, type KvResult, type KvValue, put, scan } from 'seedraft/kv';
-import type { Door } from './door.ts';
+import type { Door } from './gateway.ts';
 import { DIRECTORY_NAMESPACE } from './namespace.ts';
 
 const RETRY_MS = 200;

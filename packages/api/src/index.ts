@@ -4,10 +4,10 @@
  *
  * @module seedraft/api
  */
-export type { Door, DoorHost, DoorLimits, DoorOptions, DoorRequest } from './door.ts';
+export type { Door, DoorHost, DoorLimits, DoorOptions, DoorRequest } from './gateway.ts';
 export { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
 export type { ApiAddress, Dialect, OpenGate } from './listener.ts';
-export { MemberDoor } from './member-door.ts';
+export { MemberDoor } from './member-gateway.ts';
 export {
   type ApiOptions,
   type OpenedApi,

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 import { Directory } from './directory.ts';
-import type { Door } from './door.ts';
+import type { Door } from './gateway.ts';
 import { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
 import { type ApiAddress, formatAddress, listen, type OpenGate } from './listener.ts';
 import type { Access, ApiContext, Membership, TestingControls } from './protocol.ts';

@@ -1,5 +1,5 @@
 /** The interface of protocols: the context that each one gets, and the functions that it implements. */
-import type { Door } from './door.ts';
+import type { Door } from './gateway.ts';
 import type { ApiLimits, RateGate } from './limits.ts';
 import type { Dialect } from './listener.ts';
 import type { Reason } from './reason.ts';

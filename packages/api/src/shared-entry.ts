@@ -6,7 +6,7 @@
  */
 import { smallWriteBytes } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
-import type { DoorRequest } from './door.ts';
+import type { DoorRequest } from './gateway.ts';
 
 export type Write = Extract<DoorRequest, { type: 'Command' | 'Batch' }>;
 

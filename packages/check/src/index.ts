@@ -20,6 +20,7 @@ export {
   checkLinearizability,
   partitionOf,
 } from './linearizability.ts';
+export { checkWitness, type WitnessVerdict } from './linearization-order.ts';
 export { beginningBy } from './models/beginnings.ts';
 export { counter } from './models/counter.ts';
 export {
@@ -61,4 +62,3 @@ export {
 export type { Node as TextNode, Place, ReadResult } from './text/node.ts';
 export { plain } from './text/plain.ts';
 export { describe, explain, isPass, settle } from './verdict.ts';
-export { checkWitness, type WitnessVerdict } from './witness.ts';

@@ -1,11 +1,11 @@
 /** The key-value machine's state on disk: what it reads in order, and its snapshots. */
 import type { MachineOnDisk, Row, RowRange, Rows } from 'seedraft/replica';
-import type { KvCommand, KvTransact } from './command.ts';
-import { DiskEncoder, encodedAfter } from './disk-encoder.ts';
-import { DiskTable, type DiskTablePolicy } from './disk-table.ts';
-import type { Keyspace } from './keyspace.ts';
-import { commandFlaw } from './shape.ts';
-import { Restorer } from './snapshot.ts';
+import { commandFlaw } from './commands/shape.ts';
+import type { KvCommand, KvTransact } from './contract/command.ts';
+import type { Keyspace } from './keyspace/keyspace.ts';
+import { DiskEncoder, encodedAfter } from './storage/disk-encoder.ts';
+import { DiskTable, type DiskTablePolicy } from './storage/disk-table.ts';
+import { Restorer } from './storage/snapshot.ts';
 
 type Step = KvTransact[2][number];
 

@@ -3,9 +3,10 @@
  *
  * @module seedraft/kv
  */
-export * from './builders.ts';
-export * from './command.ts';
+
+export { smallWriteBytes } from './commands/small-write.ts';
+export * from './contract/builders.ts';
+export * from './contract/command.ts';
+export type * from './contract/result.ts';
 export * from './lock.ts';
 export { KvMachine, type KvOptions } from './machine.ts';
-export type * from './result.ts';
-export { smallWriteBytes } from './small-write.ts';

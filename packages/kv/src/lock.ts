@@ -5,9 +5,9 @@
  *
  * @module seedraft/kv/lock
  */
-import { expire, put, remove, transact } from './builders.ts';
-import type { KvCommand, KvGuard, KvPut, KvTransact, KvValue } from './command.ts';
-import type { KvItem, KvResult } from './result.ts';
+import { expire, put, remove, transact } from './contract/builders.ts';
+import type { KvCommand, KvGuard, KvPut, KvTransact, KvValue } from './contract/command.ts';
+import type { KvItem, KvResult } from './contract/result.ts';
 
 /** An attempt to hold a lock. */
 export interface LockClaim {

@@ -6,23 +6,23 @@
  * never share objects with a client's values.
  */
 import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica';
-import { Answers, MAX_ANSWER_BYTES } from './answers.ts';
-import type { KvCommand, KvQuery, KvTransact } from './command.ts';
+import { Answers, MAX_ANSWER_BYTES } from './commands/answers.ts';
+import { neverGrows } from './commands/growth.ts';
+import { answer } from './commands/reads.ts';
+import { changeRing, sizeRing } from './commands/rings.ts';
+import { commandFlaw, isWatch, queryFlaw } from './commands/shape.ts';
+import * as sketches from './commands/sketches.ts';
+import * as writes from './commands/writes.ts';
+import type { KvCommand, KvQuery, KvTransact } from './contract/command.ts';
+import type { KvResult } from './contract/result.ts';
 import { KvOnDisk } from './disk.ts';
-import type { DiskTablePolicy } from './disk-table.ts';
-import { neverGrows } from './growth.ts';
-import { Keyspace } from './keyspace.ts';
-import { MemoryTable } from './memory-table.ts';
-import { answer } from './reads.ts';
-import { Refusal } from './refusal.ts';
-import type { KvResult } from './result.ts';
-import { changeRing, sizeRing } from './rings.ts';
-import { commandFlaw, isWatch, queryFlaw } from './shape.ts';
-import * as sketches from './sketches.ts';
-import { CHUNK_BYTES, ChunkIterator, heapBytesOfChunk, Restorer } from './snapshot.ts';
-import { meets } from './value.ts';
-import type { Notify } from './watchers.ts';
-import * as writes from './writes.ts';
+import { Keyspace } from './keyspace/keyspace.ts';
+import type { Notify } from './keyspace/watchers.ts';
+import type { DiskTablePolicy } from './storage/disk-table.ts';
+import { MemoryTable } from './storage/memory-table.ts';
+import { CHUNK_BYTES, ChunkIterator, heapBytesOfChunk, Restorer } from './storage/snapshot.ts';
+import { Refusal } from './values/refusal.ts';
+import { meets } from './values/value.ts';
 
 export interface KvOptions {
   /** Size of keys and values at which a chunk of a snapshot is closed, in bytes. Default 64 KiB. */

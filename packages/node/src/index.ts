@@ -4,17 +4,21 @@
  *
  * @module seedraft/node
  */
-export { type Address, formatAddress, parseAddress } from './address.ts';
-export { Tokens } from './client-roles.ts';
-export { connectionLimit, connectionLimit as places } from './connection-limit.ts';
-export { Credentials, type Renewal, type Security } from './credentials.ts';
-export type { NodeEvent } from './events.ts';
-export { type Ending, REPORT_FILE } from './fatal-error.ts';
-export { type ListenRefusal, listeningFailed, turnAway } from './frame-socket.ts';
-export { stateLimits } from './heap.ts';
-export type { HistogramSnapshot } from './histogram.ts';
-export type { LocalBackup } from './local-backup.ts';
+
+export { type NodeMetrics, VERSION } from './health/status.ts';
+export { type Address, formatAddress, parseAddress } from './net/address.ts';
+export { connectionLimit, connectionLimit as places } from './net/connection-limit.ts';
+export { type ListenRefusal, listeningFailed, turnAway } from './net/frame-socket.ts';
+export { expiryOf, flawOfTls, type TlsMaterial } from './net/secure-context.ts';
+export { TlsAcceptor, TlsAcceptor as TlsDoor } from './net/tls-acceptor.ts';
 export type { RunningNode } from './node.ts';
+export type { NodeEvent } from './runtime/events.ts';
+export { type Ending, REPORT_FILE } from './runtime/fatal-error.ts';
+export type { HistogramSnapshot } from './runtime/histogram.ts';
+export { PROBLEMS, type ProblemCode } from './runtime/problems.ts';
+export { Tokens } from './settings/client-roles.ts';
+export { Credentials, type Renewal, type Security } from './settings/credentials.ts';
+export { stateLimits } from './settings/memory-limits.ts';
 export {
   type ClientRole,
   type ClientSecurity,
@@ -25,11 +29,9 @@ export {
   type NodeOptions,
   type PeerSecurity,
   type Start,
-} from './options.ts';
-export { PROBLEMS, type ProblemCode } from './problems.ts';
-export { expiryOf, flawOfTls, type TlsMaterial } from './secure-context.ts';
+} from './settings/options.ts';
 export { type Starting, startNode } from './start-node.ts';
-export { type NodeMetrics, VERSION } from './status.ts';
+export type { LocalBackup } from './storage/local-backup.ts';
 export type {
   Identity,
   Made,
@@ -38,5 +40,4 @@ export type {
   StartCode,
   Storage,
   StorageRefusal,
-} from './storage.ts';
-export { TlsAcceptor, TlsAcceptor as TlsDoor } from './tls-acceptor.ts';
+} from './storage/storage.ts';

@@ -15,26 +15,26 @@ import {
   type StateMachine,
 } from 'seedraft/replica';
 import type { MemberStatus, PeerRefusal } from 'seedraft/wire';
-import { addressesOf, factsOf } from './advertised-addresses.ts';
-import { ClientConnections, type Notify } from './clients.ts';
-import { ReplicaDriver } from './driver.ts';
-import { type Ending, endingOf, writeReport } from './fatal-error.ts';
-import { describeFounding } from './founding.ts';
-import { stateCapacity } from './heap.ts';
-import { becomeVoter } from './join.ts';
-import { LeasePromise } from './lease-promise.ts';
-import { type LocalBackup, localBackup } from './local-backup.ts';
+import { ClientConnections, type Notify } from './clients/clients.ts';
+import { describeFounding } from './driver/bootstrap-progress.ts';
+import { ReplicaDriver } from './driver/driver.ts';
+import { Upkeep } from './health/monitor.ts';
+import { type ResourceWatch, watchResources } from './health/resources.ts';
+import { entriesOf, metricsOf, type NodeMetrics, statusOf, VERSION } from './health/status.ts';
+import { addressesOf, factsOf } from './join/advertised-addresses.ts';
+import { becomeVoter } from './join/join.ts';
+import type { TlsMaterial } from './net/secure-context.ts';
 import { joiningOf, type NodeEnvironment } from './node-environment.ts';
-import { joinWishOf } from './options.ts';
-import { Prover } from './peer-handshake.ts';
-import { Peers } from './peers.ts';
-import { type ResourceWatch, watchResources } from './resources.ts';
-import type { TlsMaterial } from './secure-context.ts';
-import { StateMove } from './state-move.ts';
-import { entriesOf, metricsOf, type NodeMetrics, statusOf, VERSION } from './status.ts';
-import type { OpenedStorage } from './storage.ts';
-import { predecessorOf } from './succession.ts';
-import { Upkeep } from './upkeep.ts';
+import { Prover } from './peers/peer-handshake.ts';
+import { Peers } from './peers/peers.ts';
+import { predecessorOf } from './peers/succession.ts';
+import { type Ending, endingOf, writeReport } from './runtime/fatal-error.ts';
+import { stateCapacity } from './settings/memory-limits.ts';
+import { joinWishOf } from './settings/options.ts';
+import { LeasePromise } from './storage/lease-promise.ts';
+import { type LocalBackup, localBackup } from './storage/local-backup.ts';
+import { StateMove } from './storage/state-move.ts';
+import type { OpenedStorage } from './storage/storage.ts';
 
 export interface RunningNode {
   readonly id: MemberId;

@@ -1,13 +1,13 @@
 /** Starts a member from its options, or returns a refusal. After a refusal nothing stays open or locked. */
 
-import { flawOfNewMember } from './advertised-addresses.ts';
-import { endingOf } from './fatal-error.ts';
-import { clusterThere, type Joining } from './join.ts';
+import { flawOfNewMember } from './join/advertised-addresses.ts';
+import { clusterThere, type Joining } from './join/join.ts';
+import { openMember } from './join/open-member.ts';
 import { Member, type RunningNode } from './node.ts';
 import { joiningOf, NodeEnvironment } from './node-environment.ts';
-import { openMember } from './open-member.ts';
-import { type NodeOptions, type Settings, settle } from './options.ts';
-import type { OpenedStorage, StartCode, StorageRefusal } from './storage.ts';
+import { endingOf } from './runtime/fatal-error.ts';
+import { type NodeOptions, type Settings, settle } from './settings/options.ts';
+import type { OpenedStorage, StartCode, StorageRefusal } from './storage/storage.ts';
 
 export type Starting =
   | { readonly ok: true; readonly node: RunningNode }

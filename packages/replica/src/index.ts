@@ -3,16 +3,8 @@
  *
  * @module seedraft/replica
  */
-export { snapshotFits } from './capacity.ts';
-export {
-  type BackupHeader,
-  Capture,
-  type CapturedState,
-  type CaptureRequest,
-} from './capture.ts';
-export { ClientWatches } from './client-watches.ts';
-export { ClusterTime } from './cluster-time.ts';
-export { describeCommand } from './describe.ts';
+
+export { ClientWatches } from './clients/client-watches.ts';
 export {
   BATCH,
   CLOSE_SESSION,
@@ -21,13 +13,9 @@ export {
   isJump,
   OPEN_SESSION,
   TICK,
-} from './envelope.ts';
-export type { FoundingStatus, Meet } from './founding.ts';
-export { MIN_JUMP } from './index-jump.ts';
-export { type About, aboutOldMember, type KnownPeers, type ProcessFacts } from './known-peers.ts';
-export { HIGHEST_LEVEL } from './levels.ts';
-export type * from './ports.ts';
-export { Replica, type ReplicaOptions } from './replica.ts';
+} from './contract/envelope.ts';
+export { HIGHEST_LEVEL } from './contract/levels.ts';
+export type * from './contract/ports.ts';
 export {
   type AskedRequest,
   type ClientRefusalCode,
@@ -35,9 +23,27 @@ export {
   type ClientRequest,
   type RaiseLevelRequest,
   sentence,
-} from './request.ts';
-export type * from './rows.ts';
-export { MAX_REMEMBERED } from './sessions.ts';
-export { levelOfSnapshot } from './snapshot-stream.ts';
-export { OWN_ROWS, ReplicatedState } from './state.ts';
-export { MachineError, MemberStopped } from './stopped.ts';
+} from './contract/request.ts';
+export type * from './contract/rows.ts';
+export { levelOfSnapshot } from './contract/snapshot-stream.ts';
+export { MachineError, MemberStopped } from './contract/stopped.ts';
+export type { FoundingStatus, Meet } from './membership/bootstrap.ts';
+export { MIN_JUMP } from './membership/index-jump.ts';
+export {
+  type About,
+  aboutOldMember,
+  type KnownPeers,
+  type ProcessFacts,
+} from './membership/known-peers.ts';
+export { Replica, type ReplicaOptions } from './replica.ts';
+export { ClusterTime } from './sessions/cluster-time.ts';
+export { MAX_REMEMBERED } from './sessions/sessions.ts';
+export { snapshotFits } from './state/capacity.ts';
+export {
+  type BackupHeader,
+  Capture,
+  type CapturedState,
+  type CaptureRequest,
+} from './state/capture.ts';
+export { describeCommand } from './state/describe.ts';
+export { OWN_ROWS, ReplicatedState } from './state/state.ts';

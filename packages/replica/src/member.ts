@@ -3,11 +3,11 @@
  * wants to tell the core something puts it into the inbox. Only the loop (replica.ts) executes steps, one after the other.
  */
 import type { Entry, Index, MemberId, Message, Raft, RaftConfig } from 'seedraft/core';
-import type { Meet } from './founding.ts';
-import type { Store, Tracer, Transport } from './ports.ts';
-import type { AskedRequest } from './request.ts';
-import type { Row } from './rows.ts';
-import type { ReplicatedState } from './state.ts';
+import type { Store, Tracer, Transport } from './contract/ports.ts';
+import type { AskedRequest } from './contract/request.ts';
+import type { Row } from './contract/rows.ts';
+import type { Meet } from './membership/bootstrap.ts';
+import type { ReplicatedState } from './state/state.ts';
 
 /** Inputs of the loop: messages of the core, and inputs for the components around it. */
 export type Input = Message | RequestInput | SnapshotInput | RowsInput | FoundingInput;

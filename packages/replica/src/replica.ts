@@ -21,17 +21,10 @@ import {
   type Reply,
   type Tick,
 } from 'seedraft/core';
-import { Backlog } from './backlog.ts';
-import type { Capacity } from './capacity.ts';
-import { Chores } from './chores.ts';
-import { type ClientLimits, Clients } from './clients.ts';
-import { ClusterTime } from './cluster-time.ts';
-import { Founding, type FoundingStatus } from './founding.ts';
-import { IndexJump } from './index-jump.ts';
-import { KnownPeers, type ProcessFacts } from './known-peers.ts';
-import { HIGHEST_LEVEL } from './levels.ts';
-import { type Input, Member } from './member.ts';
-import type { SnapshotPolicy } from './own-snapshots.ts';
+import { type ClientLimits, Clients } from './clients/clients.ts';
+import { StateLimits } from './clients/state-limits.ts';
+import { Timestamps } from './clients/timestamps.ts';
+import { HIGHEST_LEVEL } from './contract/levels.ts';
 import type {
   MemberMessage,
   RecoveredMember,
@@ -40,17 +33,24 @@ import type {
   Store,
   Tracer,
   Transport,
-} from './ports.ts';
-import { RaiseLevel } from './raise-level.ts';
-import type { AskedRequest, ClientRequest } from './request.ts';
-import type { Row } from './rows.ts';
-import { Snapshots } from './snapshots.ts';
-import { ReplicatedState } from './state.ts';
-import { StateLimits } from './state-limits.ts';
-import { type RowsPolicy, StateOnDisk } from './state-on-disk.ts';
-import { rowsUnreadable, stoppedBefore, writeFailed } from './stopped.ts';
-import { Timestamps } from './timestamps.ts';
-import type { Watches } from './watches.ts';
+} from './contract/ports.ts';
+import type { AskedRequest, ClientRequest } from './contract/request.ts';
+import type { Row } from './contract/rows.ts';
+import { rowsUnreadable, stoppedBefore, writeFailed } from './contract/stopped.ts';
+import { type Input, Member } from './member.ts';
+import { Founding, type FoundingStatus } from './membership/bootstrap.ts';
+import { IndexJump } from './membership/index-jump.ts';
+import { KnownPeers, type ProcessFacts } from './membership/known-peers.ts';
+import { RaiseLevel } from './membership/raise-level.ts';
+import { Chores } from './periodic-tasks.ts';
+import { type RowsPolicy, StateOnDisk } from './rows/state-on-disk.ts';
+import { ClusterTime } from './sessions/cluster-time.ts';
+import type { SnapshotPolicy } from './snapshots/own-snapshots.ts';
+import { Snapshots } from './snapshots/snapshots.ts';
+import { Backlog } from './state/backlog.ts';
+import type { Capacity } from './state/capacity.ts';
+import { ReplicatedState } from './state/state.ts';
+import type { Watches } from './state/watches.ts';
 
 export interface RowsOptions extends Partial<RowsPolicy> {
   readonly store: RowStore;

@@ -4,7 +4,7 @@
  * guarantees that nothing was written.
  */
 import type { Persist } from 'seedraft/core';
-import type { Store } from './ports.ts';
+import type { Store } from './contract/ports.ts';
 
 export class Writes {
   readonly #store: Store;

@@ -19,37 +19,41 @@ export {
   type ProtocolRule,
   violation,
 } from 'seedraft/sim';
-export type { CampaignOptions, CampaignProgress, CampaignResult } from './campaign/campaign.ts';
-export { runCampaign } from './campaign/campaign.ts';
-export type { SeedRange } from './campaign/seeds.ts';
-export type { ScenarioSource } from './campaign/task.ts';
-export type { UnitResult } from './campaign/unit.ts';
 export {
   type RaftifyConfig,
   type RaftifyOptions,
   raftifyConfig,
-} from './compat/raftify-config.ts';
-export {
-  type Config,
-  defineConfig,
-  type MachineConfig,
-  type ProtocolConfig,
-} from './config/define.ts';
-export { loadConfig } from './config/load.ts';
-export { simulate } from './config/simulate.ts';
+} from './server/compat/raftify-config.ts';
 export {
   type CreateNodeOptions,
   createNode,
   NodeStartError,
   type PeerAddress,
-} from './create-node.ts';
-export { EXIT, UsageError } from './exit-codes.ts';
-export type { NodeHandle } from './node-handle.ts';
-export { type RunFolder, readRunFolder } from './run-folder/read.ts';
-export { type KeptRun, writeRunFolder } from './run-folder/write.ts';
-export { type FileProblem, parseScenario, type ScenarioFile } from './scenario-file.ts';
-export { findScenarios } from './scenarios.ts';
-export { type ShrinkRunOptions, type ShrunkRun, shrinkRun } from './shrink/shrink-run.ts';
+} from './server/create-node.ts';
+export type { NodeHandle } from './server/node-handle.ts';
+export { EXIT, UsageError } from './support/exit-codes.ts';
+export type {
+  CampaignOptions,
+  CampaignProgress,
+  CampaignResult,
+} from './testbed/campaign/campaign.ts';
+export { runCampaign } from './testbed/campaign/campaign.ts';
+export type { SeedRange } from './testbed/campaign/seeds.ts';
+export type { ScenarioSource } from './testbed/campaign/task.ts';
+export type { UnitResult } from './testbed/campaign/unit.ts';
+export {
+  type Config,
+  defineConfig,
+  type MachineConfig,
+  type ProtocolConfig,
+} from './testbed/config/define.ts';
+export { loadConfig } from './testbed/config/load.ts';
+export { simulate } from './testbed/config/simulate.ts';
+export { type RunFolder, readRunFolder } from './testbed/run-folder/read.ts';
+export { type KeptRun, writeRunFolder } from './testbed/run-folder/write.ts';
+export { type FileProblem, parseScenario, type ScenarioFile } from './testbed/scenario-file.ts';
+export { findScenarios } from './testbed/scenarios.ts';
+export { type ShrinkRunOptions, type ShrunkRun, shrinkRun } from './testbed/shrink/shrink-run.ts';
 export {
   assertLinearizable,
   assertPass,
@@ -57,9 +61,9 @@ export {
   type FailureDetails,
   type FailureDetails as Told,
   SimulationFailure,
-} from './testing/failure-message.ts';
+} from './testbed/testing/failure-message.ts';
 export {
   type ScenarioRunOptions,
   type ScenarioTest,
   scenarioTests,
-} from './testing/scenario-tests.ts';
+} from './testbed/testing/scenario-tests.ts';

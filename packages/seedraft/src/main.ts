@@ -1,13 +1,13 @@
 /** The command `seedraft`: reads the arguments, runs one subcommand, and ends with its exit code. No other file reads argv. */
 import { CommanderError } from 'commander';
 import pc from 'picocolors';
-import { environmentFailure } from './environment-failure.ts';
-import { EXIT, UsageError } from './exit-codes.ts';
-import { harmless } from './harmless.ts';
-import { program } from './program.ts';
-import { S3Failure } from './s3/failure.ts';
-import { withLocalCommands } from './shell.ts';
-import { guardOutput, note, outObject } from './verbs/output.ts';
+import { guardOutput, note, outObject } from './cli/output.ts';
+import { program } from './cli/program.ts';
+import { S3Failure } from './server/s3/failure.ts';
+import { environmentFailure } from './support/environment-failure.ts';
+import { harmless } from './support/escape.ts';
+import { EXIT, UsageError } from './support/exit-codes.ts';
+import { withLocalCommands } from './support/shell.ts';
 
 /** Describes the error on stderr, and as an object on stdout if --json was given. */
 function reportError(error: unknown): number {

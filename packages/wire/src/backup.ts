@@ -1,8 +1,8 @@
 /** The messages with which a member sends a backup (docs/wire-protocol.md): a description of the state, its bytes, and their number. */
 import type { BackupHeader } from 'seedraft/replica';
 import * as field from './field.ts';
-import type { Flaw } from './flaw.ts';
 import * as shape from './shapes.ts';
+import type { Flaw } from './validation.ts';
 
 /** The value of the Ok that ends a backup. */
 export interface BackupEnd {

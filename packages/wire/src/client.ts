@@ -15,9 +15,9 @@ import type {
   ReadMode,
 } from 'seedraft/replica';
 import * as field from './field.ts';
-import { type Flaw, flaw } from './flaw.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
+import { type Flaw, flaw } from './validation.ts';
 
 /** Client to member, the first frame. An empty `clusterId` accepts any cluster; an empty `token` means none. */
 export interface Hello {

@@ -3,7 +3,7 @@
  * converts to a flaw. Throwing keeps the readers of messages simple.
  */
 import { type Decoded, decode, decodeShared } from 'seedraft/codec';
-import { type Flaw, flaw } from './flaw.ts';
+import { type Flaw, flaw } from './validation.ts';
 
 class BadField extends Error {}
 

@@ -7,8 +7,8 @@
  * checksum was verified. No input makes this code throw.
  */
 import { allocate, allocateOffHeap, copyBytes, copyInto, crc32c } from 'seedraft/codec';
-import { type Flaw, flaw } from './flaw.ts';
 import { foreignProtocol } from './foreign.ts';
+import { type Flaw, flaw } from './validation.ts';
 
 export const MAGIC = 0x5d;
 /** The version of frames and of every payload in them. */

@@ -8,9 +8,9 @@
 import { encodeAfter } from 'seedraft/codec';
 import type { MemberId } from 'seedraft/core';
 import * as field from './field.ts';
-import { type Flaw, flaw } from './flaw.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
+import { type Flaw, flaw } from './validation.ts';
 
 /** Versions of the peer protocol. Version 2 adds About, and `promise` in AppendEntriesReply. Frames and the client protocol use WIRE_VERSION. */
 export const OLDEST_PEER_VERSION = 1;

@@ -1,8 +1,8 @@
+export * from './address-update.ts';
 export * from './backup.ts';
 export * from './client.ts';
 export { timerDelay } from './delay.ts';
 export * as field from './field.ts';
-export type { Flaw, FlawCode } from './flaw.ts';
 export {
   decodeFrame,
   encodeFrame,
@@ -25,4 +25,4 @@ export {
   type MemberStatus,
   type Problem,
 } from './status.ts';
-export * from './whereabouts.ts';
+export type { Flaw, FlawCode } from './validation.ts';

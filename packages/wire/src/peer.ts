@@ -15,7 +15,6 @@ import {
 } from 'seedraft/core';
 import type { About, MemberMessage } from 'seedraft/replica';
 import * as field from './field.ts';
-import { type Flaw, flaw } from './flaw.ts';
 import {
   FRAME_KIND,
   type Frame,
@@ -27,6 +26,7 @@ import {
 } from './frame.ts';
 import { NEWEST_PEER_VERSION } from './handshake.ts';
 import * as shape from './shapes.ts';
+import { type Flaw, flaw } from './validation.ts';
 
 /** The position in this list + 1 is the number of the type in frames: only ever append. */
 export const PEER_TYPES = [

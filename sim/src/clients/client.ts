@@ -3,9 +3,9 @@
 import type { MemberId } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
+import type { Invocation } from '../workloads/history.ts';
+import type { ClientWorkload, Intent } from '../workloads/kv.ts';
 import type { ClientDriver } from './driver.ts';
-import type { Invocation } from './history.ts';
-import type { ClientWorkload, Intent } from './kv-workload.ts';
 
 export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 

@@ -7,24 +7,24 @@ import { isFinal, type Outcome } from 'seedraft/client/engine';
 import { tryEncode } from 'seedraft/codec';
 import type { MemberId } from 'seedraft/core';
 import { sentence } from 'seedraft/replica';
-import { OwnMistake } from '../engine/ending.ts';
 import type { ClientsDoor, Engine } from '../engine/engine.ts';
 import { CLIENT_BASE, type Loss } from '../engine/link.ts';
 import type { Process } from '../engine/process.ts';
+import { OwnMistake } from '../engine/stop-reason.ts';
 import { type Completion, markOf } from '../engine/tally.ts';
 import { type ClientOperation, Violation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { ChangesByIndex } from '../properties/watch-oracle.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Stream } from '../time/random.ts';
+import type { Invocation } from '../workloads/history.ts';
+import type { Intent, Subject } from '../workloads/kv.ts';
 import type { Client } from './client.ts';
 import type { Submission, Submitted } from './connection.ts';
 import { ClientDriver, type Manner } from './driver.ts';
-import type { Invocation } from './history.ts';
 import { Invocations } from './invocations.ts';
-import type { Intent, Subject } from './kv-workload.ts';
 import { Pace } from './pace.ts';
-import { Watches } from './watches.ts';
+import { Watches } from './rules/watches.ts';
 
 /** Clients that come and go use short sessions, and are away for eight times as long as these last. */
 const ABSENCE = 12;

@@ -27,9 +27,9 @@ import { Violation } from '../plan/observer.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
+import type { Invocation } from '../workloads/history.ts';
 import { judgeCareless, malformed } from './careless.ts';
 import type { Mutable } from './client.ts';
-import { Conduct } from './conduct.ts';
 import {
   addressOf,
   CLUSTER,
@@ -39,9 +39,9 @@ import {
   type Submission,
   type Submitted,
 } from './connection.ts';
-import { Diligence } from './diligence.ts';
-import type { Invocation } from './history.ts';
 import { passed } from './passage.ts';
+import { Conduct } from './rules/limits.ts';
+import { Diligence } from './rules/progress.ts';
 
 /** A driver's timers have negative tokens: 0 minus the connection that was lost, or this one. */
 const TURN = -0x7fff_ffff;

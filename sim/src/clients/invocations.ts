@@ -10,9 +10,9 @@ import type { MemberView, Observer } from '../plan/observer.ts';
 import type { Observers } from '../plan/observers.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
+import { clusterTimes, historyOf, type Invocation } from '../workloads/history.ts';
+import type { Subject } from '../workloads/kv.ts';
 import type { Mutable } from './client.ts';
-import { clusterTimes, historyOf, type Invocation } from './history.ts';
-import type { Subject } from './kv-workload.ts';
 
 interface Setting {
   readonly now: Micros;

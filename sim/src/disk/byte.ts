@@ -31,13 +31,13 @@ import {
 import type { RowStep } from '../plan/observer.ts';
 import { type DiskFault, Violation } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
+import { Hindrance, resolveCrash } from './disk-faults.ts';
 import { SimulatedFiles } from './files.ts';
 import { flipBit } from './flip-bit.ts';
-import { Hindrance, resolveCrash } from './hindrance.ts';
 import { SimulatedLevel } from './leveldb.ts';
 import { SimulatedRows } from './rows.ts';
+import { Thrift } from './store-efficiency-rules.ts';
 import { StoreParts } from './store-parts.ts';
-import { Thrift } from './thrift.ts';
 
 /** Delay after which an unsynced change of the witness file is synced, as in the production engine. */
 const WITNESS_DELAY = 100_000;

@@ -1,6 +1,6 @@
 /**
  * Writes LevelDB's formats as LevelDB does: log framing, write batches, version edits, and sorted tables (uncompressed).
- * packages/store/src/leveldb reads these formats, both here and from the real LevelDB.
+ * packages/store/src/leveldb-reader reads these formats, both here and from the real LevelDB.
  */
 import { copyInto, crc32c, utf8Encode } from 'seedraft/codec';
 import {

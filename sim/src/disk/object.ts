@@ -18,7 +18,7 @@ import type { RowStore } from 'seedraft/replica';
 import { assertStore, rowsInForce, withRows } from 'seedraft/store';
 import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
-import { Hindrance, resolveCrash } from './hindrance.ts';
+import { Hindrance, resolveCrash } from './disk-faults.ts';
 import { SimulatedRows } from './rows.ts';
 
 type Operation =

@@ -21,10 +21,10 @@ import {
 import type { RowStep, StorePart } from '../plan/observer.ts';
 import { ContentTable } from './contents.ts';
 import type { DiskHost, DiskOptions } from './disk.ts';
+import type { Hindrance } from './disk-faults.ts';
 import { SimulatedFiles } from './files.ts';
-import type { Hindrance } from './hindrance.ts';
 import { SimulatedLevel } from './leveldb.ts';
-import { broken } from './thrift.ts';
+import { broken } from './store-efficiency-rules.ts';
 
 type Done = (failure: WriteFailure | null) => void;
 

@@ -5,8 +5,8 @@ import type { Observer, WorldView } from '../plan/observer.ts';
 import type { Observers } from '../plan/observers.ts';
 import type { ChoiceLog } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
-import type { Ending } from './ending.ts';
 import type { RunResult } from './result.ts';
+import type { Ending } from './stop-reason.ts';
 import type { OperationCounts } from './tally.ts';
 
 /** Ends when `isMet` holds (called after each event), or at `until`. */

@@ -3,8 +3,8 @@
  * whether it lasts. Which recovery must remain possible is up to the protocol.
  */
 import { z } from 'zod';
-import { OwnMistake } from '../engine/ending.ts';
 import type { FaultWorld } from '../engine/fault.ts';
+import { OwnMistake } from '../engine/stop-reason.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
 

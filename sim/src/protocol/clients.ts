@@ -6,20 +6,20 @@
 
 import type { Operation } from 'seedraft/check';
 import type { Mutable } from '../clients/client.ts';
-import { frozen, usersOwn } from '../clients/own-system.ts';
-import { WorkloadDraw } from '../clients/own-workload.ts';
 import { Pace } from '../clients/pace.ts';
-import { OwnMistake } from '../engine/ending.ts';
 import type { ClientsDoor } from '../engine/engine.ts';
 import { CLIENT_BASE } from '../engine/link.ts';
+import { OwnMistake } from '../engine/stop-reason.ts';
 import { type Completion, markOf, type OperationCounts, Tally } from '../engine/tally.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
+import { frozen, usersOwn } from '../workloads/own-system.ts';
+import { WorkloadDraw } from '../workloads/own-workload.ts';
 import { assertPlain } from './contract.ts';
+import type { Invocation } from './early-observer.ts';
 import type { Answered, Submission } from './member.ts';
 import type { ProtocolClient, ProtocolOperation } from './protocol.ts';
-import type { Invocation } from './witness.ts';
 import type { ProtocolWorld } from './world.ts';
 
 interface Client {

@@ -4,9 +4,9 @@
  */
 
 import { crc32c, decode, encodeAfter, Hash64, tryEncode } from 'seedraft/codec';
-import { frozen, isFrozenWrite, usersOwn } from '../clients/own-system.ts';
-import { describeThrown, OwnMistake } from '../engine/ending.ts';
+import { describeThrown, OwnMistake } from '../engine/stop-reason.ts';
 import type { Wire } from '../engine/wire.ts';
+import { frozen, isFrozenWrite, usersOwn } from '../workloads/own-system.ts';
 import type { Protocol, ProtocolEffects, ProtocolMember, ProtocolMessage } from './protocol.ts';
 
 /** Distinguishes a user's protocol from a user's state machine. */

@@ -3,7 +3,6 @@
  * messages, writes, replies, the next deadline. It makes no decisions; an error thrown by the user's code is a finding about it.
  */
 
-import { WorkloadDraw } from '../clients/own-workload.ts';
 import type { Flight } from '../engine/link.ts';
 import { endpointName } from '../engine/link.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
@@ -12,6 +11,7 @@ import { type MemberView, Violation } from '../plan/observer.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
+import { WorkloadDraw } from '../workloads/own-workload.ts';
 import { BrokenContract, checkedEffects, memberFailure } from './contract.ts';
 import type {
   ProtocolEffects,

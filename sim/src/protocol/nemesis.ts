@@ -5,14 +5,14 @@
  */
 
 import type { MemberId } from 'seedraft/core';
-import { usersOwn } from '../clients/own-system.ts';
-import { OwnMistake } from '../engine/ending.ts';
 import { Injector } from '../engine/injector.ts';
 import { once } from '../engine/network.ts';
 import type { SimulatedPrograms } from '../engine/programs.ts';
+import { OwnMistake } from '../engine/stop-reason.ts';
 import { classesOf, FAULTS, faultNamed, KNOB_CLASSES, KNOB_GROUPS } from '../faults/index.ts';
 import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
+import { usersOwn } from '../workloads/own-system.ts';
 import type { ProtocolClients } from './clients.ts';
 import type { SimProtocolMember } from './member.ts';
 import type { Protocol } from './protocol.ts';

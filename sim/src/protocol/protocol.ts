@@ -4,8 +4,8 @@
  * direction (messages, records, outputs) are plain data, and frozen from then on: changing one later throws at that line.
  */
 import type { Model, Operation } from 'seedraft/check';
-import type { OwnDraw } from '../clients/own-system.ts';
 import { Violation } from '../plan/observer.ts';
+import type { OwnDraw } from '../workloads/own-system.ts';
 
 /** A message is plain data with a type. */
 export interface ProtocolMessage {

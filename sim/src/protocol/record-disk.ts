@@ -6,10 +6,10 @@
  */
 
 import { decodeOrThrow, encode } from 'seedraft/codec';
-import { frozen } from '../clients/own-system.ts';
-import { Hindrance, resolveCrash } from '../disk/hindrance.ts';
+import { Hindrance, resolveCrash } from '../disk/disk-faults.ts';
 import type { CrashFate, DiskFault } from '../plan/observer.ts';
 import type { DiskKnobs } from '../plan/plan.ts';
+import { frozen } from '../workloads/own-system.ts';
 
 /** The disk's interface to its process. Scheduled actions are dropped if the process crashes. */
 export interface RecordDiskHost {

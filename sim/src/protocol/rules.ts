@@ -3,8 +3,8 @@
  * anything except a violation, that is an error in the rule, and says nothing about the protocol.
  */
 
-import { usersOwn } from '../clients/own-system.ts';
-import { OwnMistake } from '../engine/ending.ts';
+import { OwnMistake } from '../engine/stop-reason.ts';
+import { usersOwn } from '../workloads/own-system.ts';
 import type { SimProtocolMember } from './member.ts';
 import type {
   Protocol,

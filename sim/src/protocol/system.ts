@@ -1,14 +1,14 @@
 /** A user's protocol as a system for a run. */
 
-import { usersOwn } from '../clients/own-system.ts';
-import { type Ending, endingOf, OwnMistake, PASS } from '../engine/ending.ts';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
+import { type Ending, endingOf, OwnMistake, PASS } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { type Observer, Violation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
+import { usersOwn } from '../workloads/own-system.ts';
+import { judgedBy } from './checked-history.ts';
 import { ProtocolClients } from './clients.ts';
 import { protocolFlaw, sizesOf } from './contract.ts';
-import { judgedBy } from './judged.ts';
 import { classesFor, ProtocolNemesis } from './nemesis.ts';
 import { type Protocol, RECOVERS } from './protocol.ts';
 import { ProtocolTrace } from './trace.ts';

@@ -8,8 +8,8 @@ import type { NetworkTrace } from '../engine/network.ts';
 import type { TraceRange } from '../engine/result.ts';
 import type { Observer } from '../plan/observer.ts';
 import { seconds } from '../time/clock.ts';
+import type { ProtocolWitness } from './early-observer.ts';
 import type { ProtocolEffects, ProtocolInput, ProtocolOutcome } from './protocol.ts';
-import type { ProtocolWitness } from './witness.ts';
 import type { ProtocolWorld } from './world.ts';
 
 export class ProtocolTrace implements NetworkTrace, ProtocolWitness {

@@ -3,18 +3,18 @@
  * event. Membership is fixed; a member that stops because its disk failed is restarted.
  */
 
-import { OwnMistake } from '../engine/ending.ts';
 import { Engine } from '../engine/engine.ts';
+import { OwnMistake } from '../engine/stop-reason.ts';
 import type { CrashFate, MemberView, Observer, WorldView } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock } from '../time/clock.ts';
 import { digestOf, wireOf } from './contract.ts';
+import type { ProtocolWitness } from './early-observer.ts';
 import { DiskFailed, SimProtocolMember, SUPERVISION } from './member.ts';
 import type { Protocol, ProtocolEffects, ProtocolEvent, ProtocolInput } from './protocol.ts';
 import { ProtocolRules } from './rules.ts';
-import type { ProtocolWitness } from './witness.ts';
 
 export interface ProtocolWorldOptions {
   readonly plan: Plan;

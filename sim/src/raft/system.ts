@@ -2,20 +2,20 @@
 
 import type { MemberId } from 'seedraft/core';
 import { Clients } from '../clients/clients.ts';
-import type { Subject } from '../clients/kv-workload.ts';
-import { machineBehind } from '../clients/own-machine.ts';
-import { type OwnSystem, usersOwn } from '../clients/own-system.ts';
-import { subjectOf } from '../clients/subject.ts';
 import { createByteDisk } from '../disk/byte.ts';
 import { createObjectDisk } from '../disk/object.ts';
-import { type Ending, endingOf, inconclusive, PASS } from '../engine/ending.ts';
 import { LINK_TYPES } from '../engine/link.ts';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
+import { type Ending, endingOf, inconclusive, PASS } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { faultNamed } from '../faults/index.ts';
 import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Rulebook } from '../properties/rulebook.ts';
+import type { Subject } from '../workloads/kv.ts';
+import { machineBehind } from '../workloads/own-machine.ts';
+import { type OwnSystem, usersOwn } from '../workloads/own-system.ts';
+import { subjectOf } from '../workloads/subject.ts';
 import { livenessPhase } from './liveness.ts';
 import { Nemesis } from './nemesis.ts';
 import { Trace } from './trace.ts';

@@ -5,8 +5,8 @@
 import type { Configuration, Entry, Index, MemberId } from 'seedraft/core';
 import type { ClientReply, Replica, StateMachine } from 'seedraft/replica';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
-import { OwnMistake } from '../engine/ending.ts';
 import { Engine } from '../engine/engine.ts';
+import { OwnMistake } from '../engine/stop-reason.ts';
 import { raftWire } from '../engine/wire.ts';
 import { Atlas } from '../faults/atlas.ts';
 import type { Observer, WorldView } from '../plan/observer.ts';

@@ -5,10 +5,9 @@
  * never a finding.
  */
 
-import type { OwnSystem } from '../clients/own-system.ts';
-import { type Ending, endingOf, expected, mistake, PASS } from '../engine/ending.ts';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
+import { type Ending, endingOf, expected, mistake, PASS } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import type { Plan } from '../plan/plan.ts';
 import { isProtocol } from '../protocol/contract.ts';
@@ -18,6 +17,7 @@ import { RaftSystem } from '../raft/system.ts';
 import { knobClassesOf } from '../scenario/draw-plan.ts';
 import { StepsSystem } from '../steps/system.ts';
 import { setTraps, withoutAmbient } from '../time/ambient.ts';
+import type { OwnSystem } from '../workloads/own-system.ts';
 
 export interface RunOptions extends PlayOptions {
   /** The user's system for plans with the workload `own`, `protocol` or `programs`; ignored by others. */

@@ -5,7 +5,6 @@
  */
 
 import type { RaftConfig } from 'seedraft/core';
-import type { OwnSystem } from '../clients/own-system.ts';
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import { KNOB_CLASSES, type KnobClass } from '../faults/index.ts';
 import type { FaultPlan, MemberPlan, Plan, WorkloadPlan } from '../plan/plan.ts';
@@ -14,6 +13,7 @@ import { isProtocol, sizesOf } from '../protocol/contract.ts';
 import { classesFor, type Peers, peersOf } from '../protocol/nemesis.ts';
 import type { Protocol } from '../protocol/protocol.ts';
 import { type Draw, expandSeed, Randomness } from '../time/random.ts';
+import type { OwnSystem } from '../workloads/own-system.ts';
 import {
   CALM_DISK,
   CALM_NETWORK,

@@ -4,7 +4,6 @@
  */
 
 import { validateConfig } from 'seedraft/core';
-import { isUsersSystem } from '../clients/built-in.ts';
 import type { FaultPlan, MemberPlan, Plan } from '../plan/plan.ts';
 import {
   CALM_DISK,
@@ -15,6 +14,7 @@ import {
 } from '../scenario/defaults.ts';
 import type { LatencyKnobs } from '../time/latency.ts';
 import { expandSeed } from '../time/random.ts';
+import { isUsersSystem } from '../workloads/built-in.ts';
 
 export interface Edit {
   /** For progress messages. */

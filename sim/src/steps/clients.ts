@@ -6,11 +6,11 @@
 import type { ClientRequest } from 'seedraft/replica';
 import type { Mutable } from '../clients/client.ts';
 import type { Submission, Submitted } from '../clients/connection.ts';
-import type { Invocation } from '../clients/history.ts';
 import { Invocations } from '../clients/invocations.ts';
-import { type Intent, kvSubject, type OperationAsk } from '../clients/kv-workload.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import type { SimMember } from '../raft/member.ts';
+import type { Invocation } from '../workloads/history.ts';
+import { type Intent, kvSubject, type OperationAsk } from '../workloads/kv.ts';
 import type { ScheduleWorld } from './world.ts';
 
 /** The request of a step. */

@@ -5,9 +5,8 @@
 
 import type { MemberChange } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
-import { kvSubject } from '../clients/kv-workload.ts';
-import { type Ending, endingOf, inconclusive, PASS } from '../engine/ending.ts';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
+import { type Ending, endingOf, inconclusive, PASS } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { type Observer, Violation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -16,6 +15,7 @@ import { Rulebook } from '../properties/rulebook.ts';
 import { memberEntry } from '../raft/bootstrap.ts';
 import type { SimMember } from '../raft/member.ts';
 import { Trace } from '../raft/trace.ts';
+import { kvSubject } from '../workloads/kv.ts';
 import { ScheduleClients } from './clients.ts';
 import { ClockReadings } from './clocks.ts';
 import { EXPECTED_STEP, parseStep } from './parse.ts';

@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Instrumenter } from '@stryker-mutator/instrumenter';
-import { HOUSE } from '../house.ts';
 import type { Planted } from '../mutant.ts';
+import { HOUSE } from '../root.ts';
 
 /** Where mistakes are made. The simulator runs all of it but the folders of `store` that read files, and `OUTSIDE`. */
 export const ROOMS = {
@@ -28,12 +28,19 @@ export interface Mistake extends Planted {
   readonly kind: 'block' | 'value' | 'other';
 }
 
+const READS_FILES = /^packages\/store\/src\/(level|leveldb-reader)\//;
+
 /** Only programs and tests use these files. */
 const OUTSIDE: ReadonlySet<string> = new Set([
-  'packages/kv/src/small-write.ts',
-  ...['backup', 'backup-check', 'joined-places', 'memory-engine', 'rebirth', 'salvage'].map(
-    (name) => `packages/store/src/${name}.ts`,
-  ),
+  'packages/kv/src/commands/small-write.ts',
+  ...[
+    'backup/backup',
+    'backup/backup-check',
+    'rows/coalesce-reads',
+    'log/memory-engine',
+    'recovery/new-cluster',
+    'recovery/salvage',
+  ].map((name) => `packages/store/src/${name}.ts`),
 ]);
 
 /** Texts are for people, and no rule reads them. */
@@ -64,10 +71,11 @@ export async function mistakesIn(rooms: readonly Room[]): Promise<Mistake[]> {
   const found: Mistake[] = [];
   const ids = new Map<string, number>();
   for (const room of rooms) {
-    for (const name of readdirSync(path.join(HOUSE, ROOMS[room])).sort()) {
+    const names = readdirSync(path.join(HOUSE, ROOMS[room]), { recursive: true, encoding: 'utf8' });
+    for (const name of names.sort()) {
       if (!name.endsWith('.ts') || name === 'index.ts') continue;
       const file = `${ROOMS[room]}/${name}`;
-      if (OUTSIDE.has(file)) continue;
+      if (OUTSIDE.has(file) || READS_FILES.test(file)) continue;
       for (const mistake of await mistakesOf(room, file)) {
         const count = (ids.get(mistake.id) ?? 0) + 1;
         ids.set(mistake.id, count);

@@ -5,8 +5,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Ground, place, seedRange } from '../ground.ts';
-import { HOUSE } from '../house.ts';
 import type { Patch, Planted } from '../mutant.ts';
+import { HOUSE } from '../root.ts';
 import type { Mistake } from './mistakes.ts';
 
 export interface Occasions {

@@ -1,6 +1,6 @@
 /** The seeds that look for mistakes, as `seedraft fuzz swarm` runs them. */
-import { seedOf } from '#command/campaign/runner';
-import { Steering } from '#command/steering/steering';
+import { seedOf } from '#command/testbed/campaign/runner';
+import { Steering } from '#command/testbed/steering/steering';
 import { place } from '../ground.ts';
 
 /** `steer`: a file of learned seeds. */

@@ -62,7 +62,7 @@ export const clients: readonly Mutant[] = [
   {
     id: 'ANY-NUMBER',
     title: 'a member accepts negative sequence numbers',
-    file: 'packages/replica/src/envelope.ts',
+    file: 'packages/replica/src/contract/envelope.ts',
     find: '  return Number.isSafeInteger(value) && value > 0;',
     replace: '  return Number.isSafeInteger(value) && value !== 0;',
     expectedRule: 'S23',
@@ -72,7 +72,7 @@ export const clients: readonly Mutant[] = [
   {
     id: 'OPEN-LEAK',
     title: 'a request that is refused as one too many stays counted',
-    file: 'packages/replica/src/clients.ts',
+    file: 'packages/replica/src/clients/clients.ts',
     find: '    this.#open -= 1;',
     replace: "    if (reply.type !== 'Refused' || reply.code !== 'OVERLOADED') this.#open -= 1;",
     expectedRule: 'S27',

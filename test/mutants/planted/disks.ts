@@ -4,7 +4,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'M30',
     title: 'a corrupt tail is taken for a torn one',
-    file: 'packages/store/src/recovery.ts',
+    file: 'packages/store/src/recovery/recovery.ts',
     find: '      head === this.#found.newestSeq && head >= base.firstSeq && head >= witness.seq;',
     replace: '      head === this.#found.newestSeq && head >= base.firstSeq;',
     expectedRule: 'S11',
@@ -15,7 +15,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'M31',
     title: 'a failed fsync is tried again',
-    file: 'packages/store/src/member-store.ts',
+    file: 'packages/store/src/log/member-store.ts',
     find: "'a write fails once, in order');\n    this.#flight = null;\n    if (code !== 'NO_SPACE') this.#broken = code;",
     replace:
       "'a write fails once, in order');\n    code = 'NO_SPACE';\n    this.#flight = null;\n    if (code !== 'NO_SPACE') this.#broken = code;",
@@ -27,7 +27,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'STORE',
     title: "the store's checksums are not tested",
-    file: 'packages/store/src/integrity.ts',
+    file: 'packages/store/src/format/integrity.ts',
     find: '  if (recorded !== computed) return false;',
     replace: '  if (recorded !== computed) return true;',
     expectedRule: 'S3',
@@ -37,7 +37,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'FALSE-DAMAGE',
     title: 'recovery declares damage where the bytes are intact',
-    file: 'packages/store/src/recovery.ts',
+    file: 'packages/store/src/recovery/recovery.ts',
     find: '    if (!this.#agrees(witness)) {',
     replace: '    if (!this.#agrees(witness) || this.#scan.cut !== null) {',
     expectedRule: 'S11',
@@ -80,7 +80,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'SNAPSHOT-GIVEN-UP',
     title: 'after a full disk has refused a snapshot, none is due any more',
-    file: 'packages/replica/src/own-snapshots.ts',
+    file: 'packages/replica/src/snapshots/own-snapshots.ts',
     find: '    if (this.#taking?.id !== id) return false;',
     replace: '    if (this.#taking?.id !== id) return false;\n    this.#entries = -Infinity;',
     expectedRule: 'S22',
@@ -90,7 +90,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'OLD-ROWS',
     title: 'rows that are older than the start of the log count as its state',
-    file: 'packages/store/src/without-bytes.ts',
+    file: 'packages/store/src/format/without-bytes.ts',
     find: '  return rows !== null && rows.lastIncludedIndex >= snapshot.lastIncludedIndex;',
     replace: '  return rows !== null && snapshot.size === 0;',
     expectedRule: 'S5',

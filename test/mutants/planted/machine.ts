@@ -25,7 +25,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'TORN-WATCH',
     title: 'a watch that begins amid a batch is promised all of it',
-    file: 'packages/replica/src/watches.ts',
+    file: 'packages/replica/src/state/watches.ts',
     find: '    const index = Math.max(this.#progress.index, this.#progress.startedIndex);',
     replace: '    const index = this.#progress.index;',
     expectedRule: 'S28',
@@ -35,7 +35,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'M16',
     title: 'snapshots forget the session table',
-    file: 'packages/replica/src/state.ts',
+    file: 'packages/replica/src/state/state.ts',
     find: '  for (let from = 0; from < sessions.length; from += SESSIONS_PER_PIECE) {',
     replace:
       '  for (let from = 0; from < sessions.length && time < 0; from += SESSIONS_PER_PIECE) {',
@@ -46,7 +46,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'M17',
     title: 'a retried command of a session runs again',
-    file: 'packages/replica/src/sessions.ts',
+    file: 'packages/replica/src/sessions/sessions.ts',
     find: '    if (remembered !== undefined) return remembered.result;',
     replace: '    if (remembered !== undefined && sequence < 0) return remembered.result;',
     expectedRule: 'S18',
@@ -56,7 +56,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'M18',
     title: 'a retried command is answered without its result',
-    file: 'packages/replica/src/state.ts',
+    file: 'packages/replica/src/state/state.ts',
     find: '    return { refused: null, value: decodeOrThrow(admission) };',
     replace: '    return { refused: null, value: index < 0 ? decodeOrThrow(admission) : null };',
     expectedRule: 'S18',
@@ -66,7 +66,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'M33',
     title: 'what is forgotten depends on the order in a heap',
-    file: 'packages/kv/src/expiry.ts',
+    file: 'packages/kv/src/storage/expiry.ts',
     find: '    this.#heap.add(entry.deadline);\n',
     replace:
       '    if (this.#heap.length > 3) this.#heap.removeFirst();\n    this.#heap.add(entry.deadline);\n',
@@ -78,7 +78,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'OWN-CLOCK',
     title: "cluster time is each member's own estimate",
-    file: 'packages/replica/src/state.ts',
+    file: 'packages/replica/src/state/state.ts',
     find: '      this.time.advance(envelope.time, at, leading);',
     replace: '      this.time.advance(this.time.stamp(at), at, leading);',
     expectedRule: 'S20',
@@ -88,17 +88,17 @@ export const machine: readonly Mutant[] = [
   {
     id: 'EXPIRY-OWN-CLOCK',
     title: "sessions expire by each member's own estimate of the time",
-    file: 'packages/replica/src/state.ts',
+    file: 'packages/replica/src/state/state.ts',
     find: '    const time = this.time.now;',
     replace: '    const time = this.time.stamp(at);',
     also: [
       {
-        file: 'packages/replica/src/state.ts',
+        file: 'packages/replica/src/state/state.ts',
         find: 'this.#expire(entry.index)',
         replace: 'this.#expire(entry.index, at)',
       },
       {
-        file: 'packages/replica/src/state.ts',
+        file: 'packages/replica/src/state/state.ts',
         find: '  #expire(index: Index): boolean {',
         replace: '  #expire(index: Index, at: number): boolean {',
       },
@@ -111,7 +111,7 @@ export const machine: readonly Mutant[] = [
     id: 'CLOCK-IN-LOG',
     title:
       "entries are stamped with the leader's own clock: after a change of leader all expires at once",
-    file: 'packages/replica/src/cluster-time.ts',
+    file: 'packages/replica/src/sessions/cluster-time.ts',
     find: '    return this.#anchorTime + (at - this.#anchorAt);',
     replace: '    return at + 0 * this.#anchorTime;',
     expectedRule: 'S18',
@@ -122,7 +122,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'RING-LOSS',
     title: 'a node that leaves takes a vnode with it',
-    file: 'packages/kv/src/ring.ts',
+    file: 'packages/kv/src/values/ring.ts',
     find: '  for (const vnode of homeless) leastLoaded(placement).push(vnode);',
     replace: '  for (const vnode of homeless.slice(1)) leastLoaded(placement).push(vnode);',
     expectedRule: 'LIN',
@@ -132,7 +132,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'DEADLINE-KEPT',
     title: 'a put without a deadline leaves the one that was there',
-    file: 'packages/kv/src/writes.ts',
+    file: 'packages/kv/src/commands/writes.ts',
     find: '    options.keepTtl === true ?',
     replace: '    options.ttl === undefined ?',
     expectedRule: 'LIN',
@@ -142,7 +142,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'EXPIRY-UNASKED',
     title: 'what has expired stays until somebody writes',
-    file: 'packages/replica/src/tick-entries.ts',
+    file: 'packages/replica/src/sessions/tick-entries.ts',
     find: '    if (this.#inFlight !== 0) return Infinity;',
     replace: '    if (this.#inFlight >= 0) return Infinity;',
     expectedRule: 'S24',
@@ -152,7 +152,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'FOLLOWER-TIME',
     title: 'a forwarded command keeps the timestamp of the follower',
-    file: 'packages/replica/src/timestamps.ts',
+    file: 'packages/replica/src/clients/timestamps.ts',
     find: "    if (rpc.type !== 'ForwardProposal' ||",
     replace: "    if (at >= 0 || rpc.type !== 'ForwardProposal' ||",
     expectedRule: 'S29',
@@ -162,7 +162,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'APPLIED-TIME',
     title: 'a new leader keeps its own estimate of cluster time, although the log has lost time',
-    file: 'packages/replica/src/cluster-time.ts',
+    file: 'packages/replica/src/sessions/cluster-time.ts',
     find: '    this.#anchor(Math.max(this.now, stamp), at);',
     replace: '    this.#anchor(Math.max(this.stamp(at), stamp), at);',
     expectedRule: 'S29',
@@ -172,7 +172,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'TIME-LOST-AT-RESTART',
     title: 'a quiet cluster does not record its time, and restarts lose it',
-    file: 'packages/replica/src/tick-entries.ts',
+    file: 'packages/replica/src/sessions/tick-entries.ts',
     find: ' : this.#time.now + this.#interval;',
     replace: ' : Infinity * this.#interval;',
     expectedRule: 'S24',
@@ -182,7 +182,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'SESSIONS-CUT',
     title: 'a snapshot has the first 64 sessions only',
-    file: 'packages/replica/src/state.ts',
+    file: 'packages/replica/src/state/state.ts',
     find: 'for (let from = 0; from < sessions.length; from += SESSIONS_PER_PIECE) {',
     replace: 'for (let from = 0; from < Math.min(1, sessions.length); from += 1) {',
     expectedRule: 'S19',
@@ -192,7 +192,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'STATE-CUT',
     title: 'a state machine gets the first parts of its snapshot only',
-    file: 'packages/replica/src/state.ts',
+    file: 'packages/replica/src/state/state.ts',
     find: '  for (let piece = first; !piece.done; piece = rest.next()) {',
     replace:
       '  for (let piece = first, n = 1; !piece.done && n < 3; piece = rest.next(), n += 1) {',
@@ -203,7 +203,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'COMPACT-ONCE',
     title: 'the log of a state on disk is compacted only once',
-    file: 'packages/replica/src/own-snapshots.ts',
+    file: 'packages/replica/src/snapshots/own-snapshots.ts',
     find: '    if (this.#entries >= everyEntries) return true;',
     replace: '    if (this.#entries >= everyEntries) return this.#base?.size !== 0;',
     expectedRule: 'S22',

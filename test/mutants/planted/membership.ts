@@ -57,7 +57,7 @@ export const membership: readonly Mutant[] = [
   {
     id: 'M32',
     title: 'a member that lost its disk is listened to under its old id',
-    file: 'packages/replica/src/incarnations.ts',
+    file: 'packages/replica/src/membership/incarnations.ts',
     find: "    return bound === '' ? this.#holdToFirst(message.from, incarnation) : bound === incarnation;",
     replace:
       "    return bound === '' ? this.#holdToFirst(message.from, incarnation) : bound !== '';",
@@ -69,7 +69,7 @@ export const membership: readonly Mutant[] = [
   {
     id: 'M32-UNBOUND',
     title: 'a first member votes before the others hold it to its disk',
-    file: 'packages/replica/src/founding.ts',
+    file: 'packages/replica/src/membership/bootstrap.ts',
     find: '    this.#isUnderWay = isUnfounded(id, recovered) && this.#others.length > 0;',
     replace: '    this.#isUnderWay = isUnfounded(id, recovered) && this.#others.length < 0;',
     expectedRule: 'S1',
@@ -79,7 +79,7 @@ export const membership: readonly Mutant[] = [
   {
     id: 'FOUNDING-LAST',
     title: 'a first member holds the others to the disk it heard last, not first',
-    file: 'packages/replica/src/founding.ts',
+    file: 'packages/replica/src/membership/bootstrap.ts',
     find: "    if (this.heldTo(from) === '') this.#heard = bound(this.#heard, from, incarnation);",
     replace:
       '    if (this.heldTo(from) !== incarnation) this.#heard = bound(this.#heard, from, incarnation);',
@@ -90,7 +90,7 @@ export const membership: readonly Mutant[] = [
   {
     id: 'M32-REMOVED',
     title: 'promises of a member that is in no configuration count',
-    file: 'packages/replica/src/incarnations.ts',
+    file: 'packages/replica/src/membership/incarnations.ts',
     find: '    if (member === undefined && isPromise(message)) return false;',
     replace:
       '    if (member === undefined && isPromise(message) && message.from < 0) return false;',
@@ -134,7 +134,7 @@ export const membership: readonly Mutant[] = [
   {
     id: 'SNAPSHOT-HALF',
     title: 'a snapshot taken in a joint configuration contains its new majority only',
-    file: 'packages/replica/src/own-snapshots.ts',
+    file: 'packages/replica/src/snapshots/own-snapshots.ts',
     find: '      configuration: taking.configuration,',
     replace: '      configuration: { ...taking.configuration, outgoing: null },',
     expectedRule: 'S19',

@@ -5,7 +5,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'DEAD-LINK',
     title: 'a connection on which nothing is heard is left to TCP',
-    file: 'packages/node/src/silence.ts',
+    file: 'packages/node/src/peers/silence.ts',
     find: '    this.#onSilent();',
     replace: '    if (this.#patience < 0) this.#onSilent();',
     rule: 'members serve again soon',
@@ -58,7 +58,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'OLD-ADDRESS',
     title:
       'a member that returns while it is dialled at its new address stays in the log at the old one',
-    file: 'packages/node/src/peer-link.ts',
+    file: 'packages/node/src/peers/peer-link.ts',
     find: 'if (this.#address !== logged && !this.#failed.has(logged)) {',
     replace: 'if (this.#address !== logged && !this.#failed.has(logged) && this.#isStopped) {',
     test: {
@@ -69,19 +69,19 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'PATH-AS-URL',
     title: 'a path that is no URL ends the thread that answers HTTP',
-    file: 'packages/seedraft/src/serve/http-thread.ts',
+    file: 'packages/seedraft/src/server/serve/http-thread.ts',
     find: "const [path] = url.replace(/^https?:\\/\\/[^/?#]*/i, '').split(/[?#]/, 1);",
     replace: "const path = new URL(url, 'http://member').pathname;",
     rule: 'every member is ready',
     test: {
-      file: 'test/seedraft/http-doors.test.ts',
+      file: 'test/seedraft/http-listeners.test.ts',
       name: 'every door answers every request line in HTTP',
     },
   },
   {
     id: 'HALF-A-RENEWAL',
     title: 'certificates for members are taken though they cannot be used',
-    file: 'packages/node/src/credentials.ts',
+    file: 'packages/node/src/settings/credentials.ts',
     find: 'if (flaw !== null) throw',
     replace: "if (flaw !== null && name === 'peers') throw",
     test: {
@@ -92,7 +92,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'OLD-TLS',
     title: 'the minimum version of TLS is not part of what a renewal brings',
-    file: 'packages/node/src/secure-context.ts',
+    file: 'packages/node/src/net/secure-context.ts',
     find: "ca: pem(ca), minVersion: 'TLSv1.3' };",
     replace: 'ca: pem(ca) };',
     test: {
@@ -134,7 +134,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'NOTHING-AFTER-A-GAP',
     title: 'recovery gives up what follows the first damaged group, though a snapshot covers that',
-    file: 'packages/store/src/recovery.ts',
+    file: 'packages/store/src/recovery/recovery.ts',
     find: '        entries: isGrounded ? lowest!.entries : [],',
     replace: '        entries: isGrounded && isWhole && missing.length > 0 ? lowest!.entries : [],',
     test: {
@@ -145,7 +145,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'LIMIT-WITHOUT-A-WAY-OUT',
     title: 'at the state limit nothing can be deleted',
-    file: 'packages/replica/src/clients.ts',
+    file: 'packages/replica/src/clients/clients.ts',
     find: 'if (full !== 0 && limits.mayGrow(commandsOf(request)))',
     replace: 'if (full !== 0)',
     rule: 'at the limit of the state there is room again after a deletion',
@@ -157,7 +157,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'ENDLESS-LIST',
     title: 'a list whose last page has an empty token is listed again and again',
-    file: 'packages/seedraft/src/s3/bucket.ts',
+    file: 'packages/seedraft/src/server/s3/bucket.ts',
     find: "if (IsTruncated === false || token === '') return;",
     replace: 'if (IsTruncated === false && NextContinuationToken === undefined) return;',
     test: {
@@ -190,7 +190,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'NAMELESS-TLS',
     title: 'a member is dialled without its name, by which routers pass TLS on',
-    file: 'packages/node/src/frame-socket.ts',
+    file: 'packages/node/src/net/frame-socket.ts',
     find: 'isIP(host) === 0 ? { servername: host }',
     replace: 'isIP(host) === 7 ? { servername: host }',
     test: {
@@ -201,7 +201,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'LASTING-PATIENCE',
     title: 'after some silences a dead link is noticed ever later, whatever was heard in between',
-    file: 'packages/node/src/silence.ts',
+    file: 'packages/node/src/peers/silence.ts',
     find: 'this.#patience = 1;',
     replace: 'this.#patience = MOST_PATIENCE;',
     test: {
@@ -212,7 +212,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'EAGER-DIALS',
     title: 'a peer that ends each connection is dialled again and again without a longer pause',
-    file: 'packages/node/src/peer-link.ts',
+    file: 'packages/node/src/peers/peer-link.ts',
     find: 'Math.min(Math.max(this.#pause * 2, FIRST_PAUSE_MS), LONGEST_PAUSE_MS)',
     replace: 'Math.min(FIRST_PAUSE_MS, LONGEST_PAUSE_MS)',
     rule: 'a newcomer that hangs up is dialled ever more rarely',
@@ -224,7 +224,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'NEVER-FORWARDED',
     title: 'a client that cannot reach the leader is sent there for ever',
-    file: 'packages/node/src/write-forwarding.ts',
+    file: 'packages/node/src/clients/write-forwarding.ts',
     find: 'now - this.#since >= IN_VAIN_MS',
     replace: 'now - this.#since >= 1e9 * IN_VAIN_MS',
     rule: 'a client that reaches only one member can write',
@@ -248,19 +248,19 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'DOOR-KEPT-SHUT',
     title: 'idle connections keep out those who ask whether the member lives',
-    file: 'packages/seedraft/src/serve/http-thread.ts',
+    file: 'packages/seedraft/src/server/serve/http-thread.ts',
     find: 'if (sockets.size > CONNECTIONS) sockets.values().next().value!.destroy();',
     replace: 'if (sockets.size > CONNECTIONS) socket.destroy();',
     rule: 'idle connections keep no probe waiting',
     test: {
-      file: 'test/seedraft/figures-door.test.ts',
+      file: 'test/seedraft/metrics-listener.test.ts',
       name: 'connections that ask for nothing keep nobody out who asks whether the member lives',
     },
   },
   {
     id: 'HALF-AN-UPLOAD',
     title: 'the parts of a backup that failed stay in the store',
-    file: 'packages/seedraft/src/s3/bucket.ts',
+    file: 'packages/seedraft/src/server/s3/bucket.ts',
     find: 'await this.#client.send(abort).catch(() => {});',
     replace: 'void abort;',
     test: {
@@ -271,17 +271,17 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'DEAF-AT-THE-START',
     title: 'SIGHUP ends a member that has not started completely',
-    file: 'packages/seedraft/src/program.ts',
+    file: 'packages/seedraft/src/cli/program.ts',
     find: "process.on('SIGHUP', () => {});",
     replace: "process.on('SIGPIPE', () => {});",
     also: [
       {
-        file: 'packages/seedraft/src/verbs/serve.ts',
+        file: 'packages/seedraft/src/cli/commands/serve.ts',
         find: '  reloadOnSignal(settings, credentials, logger);',
         replace: '  void reloadOnSignal;',
       },
       {
-        file: 'packages/seedraft/src/verbs/serve.ts',
+        file: 'packages/seedraft/src/cli/commands/serve.ts',
         find: '  watched.begin(node);',
         replace:
           '  reloadOnSignal(serving.settings, serving.credentials, serving.logger);\n  watched.begin(node);\n',
@@ -348,7 +348,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'LEFT-BEHIND',
     title: 'a member that returns at a new address stays in the log at the old one',
-    file: 'packages/node/src/peer-link.ts',
+    file: 'packages/node/src/peers/peer-link.ts',
     find: 'this.#left === this.#known[0] ? this.#address',
     replace: 'this.#left === this.#known[0] && this.#isStopped ? this.#address',
     rule: 'the list of members leads to each of them',
@@ -357,7 +357,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'LAST-WORDS',
     title: 'what the host of a killed process still sends is taken for a sign of life',
-    file: 'packages/node/src/peers.ts',
+    file: 'packages/node/src/peers/peers.ts',
     find: 'if (!hasAnswered || before.isClosed) {',
     replace: 'if (!hasAnswered) {',
     test: {
@@ -404,7 +404,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'OPERATOR-OVERRULED',
     title: 'an address that an operator has changed is taken back',
-    file: 'packages/node/src/upkeep.ts',
+    file: 'packages/node/src/health/monitor.ts',
     find: 'if (raft.commitIndex >= this.#configurationAt) peers.recorded();',
     replace: 'if (raft.commitIndex < 0 * this.#configurationAt) peers.recorded();',
     rule: 'what an operator changes in the list of members stays',

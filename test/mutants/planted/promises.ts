@@ -104,7 +104,7 @@ export const promises: readonly Mutant[] = [
   {
     id: 'LEVEL-GUESS',
     title: 'the feature level rises though a member runs an older version',
-    file: 'packages/replica/src/raise-level.ts',
+    file: 'packages/replica/src/membership/raise-level.ts',
     find: '(this.#peers.get(id)?.level ?? 0) : 0;',
     replace: 'this.#peers.highestLevel : 0;',
     expectedRule: 'S22',
@@ -126,7 +126,7 @@ export const promises: readonly Mutant[] = [
   {
     id: 'BATCH-END',
     title: 'the rest of a batch is forgotten when a request before it is answered at once',
-    file: 'packages/replica/src/clients.ts',
+    file: 'packages/replica/src/clients/clients.ts',
     find: '      if (reply !== null) this.#answer(requestId, reply);',
     replace: '      if (reply !== null) { this.#answer(requestId, reply); break; }',
     expectedRule: 'L7',
@@ -177,7 +177,7 @@ export const promises: readonly Mutant[] = [
   {
     id: 'RING-REVISION',
     title: 'a ring that does not change gets a new revision',
-    file: 'packages/kv/src/rings.ts',
+    file: 'packages/kv/src/commands/rings.ts',
     find: '  if (ring === before) return',
     replace: '  if (ring === before && context.index < 0) return',
     expectedRule: 'S28',

@@ -68,7 +68,7 @@ export const reads: readonly Mutant[] = [
   {
     id: 'FOLLOWER-READ',
     title: 'a follower answers a read before it has applied so far',
-    file: 'packages/replica/src/reads.ts',
+    file: 'packages/replica/src/clients/reads.ts',
     find: '    return first !== undefined && first.readIndex <= applied ? this.#waiting.shift() : undefined;',
     replace: '    return first !== undefined && applied > 0 ? this.#waiting.shift() : undefined;',
     expectedRule: 'S17',

@@ -1,8 +1,8 @@
 /** Each kind of waste of a store or of rows is a finding, and the same with a reason is not. */
 import { encodeWitness } from 'seedraft/store';
 import { describe, it } from 'vitest';
-import { chunkKey, groupKey } from '../../../packages/store/src/keys.ts';
-import { Thrift } from '../../../sim/src/disk/thrift.ts';
+import { chunkKey, groupKey } from '../../../packages/store/src/format/keys.ts';
+import { Thrift } from '../../../sim/src/disk/store-efficiency-rules.ts';
 import { WatchedRows } from '../../../sim/src/raft/watched-rows.ts';
 import { expectViolation } from '../properties/violates.ts';
 

@@ -1,7 +1,7 @@
 /** S22: the simulated clients notice an answer above the store's limit. */
 import { expect, it } from 'vitest';
-import { ANSWER_BYTES } from '../../../sim/src/clients/any-command.ts';
-import { kvSubject } from '../../../sim/src/clients/kv-workload.ts';
+import { ANSWER_BYTES } from '../../../sim/src/workloads/any-command.ts';
+import { kvSubject } from '../../../sim/src/workloads/kv.ts';
 
 function answer(...sizes: number[]): void {
   const items = sizes.map((size) => ({ key: '', value: 'x'.repeat(size) }));

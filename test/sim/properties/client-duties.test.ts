@@ -1,8 +1,8 @@
 /** S23 and S25: the rules for watches and for a client's delays accept what a correct client does, and name what a wrong one does. */
 import { Call } from 'seedraft/client/engine';
 import { describe, expect, it } from 'vitest';
-import { Diligence } from '../../../sim/src/clients/diligence.ts';
-import { Watches } from '../../../sim/src/clients/watches.ts';
+import { Diligence } from '../../../sim/src/clients/rules/progress.ts';
+import { Watches } from '../../../sim/src/clients/rules/watches.ts';
 
 describe('a watch', () => {
   /** Hears these indexes after its first event at index 2, while key k is put at 2 to 5. */

@@ -5,8 +5,8 @@ import { transform } from 'esbuild';
 import { expect, test } from 'vitest';
 import { HARMLESS } from '../../mutants/generated/harmless.ts';
 import { drawn, mistakesIn } from '../../mutants/generated/mistakes.ts';
-import { HOUSE } from '../../mutants/house.ts';
 import { applyMutant } from '../../mutants/mutant.ts';
+import { HOUSE } from '../../mutants/root.ts';
 
 test('each changes one place, and what comes of it can be compiled', async () => {
   const mistakes = await mistakesIn(['client']);

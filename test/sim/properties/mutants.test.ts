@@ -7,11 +7,11 @@ import path from 'node:path';
 import { LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { CHECKERS } from '../../check/mutants.ts';
-import { HOUSE } from '../../mutants/house.ts';
 import { applyMutant, patchesOf, reversed } from '../../mutants/mutant.ts';
 import { MUTANTS, SMOKE } from '../../mutants/mutants.ts';
 import { PROGRAMS } from '../../mutants/planted/programs.ts';
 import { BLINDINGS } from '../../mutants/planted/rules.ts';
+import { HOUSE } from '../../mutants/root.ts';
 import { summaryOf, tableOf } from '../../mutants/table.ts';
 import { TypeChecker } from '../../mutants/types.ts';
 

@@ -15,7 +15,7 @@ import {
   thinned,
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { aboutSentence } from '../../../sim/src/recording/about.ts';
+import { aboutSentence } from '../../../sim/src/recording/explanation/about.ts';
 
 const read = readScenario({
   name: 'storm',

@@ -4,7 +4,7 @@
  * a new term.
  */
 import { get, type KvResult, put } from 'seedraft/kv';
-import type { DoorRequest } from '../door.ts';
+import type { DoorRequest } from '../gateway.ts';
 import { type HttpAnswer, HttpDialect, type HttpRequest, json } from '../http.ts';
 import { jsonOf } from '../json-out.ts';
 import type { Dialect } from '../listener.ts';

@@ -5,7 +5,7 @@
  */
 import { get, type KvResult, type KvValue, put, remove } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
-import type { DoorRequest } from '../door.ts';
+import type { DoorRequest } from '../gateway.ts';
 import { jsonOf } from '../json-out.ts';
 import type { ParsedJson } from '../json-value.ts';
 import { DEFAULT_NAMESPACE, isReserved } from '../namespace.ts';

@@ -13,7 +13,7 @@ import {
   type KvResult,
   type KvValue,
 } from 'seedraft/kv';
-import type { DoorRequest } from '../door.ts';
+import type { DoorRequest } from '../gateway.ts';
 import type { Access } from '../protocol.ts';
 
 type Fields = { readonly [name: string]: KvValue };

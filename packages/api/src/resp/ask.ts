@@ -1,7 +1,7 @@
 /** Sends one request to the state machine, for commands that need several. */
 import type { KvResult } from 'seedraft/kv';
-import type { Door, DoorRequest } from '../door.ts';
-import { failureOf } from './door-failure.ts';
+import type { Door, DoorRequest } from '../gateway.ts';
+import { failureOf } from './gateway-failure.ts';
 import { Failure } from './reply.ts';
 
 export async function ask(door: Door, request: DoorRequest): Promise<KvResult> {

@@ -7,9 +7,9 @@
  */
 import type { KvCommand, KvResult } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
-import type { DoorRequest } from '../door.ts';
+import type { DoorRequest } from '../gateway.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
-import { failureOf, isAboutCluster, notTried } from './door-failure.ts';
+import { failureOf, isAboutCluster, notTried } from './gateway-failure.ts';
 import { type Joined, type Later, said } from './plan.ts';
 import { bytesOfReply, Failure, type Reply, type RespVersion } from './reply.ts';
 import type { Arguments } from './request-parser.ts';

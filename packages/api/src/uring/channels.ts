@@ -4,7 +4,7 @@
  */
 import { type KvChange, type KvRelocation, type KvRing, watch } from 'seedraft/kv';
 import type { MemberStatus } from 'seedraft/wire';
-import type { Door } from '../door.ts';
+import type { Door } from '../gateway.ts';
 import { jsonOf } from '../json-out.ts';
 import { DEFAULT_NAMESPACE, RING_NAMESPACE } from '../namespace.ts';
 import { numberOf, ROLES } from './status.ts';

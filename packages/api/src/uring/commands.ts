@@ -17,7 +17,7 @@ import {
   ringRemove,
   ringSize,
 } from 'seedraft/kv';
-import type { DoorRequest } from '../door.ts';
+import type { DoorRequest } from '../gateway.ts';
 import { DEFAULT_NAMESPACE, RING_NAMESPACE } from '../namespace.ts';
 import type { ApiContext } from '../protocol.ts';
 import { reasonOf, refusalReason } from '../reason.ts';

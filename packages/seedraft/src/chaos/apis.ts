@@ -1,12 +1,12 @@
 /** The protocols that `--api` accepts, and the client for each. */
 import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
+import { openDistraft } from './clients/distraft.ts';
+import { openNative } from './clients/native.ts';
+import { openRaftify } from './clients/raftify.ts';
+import { openRaftnode } from './clients/raftnode.ts';
+import { openRedis } from './clients/redis.ts';
+import { openUring } from './clients/uring.ts';
 import type { OpenStore } from './store.ts';
-import { openDistraft } from './stores/distraft.ts';
-import { openNative } from './stores/native.ts';
-import { openRaftify } from './stores/raftify.ts';
-import { openRaftnode } from './stores/raftnode.ts';
-import { openRedis } from './stores/redis.ts';
-import { openUring } from './stores/uring.ts';
 
 export type ChaosApi = 'native' | ProtocolName;
 

@@ -6,8 +6,8 @@ import { createWriteStream, mkdirSync, readFileSync, type WriteStream } from 'no
 import path from 'node:path';
 import type { Plan } from 'seedraft/sim';
 import { type MemberStatus, timerDelay } from 'seedraft/wire';
-import { LocalCluster, type LocalMember } from '../local-cluster/local-cluster.ts';
-import type { Exit } from '../local-cluster/process-member.ts';
+import { LocalCluster, type LocalMember } from '../server/local-cluster/local-cluster.ts';
+import type { Exit } from '../server/local-cluster/process-member.ts';
 import type { ChaosApi } from './apis.ts';
 import { LinkRules } from './link-rules.ts';
 import { ChaosMember } from './member.ts';

@@ -6,10 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Kv, SeedraftError } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
 import { KEPT } from './asker.ts';
+import { NAMESPACE, reach } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { Operator } from './operator.ts';
 import type { HistoryRecorder } from './recorder.ts';
-import { NAMESPACE, reach } from './stores/native.ts';
 
 export interface Convergence {
   readonly converged: boolean;

@@ -6,10 +6,10 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type HistoryEvent, printHistory } from 'seedraft/check';
 import type { Plan } from 'seedraft/sim';
-import { UsageError } from '../exit-codes.ts';
-import { createFolder, runFolderName } from '../run-folder/write.ts';
-import { writeProblem } from '../write-problem.ts';
-import { histories } from './judge.ts';
+import { UsageError } from '../support/exit-codes.ts';
+import { writeProblem } from '../support/write-problem.ts';
+import { createFolder, runFolderName } from '../testbed/run-folder/write.ts';
+import { histories } from './check.ts';
 
 export class ChaosFolder {
   readonly path: string;

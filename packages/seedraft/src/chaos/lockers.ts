@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Lock, SeedraftError } from 'seedraft/client';
-import { reach } from './stores/native.ts';
+import { reach } from './clients/native.ts';
 
 export interface LockCounts {
   /** Times that the lock was taken, and of these, lost before its holder was done. */

@@ -2,7 +2,7 @@
 import type { MemberId, Raft } from 'seedraft/core';
 import type { MemberView } from 'seedraft/sim';
 import type { MemberStatus } from 'seedraft/wire';
-import type { LocalMember } from '../local-cluster/local-cluster.ts';
+import type { LocalMember } from '../server/local-cluster/local-cluster.ts';
 import type { MemberProxy } from './member-proxy.ts';
 
 export class ChaosMember implements MemberView {

@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, SeedraftError } from 'seedraft/client';
 import type { Configuration } from 'seedraft/core';
 import { timerDelay } from 'seedraft/wire';
+import { reach } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { ChaosMember } from './member.ts';
-import { reach } from './stores/native.ts';
 
 const AGAIN_MS = 200;
 const CALL_MS = 3000;

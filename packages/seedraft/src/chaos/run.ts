@@ -4,10 +4,10 @@
  */
 import type { NetworkKnobs, Plan } from 'seedraft/sim';
 import { type ChaosApi, STORES, sharedKey } from './apis.ts';
+import { type Evidence, type Judgement, judge } from './check.ts';
 import { ChaosCluster } from './cluster.ts';
 import { type Convergence, converge, NOT_CONVERGED, readBack } from './converge.ts';
 import type { ChaosFolder } from './folder.ts';
-import { type Evidence, type Judgement, judge } from './judge.ts';
 import { type LockCounts, Lockers } from './lockers.ts';
 import { Nemesis } from './nemesis.ts';
 import { Operator } from './operator.ts';

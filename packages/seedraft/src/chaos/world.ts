@@ -14,9 +14,9 @@ import {
   type RaftFaultWorld,
 } from 'seedraft/sim';
 import { timerDelay } from 'seedraft/wire';
+import { reach } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { Operator } from './operator.ts';
-import { reach } from './stores/native.ts';
 import type { Workload } from './workload.ts';
 
 const CALL_MS = 3000;

@@ -10,4 +10,4 @@ export {
   runCommands,
   type ScenarioConstraints,
   scenarios,
-} from '../testing/arbitraries.ts';
+} from '../testbed/testing/arbitraries.ts';

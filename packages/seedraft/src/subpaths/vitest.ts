@@ -4,7 +4,7 @@
  * @module seedraft/vitest
  */
 import { expect } from 'vitest';
-import { matchers, type SimulationMatchers } from '../testing/matchers.ts';
+import { matchers, type SimulationMatchers } from '../testbed/testing/matchers.ts';
 
 expect.extend(matchers);
 
@@ -20,6 +20,6 @@ export {
   type FailureDetails,
   type FailureDetails as Told,
   SimulationFailure,
-} from '../testing/failure-message.ts';
-export { matchers, type SimulationMatchers } from '../testing/matchers.ts';
-export { type ScenarioTestOptions, testScenario } from '../testing/vitest-tests.ts';
+} from '../testbed/testing/failure-message.ts';
+export { matchers, type SimulationMatchers } from '../testbed/testing/matchers.ts';
+export { type ScenarioTestOptions, testScenario } from '../testbed/testing/vitest-tests.ts';

@@ -4,9 +4,9 @@
  */
 import { closeSync, existsSync, fsyncSync, openSync, readSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { type BackupAbout, BackupEncoder, openBackupRecord } from '../backup.ts';
-import { BackupCheck, type BackupPlace } from '../backup-check.ts';
-import type { ChunkIndex } from '../chunk.ts';
+import { type BackupAbout, BackupEncoder, openBackupRecord } from '../backup/backup.ts';
+import { BackupCheck, type BackupPlace } from '../backup/backup-check.ts';
+import type { ChunkIndex } from '../format/chunk.ts';
 import { DurableFiles, writeFully } from './files.ts';
 import { fileRefusalOf, type Refused, refused } from './refusal.ts';
 

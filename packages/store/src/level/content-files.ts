@@ -13,9 +13,9 @@ import {
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { allocate, firstFrom } from 'seedraft/codec';
-import type { Space } from '../contents.ts';
-import { joinedPlaces } from '../joined-places.ts';
-import { lengthOfWhole, type Place } from '../sealed-row.ts';
+import { joinedPlaces } from '../rows/coalesce-reads.ts';
+import { lengthOfWhole, type Place } from '../rows/sealed-row.ts';
+import type { Space } from '../rows/value-log.ts';
 import { DirectoryNames } from './directory-names.ts';
 import type { DurableFiles } from './files.ts';
 

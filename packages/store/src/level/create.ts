@@ -1,6 +1,6 @@
 /** Creates a data directory: a join request, or a member. It needs an explicit call and exclusive access, and leaves either a complete directory or none. */
 import type { Configuration } from 'seedraft/core';
-import { createDirectory as layOutNew } from '../fresh.ts';
+import { createDirectory as layOutNew } from '../log/fresh.ts';
 import { exclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';
 import { announceFirst, generationPath, makeGeneration, removeReplaced } from './generation.ts';

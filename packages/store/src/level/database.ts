@@ -4,8 +4,8 @@
  */
 import type { ClassicLevel, DatabaseOptions } from 'classic-level';
 import { offHeap } from 'seedraft/codec';
-import type { Batch, WriteFailure } from '../engine.ts';
-import type { Page } from '../rows.ts';
+import type { Batch, WriteFailure } from '../format/engine.ts';
+import type { Page } from '../rows/rows.ts';
 import { codeOf } from './refusal.ts';
 
 type Level = ClassicLevel<string, Uint8Array>;

@@ -2,11 +2,11 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { SnapshotMetadata } from 'seedraft/core';
-import { SPACE_KEY, type Space, spaceIn } from '../contents.ts';
-import { readWhole } from '../leveldb/directory.ts';
-import { recordsOf } from '../leveldb/scan.ts';
-import { type FoundRows, HEAD_KEY, recoverRows } from '../rows.ts';
-import { lengthOfWhole } from '../sealed-row.ts';
+import { readWhole } from '../leveldb-reader/directory.ts';
+import { recordsOf } from '../leveldb-reader/scan.ts';
+import { type FoundRows, HEAD_KEY, recoverRows } from '../rows/rows.ts';
+import { lengthOfWhole } from '../rows/sealed-row.ts';
+import { SPACE_KEY, type Space, spaceIn } from '../rows/value-log.ts';
 import { contentFilesIn } from './content-files.ts';
 import { RealDirectory } from './files.ts';
 import { contentsIn, hasRows, locationOf, newestIn } from './row-folders.ts';

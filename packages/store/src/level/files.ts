@@ -17,7 +17,7 @@ import {
   writeSync,
 } from 'node:fs';
 import path from 'node:path';
-import type { Directory } from '../leveldb/directory.ts';
+import type { Directory } from '../leveldb-reader/directory.ts';
 import { codeOf } from './refusal.ts';
 
 /** The directory port of recovery, for a real directory. It opens only the files that are read, because closing a file would release LevelDB's lock on it. */

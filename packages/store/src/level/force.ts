@@ -8,10 +8,10 @@
  */
 import path from 'node:path';
 import { type Configuration, firstConfiguration } from 'seedraft/core';
-import { scanLevelDirectory } from '../leveldb/scan.ts';
-import { type Forcing, forcing, layOutForced } from '../rebirth.ts';
-import { recover } from '../recovery.ts';
-import { type Salvage, type Salvaged, type Source, salvage } from '../salvage.ts';
+import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
+import { type Forcing, forcing, layOutForced } from '../recovery/new-cluster.ts';
+import { recover } from '../recovery/recovery.ts';
+import { type Salvage, type Salvaged, type Source, salvage } from '../recovery/salvage.ts';
 import { examineRows } from './examine-rows.ts';
 import { exclusively } from './exclusive.ts';
 import { DurableFiles, RealDirectory } from './files.ts';

@@ -5,8 +5,8 @@
 import path from 'node:path';
 import type { MemberId } from 'seedraft/core';
 import { field } from 'seedraft/wire';
-import { readWhole } from '../leveldb/directory.ts';
-import { encodeRecord, openRecord } from '../record.ts';
+import { encodeRecord, openRecord } from '../format/record.ts';
+import { readWhole } from '../leveldb-reader/directory.ts';
 import { type DurableFiles, RealDirectory } from './files.ts';
 
 /** The identity of a data directory. */

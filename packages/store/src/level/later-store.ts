@@ -3,8 +3,8 @@
  * called back. The order of events is kept, and after `end` there are none.
  */
 import type { Store } from 'seedraft/replica';
-import { relay } from '../relay.ts';
-import type { StoreEvents } from '../store-events.ts';
+import { relay } from '../format/relay.ts';
+import type { StoreEvents } from '../format/store-events.ts';
 
 /** Delays the events of a store. */
 export class LaterEvents {

@@ -6,9 +6,9 @@
  * kernel's cache when the call returns.
  */
 import { closeSync, fdatasync, openSync } from 'node:fs';
-import type { Batch, Engine } from '../engine.ts';
-import type { MemberStore } from '../member-store.ts';
-import { SLOT_OFFSETS, type Slot } from '../witness.ts';
+import type { Batch, Engine } from '../format/engine.ts';
+import { SLOT_OFFSETS, type Slot } from '../format/tail-marker.ts';
+import type { MemberStore } from '../log/member-store.ts';
 import { type Database, WRITE_FAILED } from './database.ts';
 import { DirectoryNames } from './directory-names.ts';
 import { isLinked, writeFully } from './files.ts';

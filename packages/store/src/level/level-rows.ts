@@ -1,11 +1,11 @@
 /** The rows of a state on disk in a LevelDB of their own (row-folders.ts), with their contents beside it. An empty one means that there is no state in it. */
 import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { spaceIn } from '../contents.ts';
-import type { Batch, WriteFailure } from '../engine.ts';
-import { isTableWhole, tablesOf } from '../leveldb/scan.ts';
-import { type FoundRows, HEAD_KEY, type Page, type RowEngine, STATE_REMEDY } from '../rows.ts';
-import type { Place } from '../sealed-row.ts';
+import type { Batch, WriteFailure } from '../format/engine.ts';
+import { isTableWhole, tablesOf } from '../leveldb-reader/scan.ts';
+import { type FoundRows, HEAD_KEY, type Page, type RowEngine, STATE_REMEDY } from '../rows/rows.ts';
+import type { Place } from '../rows/sealed-row.ts';
+import { spaceIn } from '../rows/value-log.ts';
 import { ContentFiles } from './content-files.ts';
 import { isCorrupt, openDatabase, type View, WRITE_FAILED } from './database.ts';
 import { DirectoryNames } from './directory-names.ts';

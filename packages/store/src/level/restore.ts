@@ -3,10 +3,10 @@
  * complete directory or none.
  */
 import type { Configuration } from 'seedraft/core';
-import { encodeChunk } from '../chunk.ts';
-import type { Put } from '../engine.ts';
-import { chunkKey } from '../keys.ts';
-import { layOutRestored, restoredSnapshot } from '../rebirth.ts';
+import { encodeChunk } from '../format/chunk.ts';
+import type { Put } from '../format/engine.ts';
+import { chunkKey } from '../format/keys.ts';
+import { layOutRestored, restoredSnapshot } from '../recovery/new-cluster.ts';
 import type { BackupFile } from './backup-file.ts';
 import { isFree } from './contents.ts';
 import type { Created } from './create.ts';

@@ -4,9 +4,9 @@
  */
 import path from 'node:path';
 import type { Configuration, MemberId, SnapshotMetadata } from 'seedraft/core';
-import type { Scan } from '../engine.ts';
-import { scanLevelDirectory } from '../leveldb/scan.ts';
-import { recover, type Verdict } from '../recovery.ts';
+import type { Scan } from '../format/engine.ts';
+import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
+import { recover, type Verdict } from '../recovery/recovery.ts';
 import { RealDirectory } from './files.ts';
 import { type Identity, readIdentity } from './identity.ts';
 import { type Refused, refused } from './refusal.ts';

@@ -2,7 +2,7 @@
  * Estimates cluster time between entries, to compute the remaining time of keys: the value that a member knows stands still while nobody writes.
  * The answer to each write gives a recent value, from which this process's clock continues.
  */
-import type { Door } from '../../door.ts';
+import type { Door } from '../../gateway.ts';
 
 /** Duration for which the clocks of two machines agree within about a millisecond. */
 const RECENT_MS = 10_000;

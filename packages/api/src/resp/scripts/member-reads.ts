@@ -8,7 +8,7 @@ import {
   type KvResult,
   keys as keysFrom,
 } from 'seedraft/kv';
-import type { Door } from '../../door.ts';
+import type { Door } from '../../gateway.ts';
 import { ask } from '../ask.ts';
 import { expectResult } from '../plan.ts';
 import { type Found, idOf, type Place, type ReadData } from './script-state.ts';

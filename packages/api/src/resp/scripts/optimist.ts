@@ -5,7 +5,7 @@
  */
 import { count, type KvGuard, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
-import type { Door } from '../../door.ts';
+import type { Door } from '../../gateway.ts';
 import { ask } from '../ask.ts';
 import { expectResult, type Step } from '../plan.ts';
 import { Failure, NO_LIST, type Reply } from '../reply.ts';

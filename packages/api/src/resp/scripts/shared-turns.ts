@@ -5,7 +5,7 @@
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { type KvChange, type KvResult, put, removeMany, transact } from 'seedraft/kv';
-import type { Door } from '../../door.ts';
+import type { Door } from '../../gateway.ts';
 import { DIRECTORY_NAMESPACE } from '../../namespace.ts';
 import type { Step } from '../plan.ts';
 

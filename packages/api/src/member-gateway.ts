@@ -1,0 +1,234 @@
+/**
+ * Implements the interface of protocols (door.ts) over the member's own `request`. The core forwards commands of followers, and reads through
+ * the leader. This class waits, within the time limit, until elections, overload and lost answers have passed. A write is repeated only with the
+ * same session and sequence. For at-most-once execution, a refused attempt had no effect, but after an Unknown one the outcome stays unknown
+ * until an Ok: a later refusal does not change that.
+ */
+import { Session, verdictOn } from 'seedraft/client/engine';
+import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
+import type { MemberStatus } from 'seedraft/wire';
+import {
+  type Door,
+  type DoorHost,
+  type DoorLimits,
+  type DoorOptions,
+  type DoorRequest,
+  defaultDoorLimits,
+} from './gateway.ts';
+import { SharedEntries, type Write } from './shared-entry.ts';
+
+type Refused = Extract<ClientReply, { type: 'Refused' }>;
+
+/** In ms of cluster time; far longer than any request is repeated. */
+const SESSION_TIMEOUT = 60_000;
+
+/** Time may change the answer: an election, a handover, back-pressure. A member that serves nobody any more goes on refusing. */
+function isPassing(code: ClientRefusalCode): boolean {
+  const verdict = verdictOn(code);
+  if (code === 'STOPPED' || code === 'MEMBER_DAMAGED') return false;
+  return verdict === 'elsewhere' || verdict === 'later';
+}
+
+const FIRST_PAUSE_MS = 10;
+const LONGEST_PAUSE_MS = 100;
+
+/** The time limit of one request. */
+class Patience {
+  readonly until: number;
+  readonly #leaderless: number;
+  #leaderlessSince = Infinity;
+  #pause = FIRST_PAUSE_MS;
+
+  constructor({ within, leaderless }: DoorLimits) {
+    this.until = performance.now() + within;
+    this.#leaderless = leaderless;
+  }
+
+  /** Waits after a reply that may change. False: the time is over. */
+  async wait(isLeaderKnown: boolean): Promise<boolean> {
+    const now = performance.now();
+    if (isLeaderKnown) this.#leaderlessSince = Infinity;
+    else this.#leaderlessSince = Math.min(this.#leaderlessSince, now);
+    const end = Math.min(this.until, this.#leaderlessSince + this.#leaderless);
+    if (now >= end) return false;
+    const pause = Math.min(this.#pause, end - now);
+    this.#pause = Math.min(2 * this.#pause, LONGEST_PAUSE_MS);
+    await new Promise((resolve) => setTimeout(resolve, pause));
+    return true;
+  }
+}
+
+export class MemberDoor implements Door {
+  readonly #host: DoorHost;
+  readonly #limits: DoorLimits;
+  readonly #leaderAsk: DoorOptions['askLeader'];
+  readonly #entries = new SharedEntries((write) => this.#write(write, new Patience(this.#limits)));
+  #session: Session | null = null;
+  #opening: Promise<Session | ClientReply> | null = null;
+  #open = 0;
+
+  constructor(host: DoorHost, { askLeader, ...limits }: DoorOptions = {}) {
+    this.#host = host;
+    this.#leaderAsk = askLeader;
+    this.#limits = { ...defaultDoorLimits, ...limits };
+  }
+
+  status(): MemberStatus {
+    return this.#host.status();
+  }
+
+  watch(
+    query: unknown,
+    notify: (index: number, change: unknown) => void,
+    onLost: () => void,
+  ): (() => void) | null {
+    return this.#host.watch(query, notify, onLost);
+  }
+
+  onChange(notify: (role: MemberStatus['role']) => void): () => void {
+    return this.#host.onChange(notify);
+  }
+
+  async ask(request: DoorRequest): Promise<ClientReply> {
+    if (this.#open >= this.#limits.maxOpen) return this.#refused('OVERLOADED');
+    this.#open += 1;
+    try {
+      const patience = new Patience(this.#limits);
+      switch (request.type) {
+        case 'Command':
+        case 'Batch':
+          return await this.#entries.ask(request);
+        case 'Query':
+        case 'Snapshot':
+          return await this.#repeat(request, patience, (asked) => this.#host.request(asked));
+        default:
+          return await this.#repeat(request, patience, (asked) => this.#askLeader(asked, patience));
+      }
+    } finally {
+      this.#open -= 1;
+    }
+  }
+
+  /** Repeats a request after refusals, but never after an Unknown. */
+  async #repeat(
+    request: ClientRequest,
+    patience: Patience,
+    send: (request: ClientRequest) => Promise<ClientReply>,
+  ): Promise<ClientReply> {
+    const isRead = request.type === 'Query';
+    for (;;) {
+      const reply = await this.#within(patience, isRead, send(request));
+      if (reply.type !== 'Refused' || !isPassing(reply.code)) return reply;
+      if (!(await patience.wait(this.#knowsLeader()))) return reply;
+    }
+  }
+
+  async #write(request: Write, patience: Patience): Promise<ClientReply> {
+    let doubt: ClientReply | null = null;
+    let session: Session | null = null;
+    let sequence = 0;
+    try {
+      for (;;) {
+        if (sequence === 0) {
+          const found = await this.#sessionBy(patience);
+          session = found instanceof Session ? found : null;
+          sequence = session?.hasRoom ? session.take() : 0;
+          if (session === null || sequence === 0) {
+            const refusal = session === null ? (found as Refused) : this.#refused('OVERLOADED');
+            if (!isPassing(refusal.code)) return refusal;
+            if (!(await patience.wait(this.#knowsLeader()))) return refusal;
+            continue;
+          }
+        }
+        const reply = await this.#submit(request, session!, sequence, patience);
+        if (reply.type === 'Ok') return reply;
+        if (reply.type === 'Unknown') doubt = reply;
+        else if (reply.code === 'SESSION_EXPIRED') {
+          if (this.#session === session) this.#session = null;
+          if (doubt !== null) return doubt;
+          // Nothing was or will be done with this sequence, so a new one is used.
+          sequence = 0;
+          continue;
+        } else if (!isPassing(reply.code)) return doubt ?? reply;
+        if (!(await patience.wait(this.#knowsLeader()))) return doubt ?? reply;
+      }
+    } finally {
+      if (sequence > 0) session!.complete(sequence);
+    }
+  }
+
+  async #submit(
+    request: Write,
+    session: Session,
+    sequence: number,
+    patience: Patience,
+  ): Promise<ClientReply> {
+    const { id: sessionId, firstIncomplete } = session;
+    const asked: ClientRequest = { ...request, sessionId, sequence, firstIncomplete };
+    const reply = await this.#within(patience, false, this.#host.request(asked));
+    if (reply.type === 'Ok') session.usedAt = performance.now();
+    return reply;
+  }
+
+  /** All requests that need a session share one attempt to open it. */
+  async #sessionBy(patience: Patience): Promise<Session | ClientReply> {
+    const session = this.#session;
+    // One that may expire soon is not used: a command that is begun in it could lose its result.
+    const isFresh = session !== null && performance.now() - session.usedAt <= SESSION_TIMEOUT / 3;
+    if (isFresh) return session;
+    this.#opening ??= this.#openSession();
+    return this.#within<Session | ClientReply>(patience, true, this.#opening);
+  }
+
+  async #openSession(): Promise<Session | ClientReply> {
+    try {
+      const reply = await this.#host.request({ type: 'OpenSession', timeout: SESSION_TIMEOUT });
+      // If a session was opened and its answer lost, it expires by itself.
+      if (reply.type !== 'Ok') return reply.type === 'Unknown' ? this.#refused('NOT_READY') : reply;
+      const session = new Session(SESSION_TIMEOUT);
+      session.id = reply.index;
+      session.usedAt = performance.now();
+      this.#session = session;
+      return session;
+    } finally {
+      this.#opening = null;
+    }
+  }
+
+  #askLeader(request: ClientRequest, patience: Patience): Promise<ClientReply> {
+    const { id, leader } = this.#host.status();
+    if (leader === id || leader === 0 || this.#leaderAsk === undefined) {
+      return this.#host.request(request);
+    }
+    return this.#leaderAsk(request, Math.max(1, patience.until - performance.now()));
+  }
+
+  /** The reply, or after the time limit an answer without it. `isHarmless`: the request has no effect, whatever happens to it. */
+  async #within<T>(
+    patience: Patience,
+    isHarmless: boolean,
+    work: Promise<T>,
+  ): Promise<T | ClientReply> {
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<ClientReply>((resolve) => {
+      const left = Math.max(0, patience.until - performance.now());
+      timer = setTimeout(() => {
+        const code = this.#knowsLeader() ? 'NOT_READY' : 'NO_LEADER';
+        resolve(isHarmless ? this.#refused(code) : { type: 'Unknown', index: 0, term: 0 });
+      }, left);
+    });
+    try {
+      return await Promise.race([work, late]);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #knowsLeader(): boolean {
+    return this.#host.status().leader !== 0;
+  }
+
+  #refused(code: ClientRefusalCode): Refused {
+    return { type: 'Refused', code, leader: this.#host.status().leader };
+  }
+}

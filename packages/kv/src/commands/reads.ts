@@ -1,0 +1,129 @@
+/** Queries. None of them changes anything, whether sent as a query or as a command; answers.ts limits their size. */
+
+import type { KvDescribe, KvGetMany, KvKeys, KvQuery, KvScan } from '../contract/command.ts';
+import type { KvItem, KvResult } from '../contract/result.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { type Entry, NEVER } from '../storage/table.ts';
+import { bloomFacts, bloomHas } from '../values/bloom.ts';
+import { countHlls } from '../values/hyperloglog.ts';
+import { assertType } from '../values/refusal.ts';
+import { ringOf } from '../values/ring.ts';
+import { bytesOfText, plainValue } from '../values/value.ts';
+import type { Answers } from './answers.ts';
+import { MISSING } from './writes.ts';
+
+export interface Reading {
+  readonly keys: Keyspace;
+  readonly answers: Answers;
+  readonly time: number;
+}
+
+export function answer(query: KvQuery, reading: Reading): KvResult {
+  const { keys, answers } = reading;
+  const [name, namespace] = query;
+  switch (name) {
+    case 'get': {
+      const entry = keys.find(namespace, query[2]);
+      if (entry === undefined) return MISSING;
+      assertType(entry, 'value');
+      return { status: 'found', item: answers.item(entry) };
+    }
+    case 'getMany':
+      return getMany(query, reading);
+    case 'exists': {
+      const there = query[2].filter((key) => keys.find(namespace, key) !== undefined);
+      return { status: 'counted', count: there.length };
+    }
+    case 'describe':
+      return describe(query, reading);
+    case 'scan':
+      return scan(query, reading);
+    case 'keys':
+      return pageOfKeys(query, reading);
+    case 'count':
+      return { status: 'counted', count: keys.table.count(namespace) };
+    default:
+      return answerTyped(query, reading);
+  }
+}
+
+/** Answers queries on keys that do not hold plain values. */
+function answerTyped(
+  query: Extract<KvQuery, readonly ['ring' | 'hllCount' | 'bloomHas' | 'bloomInfo', ...unknown[]]>,
+  { keys }: Reading,
+): KvResult {
+  const [name, namespace] = query;
+  if (name === 'hllCount') {
+    const entries = query[2].map((key) => keys.find(namespace, key));
+    const there = entries.filter((entry) => entry !== undefined);
+    for (const entry of there) assertType(entry, 'hyperloglog');
+    return { status: 'counted', count: countHlls(there) };
+  }
+  const entry = keys.find(namespace, query[2]);
+  if (name === 'bloomHas' && entry === undefined) {
+    return { status: 'contained', contained: query[3].map(() => false) };
+  }
+  if (entry === undefined) return MISSING;
+  assertType(entry, name === 'ring' ? 'ring' : 'bloom');
+  switch (name) {
+    case 'ring':
+      return ringAnswer(entry);
+    case 'bloomHas':
+      return { status: 'contained', contained: bloomHas(entry, query[3]) };
+    case 'bloomInfo':
+      return bloomFacts(entry);
+  }
+}
+
+export function ringAnswer(entry: Entry): KvResult {
+  return { status: 'ring', ring: ringOf(entry), relocations: [], revision: entry.revision };
+}
+
+/** Keys of other types count as absent, as in MGET of Redis. */
+function getMany([, namespace, names]: KvGetMany, { keys, answers }: Reading): KvResult {
+  const items = names.map((key) => {
+    const entry = keys.find(namespace, key);
+    return entry?.type === 'value' ? answers.item(entry) : null;
+  });
+  return { status: 'items', items };
+}
+
+function describe([, namespace, key]: KvDescribe, { keys, time }: Reading): KvResult {
+  const entry = keys.find(namespace, key);
+  if (entry === undefined) return MISSING;
+  const { type, revision } = entry;
+  const expires = entry.expires === NEVER ? null : entry.expires;
+  return {
+    status: 'described',
+    type,
+    revision,
+    expires,
+    remaining: expires === null ? null : Math.max(0, expires - time),
+    length: type === 'value' ? (bytesOfText(plainValue(entry))?.length ?? null) : null,
+  };
+}
+
+function scan(query: KvScan, { keys, answers }: Reading): KvResult {
+  const [, namespace, prefix, limit, after] = query;
+  const items: KvItem[] = [];
+  for (const entry of keys.table.inOrder(namespace, prefix, after, limit)) {
+    // A page ends when it has `limit` items or enough bytes.
+    if (items.length === limit || (items.length > 0 && !answers.hasRoomFor(entry))) {
+      return { status: 'scanned', items, more: true };
+    }
+    items.push(answers.item(entry));
+  }
+  return { status: 'scanned', items, more: false };
+}
+
+/** A cursor is a hash, and a page never ends between two keys with the same hash. */
+function pageOfKeys([, namespace, cursor, limit]: KvKeys, { keys }: Reading): KvResult {
+  const page: string[] = [];
+  let last = cursor;
+  for (const { key, hash } of keys.table.byHash(namespace, cursor, limit)) {
+    if (page.length >= limit && hash !== last) return { status: 'keys', keys: page, cursor: hash };
+    page.push(key);
+    last = hash;
+  }
+  return { status: 'keys', keys: page, cursor: 0 };
+}

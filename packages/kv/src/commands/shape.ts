@@ -1,0 +1,223 @@
+/**
+ * Checks that a command, query or watch has the form that command.ts defines. The check is part of the deterministic state machine: a malformed
+ * command is a committed entry like any other, so each member must give the same answer and never throw.
+ *
+ * A tuple is a name and its fields in order; a Field is a function that describes what is wrong with a value, or returns null.
+ */
+import { isWellFormed } from 'seedraft/codec';
+import {
+  type KvWatch,
+  MAX_BLOOM_CAPACITY,
+  MAX_KEY_LENGTH,
+  MAX_LIST_LENGTH,
+  MAX_RING_SIZE,
+  MAX_SCAN_LIMIT,
+} from '../contract/command.ts';
+import type { KvRefused } from '../contract/result.ts';
+import { isInteger64 } from '../values/integer.ts';
+
+type Field = (value: unknown) => string | null;
+interface Shape {
+  readonly fields: readonly Field[];
+  /** Number of fields that are not optional. */
+  readonly required: number;
+}
+
+/** Describes what is wrong with a command. Null: it is a KvCommand, except that its values are checked when they are encoded. */
+export function commandFlaw(command: unknown): KvRefused | null {
+  return refusalOf(flawOf(command, [COMMANDS, QUERIES]));
+}
+
+/** Like `commandFlaw`, for queries. */
+export function queryFlaw(query: unknown): KvRefused | null {
+  return refusalOf(flawOf(query, [QUERIES]));
+}
+
+export function isWatch(query: unknown): query is KvWatch {
+  return flawOf(query, [WATCHES]) === null;
+}
+
+function refusalOf(flaw: string | null): KvRefused | null {
+  return flaw === null ? null : { status: 'refused', code: 'BAD_COMMAND', reason: flaw };
+}
+
+function flawOf(tuple: unknown, known: readonly ReadonlyMap<unknown, Shape>[]): string | null {
+  if (!Array.isArray(tuple)) return 'a command is a tuple';
+  const name = tuple[0] as unknown;
+  let shape: Shape | undefined;
+  for (const shapes of known) shape ??= shapes.get(name);
+  if (shape === undefined) return `no such word here; known are ${wordsOf(known)}`;
+  const { fields, required } = shape;
+  if (tuple.length <= required || tuple.length > fields.length + 1) {
+    const most = fields.length + 1;
+    const lengths = most === required + 1 ? String(most) : `${required + 1} to ${most}`;
+    return `${String(name)} is a tuple of ${lengths}`;
+  }
+  for (let i = 1; i < tuple.length; i += 1) {
+    const flaw = fields[i - 1]!(tuple[i]);
+    if (flaw !== null) return `${String(name)}: ${flaw}`;
+  }
+  return null;
+}
+
+function wordsOf(known: readonly ReadonlyMap<unknown, Shape>[]): string {
+  return known.flatMap((shapes) => [...shapes.keys()]).join(', ');
+}
+
+// ------------------------------------------------------------------------------------------------------------------------- fields
+
+function field(flaw: string, is: (value: unknown) => boolean): Field {
+  return (value) => (is(value) ? null : flaw);
+}
+
+function isKey(value: unknown): boolean {
+  return typeof value === 'string' && value.length <= MAX_KEY_LENGTH && isWellFormed(value);
+}
+
+function isElement(value: unknown): boolean {
+  return value instanceof Uint8Array || (typeof value === 'string' && isWellFormed(value));
+}
+
+function integer(flaw: string, least: number, most: number): Field {
+  const isIt = (value: unknown): boolean =>
+    Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most;
+  return field(flaw, isIt);
+}
+
+function listOf(what: string, is: (value: unknown) => boolean): Field {
+  return field(
+    `a list of at most ${MAX_LIST_LENGTH} ${what} belongs here`,
+    (value) => Array.isArray(value) && value.length <= MAX_LIST_LENGTH && value.every(is),
+  );
+}
+
+function oneOf(...words: readonly string[]): Field {
+  return field(`one of ${words.join(', ')} belongs here`, (value) =>
+    words.includes(value as string),
+  );
+}
+
+const KEY = field(`names are well-formed texts of at most ${MAX_KEY_LENGTH} units`, isKey);
+const KEYS = listOf('names', isKey);
+const ELEMENTS = listOf('elements, which are texts or bytes,', isElement);
+/** Values are checked when they are encoded. */
+const VALUE: Field = () => null;
+const TTL = integer('ttl is an integer number of milliseconds > 0', 1, Number.MAX_SAFE_INTEGER);
+const FLAG = field('this option is a boolean', (value) => typeof value === 'boolean');
+const LIMIT = integer(`a limit is an integer in 1..${MAX_SCAN_LIMIT}`, 1, MAX_SCAN_LIMIT);
+const CURSOR = integer('a cursor is 0, or what the page before gave', 0, 0x1_0000_0000);
+const AFTER = field('after is a key or null', (value) => value === null || isKey(value));
+const RING_SIZE = integer(`a ring has 1 to ${MAX_RING_SIZE} vnodes`, 1, MAX_RING_SIZE);
+const BY = field('by is a safe integer, or the decimal text of 64 bits', isInteger64);
+const EXPECTED = field(
+  "what is expected is ['absent'], ['value', v] or ['revision', n]",
+  (expected) => {
+    if (!Array.isArray(expected)) return false;
+    const [kind, operand] = expected as unknown[];
+    if (kind === 'absent') return expected.length === 1;
+    if (expected.length !== 2) return false;
+    return kind === 'value' || (kind === 'revision' && Number.isSafeInteger(operand));
+  },
+);
+
+/** Refuses unknown options: if one version ignored an option that another one knows, members would differ. */
+function options(
+  known: Readonly<Record<string, Field>>,
+  also: (given: Readonly<Record<string, unknown>>) => string | null = () => null,
+): Field {
+  const fields = new Map(Object.entries(known));
+  return (given) => {
+    if (given === null || typeof given !== 'object' || Array.isArray(given)) {
+      return 'options are an object';
+    }
+    for (const [name, value] of Object.entries(given)) {
+      const check = fields.get(name);
+      if (check === undefined) return `the option ${name} is not known`;
+      const flaw = check(value);
+      if (flaw !== null) return `${name}: ${flaw}`;
+    }
+    return also(given as Readonly<Record<string, unknown>>);
+  };
+}
+
+const PUT_OPTIONS = options(
+  { ttl: TTL, keepTtl: FLAG, ifAbsent: FLAG, ifPresent: FLAG, previous: FLAG, anyType: FLAG },
+  ({ ttl, keepTtl, ifAbsent, ifPresent }) => {
+    if (ttl !== undefined && keepTtl === true) return 'either ttl or keepTtl';
+    return ifAbsent === true && ifPresent === true ? 'either ifAbsent or ifPresent' : null;
+  },
+);
+const BLOOM_OPTIONS = options(
+  {
+    capacity: integer(`an integer in 1..${MAX_BLOOM_CAPACITY} belongs here`, 1, MAX_BLOOM_CAPACITY),
+    error: field(
+      'a share from 1e-9 to 0.5 belongs here',
+      (value) => typeof value === 'number' && value >= 1e-9 && value <= 0.5,
+    ),
+    fixed: FLAG,
+  },
+  ({ capacity, error }) =>
+    capacity === undefined || error === undefined ? 'capacity and error must be given' : null,
+);
+
+const GUARDS = listOf('guards [namespace, key, expected]', (guard) => {
+  if (!Array.isArray(guard) || guard.length !== 3) return false;
+  return isKey(guard[0]) && isKey(guard[1]) && EXPECTED(guard[2]) === null;
+});
+/** Transactions cannot be nested. */
+const STEPS: Field = (steps) => {
+  if (!Array.isArray(steps) || steps.length > MAX_LIST_LENGTH) {
+    return `a list of at most ${MAX_LIST_LENGTH} commands belongs here`;
+  }
+  for (const step of steps) {
+    if (Array.isArray(step) && step[0] === 'transact') return 'transactions do not nest';
+    const flaw = flawOf(step, [COMMANDS, QUERIES]);
+    if (flaw !== null) return flaw;
+  }
+  return null;
+};
+
+// ------------------------------------------------------------------------------------------------------------------------- tuples
+
+function shape(required: readonly Field[], optional: readonly Field[] = []): Shape {
+  return { fields: [...required, ...optional], required: required.length };
+}
+
+const COMMANDS: ReadonlyMap<unknown, Shape> = new Map([
+  ['put', shape([KEY, KEY, VALUE], [PUT_OPTIONS])],
+  ['cas', shape([KEY, KEY, EXPECTED, VALUE], [options({ ttl: TTL })])],
+  ['delete', shape([KEY, KEY], [options({ valueOnly: FLAG })])],
+  ['deleteMany', shape([KEY, KEYS])],
+  ['flush', shape([KEY])],
+  ['increment', shape([KEY, KEY, BY])],
+  ['append', shape([KEY, KEY, field('the tail is a text or bytes', isElement)])],
+  ['expire', shape([KEY, KEY, TTL], [oneOf('unset', 'set', 'later', 'earlier')])],
+  ['persist', shape([KEY, KEY])],
+  ['transact', shape([GUARDS, (steps) => STEPS(steps)])],
+  ['ringSize', shape([KEY, KEY, RING_SIZE], [oneOf('continuous', 'minimal')])],
+  ['ringAdd', shape([KEY, KEY, KEY])],
+  ['ringRemove', shape([KEY, KEY, KEY])],
+  ['hllAdd', shape([KEY, KEY, ELEMENTS])],
+  ['hllMerge', shape([KEY, KEY, KEYS])],
+  ['bloomReserve', shape([KEY, KEY, BLOOM_OPTIONS])],
+  ['bloomAdd', shape([KEY, KEY, ELEMENTS])],
+  ['bloomMerge', shape([KEY, KEY, KEYS])],
+]);
+
+const QUERIES: ReadonlyMap<unknown, Shape> = new Map([
+  ['get', shape([KEY, KEY])],
+  ['getMany', shape([KEY, KEYS])],
+  ['exists', shape([KEY, KEYS])],
+  ['describe', shape([KEY, KEY])],
+  ['scan', shape([KEY, KEY, LIMIT, AFTER])],
+  ['keys', shape([KEY, CURSOR, LIMIT])],
+  ['count', shape([KEY])],
+  ['ring', shape([KEY, KEY])],
+  ['hllCount', shape([KEY, KEYS])],
+  ['bloomHas', shape([KEY, KEY, ELEMENTS])],
+  ['bloomInfo', shape([KEY, KEY])],
+]);
+
+const WATCHES: ReadonlyMap<unknown, Shape> = new Map([
+  ['watch', shape([KEY, KEY], [options({ previous: FLAG, conflicts: FLAG })])],
+]);

@@ -1,0 +1,83 @@
+/**
+ * All keys of all namespaces, with their watchers. Every change of the state goes through the few methods here, whether the table lies in memory
+ * or on disk.
+ *
+ * Invariants: watchers hear of every change, once, in order; only `expire` removes expired keys.
+ */
+import type { KvValue } from '../contract/command.ts';
+import type { KvChangeKind, KvRingChange } from '../contract/result.ts';
+import { MemoryTable } from '../storage/memory-table.ts';
+import type { Content, Entry, Table } from '../storage/table.ts';
+import { Watchers } from './watchers.ts';
+
+export class Keyspace {
+  readonly watchers = new Watchers();
+  #table: Table = new MemoryTable();
+
+  get table(): Table {
+    return this.#table;
+  }
+
+  /** Watchers end, since they have missed changes. */
+  replaceBy(table: Table): void {
+    this.#table = table;
+    this.watchers.clear();
+  }
+
+  find(namespace: string, key: string): Entry | undefined {
+    return this.#table.get(namespace, key);
+  }
+
+  /** Sets the content of a key until `expires` (cluster time, ms) or NEVER. */
+  write(
+    kind: KvChangeKind,
+    namespace: string,
+    key: string,
+    content: Content,
+    expires: number,
+    index: number,
+    ring?: KvRingChange,
+  ): Entry {
+    const old = this.watchers.isEmpty ? undefined : whole(this.find(namespace, key));
+    const entry = this.#table.put(namespace, key, content, index, expires);
+    if (!this.watchers.isEmpty) {
+      this.watchers.tell(index, { kind, namespace, key, item: entry, previous: old, ring });
+    }
+    return entry;
+  }
+
+  remove(entry: Entry, index: number, kind: 'delete' | 'expire' = 'delete'): void {
+    if (!this.watchers.isEmpty) whole(entry);
+    this.#table.remove(entry);
+    if (this.watchers.isEmpty) return;
+    const { namespace, key } = entry;
+    this.watchers.tell(index, { kind, namespace: namespace.name, key, previous: entry });
+  }
+
+  /** Deletes every key of the namespace, in constant time. Returns their number. */
+  flush(namespace: string, index: number): number {
+    const count = this.#table.drop(namespace);
+    if (count === 0) return 0;
+    this.watchers.tellFlush(index, namespace);
+    return count;
+  }
+
+  /** Reports to watchers that a cas expected `wanted` and found something else. */
+  tellConflict(namespace: string, key: string, wanted: KvValue, index: number): void {
+    if (this.watchers.isEmpty) return;
+    const item = this.find(namespace, key);
+    this.watchers.tell(index, { kind: 'conflict', namespace, key, item, previous: item, wanted });
+  }
+
+  /** Removes keys that expire at or before `time`: all, or a limited number from disk. */
+  expire(time: number, index: number): void {
+    if (this.#table.nextDeadline > time) return;
+    for (const entry of this.#table.due(time)) this.remove(entry, index, 'expire');
+  }
+}
+
+/** Reads the content of an entry on disk, before it changes. */
+function whole<T extends Entry | undefined>(entry: T): T {
+  entry?.bytes;
+  return entry;
+}

@@ -1,0 +1,91 @@
+/**
+ * The table of all keys. It lies in memory (memory-table.ts) or on disk (disk-table.ts); both give the same answers and the same digests, which
+ * are sums of the hashes of all entries: independent of order and history, and updated by subtraction when an entry is removed.
+ */
+import { type Digest, Hash64 } from 'seedraft/codec';
+import type { KvType } from '../contract/command.ts';
+import type { Pages } from './pages.ts';
+
+/** Expiry of a key that never expires. */
+export const NEVER = Infinity;
+
+/** The content of a key, without its expiry. */
+export interface Content {
+  readonly type: KvType;
+  /** The canonical encoding of a plain value: immutable, comparable and of known size. For other types, see ring.ts, hyperloglog.ts and bloom.ts. */
+  readonly bytes: Uint8Array;
+  /** Only sketches have pages. */
+  readonly pages: Pages | null;
+}
+
+export interface Entry extends Content {
+  readonly namespace: { readonly name: string };
+  readonly key: string;
+  readonly revision: number;
+  /** Cluster time, ms, or NEVER. */
+  readonly expires: number;
+}
+
+export interface HashedKey {
+  readonly key: string;
+  /** 32 bits, the same on every member. */
+  readonly hash: number;
+}
+
+export interface Table {
+  /** Approximate bytes in memory or on disk. */
+  readonly size: number;
+  /** The part of `size` on the JavaScript heap, which has its own limit. */
+  readonly heapBytes: number;
+  /** No key expires before this cluster time. */
+  readonly nextDeadline: number;
+  digest(): Digest;
+  get(namespace: string, key: string): Entry | undefined;
+  put(namespace: string, key: string, content: Content, revision: number, expires: number): Entry;
+  /** Removes an entry that this table has returned, and still has. */
+  remove(entry: Entry): void;
+  /** Removes a namespace with all its keys, in constant time, and returns their number. */
+  drop(namespace: string): number;
+  count(namespace: string): number;
+  /** The entries that begin with `prefix` and come after the key `after`, in order of UTF-16 units: at least `limit` and one more, if there are. */
+  inOrder(namespace: string, prefix: string, after: string | null, limit: number): Iterable<Entry>;
+  /** The keys in order of their hashes, from the hash `cursor` on: those of at least `limit` hashes and one more, if there are. */
+  byHash(namespace: string, cursor: number, limit: number): Iterable<HashedKey>;
+  /** Entries that expire at or before `time`: all, or a limited number from disk. Each must be removed before the next is taken. */
+  due(time: number): Iterable<Entry>;
+}
+
+/** The hash of a namespace's name, with which the hashes of its entries begin. */
+export interface Seed {
+  readonly seedHi: number;
+  readonly seedLo: number;
+}
+
+/** Their numbers mark entries in the digest and on disk. */
+export const TYPES: readonly KvType[] = ['value', 'ring', 'hyperloglog', 'bloom'];
+
+const hash = new Hash64();
+
+export function seedOf(namespace: string): Seed {
+  const { hi, lo } = hash.reset().text(namespace);
+  return { seedHi: hi, seedLo: lo };
+}
+
+export function hashOfKey(key: string): number {
+  return hash.reset().text(key).lo;
+}
+
+/** The result is valid until the next hash is computed. */
+export function hashOfEntry(
+  { seedHi, seedLo }: Seed,
+  key: string,
+  { type, bytes, pages }: Content,
+  revision: number,
+  expires: number,
+): Hash64 {
+  hash.reset(seedHi, seedLo).text(key).bytes(bytes);
+  hash.number(revision).number(expires === NEVER ? 0 : expires);
+  if (type !== 'value') hash.word(TYPES.indexOf(type));
+  if (pages !== null) hash.word(pages.sums.hi).word(pages.sums.lo);
+  return hash;
+}

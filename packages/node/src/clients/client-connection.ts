@@ -1,0 +1,352 @@
+/**
+ * One client's connection (docs/wire-protocol.md): hello, then pipelined requests within its credits, each ended by one reply, in any order, and
+ * watches. The resources that a client can use are limited (open requests, watches, bytes that it does not read). A slow or faulty client is
+ * disconnected without effect on others.
+ */
+import type { Socket } from 'node:net';
+import { CodecError } from 'seedraft/codec';
+import {
+  type ClientRefusalCode,
+  type ClientReply,
+  ClientWatches,
+  type ReadMode,
+  sentence,
+} from 'seedraft/replica';
+import {
+  type ClientFrame,
+  encodeClient,
+  type Flaw,
+  FRAME_KIND,
+  type Frame,
+  HEADER_BYTES,
+  type Hello,
+  MAX_PAYLOAD_BYTES,
+  type RequestFrame,
+  readClientFrame,
+  WIRE_VERSION,
+} from 'seedraft/wire';
+import type { Asker } from '../driver/driver.ts';
+import { VERSION } from '../health/status.ts';
+import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
+import type { Cancel } from '../runtime/clock.ts';
+import { mayAsk } from '../settings/client-roles.ts';
+import type { ClientRole } from '../settings/options.ts';
+import { BackupStream } from './backup-stream.ts';
+import type { ClientContext } from './clients.ts';
+import { WriteForwarding } from './write-forwarding.ts';
+
+const WRITES: readonly RequestFrame['request']['type'][] = [
+  'OpenSession',
+  'CloseSession',
+  'Command',
+  'Batch',
+];
+
+export class ClientConnection implements SocketOwner, Asker {
+  readonly #context: ClientContext;
+  readonly #socket: FrameSocket;
+  readonly #cancelHello: Cancel;
+  readonly #open = new Map<number, RequestFrame['request']['type']>();
+  readonly #watches: ClientWatches;
+  #backup: BackupStream | null = null;
+  #role: ClientRole | 'none' = 'none';
+  #token = '';
+  #name = '';
+  #isWelcome = false;
+  #isDraining = false;
+  readonly #forwarding = new WriteForwarding();
+  #reason = '';
+
+  constructor(socket: Socket, context: ClientContext) {
+    const { limits, socketContext, clock } = context;
+    this.#context = context;
+    this.#socket = new FrameSocket(socket, this, socketContext);
+    this.#watches = new ClientWatches(
+      context.replica(),
+      {
+        event: (requestId, index, value) => this.#sendEvent(requestId, index, value),
+        reply: (requestId, reply) => this.#endWatch(requestId, reply),
+      },
+      limits.maxWatches,
+    );
+    this.#cancelHello = clock.after(limits.handshake, () => {
+      this.#refuse('BAD_FRAME', 'the client sent no hello in time');
+    });
+  }
+
+  /** Refuses new requests, and closes the connection when none is open. */
+  drain(): void {
+    this.#isDraining = true;
+    this.#endIfDrained();
+  }
+
+  /** Tokens were replaced, so the client's role may have changed or ended. */
+  judgeAgain(): void {
+    this.#role = this.#context.credentials.roleOf(this.#token);
+    if (this.#role === 'none') this.goodbye('UNAUTHORIZED', sentence('UNAUTHORIZED'));
+  }
+
+  /** Sends the last frame. The outcome of open requests is then unknown. */
+  goodbye(code: string, reason: string): void {
+    this.#reason = reason;
+    this.#socket.close(encodeClient({ type: 'goodbye', code, reason }));
+  }
+
+  /** Sends a frame that is the same for all clients. */
+  tell(frame: Uint8Array): void {
+    if (!this.#socket.isClosing) this.#deliver(frame);
+  }
+
+  answered(requestId: number, reply: ClientReply): void {
+    const type = this.#open.get(requestId);
+    if (type === undefined || this.#socket.isClosing) return;
+    this.#open.delete(requestId);
+    const isRead = type === 'Query' || type === 'Backup';
+    this.#reply(requestId, reply, isRead ? this.#refused('MACHINE_ERROR') : unsaid(reply));
+    if (this.#isDraining) this.#endIfDrained();
+  }
+
+  // ------------------------------------------------------------------------------------------------------ events of the socket
+
+  onFrame(frame: Frame): void {
+    if (!this.#isWelcome && frame.kind !== FRAME_KIND.hello && frame.kind !== FRAME_KIND.goodbye) {
+      this.#refuse('BAD_FRAME', 'the first frame of a client must be a hello');
+      return;
+    }
+    const read = readClientFrame(frame);
+    if (!read.ok) this.onFlaw(read);
+    else this.#onMessage(read.message);
+  }
+
+  onFlaw({ code, reason }: Flaw): void {
+    this.#context.figures.badFrames += 1;
+    const address = this.#socket.remoteAddress;
+    this.#context.log({ type: 'BadFrame', from: 'client', address, code, reason });
+    this.goodbye(code === 'BAD_VERSION' ? 'VERSION' : 'BAD_FRAME', reason);
+  }
+
+  onDrained(): void {
+    this.#backup?.proceed();
+  }
+
+  onClosed(error: string): void {
+    this.#cancelHello();
+    this.#watches.close();
+    this.#open.clear();
+    this.#backup?.end();
+    this.#context.closed(this);
+    if (!this.#isWelcome) return;
+    const address = this.#socket.remoteAddress;
+    const reason = this.#reason || error || 'it closed the connection';
+    this.#context.log({ type: 'ClientDisconnected', client: this.#name, address, reason });
+  }
+
+  #onMessage(message: ClientFrame): void {
+    switch (message.type) {
+      case 'request':
+        this.#onRequest(message);
+        break;
+      case 'cancel':
+        this.#watches.cancel(message.requestId);
+        break;
+      case 'hello':
+        if (this.#isWelcome) this.#refuse('BAD_FRAME', 'the client sent a second hello');
+        else this.#onHello(message);
+        break;
+      case 'goodbye':
+        this.#reason = 'it said goodbye';
+        this.#socket.close();
+        break;
+      default:
+        this.#refuse('BAD_FRAME', `a client may not send ${message.type}`);
+    }
+  }
+
+  #onHello(hello: Hello): void {
+    const { clusterId, id, limits, credentials, log } = this.#context;
+    if (hello.version !== WIRE_VERSION) {
+      this.#refuse('VERSION', `this member speaks version ${WIRE_VERSION}, not ${hello.version}`);
+      return;
+    }
+    if (hello.clusterId !== '' && hello.clusterId !== clusterId) {
+      this.#refuse('WRONG_CLUSTER', `this is cluster "${clusterId}", not "${hello.clusterId}"`);
+      return;
+    }
+    const role = credentials.roleOf(hello.token);
+    if (role === 'none') {
+      this.#refuse('UNAUTHORIZED', sentence('UNAUTHORIZED'));
+      return;
+    }
+    this.#role = role;
+    this.#token = hello.token;
+    this.#name = start(hello.client, 128);
+    this.#isWelcome = true;
+    this.#socket.trust(limits.maxClientFrame);
+    this.#cancelHello();
+    this.#context.welcomed(this);
+    const leader = this.#context.leader();
+    const leaderAddress = this.#context.clientAddressOf(leader);
+    const { credits } = limits;
+    const version = WIRE_VERSION;
+    this.#send({ type: 'welcome', version, clusterId, id, leader, leaderAddress, credits });
+    log({ type: 'ClientConnected', client: this.#name, address: this.#socket.remoteAddress });
+  }
+
+  // ------------------------------------------------------------------------------------------------------------------ requests
+
+  #onRequest({ requestId, request }: RequestFrame): void {
+    if (this.#open.has(requestId) || this.#watches.has(requestId)) {
+      this.#refuse('BAD_FRAME', `request ${requestId} is already open`);
+      return;
+    }
+    const refusal = this.#refusalOf(request.type);
+    if (refusal !== null) {
+      this.#reply(requestId, this.#refused(refusal));
+      return;
+    }
+    if (request.type === 'Status') this.#tellOf(requestId, this.#context.status());
+    else if (request.type === 'Entries') this.#tellOf(requestId, this.#context.entries(request));
+    else if (request.type === 'Watch') this.#watches.begin(requestId, request.query);
+    else if (request.type === 'Backup') this.#beginBackup(requestId, request.mode);
+    else if (this.#isForLeader(request.type)) {
+      this.#reply(requestId, this.#refused('NOT_LEADER'));
+    } else {
+      this.#open.set(requestId, request.type);
+      this.#context.ask(request, this, requestId);
+    }
+  }
+
+  /** A write that the client can probably send to the leader itself. */
+  #isForLeader(type: RequestFrame['request']['type']): boolean {
+    const { id, clock } = this.#context;
+    const leader = this.#context.leader();
+    if (leader === 0 || leader === id || !WRITES.includes(type)) return false;
+    return !this.#forwarding.isDue(clock.now(), leader) || !this.#context.hearsLeader();
+  }
+
+  #refusalOf(type: RequestFrame['request']['type']): ClientRefusalCode | null {
+    if (this.#role === 'none' || !mayAsk(this.#role, type)) return 'UNAUTHORIZED';
+    if (this.#isDraining) return 'NOT_READY';
+    return this.#open.size >= this.#context.limits.credits ? 'OVERLOADED' : null;
+  }
+
+  /** Answers with data of this member alone. */
+  #tellOf(requestId: number, value: unknown): void {
+    this.#reply(requestId, { type: 'Ok', index: this.#context.replica().appliedIndex, value });
+  }
+
+  #beginBackup(requestId: number, mode: ReadMode): void {
+    const { clusterId, id, limits, clock } = this.#context;
+    if (!this.#context.beginBackup()) {
+      this.#reply(requestId, this.#refused('OVERLOADED'));
+      return;
+    }
+    this.#open.set(requestId, 'Backup');
+    this.#backup = new BackupStream({
+      from: { clusterId, member: id, version: VERSION },
+      requestId,
+      clock,
+      stall: limits.stall,
+      send: (frame) => this.#send(frame),
+      reply: (reply) => this.answered(requestId, reply),
+      giveUp: () => this.#cutOff(),
+      ended: () => {
+        this.#backup = null;
+        this.#context.endBackup();
+      },
+    });
+    this.#context.ask({ type: 'Capture', mode }, this.#backup, requestId);
+  }
+
+  /** Called while an entry is applied, so it must not throw. */
+  #sendEvent(requestId: number, index: number, value: unknown): ClientRefusalCode | null {
+    if (this.#socket.isClosing) return null;
+    if (this.#socket.backlog > this.#context.limits.clientQueueBytes / 2) return 'WATCH_LOST';
+    const frame = encodeOrNull({ type: 'event', requestId, index, value });
+    if (frame === null) return 'MACHINE_ERROR';
+    this.#deliver(frame);
+    return null;
+  }
+
+  #endWatch(requestId: number, reply: ClientReply): void {
+    this.#reply(requestId, reply);
+    if (this.#isDraining) this.#endIfDrained();
+  }
+
+  #refused(code: ClientRefusalCode): ClientReply {
+    return { type: 'Refused', code, leader: this.#context.leader() };
+  }
+
+  // -------------------------------------------------------------------------------------------------------------------- answers
+
+  /** `instead`: sent if the result cannot be encoded, or is too large for a frame. */
+  #reply(
+    requestId: number,
+    reply: ClientReply,
+    instead: ClientReply = this.#refused('MACHINE_ERROR'),
+  ): void {
+    const frame = encodeOrNull(this.#frameOf(requestId, reply));
+    this.#deliver(frame ?? encodeClient(this.#frameOf(requestId, instead)));
+  }
+
+  #frameOf(requestId: number, reply: ClientReply): ClientFrame {
+    if (reply.type !== 'Refused') {
+      return { type: 'reply', requestId, reply, reason: '', leaderAddress: '' };
+    }
+    const leaderAddress = this.#context.clientAddressOf(reply.leader);
+    const { code } = reply;
+    // In that case, trying again would not help.
+    const isLeaderless = code === 'NO_LEADER' || code === 'NOT_LEADER';
+    const obstacle = isLeaderless ? this.#context.whyNoLeader() : null;
+    const reason = obstacle ?? reply.reason ?? sentence(code);
+    return { type: 'reply', requestId, reply, reason, leaderAddress };
+  }
+
+  #send(frame: ClientFrame): void {
+    this.#deliver(encodeClient(frame));
+  }
+
+  #deliver(frame: Uint8Array): void {
+    this.#socket.send(frame);
+    const { clientQueueBytes, stall } = this.#context.limits;
+    if (this.#socket.backlog > clientQueueBytes || this.#socket.stalledFor > stall) this.#cutOff();
+  }
+
+  #cutOff(): void {
+    this.#context.figures.slowClients += 1;
+    this.#reason = 'the client does not read its answers';
+    this.#socket.destroy();
+  }
+
+  #refuse(code: string, reason: string): void {
+    const address = this.#socket.remoteAddress;
+    this.#context.log({ type: 'ConnectionRefused', from: 'client', address, reason });
+    this.goodbye(code, reason);
+  }
+
+  #endIfDrained(): void {
+    if (this.#open.size > 0 || this.#socket.isClosing) return;
+    this.goodbye('STOPPING', 'this member is stopping; ask another one');
+  }
+}
+
+/** Copies the first characters; a slice would keep the whole text in memory. */
+function start(text: string, length: number): string {
+  return Buffer.from(text.slice(0, length)).toString();
+}
+
+/** The answer for a command that was applied, but whose result cannot be sent. It must not be a refusal, which would mean that the command did nothing. */
+function unsaid(reply: ClientReply): ClientReply {
+  return { type: 'Unknown', index: reply.type === 'Refused' ? 0 : reply.index, term: 0 };
+}
+
+/** Null if the state machine returned a value that cannot be encoded. */
+function encodeOrNull(frame: ClientFrame): Uint8Array | null {
+  try {
+    const bytes = encodeClient(frame);
+    return bytes.length - HEADER_BYTES > MAX_PAYLOAD_BYTES ? null : bytes;
+  } catch (thrown) {
+    if (thrown instanceof CodecError) return null;
+    throw thrown;
+  }
+}

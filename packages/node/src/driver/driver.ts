@@ -1,0 +1,351 @@
+/**
+ * Drives one Replica: in each turn it passes on all inputs that have arrived, and carries out the results on sockets and disk. The simulator
+ * does the same with virtual time. This class has no rules of Raft. The clock is read immediately before each step; completions of the store
+ * arrive on separate turns; after an error nothing enters or leaves any more.
+ */
+import type { Effects, Entry, Index, MemberId, Message } from 'seedraft/core';
+import {
+  type AskedRequest,
+  type ClientReply,
+  type MemberMessage,
+  Replica,
+  type ReplicaOptions,
+  type Row,
+  type Tracer,
+  type Transport,
+} from 'seedraft/replica';
+import type { StoreEvents } from 'seedraft/store';
+import type { HostClock } from '../runtime/clock.ts';
+import type { EventLog } from '../runtime/events.ts';
+import { Histogram } from '../runtime/histogram.ts';
+import { describeFounding } from './bootstrap-progress.ts';
+import { FlightRecorder } from './flight-recorder.ts';
+import { StoreOutbox } from './store-outbox.ts';
+
+/** The sender of a request, and its own id for it. */
+export interface Asker {
+  answered(tag: number, reply: ClientReply): void;
+}
+
+type MemberRole = Replica['raft']['role'];
+
+/** Events that the driver reports. */
+export interface ReplicaDriverHost {
+  send(message: MemberMessage): void;
+  /** Members were added, removed or changed. */
+  onConfiguration(): void;
+  /** The known leader changed, or was lost. */
+  onLeader(): void;
+  /** A snapshot replaced the state. */
+  onRestored(): void;
+  /** Called with each role that the member takes, even if it has lost it by the end of the turn. */
+  onRole(role: MemberRole): void;
+  /** The replica threw an error, and must not be used any more. */
+  onDeath(thrown: unknown): void;
+}
+
+/** A call of the replica that waits for the next turn. */
+type Input = (replica: Replica, at: number) => void;
+
+interface Pending {
+  readonly asker: Asker;
+  readonly tag: number;
+}
+
+export interface ReplicaDriverFigures {
+  turns: number;
+  steps: number;
+  requests: number;
+  commits: number;
+  elections: number;
+}
+
+/** Collects completions of the store until the driver exists. */
+export class StoreInbox implements StoreEvents {
+  #inputs: Input[] = [];
+  #wake: () => void = () => {};
+  /** The last write that is done. */
+  persistedSeq = 0;
+
+  onInput(wake: () => void): void {
+    this.#wake = wake;
+    if (this.#inputs.length > 0) wake();
+  }
+
+  take(): readonly Input[] {
+    const taken = this.#inputs;
+    if (taken.length > 0) this.#inputs = [];
+    return taken;
+  }
+
+  durable(): void {}
+  persisted(seq: number): void {
+    this.persistedSeq = seq;
+    this.#put((replica, at) => replica.persisted(at, seq));
+  }
+  persistFailed(seq: number, code: string): void {
+    this.#put((replica, at) => replica.persistFailed(at, seq, code));
+  }
+  snapshotWritten(id: string, offset: number): void {
+    this.#put((replica, at) => replica.snapshotWritten(at, id, offset));
+  }
+  snapshotSealed(id: string): void {
+    this.#put((replica, at) => replica.snapshotSealed(at, id));
+  }
+  snapshotRead(id: string, offset: number, bytes: Uint8Array): void {
+    this.#put((replica, at) => replica.snapshotRead(at, id, offset, bytes));
+  }
+  snapshotFailed(id: string, code: string): void {
+    this.#put((replica, at) => replica.snapshotFailed(at, id, code));
+  }
+  entriesRead(from: Index, entries: readonly Entry[]): void {
+    this.#put((replica, at) => replica.entriesRead(at, from, entries));
+  }
+  rowsRead(token: number, rows: readonly Row[], isLast: boolean): void {
+    this.#put((replica, at) => replica.rowsRead(at, token, rows, isLast));
+  }
+  rowsWritten(token: number): void {
+    this.#put((replica, at) => replica.rowsWritten(at, token));
+  }
+  rowsFailed(token: number, code: string): void {
+    this.#put((replica, at) => replica.rowsFailed(at, token, code));
+  }
+  bootstrapWritten(): void {
+    this.#put((replica, at) => replica.bootstrapWritten(at));
+  }
+  bootstrapFailed(code: string): void {
+    this.#put((replica, at) => replica.bootstrapFailed(at, code));
+  }
+
+  #put(input: Input): void {
+    this.#inputs.push(input);
+    this.#wake();
+  }
+}
+
+export type ReplicaDriverOptions = Omit<ReplicaOptions, 'at' | 'transport' | 'tracer'> & {
+  readonly clock: HostClock;
+  readonly inbox: StoreInbox;
+  readonly host: ReplicaDriverHost;
+  readonly log: EventLog;
+  /** Requests a turn. */
+  readonly wake: () => void;
+};
+
+export class ReplicaDriver implements Transport, Tracer {
+  readonly replica: Replica;
+  readonly recorder = new FlightRecorder();
+  readonly figures: ReplicaDriverFigures = {
+    turns: 0,
+    steps: 0,
+    requests: 0,
+    commits: 0,
+    elections: 0,
+  };
+  /** Durations of writes until they are durable, and of turns. */
+  readonly persistTimes = new Histogram();
+  readonly turnTimes = new Histogram();
+  readonly #clock: HostClock;
+  readonly #inbox: StoreInbox;
+  readonly #disk: StoreOutbox;
+  readonly #host: ReplicaDriverHost;
+  readonly #log: EventLog;
+  readonly #wake: () => void;
+  readonly #pending = new Map<number, Pending>();
+  readonly #issued: { readonly seq: number; readonly at: number }[] = [];
+  #messages: Input[] = [];
+  #requests: AskedRequest[] = [];
+  #lastRequest = 0;
+  #leader: MemberId = 0;
+  #isFollowing = false;
+  /** The last reported sentence; null: the founding is over, or there was none. */
+  #founding: string | null = null;
+  #isConfigurationNew = true;
+  #isConfigurationCommitted = false;
+  #isStopped = false;
+  #turnBegan = 0;
+
+  constructor(options: ReplicaDriverOptions) {
+    const { clock, inbox, host, log, wake } = options;
+    this.#clock = clock;
+    this.#inbox = inbox;
+    this.#host = host;
+    this.#log = log;
+    this.#wake = wake;
+    this.#disk = new StoreOutbox(options.store, () => !this.#isFollowing);
+    this.replica = new Replica({
+      ...options,
+      at: clock.now(),
+      transport: this,
+      store: this.#disk.store,
+      tracer: this,
+    });
+    inbox.onInput(wake);
+    wake();
+  }
+
+  get openRequests(): number {
+    return this.#pending.size;
+  }
+
+  // -------------------------------------------------------------------------------------------------------------------- inputs
+
+  receive(incarnation: string, message: MemberMessage): void {
+    this.#messages.push((replica, at) => replica.receive(at, incarnation, message));
+    this.#wake();
+  }
+
+  /** The process of a peer has ended, as far as its socket shows. */
+  peerDown(id: MemberId): void {
+    this.#messages.push((replica, at) => replica.peerDown(at, id));
+    this.#wake();
+  }
+
+  /** Ends with one `asker.answered(tag, …)`, unless the member stops before. */
+  request(request: AskedRequest['request'], asker: Asker, tag: number): void {
+    const requestId = ++this.#lastRequest;
+    this.#pending.set(requestId, { asker, tag });
+    this.#requests.push({ requestId, request });
+    this.#wake();
+  }
+
+  /** Handles everything that arrived, then all requests together, then the tick if it is due. The results are sent and written afterwards. */
+  turn(): void {
+    if (this.#isStopped) return;
+    this.#turnBegan = performance.now();
+    this.figures.turns += 1;
+    try {
+      this.#carryOut(this.#inbox.take());
+      this.#notePersisted(this.#inbox.persistedSeq);
+      const messages = this.#messages;
+      this.#messages = [];
+      this.#carryOut(messages);
+      this.#ask();
+      if (this.replica.deadline <= this.#clock.now()) this.replica.tick(this.#clock.now());
+      this.#noteFounding();
+      this.#noteConfiguration();
+      this.#noteLeader();
+      this.#clock.arm(this.replica.deadline);
+    } catch (thrown) {
+      this.#die(thrown);
+    }
+  }
+
+  /** Starts the writes of the turn, after its messages were sent. */
+  endTurn(): void {
+    if (this.#isStopped) return;
+    try {
+      this.#disk.flush();
+    } catch (thrown) {
+      this.#die(thrown);
+    }
+    this.turnTimes.add(performance.now() - this.#turnBegan);
+  }
+
+  #die(thrown: unknown): void {
+    this.#isStopped = true;
+    this.#host.onDeath(thrown);
+  }
+
+  /** Further inputs are ignored. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#clock.stop();
+  }
+
+  /** Reports a new configuration, and reports it again when it is committed: only then are removed members really gone. */
+  #noteConfiguration(): void {
+    const { commitIndex, configurationIndex } = this.replica.raft;
+    const isCommitted = commitIndex >= configurationIndex;
+    if (!this.#isConfigurationNew && isCommitted === this.#isConfigurationCommitted) return;
+    this.#isConfigurationNew = false;
+    this.#isConfigurationCommitted = isCommitted;
+    this.#host.onConfiguration();
+  }
+
+  /** Reports progress of the founding, and its end. */
+  #noteFounding(): void {
+    const { founding, raft } = this.replica;
+    if (founding === null && this.#founding === null) return;
+    const sentence = describeFounding(founding, raft.configuration);
+    if (sentence === this.#founding) return;
+    this.#founding = sentence;
+    this.#log(sentence === null ? { type: 'Founded' } : { type: 'Founding', sentence });
+  }
+
+  #noteLeader(): void {
+    const { leader } = this.replica.raft;
+    if (leader === this.#leader) return;
+    this.#leader = leader;
+    this.#isFollowing = leader !== 0 && leader !== this.replica.id;
+    this.#host.onLeader();
+  }
+
+  #ask(): void {
+    if (this.#requests.length === 0) return;
+    const requests = this.#requests;
+    this.#requests = [];
+    this.figures.requests += requests.length;
+    this.replica.requestAll(this.#clock.now(), requests);
+  }
+
+  #carryOut(inputs: readonly Input[]): void {
+    for (const input of inputs) input(this.replica, this.#clock.now());
+  }
+
+  #notePersisted(seq: number): void {
+    const issued = this.#issued;
+    let done = 0;
+    while (done < issued.length && issued[done]!.seq <= seq) {
+      this.persistTimes.add(performance.now() - issued[done]!.at);
+      done += 1;
+    }
+    issued.splice(0, done);
+  }
+
+  // --------------------------------------------------------------------------------------------------------- Transport, Tracer
+
+  send(message: MemberMessage): void {
+    this.#host.send(message);
+  }
+
+  reply(requestId: number, reply: ClientReply): void {
+    const { asker, tag } = this.#pending.get(requestId)!;
+    this.#pending.delete(requestId);
+    asker.answered(tag, reply);
+  }
+
+  onStep(message: Message, effects: Effects): void {
+    this.figures.steps += 1;
+    this.figures.commits += effects.commits.length;
+    this.recorder.note(message, effects);
+    if (effects.persist !== null) {
+      this.#issued.push({ seq: effects.persist.seq, at: performance.now() });
+    }
+    for (const event of effects.events) {
+      if (event.type === 'BecameRole') {
+        if (event.role === 'candidate') this.figures.elections += 1;
+        this.#host.onRole(event.role);
+      }
+      if (event.type === 'ConfigurationInForce') this.#isConfigurationNew = true;
+      this.#log({ type: 'Raft', event });
+    }
+  }
+
+  onRestore(): void {
+    this.#isConfigurationNew = true;
+    this.#host.onRestored();
+  }
+
+  clientAddresses(): string[] {
+    const { members } = this.replica.raft.configuration;
+    return members.map(({ clientAddress }) => clientAddress).filter((address) => address !== '');
+  }
+
+  /** A member's address for clients; '': unknown. */
+  clientAddressOf(id: MemberId): string {
+    if (id === 0) return '';
+    const { members } = this.replica.raft.configuration;
+    return members.find((member) => member.id === id)?.clientAddress ?? '';
+  }
+}

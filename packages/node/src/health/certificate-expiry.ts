@@ -1,0 +1,22 @@
+/** Warns of certificates that expire soon or have expired, before other members refuse them. */
+
+import { expiryOf, type TlsMaterial } from '../net/secure-context.ts';
+import type { Credentials } from '../settings/credentials.ts';
+
+/** Null if there are none, or they are valid for long enough. */
+export function endingCertificate(
+  { peerTls, clientTls }: Pick<Credentials, 'peerTls' | 'clientTls'>,
+  now = Date.now(),
+): string | null {
+  const sentences = [ending('members', peerTls, now), ending('clients', clientTls, now)];
+  const told = sentences.filter((one) => one !== null);
+  return told.length === 0 ? null : `${told.join('; ')}: renew it, then send SIGHUP`;
+}
+
+function ending(whom: string, material: TlsMaterial | null, now: number): string | null {
+  const expiry = material === null ? null : expiryOf(material);
+  if (expiry === null || now < expiry.soon.getTime()) return null;
+  const day = expiry.end.toISOString().slice(0, 10);
+  const isOver = now >= expiry.end.getTime();
+  return `the certificate for ${whom} ${isOver ? 'expired' : 'expires'} on ${day}`;
+}

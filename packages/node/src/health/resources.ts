@@ -1,0 +1,210 @@
+/**
+ * Problems with limited resources: disk space, slow disks, the size limit of the state, and client connections. This code only reports them; the
+ * limits are enforced elsewhere.
+ */
+import type { Raft } from 'seedraft/core';
+import type { StateMachine } from 'seedraft/replica';
+import { freeBytesOf, RESERVE_BYTES } from 'seedraft/store/level';
+import type { ReplicaDriver } from '../driver/driver.ts';
+import { type ConnectionFigures, connectionLimit } from '../net/connection-limit.ts';
+import type { NodeEnvironment } from '../node-environment.ts';
+import type { HostClock } from '../runtime/clock.ts';
+import type { Problems } from '../runtime/problems.ts';
+
+/** Free space on the volume of the data directory. */
+export interface DiskSpace {
+  readonly directory: string;
+  readonly freeBytes: number;
+}
+
+export interface Resources {
+  readonly clock: HostClock;
+  /** Null if the storage is not on a volume. */
+  space(): DiskSpace | null;
+  /** How long entries have been waiting for the disk, without any progress, ms; 0: none are waiting. */
+  writeAge(): number;
+  stateBytes(): number;
+  /** The part of the state on the JavaScript heap. */
+  heapBytes(): number;
+  readonly maxStateBytes: number;
+  readonly maxHeapBytes: number;
+  /** Null if no client was refused for lack of file descriptors. */
+  refusesClients(): string | null;
+}
+
+const MIB = 1024 * 1024;
+/** Free space above the reserve, in addition to the size of a snapshot, below which a warning is given. */
+const FORESEEN = 192 * MIB;
+/** Time after which a write counts as slow, ms. */
+const SLOW_WRITE = 5000;
+/** A problem is over when it has not occurred for this long, ms, so that one that comes and goes is reported once. */
+const CALM = 10_000;
+const NEAR = 0.85;
+
+/** Current use and limits. */
+export interface ResourceFigures {
+  /** Null if the storage is not on a volume. */
+  readonly diskFreeBytes: number | null;
+  readonly maxStateBytes: number;
+  readonly stateHeapBytes: number;
+  readonly maxStateHeapBytes: number;
+  readonly places: ConnectionFigures;
+}
+
+export interface ResourceWatch {
+  /** Why writes are refused; null: the disk has enough space. */
+  whyFull(): string | null;
+  figures(): ResourceFigures;
+}
+
+export function watchResources(
+  { options, settings, clock, problems }: NodeEnvironment,
+  machine: StateMachine,
+  driver: () => ReplicaDriver,
+): ResourceWatch {
+  const space = () => (options.storage === undefined ? spaceOf(options.directory) : null);
+  watchAll(problems, {
+    ...settings,
+    clock,
+    space,
+    writeAge: writeAge(clock, () => driver().replica.raft),
+    stateBytes: () => machine.size?.() ?? 0,
+    heapBytes: () => machine.heapBytes?.() ?? 0,
+    refusesClients: () => connectionLimit().problem(),
+  });
+  return {
+    whyFull: () => diskFull(space()),
+    figures: () => ({
+      diskFreeBytes: space()?.freeBytes ?? null,
+      maxStateBytes: settings.maxStateBytes,
+      stateHeapBytes: machine.heapBytes?.() ?? 0,
+      maxStateHeapBytes: settings.maxHeapBytes,
+      places: connectionLimit().figures,
+    }),
+  };
+}
+
+export function watchAll(problems: Problems, resources: Resources): void {
+  const { clock } = resources;
+  const looks = {
+    DISK_FULL: withFirstFigures(() => diskFull(resources.space())),
+    DISK_LOW: withFirstFigures(() => diskLow(resources.space(), resources.stateBytes())),
+    DISK_SLOW: () => diskSlow(resources.space(), resources.writeAge()),
+    STATE_LIMIT: () => stateAtLimit(resources),
+    STATE_NEAR_LIMIT: () => stateNearLimit(resources),
+    CLIENTS_REFUSED: () => resources.refusesClients(),
+  };
+  for (const [code, look] of Object.entries(looks)) {
+    problems.watch(code as keyof typeof looks, calmed(clock, look));
+  }
+}
+
+function writeAge(clock: HostClock, raft: () => Raft): () => number {
+  let written = 0;
+  let since = 0;
+  return () => {
+    const { durableIndex, lastIndex } = raft().status();
+    if (durableIndex !== written || durableIndex >= lastIndex) since = clock.now();
+    written = durableIndex;
+    return clock.now() - since;
+  };
+}
+
+/** Null if unknown; the store then reports errors when it writes. */
+function spaceOf(directory: string): DiskSpace | null {
+  try {
+    return { directory, freeBytes: freeBytesOf(directory) };
+  } catch {
+    return null;
+  }
+}
+
+function diskFull(space: DiskSpace | null): string | null {
+  if (space === null || space.freeBytes >= RESERVE_BYTES) return null;
+  return (
+    `The disk is full: the volume of ${space.directory} has ${mebibytes(space.freeBytes)} free, and below ${mebibytes(RESERVE_BYTES)} nothing is written. ` +
+    'This member accepts no writes, does not vote and cannot lead. Free space or enlarge the volume; the member then continues by itself.'
+  );
+}
+
+function diskLow(space: DiskSpace | null, stateBytes: number): string | null {
+  if (space === null || space.freeBytes < RESERVE_BYTES) return null;
+  if (space.freeBytes >= RESERVE_BYTES + FORESEEN + stateBytes) return null;
+  return (
+    `The disk is nearly full: the volume of ${space.directory} has ${mebibytes(space.freeBytes)} free. Below ${mebibytes(RESERVE_BYTES)} this member accepts no ` +
+    'writes, and a snapshot needs room for the whole state. Free space or enlarge the volume.'
+  );
+}
+
+function diskSlow(space: DiskSpace | null, age: number): string | null {
+  const isFull = space !== null && space.freeBytes < RESERVE_BYTES;
+  if (isFull || age < SLOW_WRITE) return null;
+  return (
+    `The disk is slow: writes have been waiting for more than ${SLOW_WRITE / 1000} s. Until they are done, this member neither leads nor acknowledges entries. ` +
+    'Check the volume, and which other processes use it.'
+  );
+}
+
+const LARGER_HEAP = 'give every member a larger heap: NODE_OPTIONS=--max-old-space-size=MEGABYTES';
+
+function stateAtLimit(resources: Resources): string | null {
+  const limit = limitBeyond(resources, 1);
+  if (limit === null) return null;
+  return `The state has reached ${limit.name}: only reads and deletions are accepted. Delete data, or ${limit.remedy}.`;
+}
+
+function stateNearLimit(resources: Resources): string | null {
+  const limit = limitBeyond(resources, NEAR);
+  if (limit === null || limitBeyond(resources, 1) !== null) return null;
+  return (
+    `The state has passed ${NEAR * 100} % of ${limit.name}, beyond which only reads and deletions are accepted. Delete data, ` +
+    `or ${limit.remedy}.`
+  );
+}
+
+/** The limit of which the state uses more than this share. */
+function limitBeyond(
+  { maxStateBytes, maxHeapBytes, ...state }: Resources,
+  share: number,
+): { readonly name: string; readonly remedy: string } | null {
+  if (state.stateBytes() > share * maxStateBytes) {
+    const remedy = 'raise --max-state (maxStateBytes of createNode) on every member';
+    return { name: `its limit of ${mebibytes(maxStateBytes)}`, remedy };
+  }
+  if (state.heapBytes() > share * maxHeapBytes) {
+    const name = `its share of the JavaScript heap, ${mebibytes(maxHeapBytes)}`;
+    return { name, remedy: LARGER_HEAP };
+  }
+  return null;
+}
+
+/** Keeps the first sentence, because free space changes all the time, and each new sentence would be logged. */
+function withFirstFigures(look: () => string | null): () => string | null {
+  let said: string | null = null;
+  return () => {
+    const found = look();
+    said = found === null ? null : (said ?? found);
+    return said;
+  };
+}
+
+/** Reports a problem as solved only after it has not occurred for a while. */
+function calmed(clock: HostClock, look: () => string | null): () => string | null {
+  let said: string | null = null;
+  let seenAt = 0;
+  return () => {
+    const found = look();
+    const now = clock.now();
+    if (found !== null) {
+      said = found;
+      seenAt = now;
+    } else if (now - seenAt >= CALM) {
+      said = null;
+    }
+    return said;
+  };
+}
+
+function mebibytes(bytes: number): string {
+  return bytes < MIB ? `${Math.floor(bytes / 1024)} KiB` : `${Math.floor(bytes / MIB)} MiB`;
+}

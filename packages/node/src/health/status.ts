@@ -1,0 +1,175 @@
+/** The status and the metrics of a member. */
+import { hexOf } from 'seedraft/codec';
+import type { Entry } from 'seedraft/core';
+import type { Replica, StateMachine } from 'seedraft/replica';
+import type { MemberStatus, Problem } from 'seedraft/wire';
+import type { ClientFigures } from '../clients/clients.ts';
+import { describeFounding } from '../driver/bootstrap-progress.ts';
+import type { ReplicaDriver } from '../driver/driver.ts';
+import type { SocketFigures } from '../net/frame-socket.ts';
+import type { Peers } from '../peers/peers.ts';
+import type { Identity } from '../storage/storage.ts';
+import type { ResourceFigures } from './resources.ts';
+import { describeUpgrade } from './upgrade.ts';
+
+/** Version of the software, the same in all packages. */
+export const VERSION = '0.3.0';
+
+export function statusOf(
+  identity: Identity,
+  replica: Replica,
+  machine: StateMachine,
+  damaged: string | null,
+  uptime: number,
+): MemberStatus {
+  const { clusterId, id, name, incarnation } = identity;
+  const raft = replica.raft.status();
+  const { members } = raft.configuration;
+  const leader = members.find((member) => member.id === raft.leader);
+  const { hi, lo } = replica.digest();
+  return {
+    clusterId,
+    id,
+    // The cluster's configuration is newer than the directory.
+    name: members.find((member) => member.id === id)?.name || name || `n${id}`,
+    incarnation,
+    version: VERSION,
+    level: replica.level,
+    highestLevel: replica.peers.highestLevel,
+    heldBack: describeUpgrade(replica),
+    role: raft.role,
+    term: raft.term,
+    leader: raft.leader,
+    leaderAddress: leader?.clientAddress ?? '',
+    commitIndex: raft.commitIndex,
+    appliedIndex: replica.appliedIndex,
+    lastIndex: raft.lastIndex,
+    lastTerm: replica.raft.log.lastTerm,
+    firstIndex: raft.firstIndex,
+    snapshotIndex: raft.snapshot?.lastIncludedIndex ?? 0,
+    clusterTime: replica.clusterTime,
+    stateDigest: hexOf(hi) + hexOf(lo),
+    stateBytes: machine.size?.() ?? 0,
+    damaged,
+    founding: describeFounding(replica.founding, replica.raft.configuration),
+    configuration: raft.configuration,
+    configurationIndex: raft.configurationIndex,
+    progress: raft.followers.map(({ id, matchIndex, nextIndex, state }) => ({
+      id,
+      matchIndex,
+      nextIndex,
+      state,
+    })),
+    isElectable: raft.isElectable,
+    electionTimeout: raft.electionTimeout,
+    electionElapsed: raft.electionElapsed,
+    uptime,
+  };
+}
+
+const MOST_ENTRIES = 1000;
+const MOST_ENTRY_BYTES = 1 << 20;
+
+/** Entries of the log in a range, as many as fit into one answer, but at least one. */
+export function entriesOf(
+  log: Replica['raft']['log'],
+  { from, to }: { readonly from: number; readonly to: number },
+): readonly Entry[] {
+  const found: Entry[] = [];
+  let bytes = 0;
+  const last = Math.min(to, log.lastIndex);
+  for (let at = Math.max(from, log.firstIndex); at <= last; at += 1) {
+    const entry = log.entryAt(at)!;
+    bytes += entry.data.length;
+    if (found.length === MOST_ENTRIES || (found.length > 0 && bytes > MOST_ENTRY_BYTES)) break;
+    found.push(entry);
+  }
+  return found;
+}
+
+export interface Measured {
+  readonly driver: ReplicaDriver;
+  readonly machine: StateMachine;
+  readonly peers: Peers;
+  readonly peerSockets: SocketFigures;
+  readonly clientSockets: SocketFigures;
+  readonly clients: ClientFigures;
+  readonly damaged: string | null;
+  readonly problems: readonly Problem[];
+  readonly resources: ResourceFigures;
+  readonly diskBytes: number;
+  readonly uptime: number;
+}
+
+/** Metrics at one moment. Names contain their units; counters end in `Total`. */
+export type NodeMetrics = Readonly<ReturnType<typeof metricsOf>>;
+
+export function metricsOf(measured: Measured) {
+  const { driver, peers, damaged, problems, resources, diskBytes } = measured;
+  const { rss, heapUsed, external } = process.memoryUsage();
+  const { user, system } = process.cpuUsage();
+  return {
+    problems,
+    resources,
+    raft: raftMetrics(measured),
+    store: {
+      persist: driver.persistTimes.snapshot(),
+      isDamaged: damaged !== null,
+      diskBytes,
+    },
+    transport: {
+      peers: peers.status().map(({ id, connected, waitingBytes }) => ({
+        id,
+        isConnected: connected,
+        waitingBytes,
+      })),
+      peerSockets: { ...measured.peerSockets },
+      clientSockets: { ...measured.clientSockets },
+      peerMessages: { ...peers.figures },
+      clients: { ...measured.clients },
+    },
+    process: {
+      uptimeMilliseconds: measured.uptime,
+      residentBytes: rss,
+      heapUsedBytes: heapUsed,
+      externalBytes: external,
+      cpuUserMicroseconds: user,
+      cpuSystemMicroseconds: system,
+      turnsTotal: driver.figures.turns,
+      turn: driver.turnTimes.snapshot(),
+    },
+  };
+}
+
+function raftMetrics({ driver, machine }: Measured) {
+  const { replica, figures } = driver;
+  const raft = replica.raft.status();
+  const roles = raft.configuration.members.map(({ role }) => role);
+  const lags = raft.followers.map(({ matchIndex }) => raft.lastIndex - matchIndex);
+  return {
+    id: raft.id,
+    term: raft.term,
+    isLeader: raft.role === 'leader',
+    leader: raft.leader,
+    commitIndex: raft.commitIndex,
+    appliedIndex: replica.appliedIndex,
+    lastIndex: raft.lastIndex,
+    firstIndex: raft.firstIndex,
+    snapshotIndex: raft.snapshot?.lastIncludedIndex ?? 0,
+    snapshotBytes: raft.snapshot?.size ?? 0,
+    logBytes: raft.logBytes,
+    uncommittedBytes: raft.uncommittedBytes,
+    voters: roles.filter((role) => role === 'voter').length,
+    learners: roles.filter((role) => role === 'learner').length,
+    stepsTotal: figures.steps,
+    commitsTotal: figures.commits,
+    electionsTotal: figures.elections,
+    requestsTotal: figures.requests,
+    openRequests: driver.openRequests,
+    refusedPeerMessagesTotal: replica.refusedMessages,
+    stateBytes: machine.size?.() ?? 0,
+    clusterTimeMilliseconds: replica.clusterTime,
+    /** Number of entries that the slowest follower lacks; 0 on members that do not lead. */
+    followerLagEntries: Math.max(0, ...lags),
+  };
+}

@@ -1,0 +1,101 @@
+/** Checks and compares the addresses of members in settings and log. Some addresses, such as 0.0.0.0 and 127.0.0.1, mean another machine to each reader. */
+import type { Configuration, Member, MemberId } from 'seedraft/core';
+import { formatAddress, isLoopback, isWildcard, parseAddress } from '../net/address.ts';
+import type { FirstMember, NodeOptions } from '../settings/options.ts';
+import type { Facts } from './moved-members.ts';
+
+type Reached = Pick<NodeOptions, 'advertise' | 'peerListen' | 'clientListen' | 'start'>;
+
+/** Null if other members can use the addresses of this new member. */
+export function flawOfNewMember({ advertise, ...options }: Reached): string | null {
+  const members = options.start.how === 'bootstrap' ? options.start.members : [];
+  for (const { id, peerAddress, clientAddress } of members) {
+    if (typeof peerAddress === 'string' && typeof clientAddress === 'string') continue;
+    return `An address of member ${id} is missing or not a string. Write it as 'host:port'.`;
+  }
+
+  const first = firstMemberOf(options);
+  const said = (listen: NodeOptions['peerListen']) =>
+    listen === null ? '' : formatAddress(listen);
+  const peer = first?.peerAddress ?? advertise?.peer ?? said(options.peerListen);
+  const client = first?.clientAddress ?? advertise?.client ?? said(options.clientListen);
+  const wildcard = [peer, client].find(isWildcard);
+  if (wildcard === undefined) return null;
+  return (
+    `Other members and clients could not reach this member at ${wildcard}: on every machine that address means the machine itself. ` +
+    'Give an address that they can use: --peer-advertise HOST:PORT for members, --client-advertise HOST:PORT for clients.'
+  );
+}
+
+function firstMemberOf({ start }: Pick<NodeOptions, 'start'>): FirstMember | undefined {
+  return start.how === 'bootstrap' ? start.members.find(({ id }) => id === start.id) : undefined;
+}
+
+/** Addresses of other members from the settings; the log may be outdated if all of them have moved. */
+export function addressesOf({ start, peers = [] }: NodeOptions): ReadonlyMap<MemberId, string> {
+  const first = start.how === 'bootstrap' ? start.members : [];
+  return new Map([
+    ...first.map(({ id, peerAddress }) => [id, peerAddress] as const),
+    ...peers.map(({ id, address }) => [id, address] as const),
+  ]);
+}
+
+/**
+ * The facts that a member announces to others. A client address from the settings is certain. An address on which the member merely listens may
+ * be hidden behind another one that clients use, unless only the port differs.
+ */
+export function factsOf(
+  options: Pick<NodeOptions, 'advertise' | 'start' | 'name'>,
+  listened: Pick<Member, 'peerAddress' | 'clientAddress'>,
+  logged: Member | undefined,
+): Facts {
+  const { name = '', advertise } = options;
+  const hostOf = (address = ''): string | undefined => parseAddress(address)?.host;
+  const chosen = advertise?.client ?? firstMemberOf(options)?.clientAddress;
+  const clientAddress = chosen ?? listened.clientAddress;
+  const isNews = clientAddress !== logged?.clientAddress;
+  const isCertain = chosen !== undefined || hostOf(clientAddress) === hostOf(logged?.clientAddress);
+  return {
+    name: name === logged?.name ? '' : name,
+    peerAddress: isNews && !isCertain ? listened.peerAddress : '',
+    clientAddress: isNews ? clientAddress : '',
+  };
+}
+
+/** The new address of the only member of a cluster, if its settings differ from the log; '' if they do not, or there are other members. */
+export function newPlaceOf(
+  options: Pick<NodeOptions, 'start'>,
+  peerAddress: string,
+  { members }: Configuration,
+): string {
+  const place = firstMemberOf(options)?.peerAddress ?? peerAddress;
+  const [only, ...others] = members;
+  const isOne = !isWildcard(place) && parseAddress(place)?.port !== 0;
+  return others.length > 0 || place === only?.peerAddress || !isOne ? '' : place;
+}
+
+/** Null if the addresses of all members look right. */
+export function doubtfulAddresses({ members }: Configuration): string | null {
+  const isSpread = members.some(({ peerAddress }) => !isLoopback(peerAddress));
+  for (const { id, peerAddress, clientAddress } of members) {
+    const wildcard = [peerAddress, clientAddress].find(isWildcard);
+    if (wildcard !== undefined)
+      return doubt(id, wildcard, 'on every machine means the machine itself');
+    if (isSpread && isLoopback(peerAddress)) return doubt(id, peerAddress, LOCAL);
+    const later = members.filter((other) => other.id > id);
+    const heir = later.find((other) => other.peerAddress === peerAddress);
+    if (heir !== undefined) {
+      return `members ${id} and ${heir.id} have the same address, ${peerAddress}: if the disk of member ${id} is lost, remove it: \`npx seedraft member remove ${id}\``;
+    }
+    // Members on one host have different ports. Equal ones are possible if several hosts forward the port to a container.
+    const isShared = later.some((other) => other.clientAddress === clientAddress);
+    if (isSpread && isShared && isLoopback(clientAddress)) return doubt(id, clientAddress, LOCAL);
+  }
+  return null;
+}
+
+const LOCAL = 'can be reached only from its own machine';
+
+function doubt(id: MemberId, address: string, why: string): string {
+  return `member ${id} has the address ${address}, which ${why}: start it with --peer-advertise and --client-advertise`;
+}

@@ -1,0 +1,155 @@
+/** Opens the data directory according to the start options: an existing member is used, and a new one is created only if the options ask for it. */
+import { randomBytes } from 'node:crypto';
+import { firstConfiguration } from 'seedraft/core';
+import type { StoreInbox } from '../driver/driver.ts';
+import { joinWishOf, type Start } from '../settings/options.ts';
+import type {
+  OpenedStorage,
+  Opening,
+  StartCode,
+  Storage,
+  StorageRefusal,
+} from '../storage/storage.ts';
+import { type ClusterThere, type Joining, join } from './join.ts';
+
+export interface OpeningContext {
+  readonly directory: string;
+  /** Why no member can be created here; null if it can. */
+  readonly flaw: string | null;
+  readonly start: Start;
+  readonly storage: Storage;
+  readonly inbox: StoreInbox;
+  readonly onFailure: Parameters<Storage['open']>[1];
+  /** Listens first, since a joiner must announce its address. */
+  joining(): Promise<Joining | StorageRefusal>;
+  /** The cluster to join; null if nobody answers. */
+  clusterThere(): Promise<ClusterThere | null>;
+}
+
+export async function openMember(context: OpeningContext): Promise<OpenedStorage | StorageRefusal> {
+  const opening = await open(context);
+  switch (opening.outcome) {
+    case 'refused':
+      return opening;
+    case 'open':
+      return isMeant(context, opening);
+    case 'joining':
+      return context.flaw === null ? joinAndOpen(context, opening.identity) : badAddress(context);
+    case 'empty':
+      return context.flaw === null ? makeAndOpen(context) : badAddress(context);
+  }
+}
+
+function badAddress({ flaw }: OpeningContext): StorageRefusal {
+  return refused('INVALID_OPTIONS', flaw ?? '');
+}
+
+function open({ storage, inbox, onFailure }: OpeningContext): Promise<Opening> {
+  return storage.open(inbox, onFailure);
+}
+
+/** If the directory holds a member, `bootstrap` and `join` start that member, provided that it belongs to the given cluster. */
+async function isMeant(
+  context: OpeningContext,
+  opened: OpenedStorage,
+): Promise<OpenedStorage | StorageRefusal> {
+  const { start, directory } = context;
+  const { clusterId, id, incarnation } = opened.identity;
+  const mayJoin = joinWishOf(start) !== null;
+  // If it was allowed to join, it may have received another id than the one it had as a first member.
+  const isIt =
+    start.how !== 'bootstrap' || (clusterId === start.clusterId && (id === start.id || mayJoin));
+  if (!isIt) {
+    await opened.close();
+    return refused(
+      'IDENTITY_MISMATCH',
+      `${directory} belongs to member ${id} of cluster "${clusterId}", not to member ${start.id} of "${start.clusterId}". Give this member its own directory, or start it with the id and cluster that the directory belongs to.`,
+    );
+  }
+  const asking = mayJoin ? context.clusterThere() : Promise.resolve(null);
+  const there = await asking.catch(async (thrown: unknown) => {
+    await opened.close();
+    throw thrown;
+  });
+  if (there === null) return opened;
+  if (there.clusterId !== clusterId) {
+    await opened.close();
+    return refused(
+      'IDENTITY_MISMATCH',
+      `${directory} belongs to member ${id} of cluster "${clusterId}", and the cluster at ${there.address} is "${there.clusterId}". ` +
+        `Leave out --join to start that member, or give --data an empty directory to join "${there.clusterId}".`,
+    );
+  }
+  const isMember = there.members.some((member) => member.incarnation === incarnation);
+  if (isMember || !there.hasBegun || !isUnfounded(opened)) return opened;
+  await opened.close();
+  return joinAndOpen(context, null, incarnation);
+}
+
+/** Whether this is a first member that never voted and was not counted by any cluster, so that it can be given up. */
+function isUnfounded({ identity, recovered }: OpenedStorage): boolean {
+  const { configuration, hardState, entries, snapshot } = recovered.core;
+  const own = configuration.members.find(({ id }) => id === identity.id);
+  const isPristine = hardState.votedFor === 0 && entries.length === 0 && snapshot === null;
+  return isPristine && own?.incarnation === '';
+}
+
+/** `over`: see `join`. */
+async function joinAndOpen(
+  context: OpeningContext,
+  wish: { readonly clusterId: string; readonly incarnation: string; readonly name: string } | null,
+  over = '',
+): Promise<OpenedStorage | StorageRefusal> {
+  if (joinWishOf(context.start) === null) {
+    return refused(
+      'JOIN_UNFINISHED',
+      `${context.directory} belongs to a member that has not finished joining its cluster. Start it with --join and the client address of a member.`,
+    );
+  }
+  const joining = await context.joining();
+  if ('outcome' in joining) return joining;
+  const joined = await join(joining, wish, over);
+  return joined.outcome === 'refused' ? joined : reopen(context);
+}
+
+async function makeAndOpen(context: OpeningContext): Promise<OpenedStorage | StorageRefusal> {
+  const { start, directory, storage } = context;
+  if (start.how === 'join') return joinAndOpen(context, null);
+  if (start.how === 'existing') {
+    return refused(
+      'DIRECTORY_EMPTY',
+      `${directory} holds no member. Use --bootstrap to create a new cluster, or --join to enter an existing one. If data was here before, it is lost: remove the old member from its cluster, then join as a new one.`,
+    );
+  }
+  if (joinWishOf(start) !== null && (await context.clusterThere())?.hasBegun) {
+    return joinAndOpen(context, null);
+  }
+  const incarnation = randomBytes(16).toString('hex');
+  const members = start.members.map(({ id, name, peerAddress, clientAddress }) => ({
+    id,
+    // The incarnations are recorded when the cluster is founded. A cluster of one has no other members to ask.
+    incarnation: start.members.length === 1 ? incarnation : '',
+    name,
+    peerAddress,
+    clientAddress,
+    role: 'voter' as const,
+    priority: 0,
+  }));
+  const name = members.find(({ id }) => id === start.id)?.name ?? '';
+  const identity = { clusterId: start.clusterId, id: start.id, incarnation, name };
+  const made = await storage.create(identity, firstConfiguration(members));
+  return made.outcome === 'refused' ? made : reopen(context);
+}
+
+async function reopen(context: OpeningContext): Promise<OpenedStorage | StorageRefusal> {
+  const opening = await open(context);
+  if (opening.outcome === 'open' || opening.outcome === 'refused') return opening;
+  return refused(
+    'DIRECTORY_UNUSABLE',
+    `${context.directory} was created, but no member was found when it was read again. Check its disk.`,
+  );
+}
+
+function refused(code: StartCode, sentence: string): StorageRefusal {
+  return { outcome: 'refused', code, sentence };
+}

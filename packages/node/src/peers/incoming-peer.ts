@@ -1,0 +1,200 @@
+/** A connection that another member has opened, from its handshake on. */
+import type { Socket } from 'node:net';
+import type { MemberId } from 'seedraft/core';
+import { aboutOldMember } from 'seedraft/replica';
+import {
+  encodeRefusal,
+  type Flaw,
+  FRAME_KIND,
+  type Frame,
+  type Handshake,
+  type PeerRefusal,
+  readPeerFrame,
+  readRefusalFrame,
+  readWhereaboutsFrame,
+} from 'seedraft/wire';
+import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
+import type { Cancel } from '../runtime/clock.ts';
+import { Accepting } from './peer-introduction.ts';
+import type { PeerContext, Peers } from './peers.ts';
+
+const FOR_MEMBERS: PeerRefusal = { code: 'WRONG_MEMBER', sentence: 'This port is for members.' };
+
+export class IncomingPeer implements SocketOwner {
+  readonly #context: PeerContext;
+  readonly #peers: Peers;
+  readonly #socket: FrameSocket;
+  readonly #cancel: Cancel;
+  #introduction: Accepting | null;
+  peer: Handshake | null = null;
+  /** Random id of the process at the other end; '': unknown yet, or a member of version 0.1.0. */
+  process = '';
+  /** Whether its version takes an About with a limit. 0.2.0 would close the connection. */
+  readsLimit = false;
+  /** True once messages of this connection are accepted. */
+  #isSettled = false;
+  /** Called when the peer answers a request for a sign of life. */
+  onSign: () => void = () => {};
+
+  constructor(socket: Socket, context: PeerContext, peers: Peers) {
+    const { limits, socketContext, own, prover, clock } = context;
+    this.#context = context;
+    this.#peers = peers;
+    this.#introduction = new Accepting(own, prover);
+    this.#socket = new FrameSocket(socket, this, socketContext);
+    this.#cancel = clock.after(limits.handshake, () => this.drop('no handshake in time'));
+  }
+
+  /** The remote host. */
+  get from(): string {
+    return this.#socket.remoteAddress.replace(/:\d+$/, '');
+  }
+
+  get isClosed(): boolean {
+    return this.#socket.isClosing;
+  }
+
+  settle(): void {
+    this.#isSettled = true;
+    this.#cancel();
+  }
+
+  close(): void {
+    this.#socket.close();
+  }
+
+  /** The configuration changed, and the peer may have been removed. */
+  judgeAgain(): void {
+    const refusal = this.peer === null ? null : this.#context.judge(this.peer);
+    if (refusal !== null) this.refuse(refusal);
+  }
+
+  drop(reason: string): void {
+    const address = this.#socket.remoteAddress;
+    this.#context.log({ type: 'ConnectionRefused', from: 'peer', address, reason });
+    this.#socket.destroy();
+  }
+
+  onFrame(frame: Frame): void {
+    if (this.#introduction !== null) {
+      this.#introduce(this.#introduction, frame);
+      return;
+    }
+    if (frame.kind === FRAME_KIND.refusal) {
+      this.#onRefused(frame);
+      return;
+    }
+    if (frame.kind === FRAME_KIND.whereabouts) {
+      this.#onWhereabouts(frame);
+      return;
+    }
+    const read = readPeerFrame(frame, this.peer?.version);
+    if (!read.ok) {
+      this.onFlaw(read);
+      this.#socket.destroy();
+      return;
+    }
+    const peer = this.peer!;
+    // A peer may send only in its own name.
+    if (read.message.from === peer.id && read.message.to === this.#context.own.id) {
+      if (read.message.type === 'About') this.#peers.introduced(this, peer, read.message);
+      else if (this.#isSettled) this.#peers.received(this, peer, read.message);
+    } else {
+      const { from, to } = read.message;
+      this.#flaw('BAD_MESSAGE', `member ${peer.id} sent a message from ${from} to ${to}`);
+      this.#socket.destroy();
+    }
+  }
+
+  onFlaw(flaw: Flaw): void {
+    if (flaw.code === 'BAD_VERSION' && this.peer === null) {
+      const sentence = `member ${this.#context.own.id} cannot decode the handshake: ${flaw.reason}`;
+      this.#refuse({ code: 'VERSION', sentence }, 0);
+      return;
+    }
+    this.#flaw(flaw.code, flaw.reason);
+  }
+
+  onDrained(): void {}
+
+  onClosed(): void {
+    this.#cancel();
+    this.#peers.closed(this);
+  }
+
+  #introduce(introduction: Accepting, frame: Frame): void {
+    const step = introduction.receive(frame);
+    switch (step.to) {
+      case 'wait':
+        if (step.send !== null) this.#socket.send(step.send);
+        return;
+      case 'accept':
+        if (step.send !== null) this.#socket.send(step.send);
+        this.#onIntroduced(step.peer);
+        return;
+      case 'refuse':
+        this.#refuse(step.refusal, step.id);
+        return;
+      case 'refused':
+        this.#context.refused(step.id, this.#socket.remoteAddress, 'them', step.refusal, false);
+        this.#socket.close();
+        return;
+      case 'flaw':
+        this.onFlaw(step.flaw);
+        // A client at the wrong port learns from any frame of the peer protocol that this port is for members.
+        if (step.flaw.code === 'WRONG_KIND') this.#socket.close(encodeRefusal(FOR_MEMBERS));
+        else if (!this.#socket.isClosing) this.#socket.destroy();
+        return;
+    }
+  }
+
+  #onIntroduced(peer: Handshake): void {
+    const refusal = this.#context.judge(peer);
+    if (refusal !== null) {
+      this.#refuse(refusal, peer.id);
+      return;
+    }
+    this.#introduction = null;
+    this.peer = peer;
+    this.#socket.trust(this.#context.limits.maxPeerFrame);
+    const about = aboutOldMember(peer.id, this.#context.own.id, peer.address);
+    // From version 2 on, members send the rest in their next frame.
+    this.#peers.introduced(this, peer, peer.version > 1 ? null : about);
+  }
+
+  #onWhereabouts(frame: Frame): void {
+    const read = readWhereaboutsFrame(frame);
+    if (!read.ok) {
+      this.onFlaw(read);
+      this.#socket.destroy();
+      return;
+    }
+    if (!read.message.asks) this.onSign();
+    if (this.#isSettled) this.#peers.heardOf(this, read.message);
+  }
+
+  /** The peer connected, authenticated itself, and found that this is not the member that it expected. */
+  #onRefused(frame: Frame): void {
+    const read = readRefusalFrame(frame);
+    const { id } = this.peer!;
+    if (read.ok) this.#context.refused(id, this.#socket.remoteAddress, 'them', read.message, true);
+    else this.onFlaw(read);
+    this.#socket.close();
+  }
+
+  /** Refuses a peer that is authenticated. */
+  refuse(refusal: PeerRefusal): void {
+    this.#refuse(refusal, this.peer?.id ?? 0);
+  }
+
+  #refuse(refusal: PeerRefusal, id: MemberId): void {
+    this.#context.refused(id, this.#socket.remoteAddress, 'us', refusal, false);
+    this.#socket.close(encodeRefusal(refusal));
+  }
+
+  #flaw(code: string, reason: string): void {
+    this.#context.figures.badFrames += 1;
+    const address = this.#socket.remoteAddress;
+    this.#context.log({ type: 'BadFrame', from: 'peer', address, code, reason });
+  }
+}

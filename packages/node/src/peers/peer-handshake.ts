@@ -1,0 +1,36 @@
+/** The identity of a member for its peers, and the proof that it knows the cluster secret. */
+import { createHmac, scryptSync } from 'node:crypto';
+import type { MemberId } from 'seedraft/core';
+import { type Authentication, proofInput } from 'seedraft/wire';
+import type { PeerSecurity } from '../settings/options.ts';
+
+/** The identity that a member sends in its handshake. */
+export interface Introduced {
+  readonly clusterId: string;
+  readonly id: MemberId;
+  readonly incarnation: string;
+  readonly address: string;
+}
+
+/** Derives a key from the cluster secret, with the cluster id as salt. */
+export class Prover {
+  readonly authentication: Authentication;
+  readonly #key: Uint8Array | null;
+
+  constructor(security: PeerSecurity, clusterId: string) {
+    this.authentication = security.kind;
+    this.#key =
+      security.kind === 'secret'
+        ? scryptSync(security.secret, clusterId, 32, { N: 16_384, r: 8, p: 1 })
+        : null;
+  }
+
+  get isSecret(): boolean {
+    return this.#key !== null;
+  }
+
+  prove(prover: 'dialler' | 'acceptor', dialler: Uint8Array, acceptor: Uint8Array): Uint8Array {
+    const input = proofInput(prover, dialler, acceptor);
+    return new Uint8Array(createHmac('sha256', this.#key!).update(input).digest());
+  }
+}

@@ -1,0 +1,397 @@
+/**
+ * The outgoing connection to one peer. After a refusal, it connects again with growing pauses; after a timeout without a pause, so that it is
+ * back within two seconds after a network failure, however long that was. Messages for a peer that cannot be reached are dropped, since Raft
+ * repeats the important ones. A few wait while the connection is being opened, so that the first election needs no second attempt.
+ */
+import type { MemberId } from 'seedraft/core';
+import type { MemberMessage } from 'seedraft/replica';
+import {
+  encodePeer,
+  encodeRefusal,
+  encodeWhereabouts,
+  type Flaw,
+  type Frame,
+  type Handshake,
+  NEWEST_PEER_VERSION,
+  OLDEST_PEER_VERSION,
+  type PeerRefusal,
+  readRefusalFrame,
+  type Whereabouts,
+} from 'seedraft/wire';
+import { parseAddress } from '../net/address.ts';
+import { CLOSED, describeFailure, NO_ANSWER } from '../net/dial-failure.ts';
+import { dial, FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
+import type { Cancel } from '../runtime/clock.ts';
+import type { Flushable } from '../runtime/turn.ts';
+import { Dialling } from './peer-introduction.ts';
+import { PeerQueue } from './peer-queue.ts';
+import type { PeerContext } from './peers.ts';
+import { SILENCE_MS, Silence } from './silence.ts';
+
+const FIRST_PAUSE_MS = 20;
+/** Pause after a broken connection. The next attempt shows whether the process has ended. */
+const AT_ONCE_MS = 1;
+/** A connection that broke sooner counts as a failed attempt: two members that end each other's connections must not do so a hundred times a second. */
+const SHORTEST_MS = 1000;
+const NOBODY_LISTENS = 'ECONNREFUSED';
+const SUPERSEDED = 'it has connected again, so this connection may be dead';
+const UPGRADED = 'it now speaks a newer version of the peer protocol';
+const LONGEST_PAUSE_MS = 1000;
+/** Most messages that wait while the connection is being opened. */
+const WAITING_MESSAGES = 64;
+/** If more bytes are waiting in the socket, messages stay in the queue, where urgent ones can overtake. */
+const SOCKET_BYTES = 1024 * 1024;
+
+export class PeerLink implements SocketOwner, Flushable {
+  readonly id: MemberId;
+  readonly #context: PeerContext;
+  readonly #queue: PeerQueue;
+  #socket: FrameSocket | null = null;
+  #introduction: Dialling | null = null;
+  #address = '';
+  /** Addresses that failed since the peer was last reached; the others are tried first. */
+  readonly #failed = new Set<string>();
+  /** The address in the log, after the peer was not found there; '': it is connected there, or not at all. */
+  #left = '';
+  /** Version of the peer protocol: the newest, until the peer refuses it. */
+  #version = NEWEST_PEER_VERSION;
+  /** The peer refused a version: the previous one is tried at once. */
+  #triesOlder = false;
+  #isOpen = false;
+  readonly #silence: Silence;
+  #dialledAt = 0;
+  /** The peer's operating system accepted the connection. */
+  #isReached = false;
+  #isFlushing = false;
+  #isStopped = false;
+  #pause = FIRST_PAUSE_MS;
+  /** The connection has just broken, and the next attempt shows whether the process has ended. */
+  #isSuspect = false;
+  #cancel: Cancel | null = null;
+  #reason = '';
+  /** The last refusal, until a connection succeeds. */
+  refusal: PeerRefusal | null = null;
+
+  constructor(id: MemberId, context: PeerContext) {
+    this.id = id;
+    this.#context = context;
+    const { peerQueueBytes, peerQueueMessages } = context.limits;
+    this.#queue = new PeerQueue(peerQueueBytes, peerQueueMessages);
+    this.#silence = new Silence(context.clock, () => {
+      this.#fail('it sent nothing for too long');
+    });
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  /** Age of the connection, ms. */
+  get #age(): number {
+    return this.#context.clock.now() - this.#dialledAt;
+  }
+
+  get #known(): readonly string[] {
+    return this.#context.addressesOf(this.id);
+  }
+
+  get waitingBytes(): number {
+    return this.#queue.bytes + (this.#socket?.backlog ?? 0);
+  }
+
+  /** The peer's current address, if the one in the log no longer leads to it; '': it does, or the peer is not connected. */
+  get movedTo(): string {
+    return this.#isOpen && this.#left !== '' && this.#left === this.#known[0] ? this.#address : '';
+  }
+
+  /** A message of the peer arrived on any connection. */
+  heard(): void {
+    this.#silence.heard();
+  }
+
+  /**
+   * The peer has opened a connection and authenticated itself, so it can be reached. It may have found its own connection dead, in which case
+   * this one is dead too. If the address in the log had failed, it is tried once more: a further failure means that the peer has moved.
+   * `version`: the version that the peer uses, so that an upgraded one is soon addressed in the new version.
+   */
+  returned(version: number): void {
+    // This does not count as an answer: if one of two members could not answer, they would otherwise reconnect for ever.
+    this.#silence.reset();
+    this.#failed.clear();
+    if (version > this.#version) {
+      this.#version = version;
+      this.#pause = AT_ONCE_MS;
+      if (this.#socket !== null) this.#fail(UPGRADED);
+    }
+    const isElsewhere = this.#left === '' && this.#address !== this.#known[0];
+    const isDoubtful = this.#isOpen ? isElsewhere || this.#age >= SILENCE_MS : !this.#isReached;
+    if (this.#socket !== null && isDoubtful && this.#age >= FIRST_PAUSE_MS) {
+      this.#pause = AT_ONCE_MS;
+      this.#fail(SUPERSEDED);
+    } else if (this.#socket === null && this.#cancel !== null) {
+      this.#cancel();
+      this.#cancel = null;
+      this.#pause = FIRST_PAUSE_MS;
+    }
+    this.connect();
+  }
+
+  /** Connects, unless a connection exists or is planned. */
+  connect(): void {
+    if (this.#isStopped || this.#socket !== null || this.#cancel !== null) return;
+    const untried = this.#known.find((one) => !this.#failed.has(one));
+    if (untried === undefined) this.#failed.clear();
+    const text = untried ?? this.#known[0] ?? '';
+    const address = parseAddress(text);
+    this.#address = text;
+    if (address === null || address.port === 0) {
+      this.#retryLater();
+      return;
+    }
+    const { tls, socketContext, limits, own, prover, clock } = this.#context;
+    const introduction = new Dialling(own, prover, this.id, this.#version);
+    const stream = dial(address, tls(), () => socket.send(introduction.first));
+    const socket = new FrameSocket(stream, this, socketContext);
+    this.#introduction = introduction;
+    this.#socket = socket;
+    this.#dialledAt = clock.now();
+    this.#isReached = false;
+    // The operating system repeats an unanswered attempt after 1, 3 and 7 s. A new attempt notices sooner that the network is back.
+    this.#cancel = clock.after(SILENCE_MS, () => {
+      this.#pause = AT_ONCE_MS;
+      this.#fail(NO_ANSWER);
+    });
+    stream.once('connect', () => {
+      this.#isReached = true;
+      this.#cancel?.();
+      this.#cancel = clock.after(limits.handshake, () => this.#fail(NO_ANSWER));
+    });
+  }
+
+  send(message: MemberMessage): void {
+    if (this.#socket === null) {
+      this.connect();
+      if (this.#socket === null) {
+        this.#context.figures.messagesDropped += 1;
+        return;
+      }
+    }
+    if (!this.#isOpen && this.#queue.length >= WAITING_MESSAGES) {
+      this.#context.figures.messagesDropped += 1;
+      return;
+    }
+    if (!this.#queue.push(message) || this.#isStalled()) {
+      this.#context.figures.slowPeers += 1;
+      this.#context.log({ type: 'PeerSlow', id: this.id, waitingBytes: this.waitingBytes });
+      this.#fail('it does not read the messages sent to it');
+      return;
+    }
+    this.#flushLater();
+  }
+
+  /** Called at the end of a turn, and whenever the kernel has taken all bytes. */
+  flush(): void {
+    this.#isFlushing = false;
+    const socket = this.#socket;
+    if (!this.#isOpen || socket === null) return;
+    if (socket.backlog >= SOCKET_BYTES) return;
+    for (const message of this.#queue.takeUrgent()) {
+      if (message.type === 'About' && this.#version === 1) continue;
+      socket.send(this.#context.encoder.encode(message, this.#version));
+      this.#silence.sent(message);
+      this.#context.figures.messagesSent += 1;
+    }
+    if (socket.backlog === 0) {
+      const chunk = this.#queue.takeChunk();
+      if (chunk !== null) {
+        socket.send(this.#context.encoder.encode(chunk, this.#version));
+        this.#silence.sent(chunk);
+      }
+    }
+  }
+
+  /** Sent only from version 2 on. */
+  tell(whereabouts: Whereabouts): void {
+    if (this.#isOpen && this.#version > 1) this.#socket?.send(encodeWhereabouts(whereabouts));
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel?.();
+    this.#silence.reset();
+    this.flush();
+    this.#socket?.close();
+    this.#complain(null);
+  }
+
+  // ------------------------------------------------------------------------------------------------------ events of the socket
+
+  onFrame(frame: Frame): void {
+    const socket = this.#socket!;
+    if (this.#introduction === null) {
+      const read = readRefusalFrame(frame);
+      if (read.ok) this.#onRefused(read.message, true);
+      else this.onFlaw(read);
+      socket.close();
+      return;
+    }
+    const step = this.#introduction.receive(frame);
+    switch (step.to) {
+      case 'wait':
+        if (step.send !== null) socket.send(step.send);
+        break;
+      case 'accept':
+        this.#onAccepted(socket, step.peer);
+        break;
+      case 'refuse':
+        this.#refuse(socket, step.refusal);
+        break;
+      case 'refused':
+        this.#triesOlder = step.refusal.code === 'VERSION' && this.#version > OLDEST_PEER_VERSION;
+        if (!this.#triesOlder) this.#onRefused(step.refusal, false);
+        socket.close();
+        break;
+      case 'flaw':
+        this.onFlaw(step.flaw);
+        socket.destroy();
+        break;
+    }
+  }
+
+  onFlaw(flaw: Flaw): void {
+    this.#reason = `it sent bytes that are not a frame (${flaw.code})`;
+    const { code, reason } = flaw;
+    this.#context.figures.badFrames += 1;
+    this.#context.log({ type: 'BadFrame', from: 'peer', address: this.#address, code, reason });
+  }
+
+  onDrained(): void {
+    if (this.#queue.length > 0) this.flush();
+  }
+
+  onClosed(error: string): void {
+    const wasOpen = this.#isOpen;
+    this.#socket = null;
+    this.#introduction = null;
+    this.#isOpen = false;
+    this.#silence.reset();
+    this.#cancel?.();
+    this.#cancel = null;
+    if (this.#triesOlder) {
+      this.#triesOlder = false;
+      this.#version -= 1;
+      this.connect();
+      return;
+    }
+    this.#queue.clear();
+    const reason = this.#reason || error || CLOSED;
+    this.#reason = '';
+    if (this.#isStopped) return;
+    if (this.#isSuspect && error === NOBODY_LISTENS) this.#context.down(this.id);
+    this.#isSuspect = wasOpen;
+    if (wasOpen) {
+      const address = this.#address;
+      this.#context.log({ type: 'PeerDisconnected', id: this.id, address, reason });
+      if (this.#age >= SHORTEST_MS) this.#pause = AT_ONCE_MS;
+      this.#retryLater();
+    } else if (reason !== SUPERSEDED && reason !== UPGRADED) this.#onFailed(reason);
+    else this.#retryLater();
+  }
+
+  /** Tries the next address at once. If all have failed, the attempt has failed, and a pause follows. */
+  #onFailed(reason: string): void {
+    this.#failed.add(this.#address);
+    const known = this.#known;
+    if (known.some((one) => !this.#failed.has(one))) {
+      this.#retryLater(AT_ONCE_MS);
+      return;
+    }
+    const host = parseAddress(this.#address)?.host ?? '';
+    const why = this.refusal === null ? describeFailure(reason, host) : reason;
+    this.#complain(`member ${this.id} cannot be reached at ${known.join(' or ')}: ${why}`);
+    if (this.refusal !== null) this.#pause = LONGEST_PAUSE_MS;
+    this.#retryLater();
+  }
+
+  /** Null: the peer can be reached, or is not needed. */
+  #complain(sentence: string | null): void {
+    const { problems } = this.#context;
+    const subject = String(this.id);
+    // Refusals were already logged as PeerRefused.
+    const isRefused = this.refusal !== null;
+    for (const code of ['PEER_UNREACHABLE', 'PEER_REFUSED'] as const) {
+      const isIt = sentence !== null && isRefused === (code === 'PEER_REFUSED');
+      if (isIt) problems.raise(code, subject, sentence);
+      else problems.clear(code, subject);
+    }
+  }
+
+  #onAccepted(socket: FrameSocket, peer: Handshake): void {
+    const refusal = this.#context.judge(peer);
+    if (refusal !== null) {
+      this.#refuse(socket, refusal);
+      return;
+    }
+    const logged = this.#known[0] ?? '';
+    if (this.#address !== logged && !this.#failed.has(logged)) {
+      // The peer has returned during this attempt. Only another failure at the address in the log shows that it has moved.
+      this.#pause = AT_ONCE_MS;
+      this.#fail(SUPERSEDED);
+      return;
+    }
+    this.#cancel?.();
+    this.#cancel = null;
+    this.#introduction = null;
+    this.#isOpen = true;
+    this.refusal = null;
+    this.#left = this.#failed.has(logged) ? logged : '';
+    this.#complain(null);
+    this.#context.log({ type: 'PeerConnected', id: this.id, address: this.#address });
+    if (this.#version > 1) socket.send(encodePeer(this.#context.about(this.id), this.#version));
+    this.#flushLater();
+    this.#context.opened();
+  }
+
+  #flushLater(): void {
+    if (this.#isFlushing || !this.#isOpen) return;
+    this.#isFlushing = true;
+    this.#context.socketContext.turn.flushLater(this);
+  }
+
+  #refuse(socket: FrameSocket, refusal: PeerRefusal): void {
+    this.refusal = refusal;
+    this.#reason = refusal.sentence;
+    this.#context.refused(this.id, this.#address, 'us', refusal, false);
+    socket.close(encodeRefusal(refusal));
+  }
+
+  /** `proven`: the sender is authenticated as this peer. */
+  #onRefused(refusal: PeerRefusal, proven: boolean): void {
+    this.refusal = refusal;
+    this.#reason = refusal.sentence;
+    this.#context.refused(this.id, this.#address, 'them', refusal, proven);
+  }
+
+  #isStalled(): boolean {
+    return (this.#socket?.stalledFor ?? 0) > this.#context.limits.stall;
+  }
+
+  #fail(reason: string): void {
+    this.#reason = reason;
+    this.#queue.clear();
+    this.#socket?.destroy();
+  }
+
+  /** Doubles the pause after each failure, with random variation, so that members that lost the same peer do not reconnect simultaneously. */
+  #retryLater(shortly = 0): void {
+    if (this.#isStopped) return;
+    const pause = shortly || this.#pause * (0.5 + Math.random());
+    if (shortly === 0) {
+      this.#pause = Math.min(Math.max(this.#pause * 2, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);
+    }
+    this.#cancel = this.#context.clock.after(pause, () => {
+      this.#cancel = null;
+      this.connect();
+    });
+  }
+}

@@ -1,0 +1,414 @@
+/**
+ * All peers of a member: one outgoing and one incoming connection each, and the rules for whom to accept. A message reaches the member only with
+ * the incarnation that its connection proved. Only the newest incoming connection of a peer counts. The number of connections that are not
+ * authenticated yet is limited.
+ */
+import type { Socket } from 'node:net';
+import type { Configuration, MemberId } from 'seedraft/core';
+import type { About, MemberMessage } from 'seedraft/replica';
+import { type Handshake, PeerEncoder, type PeerRefusal, type Whereabouts } from 'seedraft/wire';
+import { isTrueFrom } from '../net/address.ts';
+import type { SocketContext, TlsMaterial } from '../net/frame-socket.ts';
+import type { HostClock } from '../runtime/clock.ts';
+import type { EventLog } from '../runtime/events.ts';
+import type { Problems } from '../runtime/problems.ts';
+import type { NodeLimits } from '../settings/options.ts';
+import { IncomingPeer } from './incoming-peer.ts';
+import type { Introduced, Prover } from './peer-handshake.ts';
+import { PeerLink } from './peer-link.ts';
+import { heirsAt } from './succession.ts';
+
+/** Shared by all connections to peers. */
+export interface PeerContext {
+  readonly own: Introduced;
+  readonly prover: Prover;
+  readonly limits: NodeLimits;
+  readonly clock: HostClock;
+  readonly socketContext: SocketContext;
+  readonly figures: PeerFigures;
+  readonly encoder: PeerEncoder;
+  readonly log: EventLog;
+  tls(): TlsMaterial | null;
+  readonly problems: Problems;
+  /** The facts that this member announces to another one. */
+  about(to: MemberId): About;
+  /** An outgoing connection is open. */
+  opened(): void;
+  /** Possible addresses of a member, beginning with the one in the log. */
+  addressesOf(id: MemberId): readonly string[];
+  down(id: MemberId): void;
+  /** Null if the peer is accepted. */
+  judge(peer: Handshake): PeerRefusal | null;
+  refused(
+    id: MemberId,
+    address: string,
+    by: 'us' | 'them',
+    refusal: PeerRefusal,
+    proven: boolean,
+  ): void;
+}
+
+export interface PeerFigures {
+  messagesSent: number;
+  messagesReceived: number;
+  /** Messages to peers that could not be reached. */
+  messagesDropped: number;
+  /** Number of disconnections of peers that did not read. */
+  slowPeers: number;
+  badFrames: number;
+  refusals: number;
+}
+
+/** The functions of the member that connections to peers need. */
+export interface PeerHost {
+  /** The newest configuration in the log, and the newest committed one. */
+  configuration(): { readonly latest: Configuration; readonly committed: Configuration };
+  receive(incarnation: string, message: MemberMessage): void;
+  /** The facts that this member announces to another one. */
+  about(to: MemberId): About;
+  /** The connection to a peer broke, and nothing listens at its address any more. */
+  onDown(id: MemberId): void;
+  /** An authenticated peer refused this member permanently. */
+  onRefused(by: MemberId, refusal: PeerRefusal): void;
+}
+
+/** How long a process has to answer when another one claims its identity. */
+const SIGN_OF_LIFE_MS = 1000;
+/** The same refusal of the same peer is logged again after this time. */
+const TOLD_AGAIN_MS = 60_000;
+
+export class Peers {
+  readonly #context: PeerContext;
+  readonly #host: PeerHost;
+  readonly #links = new Map<MemberId, PeerLink>();
+  readonly #incoming = new Map<MemberId, IncomingPeer>();
+  readonly #strangers = new Set<IncomingPeer>();
+  /** Addresses that members announced about themselves. */
+  readonly #heardAddresses = new Map<MemberId, string>();
+  /** Addresses from other members, or from the settings of this one. */
+  readonly #toldAddresses: Map<MemberId, string>;
+  readonly #told = new Map<string, number>();
+  /** The address at which others reached this member, and the address that the log had for it then. */
+  #ownMove = { from: '', to: '' };
+  readonly #limits: NodeLimits;
+  readonly figures: PeerFigures = {
+    messagesSent: 0,
+    messagesReceived: 0,
+    messagesDropped: 0,
+    slowPeers: 0,
+    badFrames: 0,
+    refusals: 0,
+  };
+
+  constructor(
+    parts: Pick<
+      PeerContext,
+      'own' | 'prover' | 'limits' | 'clock' | 'socketContext' | 'log' | 'tls' | 'problems'
+    > & {
+      /** Current addresses of members, in case the log is outdated. */
+      readonly addresses: ReadonlyMap<MemberId, string>;
+    },
+    host: PeerHost,
+  ) {
+    this.#host = host;
+    this.#limits = parts.limits;
+    this.#toldAddresses = new Map(parts.addresses);
+    this.#context = {
+      ...parts,
+      figures: this.figures,
+      encoder: new PeerEncoder(),
+      about: (to) => {
+        const about = this.#host.about(to);
+        const { limit: _, ...withoutLimit } = about;
+        return this.#readsLimit(to) ? about : withoutLimit;
+      },
+      opened: () => this.#tellMoved(),
+      addressesOf: (id) => this.#addressesOf(id),
+      down: (id) => this.#host.onDown(id),
+      judge: (peer) => this.#judge(peer),
+      refused: (id, address, by, refusal, proven) =>
+        this.#onRefused(id, address, by, refusal, proven),
+    };
+  }
+
+  /** Connects to all members in the configuration. Removed ones are told so and disconnected. */
+  reconfigure(): void {
+    const { latest, committed } = this.#host.configuration();
+    const named = new Set([...latest.members, ...committed.members].map(({ id }) => id));
+    named.delete(this.#context.own.id);
+    for (const { id, peerAddress } of latest.members) {
+      if (this.#isTaken(id, peerAddress)) named.delete(id);
+    }
+    for (const id of named) this.#linkTo(id).connect();
+    for (const [id, link] of this.#links) {
+      if (named.has(id) || named.size === 0) continue;
+      link.stop();
+      this.#links.delete(id);
+    }
+    for (const incoming of this.#incoming.values()) incoming.judgeAgain();
+  }
+
+  #readsLimit(id: MemberId): boolean {
+    return this.#incoming.get(id)?.readsLimit === true;
+  }
+
+  send(message: MemberMessage): void {
+    // About is repeated only for the sake of its limit.
+    if (message.type === 'About' && !this.#readsLimit(message.to)) return;
+    // The message is for a temporary peer that has disconnected, and whose address is unknown.
+    if (!this.#links.has(message.to) && this.#addressesOf(message.to).length === 0) {
+      this.figures.messagesDropped += 1;
+      return;
+    }
+    this.#linkTo(message.to).send(message);
+  }
+
+  /** Accepts an incoming connection. */
+  accept(socket: Socket): void {
+    const incoming = new IncomingPeer(socket, this.#context, this);
+    if (this.#strangers.size >= this.#limits.maxHandshakes) {
+      incoming.drop('too many connections have not finished their handshake');
+      return;
+    }
+    this.#strangers.add(incoming);
+  }
+
+  status(): readonly {
+    readonly id: MemberId;
+    readonly connected: boolean;
+    readonly waitingBytes: number;
+    readonly refusal: PeerRefusal | null;
+  }[] {
+    return [...this.#links.values()].map((link) => ({
+      id: link.id,
+      connected: link.isOpen,
+      waitingBytes: link.waitingBytes,
+      refusal: link.refusal,
+    }));
+  }
+
+  /** See PeerLink. For this member itself: the address at which others reached it. */
+  movedTo(id: MemberId): string {
+    if (id !== this.#context.own.id) return this.#links.get(id)?.movedTo ?? '';
+    const { from, to } = this.#ownMove;
+    return from === this.#loggedAddressOf(id) ? to : '';
+  }
+
+  /** Whether member `id` is connected to this one, and so is alive. */
+  isHeard(id: MemberId): boolean {
+    return this.#incoming.has(id);
+  }
+
+  stop(): void {
+    for (const link of this.#links.values()) link.stop();
+    for (const incoming of this.#incoming.values()) incoming.close();
+    for (const stranger of this.#strangers) stranger.close();
+  }
+
+  // ----------------------------------------------------------------------------------------------------- incoming connections
+
+  /** The peer is authenticated and has sent its facts; null: they have not arrived yet. */
+  introduced(incoming: IncomingPeer, peer: Handshake, about: About | null): void {
+    incoming.process = about?.process ?? '';
+    const before = this.#incoming.get(peer.id);
+    if (about === null) {
+      if (!before?.process) this.#settle(incoming, peer, null);
+      return;
+    }
+    const isOther = before !== undefined && before !== incoming && before.process !== about.process;
+    if (isOther && before.process !== '' && about.process !== '') {
+      this.#decide(before, incoming, () => this.#settle(incoming, peer, about));
+    } else this.#settle(incoming, peer, about);
+  }
+
+  /**
+   * Two processes have the same identity: either the data directory was copied, or the earlier process ended with its host, which closes no
+   * connection. If the earlier one still answers, the later one is refused.
+   */
+  #decide(before: IncomingPeer, later: IncomingPeer, accept: () => void): void {
+    const id = later.peer?.id ?? 0;
+    let hasAnswered = false;
+    before.onSign = () => {
+      hasAnswered = true;
+    };
+    this.#links.get(id)?.tell({ asks: true, moved: [] });
+    // The host of a killed process still sends its last words, but then closes the connection.
+    this.#context.clock.after(SIGN_OF_LIFE_MS, () => {
+      before.onSign = () => {};
+      if (later.isClosed) return;
+      if (!hasAnswered || before.isClosed) {
+        accept();
+        return;
+      }
+      const sentence = `two processes run as member ${id}; was its data directory copied? Stop one of them, and let an empty directory join in its place`;
+      later.refuse({ code: 'TWO_PROCESSES', sentence });
+    });
+  }
+
+  #settle(incoming: IncomingPeer, peer: Handshake, about: About | null): void {
+    if (about !== null) this.#host.receive(peer.incarnation, about);
+    if (about !== null && !incoming.readsLimit && hasLimits(about.version)) {
+      incoming.readsLimit = true;
+      // A connection that opens later begins with it.
+      const link = this.#links.get(peer.id);
+      if (link?.isOpen) link.send(this.#host.about(peer.id));
+    }
+    this.#strangers.delete(incoming);
+    const before = this.#incoming.get(peer.id);
+    if (before === incoming) return;
+    before?.close();
+    this.#incoming.set(peer.id, incoming);
+    incoming.settle();
+    if (isTrueFrom(peer.address, incoming.from)) this.#heardAddresses.set(peer.id, peer.address);
+    this.#linkTo(peer.id).returned(peer.version);
+  }
+
+  received(incoming: IncomingPeer, peer: Handshake, message: MemberMessage): void {
+    if (message.type === 'Meet' && this.#beganWithout(peer.id)) {
+      incoming.refuse(this.#tooLate(peer.id));
+      return;
+    }
+    this.figures.messagesReceived += 1;
+    this.#links.get(peer.id)?.heard();
+    this.#host.receive(peer.incarnation, message);
+  }
+
+  /** Whether the sender was added to the list of first members after the cluster had begun. */
+  #beganWithout(id: MemberId): boolean {
+    const { latest, committed } = this.#host.configuration();
+    const isFounded = (find(latest, this.#context.own.id)?.incarnation ?? '') !== '';
+    return isFounded && find(latest, id) === undefined && find(committed, id) === undefined;
+  }
+
+  #tooLate(id: MemberId): PeerRefusal {
+    const { members } = this.#host.configuration().latest;
+    const at = members.find(({ clientAddress }) => clientAddress !== '')?.clientAddress;
+    const sentence = `this cluster began without member ${id}: to let it join, start it with --join ${at ?? 'ADDRESS'} instead of --bootstrap, --cluster, --members and --id`;
+    return { code: 'UNKNOWN_MEMBER', sentence };
+  }
+
+  heardOf(incoming: IncomingPeer, { asks, moved }: Whereabouts): void {
+    for (const { id, address } of moved) {
+      if (!isTrueFrom(address, incoming.from)) continue;
+      if (id !== this.#context.own.id) this.#toldAddresses.set(id, address);
+      else this.#ownMove = { from: this.#loggedAddressOf(id), to: address };
+    }
+    if (asks) this.#links.get(incoming.peer?.id ?? 0)?.tell({ asks: false, moved: [] });
+  }
+
+  /** After all members have moved, each one knows only the address of those that reached it. */
+  #tellMoved(): void {
+    const links = [...this.#links.values()];
+    const moved = links.flatMap(({ id, movedTo }) =>
+      movedTo === '' ? [] : [{ id, address: movedTo }],
+    );
+    if (moved.length === 0) return;
+    for (const link of links) link.tell({ asks: false, moved });
+  }
+
+  closed(incoming: IncomingPeer): void {
+    this.#strangers.delete(incoming);
+    const { peer } = incoming;
+    if (peer === null || this.#incoming.get(peer.id) !== incoming) return;
+    this.#incoming.delete(peer.id);
+    this.#forgetStranger(peer.id);
+  }
+
+  /** A peer that is in no configuration is forgotten when it disconnects. Otherwise this member would try to reach every such peer for ever. */
+  #forgetStranger(id: MemberId): void {
+    const { latest, committed } = this.#host.configuration();
+    if (find(latest, id) !== undefined || find(committed, id) !== undefined) return;
+    this.#heardAddresses.delete(id);
+    this.#links.get(id)?.stop();
+    this.#links.delete(id);
+  }
+
+  // ------------------------------------------------------------------------------------------------------------ whom to accept
+
+  #linkTo(id: MemberId): PeerLink {
+    let link = this.#links.get(id);
+    if (link === undefined) {
+      link = new PeerLink(id, this.#context);
+      this.#links.set(id, link);
+    }
+    return link;
+  }
+
+  #loggedAddressOf(id: MemberId): string {
+    const { latest, committed } = this.#host.configuration();
+    return (find(latest, id) ?? find(committed, id))?.peerAddress ?? '';
+  }
+
+  #addressesOf(id: MemberId): readonly string[] {
+    const heard = [this.#heardAddresses, this.#toldAddresses].map((said) => said.get(id) ?? '');
+    const all = [this.#loggedAddressOf(id), ...heard];
+    return [...new Set(all)].filter((address) => address !== '' && !this.#isTaken(id, address));
+  }
+
+  /** Whether a newer member has this address. It does not count if another member answers there, since the newer one then announced a wrong address. */
+  #isTaken(id: MemberId, address: string): boolean {
+    const { latest } = this.#host.configuration();
+    const isThere = (heir: MemberId): boolean =>
+      heir === this.#context.own.id || !this.#links.get(heir)?.refusal;
+    return heirsAt(latest, id, address).some((heir) => isThere(heir.id));
+  }
+
+  /**
+   * An id that was assigned and is in no configuration that may be in force was removed. An id above all known ones may belong to a member that
+   * is newer than this log.
+   */
+  #judge(peer: Handshake): PeerRefusal | null {
+    const { latest, committed } = this.#host.configuration();
+    const member = find(latest, peer.id) ?? find(committed, peer.id);
+    const { own } = this.#context;
+    if (peer.id === own.id) {
+      const sentence = `id ${own.id} is the id of the member that was dialled: two data directories must not share an id. Give each member its own, and check the addresses`;
+      return { code: 'MEMBER_WIPED', sentence };
+    }
+    if (member !== undefined && member.incarnation !== '') {
+      if (member.incarnation === peer.incarnation) return null;
+      return {
+        code: 'MEMBER_WIPED',
+        sentence:
+          `id ${peer.id} belongs to another data directory (incarnation ${member.incarnation}, not ${peer.incarnation}): ` +
+          'entries that this member had acknowledged are lost, so it must not vote under the old id. Remove the member from the cluster and let an empty directory join it',
+      };
+    }
+    if (member === undefined && peer.id <= committed.highestId) {
+      return {
+        code: 'UNKNOWN_MEMBER',
+        sentence: `member ${peer.id} was removed from the cluster: stop it, or let an empty directory join as a new member`,
+      };
+    }
+    return null;
+  }
+
+  #onRefused(
+    id: MemberId,
+    address: string,
+    by: 'us' | 'them',
+    refusal: PeerRefusal,
+    proven: boolean,
+  ): void {
+    this.figures.refusals += 1;
+    const now = this.#context.clock.now();
+    const key = `${id} ${by} ${refusal.code}`;
+    const toldAt = this.#told.get(key);
+    if (toldAt === undefined || now - toldAt >= TOLD_AGAIN_MS) {
+      if (this.#told.size > 1024) this.#told.clear();
+      this.#told.set(key, now);
+      this.#context.log({ type: 'PeerRefused', id, address, by, ...refusal });
+    }
+    if (by === 'them' && proven) this.#host.onRefused(id, refusal);
+  }
+}
+
+function find(configuration: Configuration, id: MemberId) {
+  return configuration.members.find((member) => member.id === id);
+}
+
+/** Members announce the limits of their state from 0.3.0 on. */
+function hasLimits(version: string): boolean {
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  return major > 0 || minor >= 3;
+}

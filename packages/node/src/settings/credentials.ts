@@ -1,0 +1,95 @@
+/**
+ * The current certificates and tokens of a member, shared by all its ports and connections from before its start until it has stopped. A
+ * replacement is first checked completely, and then applied as a whole or not at all.
+ */
+
+import { flawOfTls, type TlsMaterial } from '../net/secure-context.ts';
+import { Tokens } from './client-roles.ts';
+import type { ClientRole, ClientSecurity, PeerSecurity } from './options.ts';
+
+export interface Security {
+  readonly peers?: PeerSecurity;
+  readonly clients?: ClientSecurity;
+}
+
+/** Fields that are left out stay unchanged. */
+export interface Renewal {
+  readonly peers?: TlsMaterial;
+  readonly clients?: TlsMaterial;
+  readonly tokens?: ClientSecurity['tokens'];
+}
+
+export class Credentials {
+  #peers: PeerSecurity;
+  #clients: ClientSecurity;
+  #tokens: Tokens;
+  readonly #listeners = new Set<() => void>();
+  #refusal: string | null = null;
+
+  constructor({ peers = { kind: 'open' }, clients = {} }: Security = {}) {
+    this.#peers = peers;
+    this.#clients = clients;
+    this.#tokens = new Tokens(clients);
+  }
+
+  get peers(): PeerSecurity {
+    return this.#peers;
+  }
+
+  get clients(): ClientSecurity {
+    return this.#clients;
+  }
+
+  /** For connections between members; null: without TLS. */
+  get peerTls(): TlsMaterial | null {
+    return this.#peers.kind === 'tls' ? this.#peers : null;
+  }
+
+  /** For connections of clients; null: without TLS. */
+  get clientTls(): TlsMaterial | null {
+    return this.#clients.tls ?? null;
+  }
+
+  /** A token with which this member can send requests to others as a client; '' if none is known. */
+  get adminToken(): string {
+    return this.#clients.tokens?.find(({ role }) => role === 'admin')?.token ?? '';
+  }
+
+  /** Why the last replacement was refused; null if it was applied. */
+  get refusal(): string | null {
+    return this.#refusal;
+  }
+
+  /** Records that a replacement could not be read. */
+  refuse(sentence: string): void {
+    this.#refusal = sentence;
+  }
+
+  roleOf(token: string): ClientRole | 'none' {
+    return this.#tokens.roleOf(token);
+  }
+
+  /** Throws if a certificate cannot be used, and then changes nothing. TLS cannot be turned on here if it was off at the start. */
+  replace({ peers, clients, tokens }: Renewal): void {
+    for (const [name, material] of Object.entries({ peers, clients })) {
+      const flaw = material === undefined ? null : flawOfTls(material);
+      if (flaw !== null) throw new TypeError(`${name}.${flaw.part} ${flaw.sentence}`);
+    }
+    if (peers !== undefined && this.#peers.kind === 'tls') this.#peers = { kind: 'tls', ...peers };
+    if (clients !== undefined && this.#clients.tls !== undefined) {
+      this.#clients = { ...this.#clients, tls: clients };
+    }
+    if (tokens !== undefined) {
+      this.#clients = { ...this.#clients, tokens };
+      this.#tokens = new Tokens(this.#clients);
+    }
+    this.#refusal = null;
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Calls `listener` after each replacement, until the returned function is called. */
+  onReplaced(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+}

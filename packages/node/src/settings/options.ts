@@ -1,0 +1,243 @@
+/** Options of a node, their defaults and their checks. */
+import { defaultConfig, type MemberId, type RaftConfig, validateConfig } from 'seedraft/core';
+import type { ReplicaOptions, StateMachine } from 'seedraft/replica';
+import type { Address } from '../net/address.ts';
+import { flawOfTls, type TlsMaterial } from '../net/secure-context.ts';
+import type { NodeEvent } from '../runtime/events.ts';
+import type { Storage } from '../storage/storage.ts';
+import { Credentials, type Security } from './credentials.ts';
+import { stateLimits } from './memory-limits.ts';
+
+/** A member of a new cluster. Addresses are `host:port`, as the other members reach them. */
+export interface FirstMember {
+  readonly id: MemberId;
+  readonly name: string;
+  readonly peerAddress: string;
+  readonly clientAddress: string;
+}
+
+/**
+ * `existing`: the directory holds a member. `bootstrap`: creates a cluster, with the same list on every first member. `join`: asks the cluster
+ * at `endpoints` (client addresses) for an id; `promote` (default true): becomes a voter once it has caught up.
+ */
+export type Start =
+  | { readonly how: 'existing' }
+  | {
+      readonly how: 'bootstrap';
+      readonly clusterId: string;
+      readonly id: MemberId;
+      readonly members: readonly FirstMember[];
+      /** Client addresses of the cluster. If it was already founded, an empty directory joins it instead. */
+      readonly unlessBegun?: JoinWish;
+    }
+  | ({ readonly how: 'join' } & JoinWish);
+
+export interface JoinWish {
+  readonly endpoints: readonly string[];
+  readonly name?: string;
+  /** An id reserved for this member (`member add`). Default: the next free one. */
+  readonly id?: MemberId;
+  readonly promote?: boolean;
+  /** Token for the cluster, with the role admin. */
+  readonly token?: string;
+  /** Give up after this many ms without an id. Default: never. */
+  readonly within?: number;
+}
+
+/** Null if the member does not join a cluster. */
+export function joinWishOf(start: Start): JoinWish | null {
+  if (start.how === 'join') return start;
+  return (start.how === 'bootstrap' && start.unlessBegun) || null;
+}
+
+/** How members authenticate each other. `open`: not at all; only for loopback and closed networks. */
+export type PeerSecurity =
+  | { readonly kind: 'open' }
+  /** At least 16 characters, the same on every member. Authenticates connections, but does not encrypt them. */
+  | { readonly kind: 'secret'; readonly secret: string }
+  | ({ readonly kind: 'tls' } & TlsMaterial);
+
+/** `read`: queries, watches, status. `write`: also sessions and commands. `admin`: also changes of members, transfers and snapshots. */
+export type ClientRole = 'read' | 'write' | 'admin';
+
+export interface ClientSecurity {
+  /** Role of a client without a token. Default: admin if there are no tokens, otherwise none. */
+  readonly anonymous?: ClientRole | 'none';
+  readonly tokens?: readonly { readonly token: string; readonly role: ClientRole }[];
+  /** Encrypts the client port. Clients need no certificate. */
+  readonly tls?: TlsMaterial;
+}
+
+export interface NodeLimits {
+  /** Most bytes and messages that may wait for one peer; beyond them it is disconnected, and must reconnect. */
+  readonly peerQueueBytes: number;
+  readonly peerQueueMessages: number;
+  /** A peer or client that reads nothing for this long is disconnected, ms. */
+  readonly stall: number;
+  /** Time limit for a handshake, ms, and the number of simultaneous handshakes. */
+  readonly handshake: number;
+  readonly maxHandshakes: number;
+  readonly maxClientConnections: number;
+  /** Most open requests of one client connection. */
+  readonly credits: number;
+  /** Most bytes of replies that may wait for one client; beyond them it is disconnected. */
+  readonly clientQueueBytes: number;
+  /** Most watches of one client connection. */
+  readonly maxWatches: number;
+  /** Largest payload of a frame from a client, and from a peer, in bytes. */
+  readonly maxClientFrame: number;
+  readonly maxPeerFrame: number;
+  /** Time limit for a graceful stop, ms. */
+  readonly stop: number;
+}
+
+export const defaultLimits: NodeLimits = Object.freeze({
+  peerQueueBytes: 64 * 1024 * 1024,
+  peerQueueMessages: 16_384,
+  stall: 10_000,
+  handshake: 5000,
+  maxHandshakes: 64,
+  maxClientConnections: 4096,
+  credits: 256,
+  clientQueueBytes: 32 * 1024 * 1024,
+  maxWatches: 1024,
+  maxClientFrame: 8 * 1024 * 1024,
+  maxPeerFrame: 16 * 1024 * 1024,
+  stop: 10_000,
+});
+
+export interface NodeOptions {
+  readonly directory: string;
+  /** `paranoid`: no acknowledged entry is lost even if a power loss and damage coincide; slower. Default `default`. */
+  readonly durability?: 'default' | 'paranoid';
+  readonly machine: StateMachine | (() => StateMachine);
+  /**
+   * `disk`: the state may be larger than the memory, and needs a state machine with `disk`. Both kinds of members form one cluster, and a member changes
+   * its kind when it starts. Default `memory`.
+   */
+  readonly state?: 'memory' | 'disk';
+  /** State on disk: memory for the parts of it that were read or written last, in bytes. Default 128 MiB. */
+  readonly stateCacheBytes?: number;
+  /** Address for other members. Null: the caller listens, passes connections to `accept`, and sets `advertise.peer`. */
+  readonly peerListen: Address | null;
+  /** Address for clients. Null: only connections passed to `accept`. */
+  readonly clientListen: Address | null;
+  /** Addresses that are announced to others, `host:port`, if they differ from those listened on. */
+  readonly advertise?: { readonly peer?: string; readonly client?: string; readonly http?: string };
+  /** Name for people. Default: unchanged. */
+  readonly name?: string;
+  /** Current addresses of other members, `host:port`, if all of them have changed. One member with this option is enough, since it tells the others. */
+  readonly peers?: readonly { readonly id: MemberId; readonly address: string }[];
+  readonly start: Start;
+  readonly raft?: Partial<RaftConfig>;
+  readonly snapshot?: Partial<ReplicaOptions['snapshot']>;
+  /**
+   * Size of the state above which only commands are accepted that cannot make it larger, in bytes. Default: from the memory of this process (heap.ts);
+   * on disk, no limit. The lowest limit of all voters holds for the cluster.
+   */
+  readonly maxStateBytes?: number;
+  readonly maxOpenRequests?: number;
+  /** Raises the cluster's feature level when every member has supported it for this many ms. Default: only on request. */
+  readonly raiseLevelAfter?: number;
+  readonly security?: Security;
+  /** Replaces `security`, if certificates and tokens may change during the start or later. */
+  readonly credentials?: Credentials;
+  readonly limits?: Partial<NodeLimits>;
+  /** Receives all events; called synchronously, and must not throw. */
+  readonly log?: (event: NodeEvent) => void;
+  /** Default: LevelDB in `directory`. */
+  readonly storage?: Storage;
+  /** Ends the start, which may take long for a joiner, with the code INTERRUPTED. A running member is ended with `stop`. */
+  readonly signal?: AbortSignal;
+}
+
+/** Options with all defaults applied. */
+export interface Settings {
+  readonly raft: RaftConfig;
+  readonly snapshot: ReplicaOptions['snapshot'];
+  readonly limits: NodeLimits;
+  readonly credentials: Credentials;
+  readonly maxStateBytes: number;
+  readonly maxHeapBytes: number;
+  readonly stateCacheBytes: number;
+  readonly maxOpenRequests: number;
+  readonly raiseLevelAfter: number;
+}
+
+const SHORTEST_SECRET = 16;
+
+/** @returns the settings, or a sentence for each error. */
+export function settle(options: NodeOptions): Settings | readonly string[] {
+  const raft = { ...defaultConfig, ...options.raft };
+  const fallback = stateLimits();
+  const snapshot = {
+    everyEntries: 200_000,
+    everyBytes: 16 * 1024 * 1024,
+    mostBytes: 64 * 1024 * 1024,
+    keep: 1000,
+    keepBytes: 4 * 1024 * 1024,
+    storedBytes: fallback.storedBytes,
+    ...options.snapshot,
+  };
+  const limits = { ...defaultLimits, ...options.limits };
+  const credentials = options.credentials ?? new Credentials(options.security);
+  const wrong = [...validateConfig(raft), ...flawsOf(options, credentials, limits)];
+  if (raft.snapshotChunkBytes > limits.maxPeerFrame / 2) {
+    wrong.push('snapshotChunkBytes must be at most half of maxPeerFrame.');
+  }
+  if (raft.maxEntryBytes + raft.maxAppendBytes > limits.maxPeerFrame) {
+    wrong.push('maxEntryBytes and maxAppendBytes together must fit into maxPeerFrame.');
+  }
+  if (wrong.length > 0) return wrong;
+  const { state, stateCacheBytes = 128 * 1024 * 1024 } = options;
+  const most = state === 'disk' ? Number.MAX_SAFE_INTEGER : fallback.maxStateBytes;
+  const maxStateBytes = options.maxStateBytes ?? most;
+  const { maxHeapBytes } = fallback;
+  const { maxOpenRequests = 65_536, raiseLevelAfter = Infinity } = options;
+  return {
+    ...{ raft, snapshot, limits, credentials, maxStateBytes, maxHeapBytes, maxOpenRequests },
+    ...{ raiseLevelAfter, stateCacheBytes },
+  };
+}
+
+function flawsOf(options: NodeOptions, credentials: Credentials, limits: NodeLimits): string[] {
+  const wrong: string[] = [];
+  for (const [limit, value] of Object.entries(limits) as [string, number][]) {
+    if (!Number.isSafeInteger(value) || value < 1) {
+      wrong.push(`limits.${limit} must be an integer of at least 1, not ${value}.`);
+    }
+  }
+  const { peers, peerTls, clientTls } = credentials;
+  for (const [whose, material] of Object.entries({ peers: peerTls, 'clients.tls': clientTls })) {
+    const flaw = material === null ? null : flawOfTls(material);
+    // An invalid CA trusts nobody, which matters only where other certificates are checked with it.
+    if (flaw !== null && flaw.part !== 'ca') {
+      wrong.push(`security.${whose}.${flaw.part} ${flaw.sentence}.`);
+    }
+  }
+  if (peers.kind === 'secret' && peers.secret.length < SHORTEST_SECRET) {
+    wrong.push(
+      `The cluster secret must have at least ${SHORTEST_SECRET} characters: a short one can be guessed from one connection.`,
+    );
+  }
+  if (options.peerListen === null && options.advertise?.peer === undefined) {
+    wrong.push(
+      'Without a port for members (peerListen is null), advertise.peer must name the address that they dial.',
+    );
+  }
+  const { start } = options;
+  if (start.how === 'bootstrap') {
+    const ids = start.members.map(({ id }) => id);
+    if (new Set(ids).size !== ids.length) wrong.push('Two first members have the same id.');
+    if (!ids.includes(start.id)) wrong.push(`Member ${start.id} is not among the first members.`);
+    if (ids.some((id) => !Number.isSafeInteger(id) || id < 1)) {
+      wrong.push('The ids of members must be integers of at least 1.');
+    }
+    if (typeof start.clusterId !== 'string') wrong.push('The id of a cluster must be a string.');
+    if (start.clusterId === '') wrong.push('A cluster needs an id.');
+  }
+  if (joinWishOf(start)?.endpoints.length === 0) {
+    wrong.push('To join a cluster, name the client address of at least one member.');
+  }
+  return wrong;
+}

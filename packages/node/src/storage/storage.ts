@@ -1,0 +1,65 @@
+/**
+ * The storage port of a node: the identity of a data directory, and how to open and create it. The store's LevelDB engine implements it; tests
+ * use one in memory.
+ */
+import type { Configuration } from 'seedraft/core';
+import type { RecoveredMember, RowStore, Store } from 'seedraft/replica';
+import type { StoreEvents } from 'seedraft/store';
+import type { Identity, RefusalCode } from 'seedraft/store/level';
+import type { ListenRefusal } from '../net/frame-socket.ts';
+
+export type { Identity };
+
+export interface OpenedStorage {
+  readonly outcome: 'open';
+  readonly identity: Identity;
+  readonly store: Store;
+  /** The rows of a state on disk, if there are any. */
+  readonly rows?: RowStore | null;
+  readonly recovered: RecoveredMember;
+  /** Describes damage that the other members repair; null: none. */
+  readonly warning: string | null;
+  /** See `OpenDirectory`. */
+  readonly rowsForgotten?: Promise<void>;
+  /** Completes open writes, and releases the directory. */
+  close(): Promise<void>;
+  bytesOnDisk(): Promise<number>;
+}
+
+/** Why a member did not start. */
+export type StartCode =
+  | RefusalCode
+  | ListenRefusal['code']
+  | 'INVALID_OPTIONS'
+  | 'INTERRUPTED'
+  | 'JOIN_FAILED'
+  | 'JOIN_UNFINISHED'
+  | 'STORE_FAILED'
+  | 'SNAPSHOT_UNREADABLE'
+  | 'STATE_TOO_LARGE'
+  | 'NEWER_FORMAT'
+  | 'MACHINE_ERROR'
+  | 'INVARIANT_BROKEN'
+  | 'INTERNAL_ERROR';
+
+export interface StorageRefusal {
+  readonly outcome: 'refused';
+  readonly code: StartCode;
+  readonly sentence: string;
+}
+
+export type Opening =
+  | { readonly outcome: 'empty' }
+  | { readonly outcome: 'joining'; readonly identity: Identity }
+  | OpenedStorage
+  | StorageRefusal;
+
+export type Made = { readonly outcome: 'ok' } | StorageRefusal;
+
+export interface Storage {
+  /** `events` are reported on later turns. `onFailure`: the engine failed, and the member must stop, with `code` (default STORE_FAILED). */
+  open(events: StoreEvents, onFailure: (sentence: string, code?: string) => void): Promise<Opening>;
+  /** `over`: the incarnation of a member that is given up for the new one; '': the directory must be empty. */
+  beginJoin(identity: Omit<Identity, 'id'>, over: string): Promise<Made>;
+  create(identity: Identity, configuration: Configuration): Promise<Made>;
+}

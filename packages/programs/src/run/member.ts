@@ -1,0 +1,48 @@
+/** A member of a seedraft cluster as the program of a simulated machine: `seedraft serve`, with its settings in the environment. */
+import type { Raft } from 'seedraft/core';
+import type { RunningNode } from 'seedraft/node';
+import type { ClusterDefinition, MemberStart } from '../define.ts';
+
+export interface MemberOptions {
+  readonly cluster: string;
+  /** The machines of the cluster. */
+  readonly names: readonly string[];
+  readonly definition: ClusterDefinition;
+}
+
+/** The environment variables of a member. */
+export function settingsOf(
+  { cluster, names, definition: { api, settings } }: MemberOptions,
+  begun: MemberStart,
+): Readonly<Record<string, string>> {
+  const name = begun.machine;
+  const own = Object.entries(typeof settings === 'function' ? settings(begun) : settings);
+  const members = names.map((one, at) => `${at + 1}=${one}:7000/${one}:7001`);
+  const ports = Object.entries(api).map(([protocol, port]) => `${protocol}=${name}:${port}`);
+  return {
+    SEEDRAFT_BOOTSTRAP: 'true',
+    SEEDRAFT_CLUSTER: cluster,
+    SEEDRAFT_ID: String(names.indexOf(name) + 1),
+    SEEDRAFT_MEMBERS: members.join(),
+    SEEDRAFT_NAME: name,
+    SEEDRAFT_DATA: '/data',
+    SEEDRAFT_PEER_LISTEN: `${name}:7000`,
+    SEEDRAFT_CLIENT_LISTEN: `${name}:7001`,
+    SEEDRAFT_HTTP_LISTEN: `${name}:7002`,
+    SEEDRAFT_INSECURE: 'true',
+    ...(ports.length > 0 && { SEEDRAFT_API: ports.join() }),
+    ...Object.fromEntries(
+      own.map(([setting, value]) => [
+        `SEEDRAFT_${setting.toUpperCase().replaceAll('-', '_')}`,
+        value,
+      ]),
+    ),
+  };
+}
+
+/** What faults look at to choose their targets. */
+export function raftOf(node: RunningNode): Raft {
+  const { role, term, commitIndex, configuration, lastIndex, firstIndex } = node.status();
+  const log = { lastIndex, firstIndex };
+  return { role, currentTerm: term, commitIndex, configuration, log } as unknown as Raft;
+}

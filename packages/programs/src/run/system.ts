@@ -1,0 +1,245 @@
+/**
+ * The user's programs and their clients as the system of a run. After the faults everything is healed, clients begin nothing new, and what they began
+ * must end; then the `eventually` rules must hold.
+ */
+import type { RunningNode } from 'seedraft/node';
+import { type Observer, type Plan, type PlayOptions, Violation } from 'seedraft/sim';
+import {
+  type Ending,
+  endingOf,
+  judgedBy,
+  PASS,
+  type Phase,
+  type System,
+  type Wait,
+} from '#simulator';
+import type { MemberStart, ProgramsConfig } from '../define.ts';
+import type { Program } from '../loader/program.ts';
+import { type ClientModule, Visits } from './client-iterations.ts';
+import type { Host } from './host.ts';
+import { type Copies, InstalledFiles } from './installed-files.ts';
+import { clientMachines, machinesOf } from './machines.ts';
+import { raftOf, settingsOf } from './member.ts';
+import { ProgramNemesis } from './nemesis.ts';
+import { RuleSet, SeenRun } from './seen.ts';
+import { ProgramWorld } from './world.ts';
+
+/** Once everything is healed, µs. */
+const HEALED_LATENCY = 5_000;
+/** Time for clients to end what they began, µs. A connection to a machine that lost its power may need minutes to notice. */
+const LAST_WORDS = 180_000_000;
+const SETTLES_MS = 30_000;
+/** Time for the members of a cluster to come to one state, µs. */
+const SAME_WITHIN = 15_000_000;
+
+/** Exit code of a member that is told to stop while it starts. */
+const INTERRUPTED = 130;
+
+/** Rules that hold for all programs. */
+export const ALIVE = 'ALIVE';
+export const ANSWERED = 'ANSWERED';
+export const SAME = 'SAME';
+
+export interface LoadedPrograms {
+  readonly config: ProgramsConfig;
+  /** By file, as the config names it. */
+  readonly programs: ReadonlyMap<string, Program>;
+  /** The files of their machines. */
+  readonly copies?: Copies;
+}
+
+export class ProgramsSystem implements System {
+  readonly world: ProgramWorld;
+  readonly seen: SeenRun;
+  readonly trace = null;
+  readonly clients: System['clients'];
+  readonly #config: ProgramsConfig;
+  readonly #visits: Visits;
+  readonly #nemesis: ProgramNemesis;
+  readonly #always: RuleSet;
+  readonly #eventually: RuleSet;
+  readonly #sometimes: RuleSet;
+  /** Members of clusters, by machine. */
+  readonly #nodes = new Map<string, RunningNode>();
+  #judged = 0;
+
+  constructor(
+    plan: Plan,
+    { config, programs, copies = {} }: LoadedPrograms,
+    { record }: PlayOptions,
+  ) {
+    this.#config = config;
+    const machines = machinesOf(config);
+    const all = [...machines, ...clientMachines(config, plan.workload.clients)];
+    this.world = new ProgramWorld({
+      // TCP finds what is damaged.
+      plan: { ...plan, bytes: false },
+      hosts: all.map((machine) => ({
+        ...{ name: machine.name, program: programs.get(machine.file)! },
+        ...(machine.before !== undefined && { before: programs.get(machine.before)! }),
+        ...(machine.files && { files: new InstalledFiles(machine.files, copies) }),
+        env: machine.env,
+        ends: machine.file !== config.client,
+        ...(machine.member && {
+          ended: (code) => this.#memberEnded(machine.name, code),
+          settings: (host) => settingsOf(machine.member!, this.#started(host)),
+        }),
+        extras: (host) => ({
+          SEEDRAFT: {
+            ...this.seen.functionsFor(machine.name),
+            began: (module: ClientModule) => this.#visits.began(host, module),
+          },
+          MACHINE: {
+            runs: (node: RunningNode) => {
+              host.look = () => raftOf(node);
+              this.#nodes.set(machine.name, node);
+            },
+          },
+        }),
+      })),
+      keepChoices: record?.choices === true,
+    });
+    this.seen = new SeenRun(this.world);
+    this.#visits = new Visits(this.world);
+    this.#always = new RuleSet(config.always);
+    this.#eventually = new RuleSet(config.eventually);
+    this.#sometimes = new RuleSet(config.sometimes);
+    this.#nemesis = new ProgramNemesis(this.world, {
+      clients: this.world.members.slice(machines.length),
+      tune: (rate) => this.#visits.tune(rate),
+    });
+    const { seen } = this;
+    this.clients = {
+      counts: { invoked: 0, acknowledged: 0, reads: 0, writes: 0, failed: 0, info: 0, open: 0 },
+      history: () => seen.history(),
+      finish() {
+        seen.countInto(this.counts);
+      },
+    };
+  }
+
+  #started({ id, name, boots, isBefore }: Host): MemberStart {
+    const draws = this.world.randomness.stream('settings', id);
+    const pick: MemberStart['pick'] = (list) => list[draws.below(list.length)]!;
+    return { machine: name, start: boots, isBefore, pick };
+  }
+
+  /** A member may give up if its disk fails. */
+  #memberEnded(name: string, code: number): void {
+    const host = this.world.hostNamed(name)!;
+    this.#nodes.delete(name);
+    const isStopped = code === INTERRUPTED && !host.isSupervised;
+    if (code === 0 || isStopped || host.diskFaults !== 'none') return;
+    const last = this.world.printed.findLast((printed) => printed.host === name)?.line;
+    this.world.fail(new Violation(ALIVE, `${name} ended with code ${code}: ${last}`));
+  }
+
+  start(witnesses: readonly Observer[], observers: readonly Observer[]): void {
+    this.world.start([...witnesses, ...observers]);
+    this.#nemesis.schedule();
+  }
+
+  advance(wait: Wait): boolean | null {
+    // Promises have settled since the last event.
+    if (this.seen.takeNew()) {
+      this.#always.assertAll(this.seen);
+      this.#sometimes.note(this.seen);
+    }
+    return this.world.advance(wait);
+  }
+
+  *heal(): Phase<Ending> {
+    const { world, seen } = this;
+    if (!world.plan.liveness) return PASS;
+    this.#visits.end();
+    this.#nemesis.healAll(HEALED_LATENCY);
+    seen.healed = world.now / 1000;
+    world.tell('healed', 'every fault is over; clients begin nothing new');
+    if (!(yield { until: world.now + LAST_WORDS, isMet: () => !this.#visits.areBusy })) {
+      const [open] = seen.open;
+      const what =
+        open === undefined
+          ? 'a visit of a client has not ended'
+          : `${open.client} still waits for operation ${open.id} (${open.name})`;
+      throw new Violation(ANSWERED, `${what}, ${LAST_WORDS / 1e6} s after every fault was over`);
+    }
+    const { settles = SETTLES_MS } = this.#config;
+    let missing = this.#eventually.note(seen);
+    this.#visits.lookAfterwards(() => missing === null);
+    const isMet = (): boolean => {
+      missing = this.#eventually.note(seen);
+      return missing === null;
+    };
+    if (!(yield { until: world.now + settles * 1_000, isMet })) {
+      const { name, flaw } = missing!;
+      throw new Violation(name, `${flaw}, ${settles / 1000} s after every fault was over`);
+    }
+    yield* this.#converge();
+    return PASS;
+  }
+
+  *#converge(): Phase<void> {
+    const { world } = this;
+    const clusters = new Set(machinesOf(this.#config).map(({ member }) => member?.names ?? []));
+    for (const names of clusters) {
+      const states = (): string[] => names.map((name) => stateOf(this.#nodes.get(name)));
+      const isMet = (): boolean => new Set(states()).size <= 1;
+      if (yield { until: world.now + SAME_WITHIN, isMet }) continue;
+      const found = names.map((name, at) => `${name} ${states()[at]}`).join(', ');
+      throw new Violation(
+        SAME,
+        `the members are not in one state ${SAME_WITHIN / 1e6} s after every fault was over: ${found}`,
+      );
+    }
+  }
+
+  judge(): Ending {
+    this.#always.assertAll(this.seen);
+    this.#sometimes.note(this.seen);
+    const { model } = this.#config;
+    if (model === undefined) return PASS;
+    const history = this.seen.history();
+    this.#judged = history.length;
+    return judgedBy(model, history);
+  }
+
+  endingOf(thrown: unknown): Ending {
+    const { eventually = {} } = this.#config;
+    const isLater = (rule: string): boolean => Object.hasOwn(eventually, rule);
+    return endingOf(thrown, (rule) => rule === ANSWERED || rule === SAME || isLater(rule));
+  }
+
+  definitionOf(rule: string | null): string | undefined {
+    if (rule === ALIVE) return 'A program ends only when it is told to.';
+    if (rule === ANSWERED) return 'Once every fault is over, everything that a client began ends.';
+    if (rule === SAME)
+      return 'Once every fault is over, the members of a cluster come to one state.';
+    if (rule === null || rule === 'LIN') return undefined;
+    const isLater = Object.hasOwn(this.#config.eventually ?? {}, rule);
+    return isLater
+      ? 'Holds at last, once every fault is over.'
+      : 'Holds whenever a client or a program shows something new.';
+  }
+
+  bears(): boolean {
+    return true;
+  }
+
+  counts(): ReturnType<System['counts']> {
+    return {
+      faults: Object.fromEntries(this.#nemesis.counts),
+      rules: {
+        ...{ ...this.#always.counts, ...this.#eventually.counts },
+        ...(this.#config.model !== undefined && { LIN: this.#judged }),
+      },
+      messages: {},
+      sometimes: this.#sometimes.counts,
+    };
+  }
+}
+
+function stateOf(node: RunningNode | undefined): string {
+  if (node === undefined) return 'is not running';
+  const { appliedIndex, stateDigest } = node.status();
+  return `${stateDigest} at entry ${appliedIndex}`;
+}

@@ -1,0 +1,203 @@
+/**
+ * The simulated world for whole programs: the engine of `sim`, with machines that run ordinary asynchronous code. After each event the real event
+ * loop turns once, so that promises settle before the next event begins; nothing else is asynchronous, so a seed determines a run.
+ */
+import {
+  Clock,
+  type CrashFate,
+  EventKind,
+  type Micros,
+  type Observer,
+  type Plan,
+  Violation,
+  type WorldView,
+} from 'seedraft/sim';
+import { Engine, OwnMistake, type Wait } from '#simulator';
+import { PROGRAM_WIRE } from '../kernel/wire.ts';
+import { runsWith } from '../loader/shared.ts';
+import { withSourceLines } from '../loader/source-lines.ts';
+import { Exit } from '../shims/process.ts';
+import { Host, type HostOptions } from './host.ts';
+
+/** Delay after which a supervisor restarts a program. */
+const SUPERVISION: Micros = 1_000_000;
+
+export interface ProgramWorldOptions {
+  readonly plan: Plan;
+  readonly hosts: readonly HostOptions[];
+  readonly keepChoices: boolean;
+}
+
+export interface Printed {
+  readonly at: Micros;
+  readonly host: string;
+  readonly line: string;
+}
+
+/** Hears of the lives of programs. */
+export interface ProgramWitness {
+  onStart(host: Host): void;
+  onEnd(host: Host): void;
+  onPrint(host: Host, line: string): void;
+}
+
+export class ProgramWorld extends Engine<Host> implements WorldView {
+  readonly members: readonly Host[];
+  readonly printed: Printed[] = [];
+  witness: ProgramWitness | null = null;
+  /** The machine whose program is running, including its promises. */
+  #current: Host | null = null;
+  #failure: Error | null = null;
+  /** A program has run since the event loop last turned. */
+  #hasRun = false;
+  /** The instance that the next connection to a group of machines reaches. */
+  readonly #turns = new Map<string, number>();
+
+  constructor({ plan, hosts, keepChoices }: ProgramWorldOptions) {
+    super({ plan, wire: PROGRAM_WIRE, keepChoices, digests: undefined });
+    this.members = hosts.map((options, position) => new Host(this, position + 1, options));
+    for (const { id } of this.members) this.network.addMember(id);
+  }
+
+  clockOf(id: number): Clock {
+    const { members } = this.plan;
+    // Clocks never show a negative time, however far apart their offsets are.
+    const origin = -Math.min(0, ...members.map(({ clock }) => clock.offset));
+    const clock = members[id - 1]?.clock ?? { offset: 0, drift: 0 };
+    return new Clock(origin + clock.offset, clock.drift);
+  }
+
+  member(id: number): Host {
+    return this.members[id - 1]!;
+  }
+
+  /** Finds a host by name, address, or `#id`. The name of a group (`shop` for `shop-1` and `shop-2`) leads to each of them in turn. */
+  hostNamed(name: string): Host | null {
+    const found = this.members.find(
+      (host) => host.name === name || host.address === name || `#${host.id}` === name,
+    );
+    if (found !== undefined) return found;
+    const group = this.members.filter((host) => host.name.replace(/-\d+$/, '') === name);
+    const turn = this.#turns.get(name) ?? 0;
+    this.#turns.set(name, turn + 1);
+    return group[turn % group.length] ?? null;
+  }
+
+  start(observers: readonly Observer[]): void {
+    this.attach(observers);
+    for (const host of this.members) this.#bootLater(host, 0);
+  }
+
+  #bootLater(host: Host, delay: Micros): void {
+    this.defer(delay, EventKind.Later, host.id, () => this.boot(host));
+  }
+
+  boot(host: Host): void {
+    if (host.isAlive) return;
+    // The promises of another program must settle first.
+    if (this.#hasRun) {
+      this.#bootLater(host, 0);
+      return;
+    }
+    this.executed(EventKind.Boot, host.id, 0, host.boots);
+    if (this.now > 0) this.tell('start', `${host.name} starts`);
+    this.witness?.onStart(host);
+    host.start();
+  }
+
+  /** `kept`: the process is killed, and its machine continues to run. Otherwise the machine loses its power. */
+  crash(host: Host, how: CrashFate): void {
+    if (!host.isAlive) return;
+    if (how === 'kept') host.kill();
+    else host.powerOff(how);
+  }
+
+  // ------------------------------------------------------------------------------------------------------------ programs' own code
+
+  /** The program of this machine goes on. Its promises must settle before the next event. */
+  enter(host: Host): void {
+    this.#current = host;
+    this.#hasRun = true;
+    runsWith(host.globals);
+  }
+
+  /** Runs code of a program. */
+  within(host: Host, run: () => void): void {
+    this.enter(host);
+    this.guard(run);
+  }
+
+  /** An error that the program throws ends it. */
+  guard(run: () => void): void {
+    try {
+      run();
+    } catch (thrown) {
+      if (thrown instanceof Violation || thrown instanceof OwnMistake) throw thrown;
+      this.uncaught(thrown, 'uncaughtException');
+    }
+  }
+
+  #died(host: Host, thrown: unknown): void {
+    if (!host.isAlive) return;
+    const what = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
+    this.fail(new Violation('ALIVE', `${host.name} ended by itself: ${withSourceLines(what)}`));
+    host.kill();
+  }
+
+  /** Ends the run with this error before the next event. */
+  fail(error: Error): void {
+    this.#failure ??= error;
+  }
+
+  exited(host: Host, code: number): void {
+    this.tell('exit', `${host.name} ends with code ${code}`);
+    host.kill();
+    host.options.ended?.(code);
+    if (!host.isSupervised) return;
+    this.#bootLater(host, SUPERVISION);
+  }
+
+  print(host: Host, line: string): void {
+    const shown = withSourceLines(line);
+    this.printed.push({ at: this.now, host: host.name, line: shown });
+    this.witness?.onPrint(host, shown);
+  }
+
+  // ------------------------------------------------------------------------------------------------------------------- the driver
+
+  protected override readonly eventsPerStep = 1;
+
+  /** Processes events until a program runs; then the event loop has to turn (drive.ts). */
+  override advance(wait: Wait): boolean | null {
+    // Promises of the program that ran last have settled, and may have set timers.
+    this.#current?.endIfIdle();
+    this.#current?.arm();
+    if (this.#failure !== null) throw this.#failure;
+    this.#hasRun = false;
+    for (;;) {
+      const isMet = super.advance(wait);
+      if (isMet !== null || this.#hasRun) return isMet;
+    }
+  }
+
+  /** The program did not catch an error. It ends, unless it has a handler for this event. */
+  uncaught(thrown: unknown, event?: Parameters<Host['catches']>[0]): void {
+    const host = this.#current;
+    if (host === null || !host.isAlive || thrown instanceof Exit) return;
+    try {
+      if (event === undefined || !host.catches(event, thrown)) this.#died(host, thrown);
+    } catch (error) {
+      if (!(error instanceof Exit)) this.#died(host, error);
+    }
+  }
+
+  protected processFailed(_host: Host, thrown: unknown): void {
+    throw thrown;
+  }
+
+  protected mixState(): void {}
+
+  protected digestOf(): string | null {
+    return null;
+  }
+}

@@ -1,0 +1,52 @@
+/** The host's interface for sockets and servers, and parsing of the arguments of Node's calls. */
+import type { TcpStack } from '../kernel/tcp.ts';
+import type { Timers } from '../kernel/timers.ts';
+
+/** The host's interface for the sockets of its program. */
+export interface NetHost {
+  /** Microseconds on the host's clock since it was started. */
+  micros(): number;
+  readonly address: string;
+  readonly timers: Timers;
+  /** Sockets, servers and threads that keep the program running. */
+  readonly handles: Set<object>;
+  readonly tcp: Pick<TcpStack, 'dial' | 'listen' | 'unlisten' | 'freePort'>;
+  /** Looks up a name or an address; null: unknown. */
+  resolve(
+    name: string,
+  ): { readonly id: number; readonly name: string; readonly address: string } | null;
+}
+
+export interface Target {
+  readonly port?: number | string;
+  readonly host?: string;
+  readonly path?: string | null;
+  readonly noDelay?: boolean;
+  readonly keepAlive?: boolean;
+  readonly keepAliveInitialDelay?: number;
+  readonly timeout?: number;
+}
+
+export type Listener = () => void;
+
+export function systemError(code: string, call: string, where: string): NodeJS.ErrnoException {
+  const error: NodeJS.ErrnoException = new Error(`${call} ${code}${where && ` ${where}`}`);
+  error.code = code;
+  error.syscall = call;
+  return error;
+}
+
+/** Parses `(port, host?, onDone?)`, `(options, onDone?)` and the mixtures that Node accepts. */
+export function targetOf(args: readonly unknown[]): Target {
+  const [first, second] = args;
+  if (typeof first === 'object' && first !== null) return first as Target;
+  if (typeof first === 'string' && Number.isNaN(Number(first))) return { path: first };
+  return {
+    port: first as number | string,
+    ...(typeof second === 'string' && { host: second }),
+  };
+}
+
+export function callbackOf(args: readonly unknown[]): Listener | undefined {
+  return args.find((arg): arg is Listener => typeof arg === 'function');
+}

@@ -1,0 +1,79 @@
+/**
+ * The watches of one client connection (docs/wire-protocol.md, Watches): a first event, then the
+ * changes, then one reply. The node and the simulator only carry these frames.
+ */
+import type { Index } from 'seedraft/core';
+import type { ClientRefusalCode, ClientReply } from '../contract/request.ts';
+import type { Replica } from '../replica.ts';
+import type { Watch } from '../state/watches.ts';
+
+export interface WatchConnection {
+  /** Sends an event. A code: it could not be sent, which ends the watch. Must not throw. */
+  event(requestId: number, index: Index, value: unknown): ClientRefusalCode | null;
+  /** Sends the reply that ends a watch. */
+  reply(requestId: number, reply: ClientReply): void;
+}
+
+/** @internal */
+export class ClientWatches {
+  readonly #replica: Replica;
+  readonly #connection: WatchConnection;
+  readonly #maxWatches: number;
+  readonly #open = new Map<number, Watch>();
+
+  constructor(replica: Replica, connection: WatchConnection, maxWatches: number) {
+    this.#replica = replica;
+    this.#connection = connection;
+    this.#maxWatches = maxWatches;
+  }
+
+  has(requestId: number): boolean {
+    return this.#open.has(requestId);
+  }
+
+  begin(requestId: number, query: unknown): void {
+    if (this.#open.size >= this.#maxWatches) {
+      this.#refuse(requestId, 'OVERLOADED');
+      return;
+    }
+
+    const watch = this.#replica.watches.begin(query, {
+      onChange: (index, change) => this.#send(requestId, index, change),
+      onLost: () => this.#refuse(requestId, 'WATCH_LOST'),
+    });
+    if (watch === null) {
+      this.#refuse(requestId, 'BAD_REQUEST');
+      return;
+    }
+
+    this.#open.set(requestId, watch);
+    this.#send(requestId, watch.index, null);
+  }
+
+  /** The client's wish. A watch that has ended already has had its reply. */
+  cancel(requestId: number): void {
+    if (!this.#open.has(requestId)) return;
+    this.#end(requestId, { type: 'Ok', index: this.#replica.appliedIndex, value: null });
+  }
+
+  /** The connection has ended, so nothing is sent. */
+  close(): void {
+    for (const watch of this.#open.values()) watch.cancel();
+    this.#open.clear();
+  }
+
+  #send(requestId: number, index: Index, value: unknown): void {
+    const failure = this.#connection.event(requestId, index, value);
+    if (failure !== null) this.#refuse(requestId, failure);
+  }
+
+  #refuse(requestId: number, code: ClientRefusalCode): void {
+    this.#end(requestId, { type: 'Refused', code, leader: this.#replica.raft.leader });
+  }
+
+  #end(requestId: number, reply: ClientReply): void {
+    this.#open.get(requestId)?.cancel();
+    this.#open.delete(requestId);
+    this.#connection.reply(requestId, reply);
+  }
+}

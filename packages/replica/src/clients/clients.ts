@@ -1,0 +1,438 @@
+/**
+ * Handles a client's request until its one answer: refuses it, proposes it as an entry, or passes it to the core, and remembers who waits for
+ * which result. Every accepted request is answered exactly once.
+ */
+import { crc32c } from 'seedraft/codec';
+import type {
+  Entry,
+  Index,
+  MemberChange,
+  MemberId,
+  Proposal,
+  ProposalOutcome,
+  ReadOutcome,
+  RefusalCode,
+  Reply,
+  SnapshotMetadata,
+  TransferOutcome,
+} from 'seedraft/core';
+import { type CommandRequest, encodeRequest } from '../contract/envelope.ts';
+import type { ReadMode } from '../contract/ports.ts';
+import {
+  type AskedRequest,
+  type ClientRefusalCode,
+  type ClientReply,
+  sentence,
+} from '../contract/request.ts';
+import { MachineError, MemberStopped } from '../contract/stopped.ts';
+import type { Member } from '../member.ts';
+import type { IndexJump } from '../membership/index-jump.ts';
+import type { RaiseLevel } from '../membership/raise-level.ts';
+import type { Snapshots } from '../snapshots/snapshots.ts';
+import { Capture } from '../state/capture.ts';
+import type { Outcome } from '../state/state.ts';
+import { whyInvalid } from './invalid-change.ts';
+import { whyMalformed } from './malformed-change.ts';
+import { Requests } from './proposals.ts';
+import { type OpenRead, Reads, WHOLE_STATE } from './reads.ts';
+import type { StateLimits } from './state-limits.ts';
+import type { Timestamps } from './timestamps.ts';
+
+export interface ClientLimits {
+  /** Above this size of the state (`machine.size`, bytes), commands that may make it larger are refused. */
+  readonly maxStateBytes: number;
+  /** The same limit for `machine.heapBytes`. Default: none. */
+  readonly maxHeapBytes?: number;
+  /** Above this number of open requests, new ones are refused (`OVERLOADED`). */
+  readonly maxOpenRequests: number;
+}
+
+/** Stands for an answer while the rows of a read are there. */
+const READY: ClientReply = { type: 'Ok', index: 0, value: null };
+
+const DISK_FULL =
+  'The disk of this member is full, so its state cannot catch up; free space, or ask another member.';
+
+export class Clients {
+  readonly #member: Member;
+  readonly #snapshots: Snapshots;
+  readonly #limits: ClientLimits;
+  readonly #raiseLevel: RaiseLevel;
+  readonly #timestamps: Timestamps;
+  readonly #stateLimits: StateLimits;
+  readonly #jump: IndexJump;
+  readonly #proposals = new Requests();
+  /** Forwarded proposals that the leader may refuse for the sake of this voter, by their id. */
+  readonly #beyondLimitOf = new Map<number, MemberId>();
+  readonly #reads = new Reads();
+  /** What members are asked to become, by the id of the proposal. */
+  readonly #changes = new Map<number, readonly MemberChange[]>();
+  /** Requests to transfer leadership, by their id in the core. */
+  readonly #transfers = new Map<number, number>();
+  /** State on disk: the read whose rows are being loaded. */
+  #held: OpenRead | null = null;
+  /** State on disk: requests for the whole of it, which wait until it is saved. */
+  #captures: OpenRead[] = [];
+  /** Requests that wait for the snapshot being taken. */
+  #snapshotRequests: number[] = [];
+  #open = 0;
+
+  constructor(
+    member: Member,
+    snapshots: Snapshots,
+    limits: ClientLimits,
+    raiseLevel: RaiseLevel,
+    timestamps: Timestamps,
+    stateLimits: StateLimits,
+    jump: IndexJump,
+  ) {
+    this.#member = member;
+    this.#snapshots = snapshots;
+    this.#limits = limits;
+    this.#raiseLevel = raiseLevel;
+    this.#timestamps = timestamps;
+    this.#stateLimits = stateLimits;
+    this.#jump = jump;
+  }
+
+  /** Handles requests that arrived together, in order. Their commands are proposed together, which takes one write and one message to each follower. */
+  ask(at: number, asked: readonly AskedRequest[]): void {
+    const proposals: Proposal[] = [];
+    for (const { requestId, request } of asked) {
+      this.#open += 1;
+      const reply = this.#begin(at, requestId, request, proposals);
+      if (reply !== null) this.#answer(requestId, reply);
+    }
+    if (proposals.length > 0) this.#member.put({ type: 'Propose', at, proposals });
+  }
+
+  /** The final outcome of a request to the core. */
+  onReply(reply: Reply): void {
+    if (reply.type === 'ProposalReply') this.#onProposalReply(reply.id, reply.result);
+    else if (reply.type === 'ReadReply') this.#onReadReply(reply.id, reply.result);
+    else this.#onTransferReply(reply.id, reply.result);
+  }
+
+  /** An entry was applied: answers the request that waited for it. */
+  onApplied(entry: Entry, outcome: Outcome): void {
+    const answer = this.#proposals.applied(entry, outcome, this.#member.raft.leader);
+    if (answer !== null) this.#answer(answer.requestId, answer.reply);
+  }
+
+  /** A snapshot replaced the state: the results of the entries that it contains are unknown here. */
+  onRestored(): void {
+    const skipped = this.#proposals.skipped(this.#member.state.index);
+    for (const { requestId, reply } of skipped) this.#answer(requestId, reply);
+  }
+
+  /** Answers the reads whose index has been applied, in order. With the state on disk, one that needs rows stops the others until they are loaded. */
+  serveReads(): void {
+    const { state } = this.#member;
+    if (state.disk !== null) this.serveHeld();
+    if (this.#held !== null || state.isHeld) return;
+    for (let read = this.#reads.next(state.index); read; read = this.#reads.next(state.index)) {
+      if (read.query === WHOLE_STATE && state.disk !== null && state.isComplete) {
+        this.#captures.push(read);
+        state.disk.hurry();
+        continue;
+      }
+      const reply = this.#serve(read);
+      this.#held = reply === null ? read : null;
+      if (reply === null) return;
+      this.#answer(read.requestId, reply);
+    }
+  }
+
+  /** State on disk: answers the read whose rows are loaded. */
+  serveHeld(): void {
+    const held = this.#held;
+    if (held === null || this.#member.state.isHeld) return;
+    const reply = this.#serve(held);
+    if (reply === null) return;
+    this.#held = null;
+    this.#answer(held.requestId, reply);
+  }
+
+  /** The state on disk was saved up to `index`: answers requests for the whole of it. */
+  serveCaptures(index: Index): void {
+    const captures = this.#captures;
+    if (captures.length === 0) return;
+    this.#captures = captures.filter((read) => read.readIndex > index);
+    if (this.#captures.length > 0) this.#member.state.disk!.hurry();
+    for (const read of captures) {
+      if (read.readIndex <= index) this.#answer(read.requestId, this.#serve(read)!);
+    }
+  }
+
+  /**
+   * No leader is known, and only a leader brings entries beyond commitIndex. That may never happen (this member may have been removed, or cut
+   * off for good), so requests that wait for such entries are answered now.
+   */
+  forsake(): void {
+    if (this.#open === 0) return;
+    const { commitIndex } = this.#member.raft;
+    for (const { requestId } of this.#reads.beyond(commitIndex)) {
+      this.#answer(requestId, this.#refusal('NO_LEADER'));
+    }
+    for (const { requestId, reply } of this.#proposals.beyond(commitIndex)) {
+      this.#answer(requestId, reply);
+    }
+  }
+
+  /** The disk is full: committed entries that are not applied yet wait for free space, so requests that wait for them are answered now. */
+  onFullDisk(): void {
+    const { state, raft } = this.#member;
+    for (const { requestId, reply } of this.#proposals.beyond(state.index)) {
+      this.#answer(requestId, reply);
+    }
+    this.#refuseForFullDisk(this.#reads.beyond(Math.max(state.index, raft.durableIndex)));
+  }
+
+  /** A full disk has refused rows: answers what would wait for them. */
+  onRowsRefused(): void {
+    const { state } = this.#member;
+    if (!this.#snapshots.isReady) {
+      this.#refuseForFullDisk([...this.#reads.beyond(-1), ...this.#captures.splice(0)]);
+      return;
+    }
+    if (state.isFull) {
+      this.onFullDisk();
+      this.#refuseForFullDisk(this.#reads.beyond(state.index));
+    }
+    // Otherwise the next attempt to write them comes between two entries.
+    if (state.isHeld) return;
+    for (const read of this.#captures.splice(0)) this.#answer(read.requestId, this.#serve(read)!);
+  }
+
+  #refuseForFullDisk(reads: readonly OpenRead[]): void {
+    const { leader } = this.#member.raft;
+    for (const { requestId } of reads) {
+      this.#answer(requestId, { type: 'Refused', code: 'NOT_READY', leader, reason: DISK_FULL });
+    }
+  }
+
+  onSnapshotTaken(snapshot: SnapshotMetadata): void {
+    const requests = this.#snapshotRequests;
+    this.#snapshotRequests = [];
+    for (const requestId of requests) this.#answer(requestId, takenReply(snapshot));
+  }
+
+  /** The snapshot being taken failed. */
+  onSnapshotFailed(code: RefusalCode): void {
+    const requests = this.#snapshotRequests;
+    this.#snapshotRequests = [];
+    for (const requestId of requests) this.#answer(requestId, this.#refusal(code));
+  }
+
+  /** Returns an immediate answer; null: the request was stored, and is answered later. */
+  #begin(
+    at: number,
+    requestId: number,
+    request: AskedRequest['request'],
+    proposals: Proposal[],
+  ): ClientReply | null {
+    if (this.#open > this.#limits.maxOpenRequests) return this.#refusal('OVERLOADED');
+    const isRead = request.type === 'Query' || request.type === 'Capture';
+    if (!isRead && this.#jump.isPending) return this.#refusal('NOT_READY');
+    switch (request.type) {
+      case 'Query':
+        return this.#query(at, requestId, request.mode, request.query);
+      case 'Capture':
+        return this.#query(at, requestId, request.mode, WHOLE_STATE);
+      case 'ChangeMembership': {
+        const { mode } = request;
+        const reason = whyMalformed(request.changes, mode);
+        if (reason !== null) return { type: 'Refused', code: 'BAD_REQUEST', leader: 0, reason };
+        const lasting = this.#member.state.level >= 2;
+        const changes = request.changes.map((change) =>
+          change.type === 'demote' ? { ...change, lasting } : change,
+        );
+        const id = this.#member.nextId();
+        this.#proposals.open(id, requestId, -1);
+        this.#changes.set(id, changes);
+        this.#member.put({ type: 'ChangeMembership', at, id, changes, mode });
+        return null;
+      }
+      case 'TransferLeadership': {
+        const id = this.#member.nextId();
+        this.#transfers.set(id, requestId);
+        this.#member.put({ type: 'TransferLeadership', at, id, target: request.target });
+        return null;
+      }
+      case 'Snapshot':
+        return this.#takeSnapshot(requestId);
+      case 'RaiseLevel':
+        return this.#raise(at, requestId, proposals);
+      default:
+        return this.#propose(at, requestId, request, proposals);
+    }
+  }
+
+  #propose(
+    at: number,
+    requestId: number,
+    request: CommandRequest,
+    proposals: Proposal[],
+  ): ClientReply | null {
+    const { state, config, isLeader } = this.#member;
+    const time = this.#timestamps.forRequest(at);
+    const data = encodeRequest(request, time ?? 0);
+    if (data === null) return this.#refusal('BAD_REQUEST');
+    if (data.length > config.maxEntryBytes) return this.#tooLarge(data.length);
+    const limits = this.#stateLimits;
+    const full = limits.fullMember;
+    if (full !== 0 && limits.mayGrow(commandsOf(request))) return this.#atLimit(full);
+    if (time === null) return this.#refusal('NOT_READY');
+    const id = this.#member.nextId();
+    this.#proposals.open(id, requestId, config.forwardProposals && !isLeader ? state.index : -1);
+    proposals.push({ id, data, checksum: crc32c(data) });
+    const voter = isLeader ? 0 : limits.fullVoter();
+    if (voter !== 0 && limits.mayGrow(commandsOf(request))) this.#beyondLimitOf.set(id, voter);
+    return null;
+  }
+
+  #raise(at: number, requestId: number, proposals: Proposal[]): ClientReply | null {
+    const { state, isLeader } = this.#member;
+    if (!isLeader) return this.#refusal('NOT_LEADER');
+    if (this.#raiseLevel.isPossible) {
+      const id = this.#member.nextId();
+      this.#proposals.open(id, requestId, -1);
+      proposals.push(this.#raiseLevel.proposal(at, id));
+      return null;
+    }
+    if (this.#raiseLevel.heldBackBy.length > 0) return this.#refusal('LEVEL_HELD_BACK');
+    return { type: 'Ok', index: state.index, value: state.level };
+  }
+
+  #atLimit(full: MemberId): ClientReply {
+    const { id, raft } = this.#member;
+    if (full === id) return this.#refusal('STATE_LIMIT');
+    const reason = `Member ${full} is at its limit. ${sentence('STATE_LIMIT')}`;
+    return { type: 'Refused', code: 'STATE_LIMIT', leader: raft.leader, reason };
+  }
+
+  #tooLarge(bytes: number): ClientReply {
+    const { maxEntryBytes } = this.#member.config;
+    const reason =
+      `The command has ${bytes} bytes, and one may have ${maxEntryBytes}. Split the value over several keys, or keep it ` +
+      'elsewhere and store where it is.';
+    return { type: 'Refused', code: 'ENTRY_TOO_LARGE', leader: this.#member.raft.leader, reason };
+  }
+
+  #query(at: number, requestId: number, mode: ReadMode, query: unknown): ClientReply | null {
+    if (mode === 'stale') {
+      if (!this.#snapshots.hasLoaded) return this.#refusal('NOT_READY');
+      const read = { requestId, mode, query, readIndex: 0 };
+      if (this.#member.state.disk === null) return this.#serve(read);
+      this.#reads.wait(read);
+      this.serveReads();
+      return null;
+    }
+    const id = this.#member.nextId();
+    this.#reads.ask(id, requestId, mode, query);
+    this.#member.put({ type: 'Read', at, id, mode: mode === 'lease' ? 'lease' : 'readIndex' });
+    return null;
+  }
+
+  /** Null: the rows that it reads are being loaded. */
+  #serve({ requestId, mode, readIndex, query }: OpenRead): ClientReply | null {
+    const { state, tracer, config } = this.#member;
+    const isWhole = query === WHOLE_STATE;
+    // There is no state that could be restored.
+    if (isWhole && !state.isComplete) return this.#refusal('NOT_READY');
+    if (!isWhole && state.disk !== null) {
+      const waits = this.#tried(() => (state.hasRowsFor(query) ? READY : null));
+      if (waits !== READY) return waits;
+    }
+    tracer?.onRead?.(requestId, mode, readIndex, state.index);
+    return this.#tried(() => {
+      const value = isWhole ? new Capture(state, config.snapshotChunkBytes) : state.query(query);
+      return { type: 'Ok', index: state.index, value };
+    });
+  }
+
+  #tried(answer: () => ClientReply | null): ClientReply | null {
+    try {
+      return answer();
+    } catch (thrown) {
+      // A returned promise is an error of the state machine, and stops the member. Any other throw may be the fault of the query, which changed
+      // nothing.
+      if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
+      return this.#refusal('MACHINE_ERROR');
+    }
+  }
+
+  #takeSnapshot(requestId: number): ClientReply | null {
+    const snapshots = this.#snapshots;
+    if (!snapshots.isTaking) {
+      const { index, isComplete } = this.#member.state;
+      if (!snapshots.isReady || !isComplete) return this.#refusal('NOT_READY');
+      if (snapshots.base?.lastIncludedIndex === index) return takenReply(snapshots.base);
+      snapshots.take();
+    }
+    this.#snapshotRequests.push(requestId);
+    return null;
+  }
+
+  #onProposalReply(id: number, result: ProposalOutcome): void {
+    const { raft, state } = this.#member;
+    const { commitIndex, leader } = raft;
+    const answer = this.#proposals.decided(id, result, state.index, commitIndex, leader);
+    const changes = this.#changes.get(id);
+    this.#changes.delete(id);
+    const full = this.#beyondLimitOf.get(id);
+    this.#beyondLimitOf.delete(id);
+    if (answer === null) return;
+    const { requestId, reply } = answer;
+    // Between members there is no code STATE_LIMIT.
+    if (full !== undefined && reply.type === 'Refused' && reply.code === 'LOG_LIMIT') {
+      this.#answer(requestId, this.#atLimit(full));
+      return;
+    }
+    const isInvalid = reply.type === 'Refused' && reply.code === 'INVALID_CHANGE';
+    const why = isInvalid ? whyInvalid(raft.configuration, changes!) : {};
+    this.#answer(requestId, { ...reply, ...why });
+  }
+
+  #onReadReply(id: number, result: ReadOutcome): void {
+    const read = this.#reads.take(id);
+    if (result.outcome === 'rejected') {
+      this.#answer(read.requestId, this.#refusal(result.code, result.leader));
+    } else {
+      read.readIndex = result.index;
+      this.#reads.wait(read);
+      this.serveReads();
+    }
+  }
+
+  #onTransferReply(id: number, result: TransferOutcome): void {
+    const requestId = this.#transfers.get(id)!;
+    this.#transfers.delete(id);
+    const { commitIndex } = this.#member.raft;
+    this.#answer(
+      requestId,
+      result.outcome === 'rejected'
+        ? this.#refusal(result.code, result.leader)
+        : { type: 'Ok', index: commitIndex, value: result.to },
+    );
+  }
+
+  #refusal(code: ClientRefusalCode, leader = this.#member.raft.leader): ClientReply {
+    return { type: 'Refused', code, leader };
+  }
+
+  /** Every answer leaves through this method. */
+  #answer(requestId: number, reply: ClientReply): void {
+    this.#open -= 1;
+    this.#member.transport.reply(requestId, reply);
+  }
+}
+
+function commandsOf(request: CommandRequest): readonly unknown[] {
+  if (request.type === 'Command') return [request.command];
+  return request.type === 'Batch' ? request.commands : [];
+}
+
+function takenReply(snapshot: SnapshotMetadata): ClientReply {
+  return { type: 'Ok', index: snapshot.lastIncludedIndex, value: snapshot.id };
+}

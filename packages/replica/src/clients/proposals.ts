@@ -1,0 +1,161 @@
+/**
+ * Open proposals. The core reports the outcome of each. A committed one is answered only after it was applied, because its result is the answer.
+ *
+ * The outcomes of the core become these answers: committed -> Ok with the result, or the refusal of the session table; rejected -> Refused;
+ * unknown -> Unknown; superseded -> Refused NOT_LEADER, but only if another entry is *committed* at that index. An entry that was merely
+ * overwritten here may survive on another member and still be committed by a later leader, so its outcome is Unknown.
+ */
+import {
+  type Entry,
+  type Index,
+  InvariantError,
+  type MemberId,
+  type ProposalOutcome,
+  type Term,
+} from 'seedraft/core';
+import type { ClientReply } from '../contract/request.ts';
+import type { Outcome } from '../state/state.ts';
+
+interface OpenProposal {
+  readonly requestId: number;
+  /** The applied index when it was forwarded to another leader; -1: it was not. */
+  readonly forwardedAt: Index;
+}
+
+interface Committed {
+  readonly requestId: number;
+  readonly term: Term;
+}
+
+/** An answer that can be sent now. */
+export interface Answer {
+  readonly requestId: number;
+  readonly reply: ClientReply;
+}
+
+/** Outcomes that are kept before old ones are looked for. */
+const MIN_PRUNED = 256;
+const NONE: readonly Answer[] = Object.freeze([]);
+
+export class Requests {
+  /** Proposals in the core, by proposal id. */
+  readonly #proposed = new Map<number, OpenProposal>();
+  /** Committed proposals that are not applied here yet. */
+  readonly #committed = new Map<Index, Committed>();
+  /**
+   * The leader's answer to a forwarded proposal may arrive after its entry was applied here, and
+   * names only the index. So outcomes are kept since the oldest open proposal was forwarded.
+   */
+  readonly #early = new Map<Index, Outcome>();
+  #forwarded = 0;
+  #pruneAt = MIN_PRUNED;
+
+  /** `forwardedAt`: the applied index if another member leads, or -1. */
+  open(id: number, requestId: number, forwardedAt: Index): void {
+    this.#proposed.set(id, { requestId, forwardedAt });
+    if (forwardedAt >= 0) this.#forwarded += 1;
+  }
+
+  /** The core reports the outcome of a proposal. Null: it must first be applied, and `applied` returns the answer. */
+  decided(
+    id: number,
+    result: ProposalOutcome,
+    applied: Index,
+    commitIndex: Index,
+    leader: MemberId,
+  ): Answer | null {
+    const proposal = this.#proposed.get(id);
+    if (proposal === undefined) {
+      throw new InvariantError('S22', `the core answered proposal ${id}, which is not open`);
+    }
+    this.#proposed.delete(id);
+    const { requestId, forwardedAt } = proposal;
+    const reply = this.#replyTo(requestId, result, applied, commitIndex, leader);
+    if (forwardedAt >= 0 && --this.#forwarded === 0) this.#early.clear();
+    return reply === null ? null : { requestId, reply };
+  }
+
+  /** An entry was applied. Returns the answer to the request that waited for it, if any. */
+  applied(entry: Entry, outcome: Outcome, leader: MemberId): Answer | null {
+    if (this.#forwarded > 0) this.#keep(entry.index, outcome);
+    if (this.#committed.size === 0) return null;
+    const committed = this.#committed.get(entry.index);
+    if (committed === undefined) return null;
+    this.#committed.delete(entry.index);
+    if (committed.term !== entry.term) {
+      throw new InvariantError(
+        'S5',
+        `a request was told ${entry.index}@${committed.term} is committed, but ${entry.index}@${entry.term} was applied`,
+      );
+    }
+    return { requestId: committed.requestId, reply: replyOf(entry.index, outcome, leader) };
+  }
+
+  /** A snapshot replaced the state up to `index`: these commands took effect, but their results are unknown here. */
+  skipped(index: Index): readonly Answer[] {
+    return this.#endUnseen((at) => at <= index);
+  }
+
+  /** Gives up proposals committed at more than `index`: they took effect, but this member may never know their results. */
+  beyond(index: Index): readonly Answer[] {
+    return this.#endUnseen((at) => at > index);
+  }
+
+  #endUnseen(isOver: (index: Index) => boolean): readonly Answer[] {
+    if (this.#committed.size === 0) return NONE;
+    const ended: Answer[] = [];
+    for (const [at, { requestId, term }] of this.#committed) {
+      if (!isOver(at)) continue;
+      this.#committed.delete(at);
+      ended.push({ requestId, reply: { type: 'Unknown', index: at, term } });
+    }
+    return ended;
+  }
+
+  #replyTo(
+    requestId: number,
+    result: ProposalOutcome,
+    applied: Index,
+    commitIndex: Index,
+    leader: MemberId,
+  ): ClientReply | null {
+    switch (result.outcome) {
+      case 'rejected':
+        return { type: 'Refused', code: result.code, leader: result.leader };
+      case 'unknown':
+        return { type: 'Unknown', index: result.index, term: result.term };
+      case 'superseded':
+        return result.index <= commitIndex
+          ? { type: 'Refused', code: 'NOT_LEADER', leader }
+          : { type: 'Unknown', index: result.index, term: result.term };
+      case 'committed': {
+        const { index, term } = result;
+        if (index > applied) {
+          this.#committed.set(index, { requestId, term });
+          return null;
+        }
+        const outcome = this.#early.get(index);
+        return outcome === undefined
+          ? { type: 'Unknown', index, term }
+          : replyOf(index, outcome, leader);
+      }
+    }
+  }
+
+  #keep(index: Index, outcome: Outcome): void {
+    this.#early.set(index, outcome);
+    if (this.#early.size < this.#pruneAt) return;
+
+    let oldest = index;
+    for (const { forwardedAt } of this.#proposed.values()) {
+      if (forwardedAt >= 0) oldest = Math.min(oldest, forwardedAt);
+    }
+    for (const kept of this.#early.keys()) if (kept <= oldest) this.#early.delete(kept);
+    this.#pruneAt = 2 * this.#early.size + MIN_PRUNED;
+  }
+}
+
+function replyOf(index: Index, outcome: Outcome, leader: MemberId): ClientReply {
+  if (outcome.refused !== null) return { type: 'Refused', code: outcome.refused, leader };
+  return { type: 'Ok', index, value: outcome.value ?? null };
+}

@@ -1,0 +1,60 @@
+/**
+ * Open reads (dissertation 6.4). First the core finds an index that covers everything acknowledged before the read began. The read then waits
+ * until the state machine has applied that index, and is answered at once.
+ */
+import type { Index } from 'seedraft/core';
+import type { ReadMode } from '../contract/ports.ts';
+
+/** Takes the place of a query that asks for the whole state. */
+export const WHOLE_STATE: unique symbol = Symbol('the whole state');
+
+export interface OpenRead {
+  readonly requestId: number;
+  readonly mode: ReadMode;
+  /** A query for the state machine, or WHOLE_STATE. */
+  readonly query: unknown;
+  /** The index to wait for; 0 until the core has found it. */
+  readIndex: Index;
+}
+
+const NONE: readonly OpenRead[] = Object.freeze([]);
+
+export class Reads {
+  /** Reads that wait for the core, by their id in the core. */
+  readonly #asked = new Map<number, OpenRead>();
+  /** Reads that have their index, in ascending order; the earlier read first among equals. */
+  readonly #waiting: OpenRead[] = [];
+
+  ask(id: number, requestId: number, mode: ReadMode, query: unknown): void {
+    this.#asked.set(id, { requestId, mode, query, readIndex: 0 });
+  }
+
+  /** Removes a read that the core has finished, with any outcome. */
+  take(id: number): OpenRead {
+    const read = this.#asked.get(id)!;
+    this.#asked.delete(id);
+    return read;
+  }
+
+  wait(read: OpenRead): void {
+    const waiting = this.#waiting;
+    let at = waiting.length;
+    // Indexes nearly always arrive in order, so this loop rarely runs.
+    while (at > 0 && waiting[at - 1]!.readIndex > read.readIndex) at -= 1;
+    waiting.splice(at, 0, read);
+  }
+
+  /** Removes and returns the reads that wait for more than `index`. */
+  beyond(index: Index): readonly OpenRead[] {
+    const waiting = this.#waiting;
+    let at = waiting.length;
+    while (at > 0 && waiting[at - 1]!.readIndex > index) at -= 1;
+    return at === waiting.length ? NONE : waiting.splice(at);
+  }
+
+  /** Removes and returns the next read that can be answered at `applied`, if any. */
+  next(applied: Index): OpenRead | undefined {
+    const first = this.#waiting[0];
+    return first !== undefined && first.readIndex <= applied ? this.#waiting.shift() : undefined;
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * The limits of the state. Every member holds all of it, so it may grow only while all voters have
+ * room, whatever their kinds and sizes. Members announce limits, which the leader enforces.
+ */
+import { type ForwardProposal, isVoterIn, type MemberId } from 'seedraft/core';
+import { commandsIn } from '../contract/envelope.ts';
+import type { Member } from '../member.ts';
+import type { KnownPeers, StateLimit } from '../membership/known-peers.ts';
+
+/** The limit of a silent voter holds this long, ms: through a restart, and not for a dead one. */
+const SILENCE = 5000;
+
+export class StateLimits {
+  readonly #member: Member;
+  readonly #peers: KnownPeers;
+  readonly #own: StateLimit;
+  /** What the driver announced at the start. */
+  readonly #announced: StateLimit | undefined;
+  readonly #heardAt = new Map<MemberId, number>();
+  /** The size of the state here when a member announced that it is full. */
+  readonly #fullAt = new Map<MemberId, number>();
+
+  constructor(member: Member, peers: KnownPeers, own: StateLimit) {
+    this.#member = member;
+    this.#peers = peers;
+    this.#own = own;
+    this.#announced = peers.limit;
+  }
+
+  heard(id: MemberId, at: number): void {
+    this.#heardAt.set(id, at);
+  }
+
+  /** A member has announced its limit, for the first time or again. */
+  announced(id: MemberId): void {
+    if (this.#peers.get(id)?.limit?.isFull !== true) this.#fullAt.delete(id);
+    else if (!this.#fullAt.has(id)) this.#fullAt.set(id, this.#member.state.size);
+  }
+
+  /** The member for whose sake the state must not grow; 0: none. Only a leader hears all voters. */
+  get fullMember(): MemberId {
+    const { id, isLeader, now, config } = this.#member;
+    if (this.#exceeds(this.#own)) return id;
+    return isLeader ? this.fullVoter(now - Math.max(SILENCE, config.electionTimeoutMax)) : 0;
+  }
+
+  /** Another voter that is at its limit, and was heard since this time; 0: none. */
+  fullVoter(since = -Infinity): MemberId {
+    const { raft, state } = this.#member;
+    const { configuration } = raft;
+    for (const { id } of configuration.members) {
+      const limit = this.#peers.get(id)?.limit;
+      if (limit === undefined) continue;
+      const isFull = this.#exceeds(limit) || state.size >= (this.#fullAt.get(id) ?? Infinity);
+      if (!isFull || !isVoterIn(configuration, id)) continue;
+      if ((this.#heardAt.get(id) ?? -Infinity) >= since) return id;
+    }
+    return 0;
+  }
+
+  /** Whether the leader must refuse a proposal that another member has accepted. */
+  refuses({ data }: ForwardProposal): boolean {
+    return this.fullMember !== 0 && this.mayGrow(commandsIn({ kind: 'command', data }));
+  }
+
+  mayGrow(commands: readonly unknown[]): boolean {
+    return !commands.every((command) => this.#member.state.neverGrows(command));
+  }
+
+  /**
+   * The same state has other sizes on disk and in memory, so only a member itself knows that it is
+   * full, and announces it. The others note their own size then: below it they accept writes, so
+   * the one that follows a deletion need not wait for the next announcement.
+   */
+  onStateChanged(): void {
+    const announced = this.#announced;
+    if (announced === undefined) return;
+    const isFull = this.#exceeds(announced);
+    if (isFull === (this.#peers.limit!.isFull === true)) return;
+
+    const { raft, transport, id } = this.#member;
+    this.#peers.setLimit(isFull ? { ...announced, isFull } : announced);
+    for (const other of raft.configuration.members) {
+      if (other.id !== id) transport.send(this.#peers.introduction(other.id));
+    }
+  }
+
+  #exceeds({ bytes, heapBytes }: StateLimit): boolean {
+    const { state } = this.#member;
+    return state.size > bytes || state.heapBytes > heapBytes;
+  }
+}

@@ -1,0 +1,105 @@
+/** Requests and answers of clients: the one interface that all client protocols use. Exactly one ClientReply ends each request, unless the member dies. */
+import {
+  type Index,
+  type MemberChange,
+  type MemberId,
+  type RefusalCode,
+  refusalSentence,
+  type Term,
+} from 'seedraft/core';
+import type { CaptureRequest } from '../state/capture.ts';
+import type { ReadMode } from './ports.ts';
+
+export type ClientRequest =
+  /** Opens a session; the answer is its id, which is the index of its entry. `timeout`: ms of cluster time without a command after which it expires. */
+  | { readonly type: 'OpenSession'; readonly timeout: number }
+  | { readonly type: 'CloseSession'; readonly sessionId: number }
+  /**
+   * Replicates a command. In a session (`sessionId` > 0) it is applied exactly once, however often it is sent under the same `sequence` (>= 1);
+   * results below `firstIncomplete` may be forgotten. Without a session (`sessionId` 0), a command with the outcome Unknown must never be
+   * repeated.
+   */
+  | {
+      readonly type: 'Command';
+      readonly sessionId: number;
+      readonly sequence: number;
+      readonly firstIncomplete: number;
+      readonly command: unknown;
+    }
+  /** Several commands as one entry, with one result each. One that fails does not undo the others. */
+  | {
+      readonly type: 'Batch';
+      readonly sessionId: number;
+      readonly sequence: number;
+      readonly firstIncomplete: number;
+      readonly commands: readonly unknown[];
+    }
+  | { readonly type: 'Query'; readonly mode: ReadMode; readonly query: unknown }
+  | {
+      readonly type: 'ChangeMembership';
+      readonly changes: readonly MemberChange[];
+      readonly mode: 'single' | 'joint' | 'explicit';
+    }
+  | { readonly type: 'TransferLeadership'; readonly target: MemberId }
+  /** Takes a snapshot now; answered when it is durable. */
+  | { readonly type: 'Snapshot' };
+
+/** Raises the cluster's feature level to the highest that every member supports; the answer is that level. Only the leader accepts it. */
+export interface RaiseLevelRequest {
+  readonly type: 'RaiseLevel';
+}
+
+/** A request with the id that its answer will carry. */
+export interface AskedRequest {
+  readonly requestId: number;
+  readonly request: ClientRequest | CaptureRequest | RaiseLevelRequest;
+}
+
+/** Codes of refusals, in addition to those of the core. `sentence(code)` explains each of them. */
+export type ClientRefusalCode = RefusalCode | keyof typeof SENTENCES;
+
+export type ClientReply =
+  | { readonly type: 'Ok'; readonly index: Index; readonly value: unknown }
+  /**
+   * This request did nothing and never will; `leader` is 0 if unknown. It says nothing about earlier requests with the same sequence: if the
+   * first attempt was `Unknown` and its repetition is refused, the outcome of the first is still unknown.
+   */
+  | {
+      readonly type: 'Refused';
+      readonly code: ClientRefusalCode;
+      readonly leader: MemberId;
+      /** Replaces the general sentence of the code by one with figures. */
+      readonly reason?: string;
+    }
+  /** The command may or may not take effect. Repeat it only in the same session with the same sequence. */
+  | { readonly type: 'Unknown'; readonly index: Index; readonly term: Term };
+
+const SENTENCES = {
+  SESSION_EXPIRED:
+    'The session is unknown: it was never opened, was closed, or had no command for its timeout. Open a new one; ' +
+    'whether commands without an answer took effect can only be found out by reading.',
+  STALE_SEQUENCE:
+    'The sequence is below firstIncomplete, so its result was already received. Use the next sequence.',
+  BAD_REQUEST:
+    'The request cannot be carried: a value outside the data model (undefined, NaN, a class instance), or a number out of range.',
+  STATE_LIMIT:
+    'The state is as large as it may be. Reads and deletions go on: delete what is no longer needed, or raise the limit on every member (--max-state, ' +
+    'maxStateBytes of createNode; for many small values also the heap, NODE_OPTIONS=--max-old-space-size=MEGABYTES).',
+  MACHINE_ERROR: 'The state machine threw on this query. Nothing was changed.',
+  MEMBER_DAMAGED: "This member's disk lost entries it had acknowledged. Ask another member.",
+  OVERLOADED:
+    'Too many requests are open, on this member or in this session. Wait for answers (and raise firstIncomplete), then try again.',
+  WATCH_LOST:
+    'Changes were missed: a snapshot replaced the state, or the watcher was too slow. Read what is watched anew, and watch again.',
+  UNAUTHORIZED:
+    'The token given is unknown here, or its role does not cover this request. Ask the operator for one that does.',
+  LEVEL_HELD_BACK:
+    'A member is not connected, or runs a version that can do no more than the level of the cluster. `npx seedraft status` names it: start or upgrade it, then try again.',
+} as const;
+
+/** Explains a refusal, and how to react to it. */
+export function sentence(code: ClientRefusalCode): string {
+  return code in SENTENCES
+    ? SENTENCES[code as keyof typeof SENTENCES]
+    : refusalSentence(code as RefusalCode);
+}

@@ -1,0 +1,82 @@
+/**
+ * Raises the cluster's feature level: the leader proposes it once every member, including learners, is connected and has announced a build that
+ * supports more. The level never falls. An entry that needs a level stops each member that cannot read it, so a wrong decision here cannot make
+ * states differ.
+ */
+import { crc32c } from 'seedraft/codec';
+import type { MemberId, Proposal, Propose } from 'seedraft/core';
+import { encodeRaise } from '../contract/envelope.ts';
+import type { Member } from '../member.ts';
+import type { KnownPeers } from './known-peers.ts';
+
+export class RaiseLevel {
+  readonly #member: Member;
+  readonly #peers: KnownPeers;
+  /** Milliseconds for which all members must have supported the level; Infinity: it rises only on request. */
+  readonly #after: number;
+  /** The highest level that all members support, and since when. */
+  #reachable = 0;
+  #since = 0;
+  #inFlight = 0;
+  #notBefore = 0;
+
+  constructor(member: Member, peers: KnownPeers, after: number) {
+    this.#member = member;
+    this.#peers = peers;
+    this.#after = after;
+  }
+
+  /** Members that do not support more than the cluster's level, as far as known here. Empty if this build does not either. */
+  get heldBackBy(): readonly MemberId[] {
+    const { raft, state, id } = this.#member;
+    if (this.#peers.highestLevel <= state.level) return [];
+    return raft.configuration.members
+      .filter((member) => member.id !== id && this.#levelOf(member.id) <= state.level)
+      .map((member) => member.id);
+  }
+
+  /** A member that is not connected counts as old, since it may return in an older version. */
+  #levelOf(id: MemberId): number {
+    return this.#peers.isConnected(id) ? (this.#peers.get(id)?.level ?? 0) : 0;
+  }
+
+  /** A peer connected or disconnected, or the configuration changed. */
+  reconsider(at: number): void {
+    const { raft, id } = this.#member;
+    let level = this.#peers.highestLevel;
+    for (const member of raft.configuration.members) {
+      if (member.id !== id) level = Math.min(level, this.#levelOf(member.id));
+    }
+    if (level === this.#reachable) return;
+    this.#reachable = level;
+    this.#since = at;
+  }
+
+  /** On the own clock; Infinity: there is nothing to raise. */
+  get dueAt(): number {
+    if (!this.isPossible || this.#inFlight !== 0) return Infinity;
+    return Math.max(this.#since + this.#after, this.#notBefore);
+  }
+
+  propose(at: number, id: number): Propose {
+    this.#inFlight = id;
+    this.#notBefore = at + this.#member.config.heartbeatInterval;
+    return { type: 'Propose', at, proposals: [this.proposal(at, id)] };
+  }
+
+  get isPossible(): boolean {
+    return this.#reachable > this.#member.state.level;
+  }
+
+  proposal(at: number, id: number): Proposal {
+    const data = encodeRaise(this.#reachable, this.#member.state.time.stamp(at));
+    return { id, data, checksum: crc32c(data) };
+  }
+
+  /** A proposal ended; true if it came from here. */
+  ended(id: number): boolean {
+    if (id !== this.#inFlight) return false;
+    this.#inFlight = 0;
+    return true;
+  }
+}

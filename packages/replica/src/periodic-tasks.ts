@@ -1,0 +1,85 @@
+/**
+ * Periodic tasks of a member besides Raft itself. It repeats writes that a full disk refused; as a leader it also advances cluster time, binds
+ * incarnations and raises the feature level.
+ */
+
+import type { Member } from './member.ts';
+import type { Founding } from './membership/bootstrap.ts';
+import { Incarnations } from './membership/incarnations.ts';
+import type { IndexJump } from './membership/index-jump.ts';
+import type { RaiseLevel } from './membership/raise-level.ts';
+import { TickEntries } from './sessions/tick-entries.ts';
+import type { Snapshots } from './snapshots/snapshots.ts';
+import { Writes } from './writes.ts';
+
+export class Chores {
+  readonly #member: Member;
+  readonly #snapshots: Snapshots;
+  readonly writes: Writes;
+  readonly incarnations: Incarnations;
+  readonly raiseLevel: RaiseLevel;
+  readonly #tickEntries: TickEntries;
+  readonly #jump: IndexJump;
+
+  /** `spacing` limits each task to once per heartbeat, so that none can flood the log or the disk. */
+  constructor(
+    member: Member,
+    snapshots: Snapshots,
+    founding: Founding,
+    incarnation: string,
+    raiseLevel: RaiseLevel,
+    jump: IndexJump,
+  ) {
+    const { id, config, store, state } = member;
+    this.#member = member;
+    this.#snapshots = snapshots;
+    this.raiseLevel = raiseLevel;
+    this.#jump = jump;
+    this.writes = new Writes(store, config.heartbeatInterval);
+    this.incarnations = new Incarnations(id, incarnation, config.heartbeatInterval, (other) =>
+      founding.heldTo(other),
+    );
+    this.#tickEntries = new TickEntries(state.time, config.heartbeatInterval);
+  }
+
+  /** When the next task is due, on the member's own clock in ms; Infinity: none. */
+  get dueAt(): number {
+    const rows = this.#member.state.disk?.dueAt ?? Infinity;
+    const dueAt = Math.min(this.writes.dueAt, this.#snapshots.dueAt, rows);
+    if (!this.#member.isLeader) return dueAt;
+    if (this.#jump.isPending) return Math.min(dueAt, this.#jump.dueAt);
+    return Math.min(dueAt, this.#tickEntries.dueAt, this.incarnations.dueAt, this.raiseLevel.dueAt);
+  }
+
+  doDue(at: number): void {
+    if (this.writes.dueAt <= at) this.writes.retry();
+    if (this.#snapshots.dueAt <= at) this.#snapshots.retry();
+    const member = this.#member;
+    if (!member.isLeader) return;
+    if (this.#jump.isPending) {
+      if (this.#jump.dueAt <= at) member.put(this.#jump.propose(at, member.nextId()));
+      return;
+    }
+    if (this.#tickEntries.dueAt <= at) {
+      member.put(this.#tickEntries.propose(at, member.nextId()));
+    }
+    if (this.incarnations.dueAt <= at) {
+      const change = this.incarnations.bind(at, member.nextId(), member.raft.configuration);
+      if (change !== null) member.put(change);
+    }
+    if (this.raiseLevel.dueAt <= at) member.put(this.raiseLevel.propose(at, member.nextId()));
+  }
+
+  /** Entries were applied, so deadlines may have changed. */
+  onStateChanged(): void {
+    const { state, now } = this.#member;
+    this.#tickEntries.expect(state.sessions.nextDeadline, state.machineDeadline);
+    if (state.isComplete) state.disk?.changed(now);
+  }
+
+  /** The core finished a proposal. True if it came from one of these tasks; a failed one is proposed again when due. */
+  ended(id: number): boolean {
+    if (this.#jump.ended(id)) return true;
+    return this.#tickEntries.ended(id) || this.incarnations.ended(id) || this.raiseLevel.ended(id);
+  }
+}

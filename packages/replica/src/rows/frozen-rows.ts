@@ -1,0 +1,143 @@
+/**
+ * The state of one batch, read page by page from a frozen view of the rows, as the pieces of a snapshot. They are the same as with the state in
+ * memory.
+ */
+import { decodeOrThrow } from 'seedraft/codec';
+import type { RowStore, SavedState } from '../contract/ports.ts';
+import type { MachineOnDisk, Row } from '../contract/rows.ts';
+import {
+  encodePiece,
+  HEADER,
+  MACHINE,
+  SESSIONS,
+  SESSIONS_PER_PIECE,
+} from '../contract/snapshot-stream.ts';
+import type { RowReads } from './row-reads.ts';
+import { AFTER_MACHINE_ROWS, AFTER_SESSION_ROWS, MACHINE_ROWS, SESSION_ROWS } from './row-table.ts';
+
+export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
+  readonly #store: RowStore;
+  readonly #reads: Pick<RowReads, 'read' | 'forget'>;
+  readonly #view: number;
+  readonly #ownsView: boolean;
+  readonly #machine: MachineOnDisk;
+  readonly #encode: ReturnType<MachineOnDisk['encoder']>;
+  readonly #dropped: readonly string[];
+  readonly #onReleased: (frozen: FrozenRows) => void;
+  readonly #pieces: Uint8Array[] = [];
+  #isReading = false;
+  /** Token of the last read. */
+  #reading = 0;
+  #isRead = false;
+  #isReleased = false;
+  #isReplaced = false;
+  /** Called when there is another piece, or the end, after `next` returned null. */
+  onMore: () => void = () => {};
+  /** Called with each chunk of the state machine before it is encoded. */
+  onChunk: (chunk: unknown) => void = () => {};
+
+  /** `view`: one that the caller has frozen, and releases; 0: a new one. */
+  constructor(
+    store: RowStore,
+    reads: Pick<RowReads, 'read' | 'forget'>,
+    machine: MachineOnDisk,
+    saved: SavedState,
+    onReleased: (frozen: FrozenRows) => void = () => {},
+    view = 0,
+  ) {
+    this.#store = store;
+    this.#onReleased = onReleased;
+    this.#reads = reads;
+    this.#ownsView = view === 0;
+    this.#view = view || store.freeze();
+    this.#machine = machine;
+    this.#encode = machine.encoder();
+    this.#dropped = saved.dropped;
+    this.#pieces.push(encodePiece(HEADER, [saved.level, saved.clusterTime]));
+    this.#readSessions(SESSION_ROWS);
+  }
+
+  /** The next piece; null: it is still being read. Throws if another state has replaced this one meanwhile. */
+  next(): IteratorResult<Uint8Array | null, undefined> {
+    if (this.#isReplaced) throw new Error('the state was replaced while it was being read');
+    const piece = this.#pieces.shift();
+    if (piece !== undefined) return { done: false, value: piece };
+    if (this.#isRead || this.#isReleased) return { done: true, value: undefined };
+    if (!this.#isReading) this.#readNext();
+    return { done: false, value: null };
+  }
+
+  return(): IteratorResult<Uint8Array | null, undefined> {
+    this.#release();
+    return { done: true, value: undefined };
+  }
+
+  /** The rows are about to be deleted. */
+  replace(): void {
+    if (this.#isReleased) return;
+    this.#isReplaced = true;
+    this.#release();
+    this.onMore();
+  }
+
+  #readNext: () => void = () => {};
+
+  #readSessions(from: string): void {
+    this.#read(from, AFTER_SESSION_ROWS, SESSIONS_PER_PIECE, (page, isLast) => {
+      const sessions = page.map(({ value }) => decodeOrThrow(value));
+      if (sessions.length > 0) this.#pieces.push(encodePiece(SESSIONS, sessions));
+      const last = page.at(-1)?.key;
+      this.#readNext = () =>
+        isLast ? this.#readRows(MACHINE_ROWS) : this.#readSessions(`${last}\0`);
+    });
+  }
+
+  #readRows(from: string): void {
+    this.#read(from, AFTER_MACHINE_ROWS, undefined, (page, isLast) => {
+      const last = page.at(-1)?.key.slice(MACHINE_ROWS.length);
+      const next = isLast ? '' : (this.#machine.encodedAfter?.(last!) ?? `${last}\0`);
+      this.#readNext = () => this.#readRows(MACHINE_ROWS + next);
+      // The disk reads the next page while this one is encoded and used.
+      if (!isLast && this.#pieces.length === 0) this.#readNext();
+      const rows = page.filter(
+        ({ key }) => !this.#dropped.some((prefix) => key.startsWith(prefix)),
+      );
+      const own = rows.map(({ key, value, content }) => ({
+        key: key.slice(MACHINE_ROWS.length),
+        value,
+        content,
+      }));
+      for (const chunk of this.#encode(own)) {
+        this.onChunk(chunk);
+        this.#pieces.push(encodePiece(MACHINE, chunk));
+      }
+      if (!isLast) return;
+      this.#isRead = true;
+      this.#release();
+    });
+  }
+
+  #read(
+    from: string,
+    before: string,
+    most: number | undefined,
+    take: (page: readonly Row[], isLast: boolean) => void,
+  ): void {
+    this.#isReading = true;
+    const arrived = (page: readonly Row[], isLast: boolean): void => {
+      this.#isReading = false;
+      take(page, isLast);
+      this.onMore();
+    };
+    this.#reading = this.#reads.read(this.#view, from, before, arrived, most);
+  }
+
+  #release(): void {
+    if (this.#isReleased) return;
+    this.#isReleased = true;
+    // A read fails when its view is released.
+    this.#reads.forget(this.#reading);
+    if (this.#ownsView) this.#store.release(this.#view);
+    this.#onReleased(this);
+  }
+}

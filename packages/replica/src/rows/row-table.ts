@@ -1,0 +1,245 @@
+/**
+ * The rows that a state machine on disk sees: writes that are not durable yet, then a bounded cache, then the disk. Single rows are read at once;
+ * a range is read before the call that needs it, since databases have no synchronous ranges.
+ * Invariant: a row is given up here only when a later read of the disk returns it.
+ */
+import { PackedMap, Recent } from 'seedraft/codec';
+import type { RowBatch, RowStore } from '../contract/ports.ts';
+import type { Row, RowRange, Rows } from '../contract/rows.ts';
+import { RowArea } from './row-area.ts';
+import type { RowReads } from './row-reads.ts';
+import { firstOf, RowWrites } from './row-writes.ts';
+
+/** First letters of the names of rows. All rows of a kind lie before the next letter. */
+export const MACHINE_ROWS = 'm';
+export const AFTER_MACHINE_ROWS = 'n';
+export const SESSION_ROWS = 's';
+export const AFTER_SESSION_ROWS = 't';
+
+/** Each row costs memory and time besides its bytes. */
+const ROW_OVERHEAD = 100;
+
+const byKey = (one: Row, other: Row): number => (one.key < other.key ? -1 : 1);
+
+export class RowTable implements Rows {
+  readonly cacheBytes: number;
+  readonly #store: RowStore;
+  readonly #reads: RowReads;
+  readonly #cache: Recent<Uint8Array>;
+  /** The row that was found missing last: who creates one asks for it several times. */
+  #missing: string | null = null;
+  #misses = 0;
+  #unwritten = new RowWrites();
+  /** The writes of the batch that is on its way to the disk. */
+  #flight = new RowWrites();
+  /** Size of the unwritten rows. */
+  bytes = 0;
+  /** Prefixes of names. */
+  #dropped: readonly string[] = [];
+  /** The ranges for the next call of the state machine. */
+  #areas: RowArea[] | null = null;
+  #isLoading = false;
+
+  constructor(store: RowStore, reads: RowReads, cacheBytes: number, dropped: readonly string[]) {
+    this.#store = store;
+    this.#reads = reads;
+    this.cacheBytes = cacheBytes / 4;
+    this.#cache = new Recent(() => new PackedMap((3 / 8) * cacheBytes));
+    this.#dropped = dropped;
+  }
+
+  // ------------------------------------------------------------------------------------------------------------- for the machine
+
+  get(key: string): Uint8Array | undefined {
+    const name = MACHINE_ROWS + key;
+    if (this.#isDropped(name)) return undefined;
+    const own = this.#own(name);
+    if (own !== undefined) return own?.value;
+    const cached = this.#cache.get(name);
+    if (cached !== undefined) return cached;
+    if (name === this.#missing) return undefined;
+    this.#misses += 1;
+    const value = this.#store.get(name);
+    if (value === undefined) this.#missing = name;
+    else this.#cache.add(name, value);
+    return value;
+  }
+
+  content(key: string): Uint8Array | undefined {
+    const name = MACHINE_ROWS + key;
+    if (this.#isDropped(name)) return undefined;
+    const own = this.#own(name);
+    return own === undefined ? this.#store.content(name) : own?.content;
+  }
+
+  put(key: string, value: Uint8Array, content?: Uint8Array): void {
+    const name = MACHINE_ROWS + key;
+    this.write(name, value, content);
+    this.#cache.replace(name, value);
+    if (this.#areas === null) return;
+    for (const area of this.#areas) area.write(key, { key, value, content });
+  }
+
+  delete(key: string): void {
+    const name = MACHINE_ROWS + key;
+    this.write(name, null);
+    if (this.#areas !== null) for (const area of this.#areas) area.write(key, undefined);
+  }
+
+  drop(prefix: string): void {
+    const name = MACHINE_ROWS + prefix;
+    this.#unwritten.drop(name);
+    this.#dropped = [...this.#dropped, name];
+  }
+
+  range(range: RowRange): readonly Row[] {
+    if (range.from >= range.before) return [];
+    for (const area of this.#areas ?? []) {
+      if (range.from < area.from || range.from > area.reached) continue;
+      const found = area.range(range);
+      if (found !== null) return found;
+    }
+    throw new Error(
+      `the rows from ${JSON.stringify(range.from)} were not loaded: ranges() must name all that the call reads`,
+    );
+  }
+
+  // -------------------------------------------------------------------------------------------------------------- for the driver
+
+  write(name: string, value: Uint8Array | null, content?: Uint8Array): void {
+    if (name === this.#missing) this.#missing = null;
+    if (value === null) this.#cache.delete(name);
+    this.#unwritten.set(name, value && { key: name, value, content });
+    this.bytes += ROW_OVERHEAD + name.length + (value?.length ?? 0) + (content?.length ?? 0);
+  }
+
+  /** The number of single rows that were not in memory, since the last call. */
+  takeMisses(): number {
+    const misses = this.#misses;
+    this.#misses = 0;
+    return misses;
+  }
+
+  prefetch(keys: readonly string[]): void {
+    const names = keys.map((key) => MACHINE_ROWS + key).filter((name) => !this.#cache.has(name));
+    if (names.length > 0) this.#store.prefetch?.(names.sort());
+  }
+
+  get dropped(): readonly string[] {
+    return this.#dropped;
+  }
+
+  /** All rows with this prefix are deleted by the writes so far. */
+  swept(prefix: string): void {
+    this.#dropped = this.#dropped.filter((one) => one !== prefix);
+  }
+
+  /** Whether the ranges of the next call are being loaded, or wait for it. */
+  get isHeld(): boolean {
+    return this.#isLoading || this.#areas !== null;
+  }
+
+  get isLoading(): boolean {
+    return this.#isLoading;
+  }
+
+  /** False: `load` must be called, and the caller asks again when `isLoading` is over. */
+  hasLoaded(): boolean {
+    return this.#areas !== null;
+  }
+
+  /** Reads the ranges for the next call. Nothing may be written until then. */
+  load(ranges: readonly RowRange[]): void {
+    this.#isLoading = true;
+    this.#loadNext(ranges, []);
+  }
+
+  /** The call that needed the ranges is over. */
+  unload(): void {
+    this.#areas = null;
+  }
+
+  #loadNext(ranges: readonly RowRange[], areas: RowArea[]): void {
+    const range = ranges[areas.length];
+    if (range === undefined) {
+      this.#areas = areas;
+      this.#isLoading = false;
+      return;
+    }
+    const area = new RowArea(range);
+    const before = MACHINE_ROWS + range.before;
+    // The disk may not have them yet, even if they arrive there before it answers.
+    const writes = [this.#unwritten, this.#flight];
+    let next = MACHINE_ROWS + range.from;
+    const add = (name: string, row: Row | null): void => {
+      next = `${name}\0`;
+      if (row === null || this.#isDropped(name)) return;
+      area.add({ ...row, key: name.slice(MACHINE_ROWS.length) });
+    };
+    const addWritesBefore = (end: string): void => {
+      while (!area.isFull) {
+        const own = firstOf(writes, next);
+        if (own === undefined || own[0] >= end) return;
+        add(...own);
+      }
+    };
+    const take = (page: readonly Row[], isLast: boolean): void => {
+      for (const row of page) {
+        addWritesBefore(`${row.key}\0`);
+        if (area.isFull) break;
+        if (row.key >= next) add(row.key, row);
+      }
+      if (isLast) addWritesBefore(before);
+      if (isLast || area.isFull) this.#loadNext(ranges, [...areas, area]);
+      else this.#reads.read(0, next, before, take);
+    };
+    if (range.from >= range.before || area.isFull) this.#loadNext(ranges, [...areas, area]);
+    else this.#reads.read(0, next, before, take);
+  }
+
+  /** What the database does not have yet; null: the row is deleted. */
+  #own(name: string): Row | null | undefined {
+    const newest = this.#unwritten.get(name);
+    return newest === undefined ? this.#flight.get(name) : newest;
+  }
+
+  #isDropped(name: string): boolean {
+    return this.#dropped.some((prefix) => name.startsWith(prefix));
+  }
+
+  /** The unwritten rows, for the next batch. The one before must be durable. */
+  take(): Pick<RowBatch, 'deletes' | 'puts'> {
+    this.#flight = this.#unwritten;
+    this.#unwritten = new RowWrites();
+    this.bytes = 0;
+    const deletes: string[] = [];
+    const puts: Row[] = [];
+    for (const [key, row] of this.#flight) {
+      if (row === null) deletes.push(key);
+      else puts.push(row);
+    }
+    // In order, databases write and recover them a quarter faster.
+    return { deletes, puts: puts.sort(byKey) };
+  }
+
+  /** All that the database does not have yet, by name; null: the row is deleted. */
+  unsaved(): ReadonlyMap<string, Row | null> {
+    return new Map([...this.#flight, ...this.#unwritten]);
+  }
+
+  /** The last batch is durable. */
+  written(): void {
+    this.#flight = new RowWrites();
+  }
+
+  /** Gives up everything, because the disk is emptied. */
+  clear(): void {
+    this.#unwritten = new RowWrites();
+    this.#flight = new RowWrites();
+    this.bytes = 0;
+    this.#dropped = [];
+    this.#areas = null;
+    this.#isLoading = false;
+    this.#cache.clear();
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * The rows of a member whose state was on disk and is in memory from this start on. They are turned into the bytes of a snapshot, and deleted when a
+ * snapshot of the state in memory is durable: until then a start needs them.
+ */
+
+import type { RowStore, SavedState } from '../contract/ports.ts';
+import type { MachineOnDisk, Row } from '../contract/rows.ts';
+import { SnapshotWriter } from '../contract/snapshot-stream.ts';
+import type { SnapshotMeter } from '../state/capacity.ts';
+import { FrozenRows } from './frozen-rows.ts';
+import { RowReads } from './row-reads.ts';
+
+export class LeftRows {
+  readonly #store: RowStore;
+  readonly #reads: RowReads;
+  readonly #pieces: FrozenRows;
+  readonly #writer: SnapshotWriter;
+  readonly #meter: SnapshotMeter;
+  readonly #chunks: Uint8Array[] = [];
+  readonly #done: (bytes: Uint8Array) => void;
+
+  /** Calls `done` with all bytes, never before the first call of `read`. */
+  constructor(
+    store: RowStore,
+    machine: MachineOnDisk,
+    saved: SavedState,
+    chunkBytes: number,
+    meter: SnapshotMeter,
+    done: (bytes: Uint8Array) => void,
+  ) {
+    this.#store = store;
+    this.#reads = new RowReads(store);
+    this.#done = done;
+    this.#pieces = new FrozenRows(store, this.#reads, machine, saved);
+    this.#pieces.onMore = () => this.#gather();
+    this.#pieces.onChunk = (chunk) => meter.addChunk(chunk);
+    this.#meter = meter;
+    this.#writer = new SnapshotWriter(this.#pieces, chunkBytes);
+  }
+
+  read(token: number, page: readonly Row[], isLast: boolean): void {
+    this.#reads.arrived(token, page, isLast);
+  }
+
+  /** `done` is not called any more. */
+  stopReading(): void {
+    this.#pieces.return();
+    this.#chunks.length = 0;
+  }
+
+  delete(): void {
+    this.#store.clear(this.#reads.token());
+  }
+
+  #gather(): void {
+    for (;;) {
+      const chunk = this.#writer.next();
+      if (chunk === undefined) return;
+      if (chunk === null) break;
+      this.#meter.addBytes(chunk.length);
+      this.#chunks.push(chunk);
+    }
+    const bytes = new Uint8Array(this.#writer.size);
+    let at = 0;
+    for (const chunk of this.#chunks.splice(0)) {
+      bytes.set(chunk, at);
+      at += chunk.length;
+    }
+    this.#done(bytes);
+  }
+}

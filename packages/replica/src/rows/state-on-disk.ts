@@ -1,0 +1,281 @@
+/**
+ * Writes the state of a member to its rows. The Raft log is the journal, so this happens seldom, in large batches, and the log may be compacted up to
+ * the last one that is durable.
+ *
+ * What is durable, and what a crash leaves:
+ * - A batch has all rows that changed since the one before, the changed sessions, and the index up to which they are complete. It is cut between two
+ *   entries, atomic and synced, and the next one begins only afterwards. So the rows always are the state at one index, the `saved` one.
+ * - Entries after that index are in the log, which is compacted only when the batch is durable. A start applies them again.
+ * - A received snapshot is first durable in the store. Then the rows are deleted, and filled from its bytes by batches without `saved`. Until the first
+ *   batch with it, a start finds no state in the rows, and begins again from the bytes.
+ */
+import { encode } from 'seedraft/codec';
+import type { Index, MemberId } from 'seedraft/core';
+import type { RowBatch, RowStore, SavedState } from '../contract/ports.ts';
+import type { MachineOnDisk, Row } from '../contract/rows.ts';
+import { rowsUnreadable, writeFailed } from '../contract/stopped.ts';
+import type { Sessions } from '../sessions/sessions.ts';
+import { FrozenRows } from './frozen-rows.ts';
+import { Lookahead } from './prefetch.ts';
+import { RowReads } from './row-reads.ts';
+import { RowSnapshot } from './row-snapshot.ts';
+import { RowTable, SESSION_ROWS } from './row-table.ts';
+import { UnsavedRows } from './unsaved-rows.ts';
+
+export interface RowsPolicy {
+  /** Writes a batch when the unwritten rows have this size, and in any case this many ms after the first of them. */
+  readonly batchBytes: number;
+  readonly batchAfter: number;
+  /** Nothing is applied while a batch is being written and the next one has this size, or while none is and it has twice the size above. */
+  readonly mostBytes: number;
+  readonly cacheBytes: number;
+  /** Most rows that are read at once. */
+  readonly pageRows: number;
+  /** Fewer single rows are read faster than another thread can be asked for them. */
+  readonly fewestPrefetched: number;
+}
+
+const DEFAULTS: RowsPolicy = {
+  // Larger ones would keep the member busy for more than some tens of milliseconds.
+  batchBytes: 1 << 20,
+  batchAfter: 1000,
+  mostBytes: 32 << 20,
+  cacheBytes: 128 << 20,
+  pageRows: 512,
+  fewestPrefetched: 12,
+};
+
+/** While a snapshot is read into the rows, so many batches may become one. More would keep the member busy for too long. */
+const FILLED_BATCHES = 2;
+/** Of a dropped prefix, at most so many pages of rows are deleted with one batch. */
+const SWEPT_PAGES = 8;
+
+/** Names of the session rows are in the order of their ids. */
+const nameOfSession = (id: number): string => SESSION_ROWS + id.toString(16).padStart(14, '0');
+
+export class StateOnDisk {
+  readonly rows: RowTable;
+  readonly lookahead: Lookahead;
+  readonly #store: RowStore;
+  readonly #reads: RowReads;
+  readonly #machine: MachineOnDisk;
+  readonly #policy: RowsPolicy;
+  /** The last durable state; null while the rows hold none that is whole. */
+  saved: SavedState | null;
+  #writing: RowBatch | null = null;
+  #isClearing = false;
+  /** A snapshot is being read into the rows. */
+  #isFilling = false;
+  /** The disk was full, and the write must be repeated. */
+  #isRefused = false;
+  /** Of the last write or deletion: answers to earlier ones no longer matter. */
+  #token = 0;
+  /** When the next batch is due, on the own clock. */
+  #dueAt = Infinity;
+  #isSweeping = false;
+  /** Size of the unwritten rows after the last input. */
+  #turnBegan = 0;
+  readonly #frozen = new Set<FrozenRows>();
+
+  constructor(
+    store: RowStore,
+    machine: MachineOnDisk,
+    saved: SavedState | null,
+    policy: Partial<RowsPolicy> = {},
+  ) {
+    this.#store = store;
+    this.#machine = machine;
+    this.#policy = { ...DEFAULTS, ...policy };
+    this.#reads = new RowReads(store, this.#policy.pageRows);
+    this.rows = new RowTable(store, this.#reads, this.#policy.cacheBytes, saved?.dropped ?? []);
+    this.lookahead = new Lookahead(machine, this.rows, this.#policy.fewestPrefetched);
+    this.saved = saved;
+    machine.open(this.rows);
+  }
+
+  /** Whether a write must be answered before the next one. */
+  get isWriting(): boolean {
+    return this.#writing !== null || this.#isClearing;
+  }
+
+  /**
+   * Whether nothing is applied until the next write is durable: more changes would take too much memory, or, when many entries are applied at once, keep
+   * the member busy for too long.
+   */
+  get isFull(): boolean {
+    const { batchBytes, mostBytes } = this.#policy;
+    const { bytes } = this.rows;
+    return (
+      bytes >= Math.min(this.#turnBegan + 2 * batchBytes, this.isWriting ? mostBytes : Infinity)
+    );
+  }
+
+  /** Whether a full disk has refused the last write. */
+  get isRefused(): boolean {
+    return this.#isRefused;
+  }
+
+  /** Whether the state at `index` is durable, and nothing is being written. */
+  isSaved(index: Index): boolean {
+    return !this.isWriting && this.saved?.snapshot.lastIncludedIndex === index;
+  }
+
+  /** When `write` is to be called, on the own clock; Infinity: nothing is due before the next answer. */
+  get dueAt(): number {
+    if (this.#isRefused) return this.#dueAt;
+    return this.isWriting || this.#isFilling || this.rows.isHeld ? Infinity : this.#dueAt;
+  }
+
+  /** Entries were applied at own time `at`. */
+  changed(at: number): void {
+    this.#dueAt = Math.min(this.#dueAt, at + this.#policy.batchAfter);
+  }
+
+  /** The next batch is due at once. */
+  hurry(): void {
+    this.#dueAt = 0;
+  }
+
+  /** Repeats a write that a full disk refused. */
+  retry(at: number): void {
+    if (this.#isRefused && at >= this.#dueAt) this.#issue();
+  }
+
+  /** Writes a batch if one is due at own time `at`. Called between two entries; `describe` returns the state there. */
+  write(at: number, sessions: Sessions, describe: () => Omit<SavedState, 'dropped'>): void {
+    this.#turnBegan = this.isWriting ? this.rows.bytes : 0;
+    if (this.isWriting || this.#isFilling || this.rows.isHeld) return;
+    if (at < this.#dueAt && this.rows.bytes < this.#policy.batchBytes) return;
+    this.#complete(sessions);
+    const saved = { ...describe(), dropped: this.rows.dropped };
+    this.#dueAt = Infinity;
+    this.#writing = { ...this.rows.take(), saved };
+    this.#issue();
+  }
+
+  /** Puts what is kept in memory into the rows. */
+  #complete(sessions: Sessions): void {
+    this.#machine.save();
+    for (const [id, session] of sessions.takeChanged()) {
+      this.rows.write(nameOfSession(id), session === null ? null : encode(session));
+    }
+  }
+
+  // ------------------------------------------------------------------------------------------------------ a received snapshot
+
+  /** Deletes all rows. `isFilling`: a snapshot is read into them afterwards. */
+  clear(isFilling = true): void {
+    for (const frozen of this.#frozen) frozen.replace();
+    this.#reads.forgetAll();
+    this.rows.clear();
+    this.saved = null;
+    this.#writing = null;
+    this.#isClearing = true;
+    this.#isFilling = isFilling;
+    this.#isSweeping = false;
+    this.#dueAt = Infinity;
+    this.#issue();
+  }
+
+  /** Writes rows of a snapshot that is not whole yet. False: the next part of it must wait for this write. */
+  fill(): boolean {
+    const { batchBytes } = this.#policy;
+    if (this.rows.bytes < batchBytes) return !this.#isClearing;
+    // Slower disks get larger batches.
+    if (this.isWriting) return !this.#isClearing && this.rows.bytes < FILLED_BATCHES * batchBytes;
+    this.#writing = { ...this.rows.take(), saved: null };
+    this.#issue();
+    return true;
+  }
+
+  /** The snapshot is whole: the next batch completes it. */
+  filled(): void {
+    this.#isFilling = false;
+    this.hurry();
+  }
+
+  // ------------------------------------------------------------------------------------------------------------- frozen views
+
+  /** The saved state, whose pieces can be read while later batches are written. Only while nothing is being written. */
+  freeze(saved = this.saved!, view = 0, reads: RowReads | UnsavedRows = this.#reads): FrozenRows {
+    const end = (one: FrozenRows): void => void this.#frozen.delete(one);
+    const frozen = new FrozenRows(this.#store, reads, this.#machine, saved, end, view);
+    this.#frozen.add(frozen);
+    return frozen;
+  }
+
+  /** The present state, which a full disk keeps from being saved. Called between two entries. */
+  freezeUnsaved(sessions: Sessions, present: Omit<SavedState, 'dropped'>): FrozenRows {
+    this.#complete(sessions);
+    const reads = new UnsavedRows(this.#reads, this.rows.unsaved());
+    return this.freeze({ ...present, dropped: this.rows.dropped }, 0, reads);
+  }
+
+  /** The saved state for followers. Only while nothing is being written. */
+  snapshot(): RowSnapshot {
+    const saved = this.saved!;
+    const view = this.#store.freeze();
+    return new RowSnapshot(
+      () => this.freeze(saved, view),
+      () => this.#store.release(view),
+    );
+  }
+
+  // --------------------------------------------------------------------------------------------------- answers of the database
+
+  read(token: number, page: readonly Row[], isLast: boolean): void {
+    this.#reads.arrived(token, page, isLast);
+  }
+
+  /** False: the answer belongs to an earlier write, and no longer matters. */
+  written(token: number): boolean {
+    if (token !== this.#token) return false;
+    const writing = this.#writing;
+    this.#writing = null;
+    this.#isClearing = false;
+    if (writing === null) return true;
+    this.saved = writing.saved;
+    this.rows.written();
+    this.#sweep();
+    return true;
+  }
+
+  /** Throws MemberStopped, except for a full disk: then the same write is repeated later. */
+  failed(id: MemberId, token: number, code: string, at: number): void {
+    const isRead = this.#reads.isWaiting(token);
+    if (!isRead && token !== this.#token) return;
+    if (isRead) throw rowsUnreadable(id, code);
+    if (code !== 'NO_SPACE') throw writeFailed(id, code);
+    this.#isRefused = true;
+    this.#dueAt = at + this.#policy.batchAfter;
+  }
+
+  #issue(): void {
+    this.#isRefused = false;
+    this.#token = this.#reads.token();
+    if (this.#writing === null) this.#store.clear(this.#token);
+    else this.#store.write(this.#token, this.#writing);
+  }
+
+  /** Deletes rows of dropped prefixes, one page with each batch. */
+  #sweep(): void {
+    const [prefix] = this.rows.dropped;
+    if (prefix === undefined || this.#isSweeping) return;
+    this.#isSweeping = true;
+    const take = (page: readonly Row[], isLast: boolean): void => {
+      this.#isSweeping = false;
+      for (const { key } of page) this.rows.write(key, null);
+      if (isLast) this.rows.swept(prefix);
+      this.hurry();
+    };
+    // No letter of a name is as high as this one.
+    this.#reads.read(
+      0,
+      prefix,
+      `${prefix}\uffff`,
+      take,
+      SWEPT_PAGES * this.#policy.pageRows,
+      false,
+    );
+  }
+}

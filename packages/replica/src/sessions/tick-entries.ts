@@ -1,0 +1,60 @@
+/**
+ * Advances cluster time while no client sends commands: the leader proposes an entry with nothing
+ * but a timestamp. One is due at the earliest deadline of sessions and state machine. While the
+ * state machine has a deadline, one is also due every second, since a member that restarts knows
+ * only the time of the log. A session that expires late does no harm.
+ *
+ * There is one at a time, and they are at least a heartbeat apart: ten thousand keys that expire
+ * one millisecond after another cost ten entries per second, not a thousand.
+ */
+import { crc32c } from 'seedraft/codec';
+import type { Propose } from 'seedraft/core';
+import { encodeEnvelope, TICK } from '../contract/envelope.ts';
+import type { ClusterTime } from './cluster-time.ts';
+
+/** The most cluster time that a restart can lose while the state machine has a deadline, ms. */
+const MAX_INTERVAL = 1000;
+
+export class TickEntries {
+  readonly #time: ClusterTime;
+  readonly #spacing: number;
+  /** Cluster time at which the next entry is due. */
+  #deadline = Infinity;
+  /** Doubles after a start, so that time also advances if no leader lasts for a second. */
+  #interval: number;
+  #inFlight = 0;
+  #notBefore = 0;
+
+  constructor(time: ClusterTime, spacing: number) {
+    this.#time = time;
+    this.#spacing = spacing;
+    this.#interval = Math.min(spacing, MAX_INTERVAL);
+  }
+
+  /** Entries were applied, and these are now the earliest deadlines. */
+  expect(ofSessions: number, ofMachine = Infinity): void {
+    const checkpoint = ofMachine === Infinity ? Infinity : this.#time.now + this.#interval;
+    this.#deadline = Math.min(ofSessions, ofMachine, checkpoint);
+  }
+
+  /** When the leader should propose, on its own clock; Infinity: nothing expires, or an entry is on its way. */
+  get dueAt(): number {
+    if (this.#inFlight !== 0) return Infinity;
+    return Math.max(this.#time.dueAt(this.#deadline), this.#notBefore);
+  }
+
+  propose(at: number, id: number): Propose {
+    this.#inFlight = id;
+    this.#notBefore = at + this.#spacing;
+    this.#interval = Math.min(2 * this.#interval, MAX_INTERVAL);
+    const data = encodeEnvelope(TICK, this.#time.stamp(at), 0, 0, 0, null)!;
+    return { type: 'Propose', at, proposals: [{ id, data, checksum: crc32c(data) }] };
+  }
+
+  /** A proposal ended; true if it came from here. */
+  ended(id: number): boolean {
+    if (id !== this.#inFlight) return false;
+    this.#inFlight = 0;
+    return true;
+  }
+}

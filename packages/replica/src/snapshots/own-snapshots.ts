@@ -1,0 +1,301 @@
+/**
+ * Snapshots that this member takes itself (section 7): when to take one, how to write it chunk by chunk, and which ones to keep. Only one is
+ * taken at a time. The log may be compacted only after the store has sealed the snapshot, because until then the entries are the only durable
+ * copy.
+ */
+import type { Configuration, Index, SnapshotMetadata, Term } from 'seedraft/core';
+import type { Store } from '../contract/ports.ts';
+import { SnapshotWriter } from '../contract/snapshot-stream.ts';
+import { FrozenRows } from '../rows/frozen-rows.ts';
+import type { RowSnapshot } from '../rows/row-snapshot.ts';
+import type { ReplicatedState } from '../state/state.ts';
+
+export interface SnapshotPolicy {
+  /** Takes a snapshot after this many applied entries, or bytes of log, since the last one. */
+  readonly everyEntries: number;
+  readonly everyBytes: number;
+  /**
+   * If the state is larger than `everyBytes`, the next snapshot waits until the log has grown by the size of the state, but at most by this many
+   * bytes. Default: `everyBytes`.
+   */
+  readonly mostBytes?: number;
+  /** Entries kept in the log before the snapshot, for followers that are slightly behind. */
+  readonly keep: number;
+  /** Limits the kept entries to this many bytes. Default: no limit. */
+  readonly keepBytes?: number;
+  /**
+   * While a follower receives a snapshot, the log after it stays on the leader's disk, at most this many bytes of entries, and is sent from there.
+   * Otherwise a follower could never catch up with a large state while clients write. Default: 0.
+   */
+  readonly storedBytes?: number;
+}
+
+/** The snapshot being taken. It shows the state at its beginning, while later entries are applied. */
+interface Taking {
+  readonly id: string;
+  /** Null: the rows of the member hold the state, and the log is compacted to it without a snapshot's bytes. */
+  readonly writer: SnapshotWriter | null;
+  /** State on disk: makes the bytes again when they are sent. Here only their size and checksum are computed. */
+  readonly rows: RowSnapshot | null;
+  readonly index: Index;
+  readonly term: Term;
+  readonly configuration: Configuration;
+  readonly configurationIndex: Index;
+  /** Entries to keep before it. */
+  readonly keep: number;
+  /** The first entry that stays on the disk when it is sealed. */
+  storedFrom: Index;
+  /** Set once all bytes are written and the store was asked to seal it. */
+  sealing: SnapshotMetadata | null;
+}
+
+export class OwnSnapshots {
+  readonly #policy: SnapshotPolicy;
+  readonly #chunkBytes: number;
+  readonly #store: Store;
+  readonly #neededAfter: () => Index;
+  readonly #replacesLog: (snapshot: SnapshotMetadata) => boolean;
+  /** Begins the names of all snapshots of this boot. It is unique, because the seed is new at each boot. */
+  readonly #prefix: string;
+  #ordinal = 0;
+  #entries = 0;
+  /** Bytes of all applied entries, and their sum at the index of each snapshot from which on the log may stay on the disk; oldest first. */
+  #bytes = 0;
+  #marks: { readonly index: Index; readonly bytes: number }[];
+  /** The first entry that is on the disk, in memory or not. It never goes back. */
+  #firstStored: Index;
+  /** A read of entries has failed since the last snapshot. */
+  #isUnreadable = false;
+  #taking: Taking | null = null;
+  /** The newest durable snapshot that can be read. */
+  #base: SnapshotMetadata | null;
+  /** Durable snapshots, with the time at which a follower last asked for a chunk, on the own clock. */
+  readonly #kept = new Map<string, number>();
+  /** Those of them whose bytes are made from rows. */
+  readonly #rows = new Map<string, RowSnapshot>();
+
+  constructor(
+    policy: SnapshotPolicy,
+    chunkBytes: number,
+    store: Store,
+    prefix: string,
+    base: SnapshotMetadata | null,
+    firstIndex: Index,
+    neededAfter: () => Index,
+    replacesLog: (snapshot: SnapshotMetadata) => boolean = () => false,
+  ) {
+    this.#policy = policy;
+    this.#chunkBytes = chunkBytes;
+    this.#store = store;
+    this.#prefix = prefix;
+    this.#base = base;
+    this.#neededAfter = neededAfter;
+    this.#replacesLog = replacesLog;
+    this.#firstStored = firstIndex;
+    this.#marks = [{ index: base?.lastIncludedIndex ?? 0, bytes: 0 }];
+    if (base !== null) this.#kept.set(base.id, 0);
+  }
+
+  get base(): SnapshotMetadata | null {
+    return this.#base;
+  }
+
+  get isTaking(): boolean {
+    return this.#taking !== null;
+  }
+
+  /** Entries can be read from the disk from here on; 0: none can. */
+  get storedFrom(): Index {
+    return this.#isStoring && !this.#isUnreadable ? this.#firstStored : 0;
+  }
+
+  noteUnreadable(): void {
+    this.#isUnreadable = true;
+  }
+
+  /** Whether the store must still have this entry. It may delete entries for a snapshot before it reports the seal. */
+  keeps(index: Index): boolean {
+    return index >= Math.max(this.storedFrom, this.#taking?.storedFrom ?? 0);
+  }
+
+  /** `stateBytes`: approximate size of the snapshot. */
+  isDue(stateBytes: number): boolean {
+    if (this.#taking !== null) return false;
+    const { everyEntries, everyBytes, mostBytes = everyBytes } = this.#policy;
+    if (this.#entries >= everyEntries) return true;
+    return (
+      this.#bytes - this.#marks.at(-1)!.bytes >=
+      Math.max(everyBytes, Math.min(stateBytes, mostBytes))
+    );
+  }
+
+  noteApplied(bytes: number): void {
+    this.#entries += 1;
+    this.#bytes += bytes;
+  }
+
+  /**
+   * Freezes the state and writes the first chunk. The caller has checked that no other snapshot is being taken, and that a state on disk is saved.
+   * `hasBytes`: false for a state on disk that no follower asks for.
+   */
+  begin(state: ReplicatedState, keep = this.#policy.keep, hasBytes = true): void {
+    this.#entries = 0;
+    const snapshot = state.disk?.saved?.snapshot ?? state.place;
+    const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
+    this.#marks.push({ index, bytes: this.#bytes });
+    const rows = (hasBytes && state.disk?.snapshot()) || null;
+    const pieces = rows?.pieces() ?? (hasBytes ? state.freeze() : null);
+    if (pieces instanceof FrozenRows) pieces.onMore = () => this.#continue();
+    this.#taking = {
+      id: `${index}-${term}-${this.#prefix}-${++this.#ordinal}`,
+      writer: pieces && new SnapshotWriter(pieces, this.#chunkBytes),
+      rows,
+      index,
+      term,
+      configuration: snapshot.configuration,
+      configurationIndex: snapshot.configurationIndex,
+      keep,
+      storedFrom: 0,
+      sealing: null,
+    };
+    this.#writeNext(this.#taking);
+  }
+
+  /** More of the frozen state was read. */
+  #continue(): void {
+    if (this.#taking !== null) this.#writeNext(this.#taking);
+  }
+
+  /** A chunk was written: writes the next one. Only one is in progress at a time, so that a large state never blocks a turn. */
+  written(id: string): void {
+    if (this.#taking?.id === id) this.#writeNext(this.#taking);
+  }
+
+  /** The store sealed the snapshot. Returns its metadata, by which to compact the log; null if it was given up before. */
+  sealed(id: string, retainSince: number): SnapshotMetadata | null {
+    const metadata = this.#taking?.id === id ? this.#taking.sealing : null;
+    if (metadata === null) {
+      this.#store.dropSnapshot(id);
+      return null;
+    }
+    const { storedFrom, rows } = this.#taking!;
+    this.#storeFrom(storedFrom);
+    this.#taking = null;
+    if (rows !== null) this.#rows.set(id, rows);
+    this.#replaceBase(metadata, retainSince);
+    return metadata;
+  }
+
+  /** The store failed. The next attempt follows after the usual number of entries. False if the failure concerns another snapshot. */
+  failed(id: string): boolean {
+    if (this.#taking?.id !== id) return false;
+    this.#taking.writer?.giveUp();
+    this.#taking.rows?.release();
+    this.#taking = null;
+    this.#store.dropSnapshot(id);
+    return true;
+  }
+
+  /** Gives up the snapshot being taken: it failed, or a received one is about to replace the state that it shows. False if there is none. */
+  giveUp(): boolean {
+    const taking = this.#taking;
+    if (taking === null) return false;
+    taking.writer?.giveUp();
+    taking.rows?.release();
+    this.#taking = null;
+    // If it is being sealed, it is dropped when the store answers, since a drop could overtake the seal.
+    if (taking.sealing === null) this.#store.dropSnapshot(taking.id);
+    return true;
+  }
+
+  /** A received snapshot is durable and in force. */
+  installed(metadata: SnapshotMetadata, retainSince: number): void {
+    this.#entries = 0;
+    this.#marks = [{ index: metadata.lastIncludedIndex, bytes: this.#bytes }];
+    this.#storeFrom(metadata.lastIncludedIndex + 1);
+    // The rows are about to be replaced.
+    for (const id of this.#rows.keys()) this.#drop(id);
+    this.#replaceBase(metadata, retainSince);
+  }
+
+  /** The snapshot cannot be read, so it is no longer used, although the log before it is gone. Its bytes stay on the disk for a manual repair. */
+  forget(id: string): void {
+    this.#kept.delete(id);
+    if (this.#base?.id === id) this.#base = null;
+  }
+
+  /** Undefined: the store has the bytes of this snapshot. */
+  rowsOf(id: string): RowSnapshot | undefined {
+    return this.#rows.get(id);
+  }
+
+  /** A chunk was sent to a follower at own time `at`. The snapshot is then kept for a while, because otherwise a slow transfer would never end. */
+  noteSent(id: string, at: number): void {
+    if (this.#kept.has(id)) this.#kept.set(id, at);
+  }
+
+  #storeFrom(index: Index): void {
+    this.#firstStored = index;
+    this.#isUnreadable = false;
+  }
+
+  /** Drops older snapshots, except those from which a follower asked for a chunk since `retainSince`. */
+  #replaceBase(metadata: SnapshotMetadata, retainSince: number): void {
+    this.#base = metadata;
+    this.#kept.delete(metadata.id);
+    for (const [id, sentAt] of this.#kept) {
+      if (sentAt > 0 && sentAt >= retainSince) continue;
+      this.#drop(id);
+    }
+    this.#kept.set(metadata.id, 0);
+  }
+
+  #drop(id: string): void {
+    this.#kept.delete(id);
+    this.#rows.get(id)?.release();
+    this.#rows.delete(id);
+    this.#store.dropSnapshot(id);
+  }
+
+  #writeNext(taking: Taking): void {
+    const { writer, rows } = taking;
+    const offset = writer?.size ?? 0;
+    let chunk = writer === null ? null : writer.next();
+    while (rows !== null && chunk) chunk = writer!.next();
+    if (chunk === undefined) return;
+    if (chunk !== null) {
+      this.#store.writeSnapshot(taking.id, offset, chunk);
+      return;
+    }
+    taking.sealing = {
+      id: taking.id,
+      lastIncludedIndex: taking.index,
+      lastIncludedTerm: taking.term,
+      configuration: taking.configuration,
+      configurationIndex: taking.configurationIndex,
+      size: writer?.size ?? 0,
+      checksum: writer?.checksum ?? 0,
+    };
+    const compactTo = Math.max(0, taking.index - taking.keep);
+    const stored = rows === null ? taking.sealing : { ...taking.sealing, size: 0, checksum: 0 };
+    // Then it is installed instead of sealed.
+    if (this.#replacesLog(stored)) return;
+    if (this.#isStoring) {
+      taking.storedFrom = this.#firstToStore(taking.index);
+      this.#store.sealSnapshot(stored, compactTo, taking.storedFrom);
+    } else this.#store.sealSnapshot(stored, compactTo);
+  }
+
+  get #isStoring(): boolean {
+    return (this.#policy.storedBytes ?? 0) > 0 && this.#store.readEntries !== undefined;
+  }
+
+  #firstToStore(index: Index): Index {
+    const { storedBytes = 0 } = this.#policy;
+    this.#marks = this.#marks.filter(
+      (mark) => mark.index === index || this.#bytes - mark.bytes <= storedBytes,
+    );
+    const wanted = Math.min(index, Math.max(this.#marks[0]!.index, this.#neededAfter()));
+    return Math.max(wanted, this.#firstStored);
+  }
+}

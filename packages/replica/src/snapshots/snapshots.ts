@@ -1,0 +1,470 @@
+/**
+ * All snapshots of a member: the one being taken, the one being received, those being sent, and the one being read into memory. This class
+ * interprets the completions of the store.
+ *
+ * The state is *ready* unless a snapshot is about to replace it: from the moment when the core orders a received one to be made durable until it
+ * is in memory, and from boot until the base snapshot is. Meanwhile committed entries wait, and the core continues.
+ *
+ * With the state on disk, the log is compacted to the saved rows, and no bytes of a snapshot are written: those for followers are made from the rows.
+ */
+import {
+  type AppendEntries,
+  type Entry,
+  entrySize,
+  type Index,
+  type InstallSnapshot,
+  type SnapshotChunk,
+  type SnapshotMetadata,
+} from 'seedraft/core';
+import type { RowStore, SavedState } from '../contract/ports.ts';
+import type { MachineOnDisk, Row } from '../contract/rows.ts';
+import { writeFailed } from '../contract/stopped.ts';
+import type { Member } from '../member.ts';
+import type { IndexJump } from '../membership/index-jump.ts';
+import { LeftRows } from '../rows/rows-to-memory.ts';
+import type { ReplicatedState } from '../state/state.ts';
+import { ArrivingState } from './arriving-state.ts';
+import { OwnSnapshots, type SnapshotPolicy } from './own-snapshots.ts';
+import {
+  IncomingSnapshot,
+  OutgoingEntries,
+  OutgoingSnapshots,
+  SnapshotReading,
+  type SnapshotSink,
+  unreadable,
+} from './transfer.ts';
+
+/** A replaced snapshot is kept for a follower that asked for a chunk of it within this many election timeouts. */
+const RETAIN_ELECTION_TIMEOUTS = 8;
+/** Failures that concern only one snapshot, while the store continues to work (ports.ts). */
+const SNAPSHOT_FAILURES: ReadonlySet<string> = new Set(['NO_SPACE', 'GAP', 'SNAPSHOT_INCOMPLETE']);
+
+export class Snapshots {
+  readonly #member: Member;
+  readonly #policy: SnapshotPolicy;
+  readonly #jump: IndexJump;
+  readonly #own: OwnSnapshots;
+  readonly #outgoing: OutgoingSnapshots;
+  readonly #outgoingEntries: OutgoingEntries;
+  readonly #incoming: IncomingSnapshot;
+  readonly #arriving: ArrivingState;
+  /** A received snapshot that becomes durable with persist `seq`. */
+  #installing: { readonly seq: number; readonly snapshot: SnapshotMetadata } | null = null;
+  /** A durable snapshot that is being read into memory. */
+  #reading: SnapshotReading | null = null;
+  /** The core asked for a snapshot, and none has been taken since. */
+  #wanted = false;
+  #retryAt = Infinity;
+  /** Size of the entries that were applied since such entries last left the memory. */
+  #unloadable = 0;
+  /** Entries to keep before the snapshot being taken. */
+  #keep = 0;
+  /** Whether the snapshot that was durable at boot is in memory. */
+  #hasLoaded: boolean;
+  /** State on disk: the next snapshot waits until the rows are saved up to here; 0: none does. */
+  #awaited: Index = 0;
+  /** State on disk: followers wait for the bytes of these snapshots, which have none. */
+  readonly #asked = new Set<string>();
+  /** Rows that are being turned into a state in memory, or are not deleted yet. */
+  #left: LeftRows | null = null;
+  #isTurning = false;
+
+  constructor(
+    member: Member,
+    policy: SnapshotPolicy,
+    boot: string,
+    base: SnapshotMetadata | null,
+    jump: IndexJump,
+  ) {
+    const { config, store } = member;
+    this.#member = member;
+    this.#policy = policy;
+    this.#jump = jump;
+    const { raft } = member;
+    this.#own = new OwnSnapshots(
+      ...([policy, config.snapshotChunkBytes, store, boot, base, raft.log.firstIndex] as const),
+      () => raft.neededAfter(this.#retainSince()),
+      (snapshot) => this.#replaceLog(snapshot),
+    );
+    this.#outgoing = new OutgoingSnapshots(store);
+    this.#outgoingEntries = new OutgoingEntries(store, config);
+    this.#arriving = new ArrivingState(member);
+    this.#incoming = new IncomingSnapshot(store, this.#arriving);
+    // The bytes of a snapshot without size are rows.
+    this.#hasLoaded = base === null || base.size === 0;
+    if (!this.#hasLoaded) this.#read(base!);
+  }
+
+  /** The state was on disk, and is in memory from now on. */
+  turn(store: RowStore, machine: MachineOnDisk, saved: SavedState): void {
+    const member = this.#member;
+    this.#isTurning = true;
+    this.#hasLoaded = false;
+    const { snapshotChunkBytes } = member.config;
+    this.#left = new LeftRows(
+      store,
+      machine,
+      saved,
+      snapshotChunkBytes,
+      member.state.meter(),
+      (bytes) => {
+        this.#isTurning = false;
+        member.state.restore(saved.snapshot, bytes, member.now);
+        this.#noteRestored(saved.snapshot);
+      },
+    );
+  }
+
+  /** Rows arrived for a state that is in memory from now on. True: it is complete. */
+  rowsRead(token: number, page: readonly Row[], isLast: boolean): boolean {
+    const wasTurning = this.#isTurning;
+    this.#left?.read(token, page, isLast);
+    return wasTurning && !this.#isTurning;
+  }
+
+  get isReady(): boolean {
+    if (this.#isTurning || this.#arriving.isUnderWay) return false;
+    return this.#installing === null && this.#reading === null;
+  }
+
+  get hasLoaded(): boolean {
+    return this.#hasLoaded;
+  }
+
+  get isTaking(): boolean {
+    return this.#own.isTaking || this.#awaited > 0;
+  }
+
+  /** The newest durable snapshot. */
+  get base(): SnapshotMetadata | null {
+    return this.#own.base;
+  }
+
+  noteApplied(entry: Entry): void {
+    this.#own.noteApplied(entry.data.length);
+    this.#unloadable += entrySize(entry);
+  }
+
+  /** Takes a snapshot if the policy says so, or if the core asked for one and entries were applied since the last. */
+  takeIfDue(): void {
+    if (!this.isReady) return;
+    const { state, isAheadOfLog } = this.#member;
+    if (this.#canUnload && !isAheadOfLog) this.#unloadApplied();
+    if (this.isTaking) return;
+    if (this.#jump.isPending) {
+      // A start knows by the entries that the jump is still to come, so they stay if they can.
+      if (isAheadOfLog || this.#asked.size > 0 || this.#wanted) this.take();
+      return;
+    }
+    const isNews = state.isComplete && state.index > (this.base?.lastIncludedIndex ?? 0);
+    // The log is compacted to rows without writing the state.
+    const isDue = this.#wanted || this.#own.isDue(state.disk === null ? state.size : 0);
+    const isNeeded = this.#asked.size > 0 || this.#left !== null || this.#isReplacedByRows;
+    if ((isNews && isDue) || isNeeded) this.take();
+  }
+
+  /** Hands an own snapshot to the core if it lies beyond the end of the log. False: it does not. */
+  #replaceLog(snapshot: SnapshotMetadata): boolean {
+    const { raft, now } = this.#member;
+    if (snapshot.lastIncludedIndex <= raft.log.lastIndex) return false;
+    this.#incoming.abandon();
+    this.#member.put({ type: 'Compact', at: now, snapshot, keep: 0, replacesLog: true });
+    return true;
+  }
+
+  /** The bytes of a snapshot are still in the store, though the rows hold the state. A start would verify them, which takes long for gigabytes. */
+  get #isReplacedByRows(): boolean {
+    const { base } = this;
+    const { disk, isComplete } = this.#member.state;
+    if (disk === null || !isComplete || base === null) return false;
+    return base.size > 0 && this.#own.rowsOf(base.id) === undefined;
+  }
+
+  /** The core needs free space in the log, or a snapshot for a follower that fell behind. It asks only once. */
+  want(reason: 'bytes' | 'lagging follower'): void {
+    const { isLeader, raft, state, isAheadOfLog } = this.#member;
+    if (reason !== 'bytes' || !this.#canUnload || isAheadOfLog) this.#wanted = true;
+    // A follower reads entries that wait for the state back from the disk. A leader refuses new commands instead (LOG_LIMIT), since clients wait for it.
+    else this.#unload(isLeader ? state.index : raft.deliveredIndex);
+    this.takeIfDue();
+  }
+
+  get #canUnload(): boolean {
+    return this.#own.storedFrom > 0 && this.base !== null;
+  }
+
+  /** Applied entries leave the memory when they take a quarter of its room, so that the log may be long, and snapshots of a large state rare. */
+  #unloadApplied(): void {
+    const { config, state } = this.#member;
+    if (this.#unloadable * 4 > config.maxLogBytes) this.#unload(state.index);
+  }
+
+  #unload(to: Index): void {
+    this.#unloadable = 0;
+    this.#compact(this.base!, this.#entriesToKeep(), to);
+  }
+
+  /** When to repeat a snapshot that the core wanted and the store refused, on the own clock. */
+  get dueAt(): number {
+    return this.#retryAt;
+  }
+
+  retry(): void {
+    this.#retryAt = Infinity;
+    this.takeIfDue();
+  }
+
+  /** The caller has checked that the state is ready and no snapshot is being taken. */
+  take(): void {
+    const { disk, index } = this.#member.state;
+    if (disk !== null && !disk.isSaved(index)) {
+      this.#awaited = index;
+      disk.hurry();
+    } else this.#begin();
+  }
+
+  #begin(): void {
+    const { state } = this.#member;
+    this.#keep = this.#entriesToKeep();
+    this.#own.begin(state, this.#keep, state.disk === null || this.#asked.size > 0);
+  }
+
+  /** State on disk: a write of rows is durable. */
+  saved(): void {
+    this.#readNext();
+    this.#arriving.continue();
+    const disk = this.#member.state.disk!;
+    if (this.#awaited === 0 || disk.saved === null) return;
+    if (disk.saved.snapshot.lastIncludedIndex < this.#awaited) {
+      disk.hurry();
+      return;
+    }
+    this.#awaited = 0;
+    this.#begin();
+  }
+
+  /** A received snapshot is to replace the log. True: the one being taken was given up for it. */
+  install(seq: number, snapshot: SnapshotMetadata): boolean {
+    this.#installing = { seq, snapshot };
+    this.#incoming.installed();
+    this.#asked.clear();
+    const wasAwaited = this.#awaited > 0;
+    this.#awaited = 0;
+    return this.#own.giveUp() || wasAwaited;
+  }
+
+  /** Writes up to `seq` are durable: if they included an installation, the snapshot replaces the state. True: it has done so. */
+  persisted(seq: number): boolean {
+    if (this.#installing === null || seq < this.#installing.seq) return false;
+    const { snapshot } = this.#installing;
+    this.#installing = null;
+    this.#wanted = false;
+    // The rows hold an older state.
+    this.#left?.stopReading();
+    this.#isTurning = false;
+    this.#own.installed(snapshot, this.#retainSince());
+    // After a jump the state is there already.
+    if (snapshot.lastIncludedIndex === this.#member.state.index) return true;
+    if (snapshot.size > 0) {
+      this.#read(snapshot);
+      return false;
+    }
+    this.#arriving.adopt(snapshot);
+    this.#noteRestored(snapshot);
+    return true;
+  }
+
+  /** Entries were committed. If a snapshot is arriving for an empty state, they begin with the first one, and take its place. */
+  committed(): void {
+    const { id } = this.#incoming;
+    if (id !== null && this.#arriving.isUnderWay && this.#installing === null) this.#refuse(id);
+  }
+
+  /** Sends a chunk for the core, once its bytes have been read. */
+  send(message: InstallSnapshot): void {
+    if (message.snapshot.size === 0) {
+      this.#asked.add(message.snapshot.id);
+      this.takeIfDue();
+      return;
+    }
+    const { now, transport } = this.#member;
+    this.#own.noteSent(message.snapshot.id, now);
+    const rows = this.#own.rowsOf(message.snapshot.id);
+    if (rows === undefined) this.#outgoing.fetch(message);
+    else rows.fill(message, (filled) => transport.send(filled));
+  }
+
+  /** Sends entries that the core no longer has, once they have been read. */
+  sendStored(message: AppendEntries): void {
+    this.#outgoingEntries.fetch(message);
+  }
+
+  entriesRead(from: Index, entries: readonly Entry[]): void {
+    const messages = this.#outgoingEntries.fill(from, entries);
+    for (const message of messages ?? []) this.#member.transport.send(message);
+    // The entries may also have been deleted while they were asked for. Then the core knows already, or will with the seal.
+    if (messages !== null || this.base === null || !this.#own.keeps(from)) return;
+    // They cannot be read: followers get a snapshot again.
+    this.#own.noteUnreadable();
+    this.#compact(this.base, this.#keep);
+  }
+
+  /** Stores a chunk that the core received. */
+  store(chunk: SnapshotChunk): void {
+    if (!this.#incoming.store(chunk)) this.#refuse(chunk.snapshot.id);
+  }
+
+  /** The core must hear of it: it answers no chunk while it waits for the write of one. */
+  #refuse(id: string): void {
+    this.#incoming.abandon();
+    this.#tellUnavailable(id);
+  }
+
+  /** The core knows that the snapshot is complete: it has ordered its installation, or does not need it any more. */
+  received(): void {
+    this.#incoming.abandon();
+  }
+
+  written(id: string, offset: number): void {
+    this.#own.written(id);
+    const { now } = this.#member;
+    const told = this.#incoming.written(now, id, offset);
+    if (told !== null) this.#member.put(told);
+  }
+
+  /** An own snapshot is durable: the core may compact its log. Null: it was given up before. */
+  sealed(id: string): SnapshotMetadata | null {
+    const snapshot = this.#own.sealed(id, this.#retainSince());
+    if (snapshot === null) return null;
+    this.#wanted = false;
+    this.#compact(snapshot, this.#keep);
+    if (snapshot.size > 0) this.#replaceRows();
+    if (this.#member.isAheadOfLog) this.takeIfDue();
+    return snapshot;
+  }
+
+  /** A snapshot with bytes is durable: it is sent to followers that wait for one, and needs no rows. */
+  #replaceRows(): void {
+    for (const id of this.#asked) this.#tellUnavailable(id);
+    this.#asked.clear();
+    this.#left?.delete();
+    this.#left = null;
+  }
+
+  #compact(snapshot: SnapshotMetadata, keep: number, unloadTo = 0): void {
+    const at = this.#member.now;
+    const { storedFrom } = this.#own;
+    this.#member.put({ type: 'Compact', at, snapshot, keep, storedFrom, unloadTo });
+  }
+
+  /** Number of newest applied entries to keep within the limits of the policy: a few large ones can be larger than the snapshot. */
+  #entriesToKeep(): number {
+    const { keep, keepBytes } = this.#policy;
+    if (keepBytes === undefined) return keep;
+    const { state, raft } = this.#member;
+    let bytes = 0;
+    for (let kept = 0; kept < keep; kept += 1) {
+      bytes += raft.log.entryAt(state.index - kept)?.data.length ?? Infinity;
+      if (bytes > keepBytes) return kept;
+    }
+    return keep;
+  }
+
+  /** Handles bytes that were read. True: they completed the snapshot, and the state was replaced. */
+  read(id: string, offset: number, bytes: Uint8Array): boolean {
+    const reading = this.#reading;
+    if (reading?.awaits(id, offset)) return this.#load(reading, bytes);
+    for (const message of this.#outgoing.fill(id, offset, bytes)) {
+      this.#member.transport.send(message);
+    }
+    return false;
+  }
+
+  /** The store failed to write, seal or read. True: the snapshot being taken was given up. */
+  failed(id: string, code: string): boolean {
+    if (this.#reading?.metadata.id === id) throw unreadable(this.#reading.metadata, code);
+    if (this.#own.failed(id)) {
+      this.#stopIfStoreEnded(code);
+      if (this.#wanted || this.#asked.size > 0 || this.#member.isAheadOfLog)
+        this.#retryAt = this.#member.now + this.#member.config.electionTimeoutMax;
+      return true;
+    }
+    if (this.#incoming.id === id) {
+      this.#stopIfStoreEnded(code);
+      this.#refuse(id);
+    } else if (this.#outgoing.abandon(id)) {
+      // No follower can be brought up to date with a snapshot that cannot be read. The core will ask for a new one, which is taken from memory.
+      this.#own.forget(id);
+      this.#tellUnavailable(id);
+    }
+    return false;
+  }
+
+  /**
+   * A follower that receives a snapshot writes nothing else, so this may be the only way in which it notices that its store has failed. If it
+   * only refused the chunk, it would neither catch up nor stop.
+   */
+  #stopIfStoreEnded(code: string): void {
+    if (!SNAPSHOT_FAILURES.has(code)) throw writeFailed(this.#member.id, code);
+  }
+
+  #load(reading: SnapshotReading, bytes: Uint8Array): boolean {
+    const isWhole = reading.add(bytes, () => this.#readNext());
+    if (isWhole) this.#noteRestored(reading.metadata);
+    return isWhole;
+  }
+
+  #noteRestored(snapshot: SnapshotMetadata): void {
+    const { tracer, state } = this.#member;
+    this.#reading = null;
+    this.#hasLoaded = true;
+    state.watches.loseAll();
+    tracer?.onRestore?.(snapshot, state.digest());
+  }
+
+  #read(snapshot: SnapshotMetadata): void {
+    const { store, config, state } = this.#member;
+    const sink = state.disk === null ? this.#intoMemory(snapshot) : this.#intoRows(snapshot);
+    this.#reading = new SnapshotReading(snapshot, store, config.snapshotChunkBytes, sink);
+    if (state.disk !== null) state.empty();
+    this.#readNext();
+  }
+
+  /** Does nothing while rows must be written first; `saved` then continues. */
+  #readNext(): void {
+    if (this.#reading === null || this.#member.state.disk?.fill() === false) return;
+    this.#reading.readNext();
+  }
+
+  #intoMemory(snapshot: SnapshotMetadata): SnapshotSink {
+    this.#member.state.meter().addBytes(snapshot.size);
+    const all = new Uint8Array(snapshot.size);
+    return {
+      take: (bytes, offset) => all.set(bytes, offset),
+      end: () => this.#member.state.restore(snapshot, all, this.#member.now),
+    };
+  }
+
+  #intoRows(snapshot: SnapshotMetadata): SnapshotSink {
+    let rows: ReturnType<ReplicatedState['refill']> | null = null;
+    return {
+      take: (bytes) => {
+        rows ??= this.#member.state.refill(snapshot, this.#member.now);
+        rows.take(bytes);
+      },
+      end: () => {
+        rows!.end();
+        this.#member.state.adopt(snapshot);
+      },
+    };
+  }
+
+  #tellUnavailable(snapshotId: string): void {
+    this.#member.put({ type: 'SnapshotUnavailable', at: this.#member.now, snapshotId });
+  }
+
+  #retainSince(): number {
+    const { now, config } = this.#member;
+    return now - RETAIN_ELECTION_TIMEOUTS * config.electionTimeoutMax;
+  }
+}

@@ -1,0 +1,74 @@
+/** Finds out that a state does not fit into memory before it is there: V8 would end the process. */
+import type { StateMachine } from '../contract/ports.ts';
+import { MACHINE, PieceReader } from '../contract/snapshot-stream.ts';
+import { MemberStopped } from '../contract/stopped.ts';
+
+/** The size of the largest snapshot that a process can load, and `machine.heapBytes` afterwards. */
+export interface Capacity {
+  readonly bytes: number;
+  readonly heapBytes: number;
+}
+
+export const UNLIMITED: Capacity = { bytes: Infinity, heapBytes: Infinity };
+
+/** Both methods throw MemberStopped (STATE_TOO_LARGE) once the capacity is exceeded. */
+export class SnapshotMeter {
+  readonly #machine: StateMachine;
+  readonly #capacity: Capacity;
+  #bytes = 0;
+  #heapBytes = 0;
+
+  constructor(machine: StateMachine, capacity: Capacity) {
+    this.#machine = machine;
+    this.#capacity = capacity;
+  }
+
+  addBytes(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#bytes <= this.#capacity.bytes) return;
+    throw this.#tooLarge(`${mebibytes(this.#capacity.bytes)} of memory`, 'more memory');
+  }
+
+  addChunk(chunk: unknown): void {
+    this.#heapBytes += this.#machine.heapBytesOfChunk?.(chunk) ?? 0;
+    if (this.#heapBytes <= this.#capacity.heapBytes) return;
+    throw this.#tooLarge(
+      `${mebibytes(this.#capacity.heapBytes)} of the JavaScript heap`,
+      'a larger heap (NODE_OPTIONS=--max-old-space-size=MEGABYTES)',
+    );
+  }
+
+  #tooLarge(room: string, more: string): MemberStopped {
+    const onDisk =
+      this.#machine.disk === undefined
+        ? ''
+        : "with --state disk (state: 'disk' of createNode), or ";
+    return new MemberStopped(
+      'STATE_TOO_LARGE',
+      `The state does not fit into memory: it needs more than the ${room} that this member has for it. ` +
+        `No data is lost. Start the member ${onDisk}with ${more}.`,
+    );
+  }
+}
+
+/** Whether the snapshot with these bytes stays within a capacity. Holds one part at a time. */
+export function snapshotFits(
+  parts: Iterable<Uint8Array>,
+  machine: StateMachine,
+  capacity: Capacity,
+): boolean {
+  const meter = new SnapshotMeter(machine, capacity);
+  const pieces = new PieceReader();
+  try {
+    for (const part of parts) {
+      meter.addBytes(part.length);
+      for (const { kind, value } of pieces.take(part)) if (kind === MACHINE) meter.addChunk(value);
+    }
+    return true;
+  } catch (thrown) {
+    if (thrown instanceof MemberStopped) return false;
+    throw thrown;
+  }
+}
+
+const mebibytes = (bytes: number): string => `${Math.floor(bytes / (1024 * 1024))} MiB`;

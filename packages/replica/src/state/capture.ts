@@ -1,0 +1,85 @@
+/**
+ * The whole replicated state at one index, to be copied out of the cluster as a backup. It has the same bytes as a snapshot, in chunks of the
+ * caller's size, but nothing is written to this member's disk and the log is not compacted. The metadata is read at the moment of the freeze, so
+ * bytes and digest belong to the same index. The capture must be read to its end or released: until then the state machine records changes for
+ * it.
+ */
+import { hexOf } from 'seedraft/codec';
+import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
+import type { ReadMode } from '../contract/ports.ts';
+import { SnapshotWriter } from '../contract/snapshot-stream.ts';
+import type { FrozenRows } from '../rows/frozen-rows.ts';
+import type { ReplicatedState } from './state.ts';
+
+/** Sent by the driver of a member, never over the wire in this form. The answer is Ok with a Capture. */
+export interface CaptureRequest {
+  readonly type: 'Capture';
+  /** How recent the state must be: like a read with this mode. */
+  readonly mode: ReadMode;
+}
+
+/** Metadata of a captured state. */
+export interface CapturedState {
+  /** Index and term of the last applied entry. */
+  readonly index: Index;
+  readonly term: Term;
+  readonly clusterTime: number;
+  /** 16 hex digits, over state machine, sessions and cluster time. */
+  readonly stateDigest: string;
+  /** The configuration in force at `index`, and the index of its entry. */
+  readonly configuration: Configuration;
+  readonly configurationIndex: Index;
+}
+
+/** The first record of a backup, with the cluster, member and version that it comes from. */
+export interface BackupHeader extends CapturedState {
+  readonly clusterId: string;
+  readonly member: MemberId;
+  readonly version: string;
+}
+
+export class Capture {
+  readonly about: CapturedState;
+  readonly #pieces: Iterator<Uint8Array | null>;
+  readonly #writer: SnapshotWriter;
+
+  constructor(state: ReplicatedState, chunkBytes: number) {
+    const { snapshot, clusterTime, digest } = state.frozen;
+    const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
+    const { configuration, configurationIndex } = snapshot;
+    const stateDigest = hexOf(digest.hi) + hexOf(digest.lo);
+    this.about = { index, term, clusterTime, stateDigest, configuration, configurationIndex };
+    this.#pieces = state.freeze();
+    this.#writer = new SnapshotWriter(this.#pieces, chunkBytes);
+  }
+
+  /**
+   * The next chunk. Null: there are no more, and `size` and `checksum` are final. Undefined: it is being read from the disk; call again after `more`.
+   * Throws the errors of the state machine, and CodecError for values that cannot be encoded.
+   */
+  next(): Uint8Array | null | undefined {
+    return this.#writer.next();
+  }
+
+  /** Calls `then` once, when `next` has another answer than undefined. */
+  more(then: () => void): void {
+    const rows = this.#pieces as FrozenRows;
+    rows.onMore = () => {
+      rows.onMore = () => {};
+      then();
+    };
+  }
+
+  /** Number of bytes returned so far, and their CRC32C. */
+  get size(): number {
+    return this.#writer.size;
+  }
+  get checksum(): number {
+    return this.#writer.checksum;
+  }
+
+  /** Ends the capture early. */
+  release(): void {
+    this.#pieces.return?.();
+  }
+}

@@ -1,0 +1,46 @@
+/** Describes command entries for people who inspect a log. */
+import type { Entry } from 'seedraft/core';
+import {
+  BATCH,
+  CLOSE_SESSION,
+  COMMAND,
+  decodeEnvelope,
+  JUMP,
+  OPEN_SESSION,
+  RAISE_LEVEL,
+  TICK,
+} from '../contract/envelope.ts';
+
+/** Contents of a command entry as plain values. */
+export interface DescribedCommand {
+  readonly kind:
+    | 'open session'
+    | 'close session'
+    | 'command'
+    | 'batch'
+    | 'tick'
+    | 'raise level'
+    | 'jump';
+  readonly time: number;
+  /** 0: without a session. */
+  readonly sessionId: number;
+  readonly sequence: number;
+  readonly body: unknown;
+}
+
+const KINDS = {
+  [OPEN_SESSION]: 'open session',
+  [CLOSE_SESSION]: 'close session',
+  [COMMAND]: 'command',
+  [BATCH]: 'batch',
+  [TICK]: 'tick',
+  [RAISE_LEVEL]: 'raise level',
+  [JUMP]: 'jump',
+} as const;
+
+/** Null if this is not a command entry. Throws if its checksum is wrong or its format is newer. */
+export function describeCommand(entry: Entry): DescribedCommand | null {
+  if (entry.kind !== 'command') return null;
+  const { kind, time, sessionId, sequence, body } = decodeEnvelope(entry);
+  return { kind: KINDS[kind], time, sessionId, sequence, body };
+}

@@ -1,0 +1,512 @@
+/**
+ * The replicated state: the user's state machine, the session table and cluster time. Only applied entries change it. The same entries give the
+ * same state on every member (Figure 3, State Machine Safety), which `digest` makes verifiable.
+ */
+import { CodecError, type Digest, decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
+import type { Configuration, Entry, Index, SnapshotMetadata, Term } from 'seedraft/core';
+import {
+  BATCH,
+  CLOSE_SESSION,
+  COMMAND,
+  decodeEnvelope,
+  type Envelope,
+  JUMP,
+  OPEN_SESSION,
+  RAISE_LEVEL,
+  TICK,
+} from '../contract/envelope.ts';
+import { HIGHEST_LEVEL } from '../contract/levels.ts';
+import type {
+  ApplyContext,
+  RecoveredMember,
+  SavedState,
+  StateMachine,
+  Tracer,
+} from '../contract/ports.ts';
+import type { ClientRefusalCode } from '../contract/request.ts';
+import {
+  encodePiece,
+  HEADER,
+  MACHINE,
+  type Piece,
+  PieceReader,
+  readPieces,
+  SESSIONS,
+  SESSIONS_PER_PIECE,
+} from '../contract/snapshot-stream.ts';
+import { MachineError, MemberStopped } from '../contract/stopped.ts';
+import type { StateOnDisk } from '../rows/state-on-disk.ts';
+import type { ClusterTime } from '../sessions/cluster-time.ts';
+import { type FrozenSession, Sessions } from '../sessions/sessions.ts';
+import { type Capacity, SnapshotMeter, UNLIMITED } from './capacity.ts';
+import { Watches } from './watches.ts';
+
+/** The outcome of an entry: a result for the client, or a refusal without any effect. */
+export type Outcome =
+  | { readonly refused: null; readonly value: unknown }
+  | { readonly refused: ClientRefusalCode; readonly value?: undefined };
+
+/** Ends the id of a state in rows that this member has applied itself. */
+export const OWN_ROWS = '-rows';
+
+/** More elections than can pass between proposing a jump and committing it (index-jump.ts). */
+const TERM_JUMP = 1_000_000;
+
+const NOTHING: Outcome = { refused: null, value: undefined };
+const NO_DIGEST: Digest = { hi: 0, lo: 0 };
+/** The result of a command that waits for its rows. */
+const WAITS = Symbol('waits for rows');
+const hash = new Hash64();
+
+export class ReplicatedState {
+  readonly sessions = new Sessions();
+  readonly time: ClusterTime;
+  readonly watches: Watches;
+  /** Null: the state is in memory. */
+  readonly disk: StateOnDisk | null;
+  readonly #machine: StateMachine;
+  readonly #tracer: Tracer | undefined;
+  readonly #highestLevel: number;
+  /** The largest state that `restore` loads. */
+  capacity: Capacity = UNLIMITED;
+  /** The cluster's feature level (levels.ts). */
+  level = 1;
+  /** Index of the last applied entry, and its term. */
+  index: Index = 0;
+  term: Term = 0;
+  /** The last entry that has begun to change the state. On disk it may still wait for rows. */
+  startedIndex: Index = 0;
+  /** The configuration in force at `index`, which a snapshot must contain; the log may already hold a later one. */
+  configuration: Configuration;
+  configurationIndex: Index = 0;
+  /** The configuration that it started with may be a later one than that of index 0: a repair takes the one of the snapshot that was lost. */
+  isBootstrapDoubted = false;
+  /**
+   * State on disk: an entry that waits for its rows has begun, with these results so far, or a snapshot is being read. Before that, the state had this
+   * digest.
+   */
+  #begun: { readonly results: unknown[]; readonly digest: Digest } | null = null;
+  /** The rows hold this snapshot, and the log does not name it yet. */
+  #filled: SnapshotMetadata | null = null;
+
+  constructor(
+    machine: StateMachine,
+    time: ClusterTime,
+    configuration: Configuration,
+    tracer: Tracer | undefined,
+    highestLevel = HIGHEST_LEVEL,
+    disk: StateOnDisk | null = null,
+  ) {
+    this.disk = disk;
+    if (disk !== null) this.sessions.recordChanges();
+    this.#machine = machine;
+    this.watches = new Watches(machine, this);
+    this.#highestLevel = highestLevel;
+    this.time = time;
+    this.configuration = configuration;
+    this.#tracer = tracer;
+  }
+
+  /** The earliest cluster time at which a session or something in the state machine expires. */
+  get nextDeadline(): number {
+    return Math.min(this.sessions.nextDeadline, this.machineDeadline);
+  }
+
+  get machineDeadline(): number {
+    return this.#machine.nextDeadline?.() ?? Infinity;
+  }
+
+  /**
+   * Whether the state can be copied. A member that was added to a cluster first applies entries from before its addition, and learns from a later one
+   * which configuration it belongs to.
+   */
+  get isComplete(): boolean {
+    const isKnown = this.configurationIndex > 0 || !this.isBootstrapDoubted;
+    return this.index > 0 && this.configuration.members.length > 0 && isKnown;
+  }
+
+  /** Approximate size of the state machine in bytes; 0 if it does not implement `size`. */
+  get size(): number {
+    return this.#machine.size?.() ?? 0;
+  }
+
+  get heapBytes(): number {
+    return this.#machine.heapBytes?.() ?? 0;
+  }
+
+  neverGrows(command: unknown): boolean {
+    return this.#machine.neverGrows?.(command) ?? false;
+  }
+
+  digest(): Digest {
+    return this.#begun?.digest ?? this.#digest();
+  }
+
+  #digest(): Digest {
+    const machine = this.#machine.digest?.() ?? NO_DIGEST;
+    const sessions = this.sessions.digest();
+    hash.reset(machine.hi, machine.lo).word(sessions.hi).word(sessions.lo).number(this.time.now);
+    // At level 1, digests and snapshots must equal those of versions without feature levels.
+    if (this.level > 1) hash.number(this.level);
+    return hash.digest();
+  }
+
+  /** Whether the state must not be read or changed by anything but what waits for rows at the moment. */
+  get isHeld(): boolean {
+    return this.#begun !== null || this.disk?.rows.isLoading === true;
+  }
+
+  /** Whether the next entry must wait until rows are written. Before that, one that has begun must end, and the state be complete. */
+  get isFull(): boolean {
+    return this.disk?.isFull === true && this.#begun === null && this.isComplete;
+  }
+
+  /**
+   * Applies the next committed entry. The state changes only here and in `restore`. Null: the entry waits for rows, and the same call continues it
+   * when they are loaded.
+   */
+  apply(entry: Entry, at: number, leading?: boolean): Outcome | null {
+    let outcome: Outcome | null = NOTHING;
+    this.startedIndex = entry.index;
+    if (entry.kind === 'command') {
+      const envelope = decodeEnvelope(entry, this.#highestLevel);
+      if (this.disk !== null) this.#begun ??= { results: [], digest: this.digest() };
+      this.time.advance(envelope.time, at, leading);
+      outcome = this.#expire(entry.index) ? this.#carryOut(envelope, entry.index) : null;
+      if (outcome === null) return null;
+      this.#begun = null;
+      if (envelope.kind === JUMP) {
+        this.index = envelope.body as Index;
+        this.term = entry.term + TERM_JUMP;
+        return outcome;
+      }
+    } else if (entry.kind === 'configuration') {
+      this.configuration = entry.configuration!;
+      this.configurationIndex = entry.index;
+    }
+    this.index = entry.index;
+    this.term = entry.term;
+    return outcome;
+  }
+
+  /**
+   * Throws MachineError if the state machine returns a promise. Other errors of the state machine are passed on. On disk, `hasRowsFor` must have
+   * returned true.
+   */
+  query(query: unknown): unknown {
+    try {
+      const value = this.#machine.query(query, { index: this.index, time: this.time.now });
+      if (isPromise(value)) throw new MachineError(0, PROMISE);
+      return value === undefined ? null : value;
+    } finally {
+      this.disk?.rows.unload();
+    }
+  }
+
+  /** False: the rows that this operation reads are being loaded, and the caller asks again when they are there. */
+  hasRowsFor(operation: unknown): boolean {
+    if (this.disk === null || this.disk.rows.hasLoaded()) return true;
+    const ranges = this.#machine.disk!.ranges(operation, this.time.now);
+    if (ranges.length === 0) return true;
+    this.disk.rows.load(ranges);
+    return false;
+  }
+
+  /**
+   * The current state as pieces, which may be read while further entries are applied, to the end or until `return()`: the state machine may
+   * record changes for it. The first chunk is read at once, because a `snapshot` that is a generator function freezes its state only then. On disk,
+   * this is the saved state unless the disk is full, and a piece is null while it is being read.
+   */
+  freeze(): Iterator<Uint8Array | null> {
+    if (this.disk?.isRefused) return this.disk.freezeUnsaved(this.sessions, this.#describe());
+    if (this.disk !== null) return this.disk.freeze();
+    const chunks = this.#machine.snapshot();
+    const all = pieces(this.level, this.time.now, this.sessions.freeze(), chunks.next(), chunks);
+    return {
+      next: () => all.next(),
+      // Not in a `finally` of the generator, which would not run if it was never started.
+      return: () => {
+        chunks.return?.();
+        return all.return(undefined);
+      },
+    };
+  }
+
+  /** Begins with the state that the rows hold. */
+  resume({ saved, sessions }: NonNullable<RecoveredMember['rows']>, at: number): void {
+    this.#restoreHead(
+      saved.snapshot,
+      { kind: HEADER, value: [saved.level, saved.clusterTime] },
+      at,
+    );
+    for (const { value } of sessions) this.sessions.restore(decodeOrThrow(value) as FrozenSession);
+    this.sessions.takeChanged();
+    this.#settle(saved.snapshot);
+  }
+
+  /** Writes the rows that changed, if a batch is due. */
+  save(at: number): void {
+    this.disk?.retry(at);
+    if (this.#filled === null && (this.#begun !== null || !this.isComplete)) return;
+    this.disk?.write(at, this.sessions, () => this.#describe());
+  }
+
+  /** The state that `freeze` freezes. */
+  get frozen(): Omit<SavedState, 'dropped'> {
+    return (!this.disk?.isRefused && this.disk?.saved) || this.#describe();
+  }
+
+  #describe(): Omit<SavedState, 'dropped'> {
+    const { level, time } = this;
+    return { snapshot: this.place, clusterTime: time.now, level, digest: this.#digest() };
+  }
+
+  /** Describes the present state as a snapshot without bytes. */
+  get place(): SnapshotMetadata {
+    if (this.#filled !== null) return receivedRows(this.#filled);
+    const { index, term, configuration, configurationIndex } = this;
+    const at = { lastIncludedIndex: index, lastIncludedTerm: term };
+    return {
+      ...{ id: `${index}-${term}${OWN_ROWS}`, ...at, configuration, configurationIndex },
+      ...{ size: 0, checksum: 0 },
+    };
+  }
+
+  /** Deletes the state on disk. `isFilling`: a snapshot replaces it; otherwise `reset` must follow. */
+  empty(isFilling = true): void {
+    this.#begun = { results: [], digest: this.digest() };
+    this.#filled = null;
+    this.disk!.clear(isFilling);
+  }
+
+  /** Begins anew with empty rows, after a snapshot for a member without a state was given up. */
+  reset(at: number): void {
+    this.#machine.disk!.restorer();
+    this.#restoreHead(this.place, { kind: HEADER, value: [1, 0] }, at);
+    this.#begun = null;
+    this.watches.loseAll();
+    this.#tracer?.onReset?.();
+  }
+
+  /** Fills the state on disk, which is empty, with a snapshot, whose bytes are given part by part. `adopt` must follow. */
+  refill(snapshot: SnapshotMetadata, at: number): { take(bytes: Uint8Array): void; end(): void } {
+    const pieces = new PieceReader();
+    const machine = this.#machine.disk!.restorer();
+    return {
+      take: (bytes) => {
+        for (const piece of pieces.take(bytes)) {
+          if (piece.kind === MACHINE) machine.take(piece.value);
+          else this.#restoreHead(snapshot, piece, at);
+        }
+      },
+      end: () => {
+        machine.end();
+        this.#filled = snapshot;
+        this.disk!.filled();
+      },
+    };
+  }
+
+  /** The state on disk is that of the snapshot with which it was filled. */
+  adopt(snapshot: SnapshotMetadata): void {
+    this.#begun = null;
+    this.#filled = null;
+    this.#settle(snapshot);
+  }
+
+  /** Measures a snapshot that is to be loaded into memory. */
+  meter(): SnapshotMeter {
+    return new SnapshotMeter(this.#machine, this.capacity);
+  }
+
+  /** Replaces the whole state with a complete, verified snapshot. */
+  restore(snapshot: SnapshotMetadata, bytes: Uint8Array, at: number): void {
+    const pieces = readPieces(bytes);
+    let piece = pieces.next();
+    for (; !piece.done && piece.value.kind !== MACHINE; piece = pieces.next()) {
+      this.#restoreHead(snapshot, piece.value, at);
+    }
+    this.#machine.restore(machineChunks(piece, pieces, this.meter()));
+    this.#settle(snapshot);
+  }
+
+  /** Takes over a piece that stands before those of the state machine. */
+  #restoreHead(snapshot: SnapshotMetadata, piece: Piece, at: number): void {
+    if (piece.kind === SESSIONS) {
+      for (const session of piece.value as FrozenSession[]) this.sessions.restore(session);
+      return;
+    }
+    const [level, time] = piece.value as [number, number];
+    if (level > this.#highestLevel) {
+      throw new MemberStopped(
+        'NEWER_FORMAT',
+        `snapshot ${snapshot.id} has format ${level}; this version reads ${this.#highestLevel}: upgrade this member`,
+      );
+    }
+    this.level = level;
+    this.time.restore(time, at);
+    this.sessions.clear();
+  }
+
+  #settle(snapshot: SnapshotMetadata): void {
+    this.index = snapshot.lastIncludedIndex;
+    this.term = snapshot.lastIncludedTerm;
+    this.configuration = snapshot.configuration;
+    this.configurationIndex = snapshot.configurationIndex;
+    this.isBootstrapDoubted = false;
+  }
+
+  /** Runs before the entry's own command, which must no longer see what expired at its time. False: it waits for rows. */
+  #expire(index: Index): boolean {
+    const time = this.time.now;
+    for (let id = this.sessions.expireOne(time); id !== 0; id = this.sessions.expireOne(time)) {
+      this.#tracer?.onSession?.(id, 0, 'expired', index);
+    }
+    if (this.disk === null) {
+      this.#machine.onTime?.(time, index);
+      return true;
+    }
+    while (this.machineDeadline <= time) {
+      if (!this.hasRowsFor(undefined)) return false;
+      this.#machine.onTime?.(time, index);
+      this.disk.rows.unload();
+    }
+    return true;
+  }
+
+  /** Null: it waits for rows. */
+  #carryOut(envelope: Envelope, index: Index): Outcome | null {
+    switch (envelope.kind) {
+      case OPEN_SESSION:
+        this.sessions.open(index, envelope.body as number, this.time.now);
+        return { refused: null, value: index };
+      case CLOSE_SESSION:
+        return this.sessions.close(envelope.sessionId)
+          ? { refused: null, value: null }
+          : { refused: 'SESSION_EXPIRED' };
+      case COMMAND:
+      case BATCH: {
+        if (envelope.sessionId !== 0) return this.#runOnce(envelope, index);
+        const value = this.#run(envelope, index);
+        return value === WAITS ? null : { refused: null, value };
+      }
+      case TICK:
+      case JUMP:
+        return NOTHING;
+      case RAISE_LEVEL:
+        this.level = Math.max(this.level, envelope.body as number);
+        return { refused: null, value: this.level };
+    }
+  }
+
+  /** Runs a session's command, answers it from the table, or refuses it; it never runs twice. */
+  #runOnce(envelope: Envelope, index: Index): Outcome | null {
+    const { sessionId, sequence, firstIncomplete } = envelope;
+    const admission = this.sessions.admit(sessionId, sequence, firstIncomplete, this.time.now);
+    if (admission === 'execute') {
+      const value = this.#run(envelope, index);
+      // The session admits the command again when it continues.
+      if (value === WAITS) return null;
+      this.sessions.remember(sessionId, sequence, encodeResult(value, index));
+      this.#tracer?.onSession?.(sessionId, sequence, 'executed', index);
+      return { refused: null, value };
+    }
+    if (typeof admission === 'string') {
+      if (admission === 'SESSION_EXPIRED') {
+        this.#tracer?.onSession?.(sessionId, sequence, 'expired', index);
+      }
+      return { refused: admission };
+    }
+    this.#tracer?.onSession?.(sessionId, sequence, 'duplicate', index);
+    return { refused: null, value: decodeOrThrow(admission) };
+  }
+
+  #run(envelope: Envelope, index: Index): unknown {
+    const context: ApplyContext = {
+      index,
+      time: this.time.now,
+      sessionId: envelope.sessionId,
+    };
+    if (envelope.kind === COMMAND) return this.#applyCommand(envelope.body, context);
+    const results = this.#begun?.results ?? [];
+    for (const command of (envelope.body as unknown[]).slice(results.length)) {
+      const result = this.#applyCommand(command, context);
+      if (result === WAITS) return WAITS;
+      results.push(result);
+    }
+    return results;
+  }
+
+  #applyCommand(command: unknown, context: ApplyContext): unknown {
+    let result: unknown;
+    try {
+      if (!this.hasRowsFor(command)) return WAITS;
+      result = this.#machine.apply(command, context);
+      this.disk?.rows.unload();
+    } catch (thrown) {
+      if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
+      throw new MachineError(context.index, `apply threw ${describe(thrown)}`, { cause: thrown });
+    }
+    if (isPromise(result)) throw new MachineError(context.index, PROMISE);
+    return result === undefined ? null : result;
+  }
+}
+
+const PROMISE =
+  'the state machine returned a promise: apply and query must be synchronous, or the members would differ in what came first';
+
+function isPromise(value: unknown): boolean {
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    typeof (value as { then?: unknown }).then === 'function'
+  );
+}
+
+function describe(thrown: unknown): string {
+  return thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);
+}
+
+function encodeResult(value: unknown, index: Index): Uint8Array {
+  try {
+    return encode(value);
+  } catch (thrown) {
+    if (!(thrown instanceof CodecError)) throw thrown;
+    throw new MachineError(index, `the result cannot be carried: ${thrown.message}`, {
+      cause: thrown,
+    });
+  }
+}
+
+function* pieces(
+  level: number,
+  time: number,
+  sessions: readonly FrozenSession[],
+  first: IteratorResult<unknown>,
+  rest: Iterator<unknown>,
+): Generator<Uint8Array, undefined> {
+  yield encodePiece(HEADER, [level, time]);
+  for (let from = 0; from < sessions.length; from += SESSIONS_PER_PIECE) {
+    yield encodePiece(SESSIONS, sessions.slice(from, from + SESSIONS_PER_PIECE));
+  }
+  for (let chunk = first; !chunk.done; chunk = rest.next()) {
+    yield encodePiece(MACHINE, chunk.value);
+  }
+}
+
+/** The remaining pieces, beginning with one that was already read. */
+function* machineChunks(
+  first: IteratorResult<Piece, undefined>,
+  rest: Iterator<Piece, undefined>,
+  meter: SnapshotMeter,
+): Generator<unknown, undefined> {
+  for (let piece = first; !piece.done; piece = rest.next()) {
+    meter.addChunk(piece.value.value);
+    yield piece.value.value;
+  }
+}
+
+/** Describes a received snapshot whose state lies in rows. Equal names would mean equal bytes. */
+export function receivedRows(snapshot: SnapshotMetadata): SnapshotMetadata {
+  return { ...snapshot, id: `${snapshot.id}-received`, size: 0, checksum: 0 };
+}

@@ -1,0 +1,78 @@
+/**
+ * The watches of a member's state machine, whoever began them.
+ *
+ * Invariant: a watch hears every change after its index and no other, until it is cancelled or
+ * lost. After that it hears nothing.
+ */
+import type { Index } from 'seedraft/core';
+import type { StateMachine } from '../contract/ports.ts';
+
+/** Both methods are called in the middle of the member's work, and must not throw. */
+export interface Watcher {
+  onChange(index: Index, change: unknown): void;
+  /** Changes were missed, and no more follow. */
+  onLost(): void;
+}
+
+export interface Watch {
+  /** Every change after this index is reported. */
+  readonly index: Index;
+  /** Further calls have no effect. */
+  cancel(): void;
+}
+
+/** How far the state machine has come. */
+interface Progress {
+  readonly index: Index;
+  /** The last entry that has begun to change the state. It may be half applied. */
+  readonly startedIndex: Index;
+}
+
+export class Watches {
+  readonly #machine: StateMachine;
+  readonly #progress: Progress;
+  readonly #open = new Map<Watch, Watcher>();
+
+  constructor(machine: StateMachine, progress: Progress) {
+    this.#machine = machine;
+    this.#progress = progress;
+  }
+
+  /** Null: the state machine does not know this query. */
+  begin(query: unknown, watcher: Watcher): Watch | null {
+    // An entry that waits for rows has made some of its changes already, so the watch skips it.
+    const index = Math.max(this.#progress.index, this.#progress.startedIndex);
+    const stop = this.#subscribe(query, (at, change) => {
+      if (at > index) watcher.onChange(at, change);
+    });
+    if (stop === null) return null;
+
+    const watch: Watch = {
+      index,
+      cancel: () => {
+        if (this.#open.delete(watch)) stop();
+      },
+    };
+    this.#open.set(watch, watcher);
+    return watch;
+  }
+
+  /** The state was replaced, or the member has stopped. A watcher may begin again at once. */
+  loseAll(): void {
+    for (const [watch, watcher] of [...this.#open]) {
+      // An earlier watcher may have cancelled it.
+      if (!this.#open.has(watch)) continue;
+      watch.cancel();
+      watcher.onLost();
+    }
+  }
+
+  /** A throw may be the fault of the query, which has changed nothing. */
+  #subscribe(query: unknown, notify: Watcher['onChange']): (() => void) | null {
+    try {
+      return this.#machine.watch?.(query, notify) ?? null;
+    } catch {
+      return null;
+    }
+  }
+}

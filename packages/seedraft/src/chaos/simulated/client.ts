@@ -1,0 +1,121 @@
+/** A client of `seedraft fuzz members`. It speaks one of the members' protocols, and all clients use the same few keys. */
+import { expose, operation, type Visit } from 'seedraft/programs';
+import { CHAOS_APIS, type ChaosApi, STORES } from '../apis.ts';
+import { exchange } from '../clients/http.ts';
+import { type Store, UnexpectedAnswer } from '../store.ts';
+import { coordinate, exposeWatched } from './coordination.ts';
+import { askRedis, GUARANTEES, PAGES } from './guarantees.ts';
+import { HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
+
+const KEYS = ['a', 'b', 'c', 'd'];
+/** Redis writes bytes, which are not equal to text. */
+const BYTES = ['bytes/a', 'bytes/b'];
+const PATIENCE_MS = 1500;
+const NATIVE_SHARE = 0.4;
+/** One visit in this many asks the port for monitoring. */
+const MONITORING = 20;
+
+const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * Math.random())]!;
+const api: ChaosApi = Math.random() < NATIVE_SHARE ? 'native' : pick(CHAOS_APIS);
+const own = api === 'redis' ? BYTES : KEYS;
+const readable = api === 'native' ? [...KEYS, ...BYTES] : own;
+let store: Store | null = null;
+/** What this client last saw of each key. */
+const seen = new Map<string, string | null>();
+
+async function perform(name: string, input: object, act: () => Promise<unknown>): Promise<void> {
+  await operation(name, { ...input, api }, async () => {
+    try {
+      return await act();
+    } catch (error) {
+      if (error instanceof UnexpectedAnswer) expose('flaw', error.message);
+      throw error;
+    }
+  });
+}
+
+async function get(store: Store, key: string): Promise<void> {
+  await perform('get', { key }, async () => {
+    const value: string | Uint8Array | null = await store.get(key);
+    const text = value === null ? null : Buffer.from(value as string).toString();
+    seen.set(key, text);
+    return text;
+  });
+}
+
+/** Null: no member answers. */
+const open = (api: ChaosApi): Promise<Store | null> =>
+  STORES[api](() => MEMBERS.map((name) => `${name}:${PORTS[api]}`), PATIENCE_MS);
+
+export default async function visit({ client, visit }: Visit): Promise<void> {
+  coordinate(client, visit);
+  if (visit % MONITORING === 0) {
+    await look(pick(MEMBERS), pick(PAGES));
+    await inform(pick(MEMBERS));
+  }
+  store ??= await open(api);
+  if (store === null) return;
+  const key = pick(own);
+  const value = `${client}-${visit}`;
+  const expected = seen.get(key) ?? null;
+  const kind = Math.random();
+  if (kind < 0.4) await get(store, pick(readable));
+  else if (kind < 0.55 && store.cas !== undefined) {
+    await perform('cas', { key, expected, value }, () => store!.cas!(key, expected, value));
+  } else if (kind < 0.65 && store.delete !== undefined) {
+    await perform('delete', { key }, () => store!.delete!(key));
+  } else await perform('put', { key, value }, () => store!.put(key, value));
+}
+
+/** Returns the status; 0: no answer. */
+async function look(member: string, path: string): Promise<number> {
+  try {
+    const endpoint = `${member}:${HTTP_PORT}`;
+    const { status, text } = await exchange({ endpoint, method: 'GET', path }, 1000);
+    if (![200, 404, 503].includes(status)) {
+      expose('flaw', `${member} answered GET ${path} with ${status} ${text}`);
+    }
+    return status;
+  } catch {
+    return 0;
+  }
+}
+
+/** Guarantees that need not be tried again. */
+const kept = new Set<string>();
+
+/** A Redis library asks this on each new connection. A member knows the answer, whatever the state of the cluster. */
+async function inform(member: string): Promise<void> {
+  try {
+    await askRedis(member, [['INFO']]);
+  } catch (error) {
+    if (error instanceof UnexpectedAnswer) expose('flaw', error.message);
+  }
+}
+
+export async function afterwards(): Promise<void> {
+  const reader = await open('native');
+  for (const key of reader === null ? [] : [...KEYS, ...BYTES]) await get(reader!, key);
+  await reader?.close();
+  await exposeWatched();
+  const states = await Promise.all(MEMBERS.map((member) => look(member, '/readyz')));
+  const ready = states.filter((status) => status === 200).length;
+  expose('ready', ready);
+  if (ready < MEMBERS.length) return;
+  for (const [name, guarantee] of Object.entries(GUARANTEES)) {
+    if (kept.has(name)) continue;
+    const flaw = await flawOf(guarantee);
+    if (flaw === null) kept.add(name);
+    expose(name, flaw);
+  }
+}
+
+/** Null: the cluster does what it should. */
+async function flawOf(guarantee: () => Promise<void>): Promise<string | null> {
+  try {
+    await guarantee();
+    return null;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}

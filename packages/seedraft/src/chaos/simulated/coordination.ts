@@ -1,0 +1,172 @@
+/**
+ * What clients of `seedraft fuzz members` do besides reading and writing: they take locks, stand for
+ * election, set ttls and watch, through the installed client. coordination-rules.ts checks it.
+ */
+import { setTimeout as wait } from 'node:timers/promises';
+import { type Client, type Kv, type Lock, SeedraftError } from 'seedraft/client';
+import { expose, operation } from 'seedraft/programs';
+import { reach } from '../clients/native.ts';
+import type { Attempt, FencedWrite, Hold, LockRequest, TtlRequest } from './coordination-rules.ts';
+import { askRedis } from './guarantees.ts';
+import { MEMBERS, PORTS } from './ports.ts';
+
+const LOCKS = ['north', 'south'];
+const ELECTION = 'chair';
+const WATCHED = 'watched';
+const COUNTER = 'counter';
+/** Clients up to this number watch. */
+const WATCHERS = 3;
+/** Longer than the ttl of locks, so that an answer can come after it; shorter than long waits. */
+const CALL_TIMEOUT = 5000;
+
+const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * Math.random())]!;
+
+let client: Client | null = null;
+const running = new Set<unknown>();
+
+/** Starts each activity that is not running. They go on beside the client's visits. */
+export function coordinate(number: number, visit: number): void {
+  if (client === null) {
+    start(join, number);
+    return;
+  }
+  start(compete, client);
+  start(keepOwn, { client, name: `own-${number}` });
+  start(outlive, { client, key: `${number}-${visit}` });
+}
+
+function start<T>(activity: (given: T) => Promise<void>, given: T): void {
+  if (running.has(activity)) return;
+  running.add(activity);
+  activity(given).then(() => running.delete(activity), report);
+}
+
+function report(error: unknown): void {
+  expose('error', `${(error as Error).message}`);
+}
+
+async function join(number: number): Promise<void> {
+  const endpoints = MEMBERS.map((name) => `${name}:${PORTS.native}`);
+  client = await reach(endpoints, CALL_TIMEOUT);
+  if (client === null || number > WATCHERS) return;
+  mirror(client.kv(WATCHED)).catch(report);
+  observe(client).catch(report);
+}
+
+function compete(client: Client): Promise<void> {
+  const name = pick([...LOCKS, ELECTION]);
+  const ttl = pick([1000, 1500, 3000]);
+  const work = pick([0.1, 1, 3]) * ttl * Math.random();
+  return takeTurn(client, { name, ttl, timeout: pick([0, 500, 3000, 12_000]) }, work);
+}
+
+/** Nobody else wants this lock, so it is held through most faults. */
+function keepOwn({ client, name }: { client: Client; name: string }): Promise<void> {
+  return takeTurn(client, { name, ttl: pick([2000, 4000, 6000, 8000]), timeout: 3000 }, 12_000);
+}
+
+/** `work`: how long it holds the lock, ms. */
+async function takeTurn(client: Client, request: LockRequest, work: number): Promise<void> {
+  const { name, ...options } = request;
+  let lock: Lock | undefined;
+  await operation('lock', request, async (): Promise<Attempt> => {
+    try {
+      lock = await (name === ELECTION
+        ? client.elect(name, 1, options)
+        : client.lock(name, options));
+      return { isHeld: lock.isHeld, code: null };
+    } catch (error) {
+      if (!(error instanceof SeedraftError)) throw error;
+      return { isHeld: false, code: error.code };
+    }
+  });
+
+  if (lock !== undefined) await hold(lock, request, work);
+  await wait(500 * Math.random());
+}
+
+/** Works until it is done or the lock's signal says to stop, as programs of users do. */
+async function hold(lock: Lock, { name, ttl }: LockRequest, work: number): Promise<void> {
+  const { token, signal } = lock;
+  const held: Hold = { name, ttl, token };
+  let isWorking = true;
+  const keepWriting = async (): Promise<void> => {
+    for (; isWorking; await wait(ttl / 16)) {
+      const write: FencedWrite = { token };
+      await operation('fenced write', write, async () => {
+        await lock.write([['increment', COUNTER, 1]], { namespace: WATCHED });
+      });
+    }
+  };
+
+  await operation('hold', held, () => {
+    void keepWriting();
+    return new Promise((end) => {
+      signal.addEventListener('abort', () => end('lost'));
+      setTimeout(() => end('done'), work);
+    });
+  });
+  isWorking = false;
+  await lock.release().catch(() => {});
+}
+
+/** Writes a key with a ttl, and ends when a read finds it gone. */
+async function outlive({ client, key }: { client: Client; key: string }): Promise<void> {
+  const request: TtlRequest = { ttl: pick([300, 1000, 4000]), api: pick(['native', 'redis']) };
+  const { ttl, api } = request;
+  const kv = client.kv(api === 'redis' ? 'default' : WATCHED);
+  await operation('ttl', request, async () => {
+    // At any member, so that followers forward it.
+    if (api === 'redis') await askRedis(pick(MEMBERS), [['SET', key, '', 'PX', `${ttl}`]]);
+    else await kv.put(key, '', { ttl });
+    for (let pause = 0.7 * ttl; ; pause = ttl / 5) {
+      await wait(pause);
+      if ((await kv.exists([key], { timeout: Infinity })) === 0) return;
+    }
+  });
+  await wait(1000 * Math.random());
+}
+
+/** Keeps the revision of each key. The counter shows at once if a change is missed or repeated. */
+async function mirror(kv: Kv): Promise<void> {
+  let revisions = new Map<string, number>();
+  let count = 0;
+  for await (const event of kv.watch()) {
+    if (event.type === 'reset') {
+      revisions = new Map(event.items.map(({ key, revision }) => [key, revision]));
+      count = Number(event.items.find(({ key }) => key === COUNTER)?.value ?? 0);
+    } else if (event.type === 'delete') {
+      if (!revisions.delete(event.key)) throw new Error(`a watch never heard of ${event.key}`);
+    } else {
+      const { key, revision, value } = event.item;
+      revisions.set(key, revision);
+      if (key === COUNTER && Number(value) !== ++count) {
+        throw new Error(`a watch heard the count ${value} after ${count - 1}`);
+      }
+    }
+    expose('mirror', listed(revisions));
+  }
+  throw new Error('a watch ended by itself');
+}
+
+async function observe(client: Client): Promise<void> {
+  for await (const holder of client.holders(ELECTION)) expose('is elected', holder !== null);
+  throw new Error('the watch of an election ended by itself');
+}
+
+/** Shows the rules what the mirrors must be equal to. */
+export async function exposeWatched(): Promise<void> {
+  const page = await client
+    ?.kv(WATCHED)
+    .scan('')
+    .catch(() => undefined);
+  if (page === undefined) return;
+  expose('watched', listed(page.items.map(({ key, revision }) => [key, revision])));
+}
+
+function listed(revisions: Iterable<readonly [string, number]>): string {
+  return [...revisions]
+    .map(([key, revision]) => `${key}@${revision}`)
+    .sort()
+    .join(' ');
+}

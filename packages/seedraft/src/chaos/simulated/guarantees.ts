@@ -1,0 +1,218 @@
+/**
+ * What a healthy cluster does for anybody. The first client of `seedraft fuzz members` asks for it once all faults are over, however they left
+ * connections, addresses and files.
+ */
+import { createServer } from 'node:net';
+import { setTimeout as wait } from 'node:timers/promises';
+import {
+  type Client,
+  type ConnectOptions,
+  connect,
+  openBackup,
+  SeedraftError,
+} from 'seedraft/client';
+import type { Member } from 'seedraft/core';
+import { dial, within } from '../clients/dial.ts';
+import { exchange } from '../clients/http.ts';
+import { RedisConnection, RedisError } from '../clients/redis.ts';
+import { UnexpectedAnswer } from '../store.ts';
+import { HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
+
+/** Longer than a healthy member needs for any answer, ms. */
+const PATIENCE = 3000;
+/** Timers of Node end at 24 days, ms. */
+const LONG = 3_600_000_000;
+/** Their keys are not among those of the history. */
+const KEY = 'guarantee';
+/** A logout of all sessions is one command. */
+const MANY_KEYS = 20_001;
+/** More connections than the port for monitoring keeps open. */
+const IDLE = 257;
+/** No machine has these addresses, so nobody answers. */
+const GONE = Array.from({ length: 8 }, (_, at) => `10.0.1.${at}`);
+/** By three members within two seconds; their pauses grow from 20 ms to a second. */
+const MOST_DIALS = 60;
+/** Of the whole state, bytes. */
+export const STATE_LIMIT = 256 * 1024;
+export const PAGES = [
+  ...['/healthz', '/readyz', '/metrics', '/status', '/cluster', '/', '//', '/%', '*'],
+];
+
+/** Each throws an error that says what is missing. */
+export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
+  'the port for monitoring answers every path': atEach(async (member) => {
+    for (const path of PAGES) await page(member, path);
+  }),
+
+  'idle connections keep no probe waiting': atEach(async (member) => {
+    const dialled = Array.from({ length: IDLE }, () => dial(`${member}:${HTTP_PORT}`, PATIENCE));
+    const idle = await Promise.all(dialled);
+    try {
+      await page(member, '/healthz');
+    } finally {
+      for (const socket of idle) socket.destroy();
+    }
+  }),
+
+  'Redis commands that overlap are all answered': atEach((member) => {
+    const commands = Array.from({ length: 5 }, (_, at) => ['SET', KEY, `${at}`]);
+    return askRedis(member, commands, 1);
+  }),
+
+  'Redis libraries get what they ask for': atEach((member) =>
+    askRedis(member, [
+      ['CLIENT', 'SETINFO', 'LIB-NAME', 'seedraft'],
+      ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster'],
+      ['SCAN', '0', 'COUNT', '10', 'TYPE', 'string'],
+      ['SCAN', '-1'],
+    ]),
+  ),
+
+  'Redis deletes as many keys as a request holds': () =>
+    askRedis(MEMBERS[0]!, [['DEL', ...Array.from({ length: MANY_KEYS }, () => KEY)]]),
+
+  'a client that reaches only one member can write': atEach((member) =>
+    withClient([member], PATIENCE, (client) => client.kv('default').put(KEY, '')),
+  ),
+
+  'addresses that lead nowhere delay a client only once': atEach((member) =>
+    withClient([...GONE, member], 1500, (client) => client.kv('default').put(KEY, '')),
+  ),
+
+  'the list of members leads to each of them': atEach((member) =>
+    withClient([member], PATIENCE, async ({ members }) => {
+      for (const { peerAddress } of (await members.configuration()).members) {
+        (await dial(peerAddress, PATIENCE)).destroy();
+      }
+    }),
+  ),
+
+  'a newcomer that hangs up is dialled ever more rarely': async () => {
+    let dials = 0;
+    const newcomer = createServer((socket) => {
+      dials += 1;
+      socket.destroy();
+    }).listen(PORTS.native);
+    try {
+      await withClient(MEMBERS, PATIENCE, async ({ members }) => {
+        const peerAddress = `client-1:${PORTS.native}`;
+        const id = await members.add({ peerAddress, clientAddress: '' });
+        await wait(2000);
+        await members.remove(id);
+      });
+    } finally {
+      newcomer.close();
+    }
+    if (dials > MOST_DIALS) throw new Error(`${dials} times in two seconds`);
+  },
+
+  'a client that expects TLS is told at once that there is none': async () => {
+    const told = await withClient(MEMBERS, PATIENCE, async () => {}, { tls: {} }).catch(codeOf);
+    if (told !== 'TLS_UNSUPPORTED') throw new Error(`it was told ${told}`);
+  },
+
+  'one address has one member': () =>
+    withClient(MEMBERS, PATIENCE, async ({ members }) => {
+      const [{ peerAddress }] = (await members.configuration()).members as [Member];
+      try {
+        await members.remove(await members.add({ peerAddress, clientAddress: '' }));
+      } catch (error) {
+        if (codeOf(error) === 'ADDRESS_IN_USE') return;
+        throw error;
+      }
+      throw new Error(`a second member was recorded at ${peerAddress}`);
+    }),
+
+  'what an operator changes in the list of members stays': () =>
+    withClient(MEMBERS, PATIENCE, async ({ members }) => {
+      const before = (await members.configuration()).members;
+      const balanced = (id: number): string => `balancer-${id}:${PORTS.native}`;
+      for (const one of before) await members.update({ ...one, clientAddress: balanced(one.id) });
+      await wait(1500);
+      const after = (await members.configuration()).members;
+      for (const one of before) await members.update(one);
+      const wrong = after.find(({ id, clientAddress }) => clientAddress !== balanced(id));
+      if (wrong !== undefined) throw new Error(`${wrong.name} is at ${wrong.clientAddress} again`);
+    }),
+
+  'a backup may take as long as somebody allows': async () => {
+    const endpoints = MEMBERS.map((member) => `${member}:${PORTS.native}`);
+    const signal = AbortSignal.timeout(PATIENCE);
+    const { chunks } = await openBackup({ endpoints, timeout: LONG, signal });
+    let bytes = 0;
+    for await (const chunk of chunks) bytes += chunk.length;
+    if (bytes === 0) throw new Error('it is empty');
+  },
+
+  'at the limit of the state there is room again after a deletion': () =>
+    withClient(MEMBERS, PATIENCE, async (client) => {
+      const kv = client.kv('default');
+      const keys = Array.from({ length: 5 }, (_, at) => `${KEY}/${at}`);
+      try {
+        for (const key of keys) await kv.put(key, 'x'.repeat(STATE_LIMIT / 4));
+        throw new Error('there is no limit');
+      } catch (error) {
+        if (codeOf(error) !== 'STATE_LIMIT') throw error;
+      }
+      for (const key of keys) await kv.delete(key);
+      await kv.put(KEY, '');
+    }),
+};
+
+const codeOf = (error: unknown): string | null =>
+  error instanceof SeedraftError ? error.code : null;
+
+function atEach(ask: (member: string) => Promise<void>): () => Promise<void> {
+  return async () => {
+    for (const member of MEMBERS) {
+      try {
+        await ask(member);
+      } catch (error) {
+        throw new Error(`${member}: ${(error as Error).message}`);
+      }
+    }
+  };
+}
+
+async function page(member: string, path: string): Promise<void> {
+  const endpoint = `${member}:${HTTP_PORT}`;
+  const { status, text } = await exchange({ endpoint, method: 'GET', path }, PATIENCE);
+  if (![200, 404, 503].includes(status)) throw new Error(`GET ${path}: ${status} ${text}`);
+}
+
+/** Throws an error if a command is refused. `apart`: time between two commands, ms. */
+export async function askRedis(
+  member: string,
+  commands: readonly (readonly string[])[],
+  apart = 0,
+): Promise<void> {
+  const socket = await dial(`${member}:${PORTS.redis}`, PATIENCE);
+  try {
+    const replies = await within(
+      PATIENCE,
+      socket,
+      new RedisConnection(socket).ask(commands, apart),
+    );
+    const refusal = replies.find((reply) => reply instanceof RedisError);
+    if (refusal !== undefined)
+      throw new UnexpectedAnswer('redis', `${commands[0]![0]}`, refusal.message);
+  } finally {
+    socket.destroy();
+  }
+}
+
+async function withClient(
+  hosts: readonly string[],
+  patience: number,
+  act: (client: Client) => Promise<unknown>,
+  more: Partial<ConnectOptions> = {},
+): Promise<void> {
+  const endpoints = hosts.map((host) => `${host}:${PORTS.native}`);
+  const timeouts = { connect: patience, call: patience };
+  const client = await connect({ endpoints, timeouts, ...more });
+  try {
+    await act(client);
+  } finally {
+    await client.close({ within: 0 });
+  }
+}

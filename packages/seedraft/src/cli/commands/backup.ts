@@ -1,0 +1,202 @@
+/** `seedraft backup`: writes the whole state of a running cluster to a file or a bucket, or checks such a backup. */
+
+import { type Backup, openBackup, SeedraftError } from 'seedraft/client';
+import { type BackupFile, encodeBackup, readBackup, writeBackup } from 'seedraft/store/level';
+import { S3Failure } from '../../server/s3/failure.ts';
+import { isS3 } from '../../server/s3/location.ts';
+import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { commandLine } from '../../support/shell.ts';
+import { facts } from '../../testbed/reporters/table.ts';
+import type { Verb } from '../command.ts';
+import { interruptible } from '../interrupt.ts';
+import { note, out } from '../output.ts';
+import {
+  addReachOptions,
+  credentials,
+  failed,
+  findEndpoints,
+  type ReachFlags,
+} from '../shared/connect.ts';
+import { describeMembers } from '../shared/describe-members.ts';
+import {
+  addEncryptionOption,
+  addEndpointOption,
+  addLatestOption,
+  type S3Flags,
+} from '../shared/s3-flags.ts';
+import { parseTime } from '../shared/time.ts';
+import { lookInS3, writeToS3 } from './backup-s3.ts';
+
+export interface BackupFlags extends ReachFlags, S3Flags {
+  readonly at?: string;
+  readonly stale?: boolean;
+  readonly force?: boolean;
+  readonly check?: boolean;
+}
+
+const STDOUT = '-';
+
+export function addBackup(program: Verb): void {
+  program
+    .command('backup')
+    .description(
+      'Writes the state as of one entry of the log: keys, sessions with their results, cluster ' +
+        'time. It contains everything acknowledged before the backup began, whichever member ' +
+        'makes it, and the cluster goes on meanwhile. The file appears only when it is complete. ' +
+        'An object in S3 or a compatible store is read back and checked. Needs the admin role.',
+    )
+    .use(addReachOptions)
+    .use(addEndpointOption)
+    .use(addEncryptionOption)
+    .use(addLatestOption)
+    .argument(
+      '<file>',
+      'where to write it: a file, - for stdout, s3://BUCKET/PREFIX/ (it gets a name of its own there), s3://BUCKET/KEY.backup; or with --check what to look at',
+    )
+    .option('--at <host:port>', 'client address of the member that makes the backup')
+    .option(
+      '--stale',
+      'back up the state of one member, even without a leader; writes may be missing',
+    )
+    .option('--force', 'overwrite what is there')
+    .option('--check', 'verify every byte of a backup and print what is in it; asks no cluster')
+    .examples(
+      ['backup monday.backup', 'from the member that answers first'],
+      ['backup --check monday.backup', 'ends with 1 when it is not whole'],
+      ['backup s3://backups/seedraft/', 'into a bucket; `serve --backup` does so by itself'],
+      ['backup --check s3://backups/seedraft/ --latest', 'without restoring it'],
+      ['backup - | ssh elsewhere "cat > monday.backup"', 'without a file here'],
+      ['restore --help', 'a new cluster from it'],
+    )
+    .runs((file: string, flags: BackupFlags) =>
+      flags.check ? check(file, flags) : backup(file, flags),
+    );
+}
+
+async function backup(file: string, flags: BackupFlags): Promise<number> {
+  if (flags.latest) throw new UsageError('--latest goes with --check: a new backup is the newest.');
+  const timeout = parseTime('--timeout', flags.timeout);
+  const endpoints = findEndpoints(flags.at === undefined ? flags : { endpoints: flags.at });
+  try {
+    return await interruptible(async (signal) => {
+      const opened = await openBackup({
+        endpoints,
+        mode: flags.stale ? 'stale' : 'linearizable',
+        ...credentials(flags),
+        timeout,
+        silence: timeout,
+        signal,
+      });
+      try {
+        const written = await write(file, opened, flags, signal);
+        report(written, opened, flags);
+        return EXIT.pass;
+      } finally {
+        opened.close();
+      }
+    });
+  } catch (error) {
+    if (!(error instanceof SeedraftError) && !(error instanceof S3Failure)) throw error;
+    if (error.code !== 'ABORTED') {
+      if (error instanceof S3Failure) throw error;
+      return failed(error, endpoints, flags);
+    }
+    note('interrupted: no backup was written');
+    return EXIT.interrupted;
+  }
+}
+
+/** Name and size of a written backup. */
+interface Written {
+  readonly name: string;
+  readonly bytes: number;
+}
+
+async function write(
+  file: string,
+  opened: Backup,
+  flags: BackupFlags,
+  signal: AbortSignal,
+): Promise<Written> {
+  const about = { ...opened.about, takenAt: Date.now() };
+  if (isS3(file)) return writeToS3(file, about, opened.chunks, flags, signal);
+  const bytes = encodeBackup(about, opened.chunks);
+  if (file === STDOUT) return writeToStdout(bytes);
+  const written = await writeBackup(file, bytes, { overwrite: flags.force === true });
+  if (written.outcome === 'ok') return { name: file, bytes: written.fileBytes };
+  const advice = written.code === 'FILE_EXISTS' ? ', or give --force' : '';
+  throw new UsageError(`${written.code}: ${written.sentence}${advice}.`);
+}
+
+async function writeToStdout(parts: AsyncIterable<Uint8Array>): Promise<Written> {
+  let bytes = 0;
+  for await (const part of parts) {
+    bytes += part.length;
+    await handOver(part);
+  }
+  return { name: STDOUT, bytes };
+}
+
+/** Throws if the reader of the pipe has ended. */
+function handOver(part: Uint8Array): Promise<void> {
+  return new Promise((resolve, reject) => {
+    process.stdout.write(part, (error) => {
+      if (!error) resolve();
+      else
+        reject(
+          new UsageError(`-: the backup is not whole, for nobody reads on (${error.message}).`),
+        );
+    });
+  });
+}
+
+function report({ name, bytes }: Written, { about, address }: Backup, { json }: BackupFlags): void {
+  const say = name === STDOUT ? note : out;
+  const { clusterId, member, index, term, stateDigest, clusterTime } = about;
+  if (json) {
+    const state = { index, term, clusterTime, stateDigest };
+    say(JSON.stringify({ file: name, bytes, clusterId, member, address, ...state }));
+    return;
+  }
+  const readBack = isS3(name) ? ', read back and whole' : '';
+  say(
+    `${name === STDOUT ? 'the backup' : name}: cluster ${clusterId} as of entry ${index} (term ${term}), state ${stateDigest}, ` +
+      `from member ${member} at ${address}; ${bytes} bytes${readBack}`,
+  );
+}
+
+/** A backup whose bytes were all verified, in a file or a bucket. */
+type Looked = Pick<BackupFile, 'file' | 'fileBytes' | 'about' | 'chunks'>;
+
+async function check(file: string, flags: BackupFlags): Promise<number> {
+  const { json } = flags;
+  if (!isS3(file) && flags.latest) throw new UsageError('--latest goes with an s3:// prefix.');
+  const looked = isS3(file) ? await lookInS3(file, flags) : readBackup(file);
+  if (looked.outcome === 'ok') {
+    out(json ? JSON.stringify(contents(looked)) : described(looked));
+    return EXIT.pass;
+  }
+  const { code, sentence } = looked;
+  if (code === 'FILE_UNUSABLE') throw new UsageError(`${code}: ${sentence}.`);
+  if (json) out(JSON.stringify({ file, whole: false, error: { code, message: sentence } }));
+  note(`${code}: ${sentence}.`);
+  return EXIT.missing;
+}
+
+function contents({ file, fileBytes, about, chunks }: Looked) {
+  const taken = new Date(about.takenAt).toISOString();
+  return { file, whole: true, bytes: fileBytes, stateBytes: chunks.size, ...about, takenAt: taken };
+}
+
+function described(backup: Looked): string {
+  const { file, fileBytes, about, chunks } = backup;
+  const table = facts([
+    ['file', `${file}, ${fileBytes} bytes, whole`],
+    ['taken', `${new Date(about.takenAt).toISOString()} from member ${about.member}`],
+    ['cluster', `${about.clusterId}, version ${about.version}`],
+    ['as of', `entry ${about.index}, term ${about.term}, cluster time ${about.clusterTime} ms`],
+    ['state', `${about.stateDigest}, ${chunks.size} bytes`],
+    ['members then', describeMembers(about.configuration)],
+  ]);
+  return `${table}\n\nA new cluster from it: ${commandLine('restore', '--help')}`;
+}

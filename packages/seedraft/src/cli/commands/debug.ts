@@ -1,0 +1,99 @@
+/** `seedraft debug`: inspects a data directory or a member. Only force-configuration changes anything. */
+
+import { latestConfiguration } from 'seedraft/store/level';
+import { EXIT } from '../../support/exit-codes.ts';
+import { withLocalCommands } from '../../support/shell.ts';
+import { facts } from '../../testbed/reporters/table.ts';
+import type { Verb } from '../command.ts';
+import { out } from '../output.ts';
+import { describeMembers } from '../shared/describe-members.ts';
+import { type Found, found } from '../shared/open-directory.ts';
+import { addDebugEntries } from './debug-entries.ts';
+import { addDebugNode } from './debug-node.ts';
+import { addForceConfiguration } from './force-configuration.ts';
+
+export function addDebug(program: Verb): void {
+  const debug = program.command('debug');
+  debug
+    .command('persisted')
+    .summary('what a data directory holds')
+    .description(
+      "Shows the member's identity, what a start would find, the hard state, the extent of the " +
+        'log, and the members. The member may be running: a copy is read.',
+    )
+    .argument('<dir>')
+    .option('--json', 'print one JSON object on stdout')
+    .examples(['debug persisted seedraft-data', 'before a member is given up'])
+    .runs((directory: string, flags: { json?: boolean }) =>
+      persisted(directory, flags.json === true),
+    );
+  addDebugEntries(debug);
+  addDebugNode(debug);
+  addForceConfiguration(debug);
+}
+
+function persisted(directory: string, json: boolean): number {
+  const of = found(directory);
+  out(json ? JSON.stringify(contents(of)) : facts([...whose(of), ...extent(of)]));
+  return EXIT.pass;
+}
+
+function contents({ place, bytesOnDisk, identity, verdict, sentence, member }: Found) {
+  const core = member?.core ?? null;
+  const { hardState = null, snapshot = null, repairUntil = 0 } = core ?? {};
+  const log = core && logOf(core);
+  const configuration = member && latestConfiguration(member);
+  const start = { place, bytesOnDisk, identity, verdict, sentence };
+  return { ...start, hardState, log, snapshot, repairUntil, configuration };
+}
+
+type Core = NonNullable<Found['member']>['core'];
+type Facts = Parameters<typeof facts>[0];
+
+function whose({ place, bytesOnDisk, identity, verdict, sentence }: Found): Facts {
+  return [
+    ['directory', `${place}, ${bytesOnDisk} bytes`],
+    [
+      'member',
+      identity === null
+        ? 'IDENTITY cannot be read'
+        : `${identity.id} (${identity.name}) of cluster ${identity.clusterId}, incarnation ${identity.incarnation}`,
+    ],
+    ['a start finds', sentence === '' ? verdict : `${verdict}: ${withLocalCommands(sentence)}`],
+  ];
+}
+
+/** The readable part of the log. */
+function extent({ member }: Found): Facts {
+  if (member === null) return [];
+  const { core } = member;
+  const { hardState, snapshot, repairUntil } = core;
+  const { first, last, lastTerm, entries } = logOf(core);
+  const log =
+    entries === 0
+      ? 'no entries'
+      : `${first}..${last}, ${entries} entries, the last of term ${lastTerm}`;
+  const where = snapshot?.size === 0 ? 'in the state on disk' : `${snapshot?.size} bytes`;
+  const kept =
+    snapshot === null
+      ? 'none'
+      : `${snapshot.lastIncludedIndex}@${snapshot.lastIncludedTerm}, ${where}`;
+  const repair = `no vote and no acknowledgement before entry ${repairUntil} is back`;
+  return [
+    ['hard state', `term ${hardState.term}, vote for ${hardState.votedFor || 'nobody'}`],
+    ['log', log],
+    ['snapshot', kept],
+    ['members', describeMembers(latestConfiguration(member))],
+    ...(repairUntil > 0 ? [['repair', repair] as const] : []),
+  ];
+}
+
+function logOf({ entries, snapshot }: Core) {
+  const newest = entries.at(-1);
+  return {
+    first: entries[0]?.index ?? null,
+    last: newest?.index ?? snapshot?.lastIncludedIndex ?? null,
+    lastTerm: newest?.term ?? snapshot?.lastIncludedTerm ?? null,
+    entries: entries.length,
+  };
+}

@@ -1,0 +1,292 @@
+/** `seedraft fuzz`: scenarios under many seeds, on all workers, until the seeds or the time run out. */
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { TOP } from '../../support/installation.ts';
+import { commandLine, shownPath } from '../../support/shell.ts';
+import {
+  type CampaignResult,
+  defaultWorkers,
+  runCampaign,
+} from '../../testbed/campaign/campaign.ts';
+import { type DetailedFailure, detailed, listed } from '../../testbed/campaign/failure-detail.ts';
+import { placeOf, seedOf } from '../../testbed/campaign/runner.ts';
+import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
+import type { ScenarioSource } from '../../testbed/campaign/task.ts';
+import type { UnitResult } from '../../testbed/campaign/unit.ts';
+import { expectedFrom, judgeVacuity, leavesAllToTheSeed } from '../../testbed/campaign/vacuity.ts';
+import { campaignVerdict } from '../../testbed/campaign/verdict.ts';
+import { planOptions, systemOf } from '../../testbed/config/define.ts';
+import { type ConfigInForce, findConfig, subjectOf } from '../../testbed/config/load.ts';
+import { campaignLine } from '../../testbed/corpus/line.ts';
+import { CorpusRecorder } from '../../testbed/corpus/recorder.ts';
+import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
+import { campaignProgress } from '../../testbed/reporters/campaign-text.ts';
+import { statusLine } from '../../testbed/reporters/status-line.ts';
+import { assertWritable } from '../../testbed/run-folder/write.ts';
+import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
+import { Learning } from '../../testbed/steering/learning.ts';
+import { Steering } from '../../testbed/steering/steering.ts';
+import type { Verb } from '../command.ts';
+import { interruptible } from '../interrupt.ts';
+import { note, warn } from '../output.ts';
+import { parseWorkers, seedRange } from '../shared/arguments.ts';
+import { type PublishFlags, prepareJunit, publish } from '../shared/publish.ts';
+import { addScenarioFlags, type ScenarioFlags } from '../shared/scenario-flags.ts';
+import {
+  addSteeringFlags,
+  guideOf,
+  refuseConflicts,
+  type SteeringFlags,
+} from '../shared/steering-flags.ts';
+import { CAMPAIGN_TIME, parseTime } from '../shared/time.ts';
+import { shrinkFolder } from './shrink.ts';
+
+interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags {
+  readonly seeds?: string;
+  readonly for?: string;
+  readonly workers?: string;
+  readonly unitTimeout: string;
+  readonly shard?: string;
+  readonly out: string;
+  readonly root: string;
+  readonly shrink?: boolean;
+}
+
+/** Run folders and stories for this many failures; all are listed. */
+const DETAILED_FAILURES = 10;
+/** The largest run takes some seconds; on the slowest machines a minute or two. */
+const DEFAULT_UNIT_TIME = '5m';
+
+export function addFuzz(program: Verb): void {
+  program
+    .command('fuzz')
+    .description(
+      'Runs scenarios under many seeds and checks every rule after every event. Without a scenario, runs those of your seedraft.config.ts, or else all shipped ones. ' +
+        'Prints each failure with the command that replays it. The same seeds give the same campaign hash on any machine and with any number of workers.',
+    )
+    .argument(
+      '[scenario...]',
+      "files, folders, or names of shipped scenarios; members: seedraft's own members as whole programs",
+    )
+    .option('--seeds <N|A..B>', 'seed numbers: 1..N, or A..B (default: as many as fit)')
+    .option(
+      '--for <time>',
+      `start no run after this much real time, except those of the first seed; the result covers the seeds before the first unfinished one (default: ${CAMPAIGN_TIME} without --seeds)`,
+    )
+    .option('--workers <N>', `worker threads (default: one per CPU, here ${defaultWorkers()})`)
+    .option(
+      '--unit-timeout <time>',
+      'stop at a run that takes longer than this in real time, and report it; 0: never',
+      DEFAULT_UNIT_TIME,
+    )
+    .option('--shard <i/n>', 'work on the i-th of n parts of the seed range')
+    .option(
+      '--root <text>',
+      'gives the same seed numbers other runs; "random" chooses a text and prints it',
+      '',
+    )
+    .use(addSteeringFlags)
+    .option('--out <dir>', 'directory for the run folders of failures', 'runs')
+    .option('--shrink', 'shrink the shortest failure, as `shrink` does')
+    .option('--results <file>', 'append the results, one JSON object a line, for `corpus merge`')
+    .option('--junit <file>', 'also write JUnit XML')
+    .use(addScenarioFlags)
+    .examples(
+      ['fuzz', `every shipped scenario for ${CAMPAIGN_TIME}`],
+      ['fuzz swarm --seeds 10000', '10,000 clusters with random faults'],
+      ['fuzz paper my/scenario.yaml --seeds 500', "the Raft paper's scenarios and one of yours"],
+      ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'one of three machines'],
+      ['fuzz members --seeds 20', 'three members as you run them, with their sockets and disks'],
+      ['fuzz --root random --for 8h', 'new runs, all night'],
+      ['fuzz swarm --learn seeds.json --root random --for 1h', 'learn which seeds reach the most'],
+      ['fuzz swarm --steer seeds.json', 'those seeds first'],
+    )
+    .runs((names: string[], flags: FuzzFlags) => fuzz(names, flags));
+}
+
+/** What was asked for, checked before anything runs. */
+interface Request {
+  readonly scenarios: readonly ScenarioSource[];
+  readonly root: string;
+  readonly seeds: SeedRange;
+  readonly isOpenEnded: boolean;
+  readonly forMilliseconds: number;
+  readonly unitMilliseconds: number;
+  readonly workers: number;
+  readonly inForce: ConfigInForce;
+  readonly guide: Learning | Steering | null;
+  readonly flags: FuzzFlags;
+}
+
+/** The config that tests seedraft's own members as programs; it stands for a scenario's name. */
+const MEMBERS = 'members';
+
+async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<Request> {
+  refuseConflicts(flags);
+  const isMembers = given[0] === MEMBERS && !existsSync(MEMBERS);
+  const names = isMembers ? given.slice(1) : given;
+  const members = path.join(TOP, 'packages/seedraft/dist/chaos/simulated/config.js');
+  const isOpenEnded = flags.seeds === undefined;
+  const time = flags.for ?? (isOpenEnded ? CAMPAIGN_TIME : null);
+  const inForce = await findConfig(isMembers ? shownPath(members) : flags.config);
+  const request = {
+    inForce,
+    seeds: seedRange(flags.seeds, flags.shard),
+    isOpenEnded,
+    forMilliseconds: time === null ? Infinity : parseTime('--for', time),
+    unitMilliseconds:
+      flags.unitTimeout === '0' ? Infinity : parseTime('--unit-timeout', flags.unitTimeout),
+    workers: parseWorkers(flags.workers),
+    root: flags.root === 'random' ? randomBytes(6).toString('hex') : flags.root,
+    scenarios: findScenarios(names, inForce),
+    flags,
+  };
+  assertWritable(flags.out);
+  prepareJunit(flags);
+  return { ...request, guide: guideOf(flags, request, planOptions(inForce.config)) };
+}
+
+async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number> {
+  const request = await readRequest(names, flags);
+  if (flags.root === 'random' && flags.learn === undefined)
+    note(`root: ${request.root} (repeat with --root ${request.root})`);
+  const recorder = recorderFor(request);
+  const learning = request.guide instanceof Learning ? request.guide : null;
+  const result = await perform(request, recorder, learning);
+  const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
+  const report = reportOf(request, result);
+  const shortest = flags.shrink ? shortestOf(report) : undefined;
+  if (shortest === undefined) return await publish(report, flags, lost);
+  const shrink = (): Promise<string | null> => shrunkOf(shortest, request);
+  // One object tells of both; people read the failure while it is shrunk.
+  if (flags.json) return await publish(withShrunk(report, shortest, await shrink()), flags, lost);
+  const code = await publish(report, flags, lost);
+  await shrink();
+  return code;
+}
+
+type Foldered = DetailedFailure & { readonly folder: string };
+
+/** Of the failures that a rule found and that have a folder, the one that took the fewest events. */
+function shortestOf({ failures }: CampaignReport): Foldered | undefined {
+  return failures
+    .filter((failure): failure is Foldered => failure.folder !== null && canBeShrunk(failure.unit))
+    .sort((one, other) => one.unit.events - other.unit.events)[0];
+}
+
+/** Where it is. Never throws: whatever becomes of shrinking, the failure was found. */
+async function shrunkOf({ folder }: Foldered, { flags, inForce }: Request): Promise<string | null> {
+  try {
+    return await shrinkFolder(folder, inForce, flags.json === true);
+  } catch (error) {
+    warn(`${folder} could not be shrunk: ${error instanceof Error ? error.message : error}`);
+    return null;
+  }
+}
+
+function withShrunk(
+  report: CampaignReport,
+  shortest: Foldered,
+  shrunk: string | null,
+): CampaignReport {
+  const failures = report.failures.map((failure) =>
+    failure === shortest ? { ...failure, shrunk } : failure,
+  );
+  return { ...report, failures };
+}
+
+const canBeShrunk = ({ verdict, rule }: UnitResult): boolean =>
+  (verdict === 'violation' || verdict === 'liveness') && rule !== 'EXPECT';
+
+function perform(
+  request: Request,
+  recorder: CorpusRecorder | null,
+  learning: Learning | null,
+): Promise<CampaignResult> {
+  const { guide, ...options } = request;
+  const { flags, seeds, scenarios, inForce } = request;
+  const runs = request.isOpenEnded ? Infinity : seedsIn(seeds) * scenarios.length;
+  const quiet = flags.json === true && !process.stderr.isTTY;
+  const status = statusLine(quiet);
+  return interruptible(async (signal) => {
+    if (!quiet) note(firstLine(request));
+    try {
+      return await runCampaign({
+        ...options,
+        ...(inForce.bundle && { config: inForce.bundle }),
+        ...(guide && { guide }),
+        signal,
+        onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
+        onSeed: (seed, results) => recorder?.take(seed, results),
+        onLong: (unit, seconds) => {
+          const seed = guide?.seedOf(unit) ?? seedOf(request, unit);
+          status.say(longLine(request, { unit, seed }, seconds));
+        },
+      });
+    } finally {
+      status.stop();
+      recorder?.flush();
+      const kept = learning?.finish();
+      if (!quiet && learning?.problem === null) note(`seeds kept in ${flags.learn}: ${kept}`);
+    }
+  });
+}
+
+function firstLine(request: Request): string {
+  const { scenarios, seeds, isOpenEnded, forMilliseconds: limit, inForce } = request;
+  const { length } = scenarios;
+  const count = isOpenEnded ? 'as many seeds as fit' : `seeds ${formatSeeds(seeds)}`;
+  const time = limit === Infinity ? '' : `, for ${limit / 1000} s`;
+  const least = time && length > 1 ? `, but at least the first seed (${length} runs)` : '';
+  return `testing ${subjectOf(inForce)}: ${length} scenario${length === 1 ? '' : 's'}, ${count}${time}${least}`;
+}
+
+/** One that never ends, in a machine's `apply` for instance, is found by this line alone. */
+function longLine(
+  request: Request,
+  { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
+  seconds: number,
+): string {
+  const { file } = request.scenarios[placeOf(request, unit).scenario]!;
+  const line = commandLine('run', file, '--seed', seed, ...request.inForce.words);
+  return `${file}, seed ${seed} has been running for ${seconds} s: ${line}`;
+}
+
+function recorderFor({ flags, scenarios, root, inForce, guide }: Request): CorpusRecorder | null {
+  if (flags.results === undefined) return null;
+  const learned = guide instanceof Steering ? guide.learned : [];
+  return new CorpusRecorder(flags.results, campaignLine(scenarios, root, inForce, learned));
+}
+
+function reportOf(request: Request, result: CampaignResult): CampaignReport {
+  const { scenarios, flags, inForce, root, seeds } = request;
+  const sourceOf = (unit: number): ScenarioSource => scenarios[unit % scenarios.length]!;
+  const failures = [...result.tally.failures, ...result.beyond].map(
+    (unit, place): DetailedFailure =>
+      place < DETAILED_FAILURES
+        ? detailed(sourceOf(unit.unit), unit, flags.out, inForce)
+        : listed(sourceOf(unit.unit), unit, inForce),
+  );
+  const free = scenarios.filter((source) => leavesAllToTheSeed(loadScenario(source))).length;
+  const expected = expectedFrom(systemOf(inForce.config));
+  const vacuity = judgeVacuity(free, scenarios.length, result.tally, expected);
+  const units = failures.map(({ unit }) => unit);
+  const verdict = campaignVerdict(result, units, vacuity);
+  const rest = { first: result.seeds.last + 1, last: seeds.last };
+  return {
+    result,
+    failures,
+    vacuity,
+    verdict,
+    scenarios: scenarios.length,
+    root,
+    ...(flags.learn !== undefined && { learn: flags.learn }),
+    ...(flags.steer !== undefined && { steer: flags.steer }),
+    seeds: formatSeeds(result.seeds),
+    // Open-ended: as many seeds as the time allowed, none is missing.
+    missing: request.isOpenEnded ? null : formatSeeds(rest),
+    lineOf: ({ unit, seed }) =>
+      commandLine('run', sourceOf(unit).file, '--seed', seed, ...inForce.words),
+  };
+}

@@ -1,0 +1,191 @@
+/** `seedraft lock` and `seedraft elect`: run a command on one machine at a time, or only on the elected one. */
+import { type Client, type Lock, SeedraftError } from 'seedraft/client';
+import type { KvValue } from 'seedraft/kv';
+import { holderOf } from 'seedraft/kv/lock';
+import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import type { Verb } from '../command.ts';
+import { interruptible } from '../interrupt.ts';
+import { runLocked } from '../job/run-locked.ts';
+import { listenForStopSignals } from '../job/stop-signals.ts';
+import { note, out, outputClosed } from '../output.ts';
+import { addReachOptions, DEFAULT_TIMEOUT, type ReachFlags, reach } from '../shared/connect.ts';
+import { parseTime, parseTimeOrZero } from '../shared/time.ts';
+
+interface LockFlags extends Omit<ReachFlags, 'timeout'> {
+  readonly timeout?: string;
+  readonly ttl: string;
+}
+
+interface ElectFlags extends LockFlags {
+  readonly watch?: boolean;
+}
+
+/** A lock that could not be released in this time expires by itself, ms. */
+const RELEASE_TIMEOUT = 5000;
+/** Time for taking the lock even if connecting has used up --timeout, ms. */
+const MIN_ATTEMPT = 2000;
+
+export function addLock(program: Verb): void {
+  holding(program, 'lock', addReachOptions)
+    .description(
+      'Waits for the lock, runs the command, and releases the lock when all processes of the ' +
+        'command have ended. Without a command it holds the lock until Ctrl-C. ' +
+        'SEEDRAFT_LOCK_TOKEN in its environment grows with each holder, so that databases and ' +
+        'devices can refuse smaller ones. On SIGINT, SIGTERM, SIGHUP or SIGQUIT these processes ' +
+        'get SIGTERM, and on a second signal SIGKILL. If the lock is lost (the cluster could not ' +
+        'be reached for --ttl), they get SIGTERM and soon SIGKILL. Exits with the code of the ' +
+        'command (128 plus a signal that ended it); with 1 if another holder keeps the lock until ' +
+        '--timeout, 69 if the lock was lost, and 130 if interrupted while it waits.',
+    )
+    .argument('<name>')
+    .argument('[command...]')
+    .examples(
+      ['lock nightly -- ./backup.sh', 'one machine at a time'],
+      ['lock nightly --timeout 0 -- ./backup.sh', 'not at all if another machine holds it'],
+    )
+    .runs((name: string, command: string[], flags: LockFlags) => hold(name, null, command, flags));
+}
+
+export function addElect(program: Verb): void {
+  holding(program, 'elect', (verb) => addReachOptions(verb, 'a candidate waits until elected'))
+    .description(
+      'With a value, waits to be elected, publishes the value, and runs the command (or prints ' +
+        'the token, until Ctrl-C) as `lock --help` describes. Without a value, prints the value ' +
+        'of the elected machine; --watch also prints each change.',
+    )
+    .argument('<name>')
+    .argument('[value]')
+    .argument('[command...]')
+    .option('--watch', 'print who is elected whenever that changes')
+    .examples(
+      ['elect scheduler 10.0.0.7:80 -- ./scheduler.sh', 'runs on one machine; others take over'],
+      ['elect scheduler', 'where it runs now'],
+    )
+    .runs((name: string, value: string | undefined, command: string[], flags: ElectFlags) => {
+      if (value === undefined) return show(name, flags);
+      if (!flags.watch) return hold(name, value, command, flags);
+      throw new UsageError('give a value to be elected, or --watch to see who is.');
+    });
+}
+
+function holding(program: Verb, verb: string, addOptions: (verb: Verb) => Verb): Verb {
+  return program
+    .command(verb)
+    .use(addOptions)
+    .option('--ttl <time>', 'time after which others get the lock if this machine fails', '15s');
+}
+
+function hold(
+  name: string,
+  value: KvValue,
+  command: readonly string[],
+  flags: LockFlags,
+): Promise<number> {
+  const ttl = parseTime('--ttl', flags.ttl);
+  if (ttl < 1000) throw new UsageError(`--ttl ${flags.ttl}: give at least 1s.`);
+  const limit =
+    flags.timeout === undefined ? Infinity : parseTimeOrZero('--timeout', flags.timeout);
+  const deadline = performance.now() + limit;
+
+  const stop = listenForStopSignals();
+  // An attempt to connect cannot be aborted, and leaves nothing to clean up.
+  const exit = (): never => process.exit(EXIT.interrupted);
+  stop.first.addEventListener('abort', exit);
+
+  const action = async (client: Client) => {
+    stop.first.removeEventListener('abort', exit);
+    const options = { ttl, value, timeout: limit, signal: stop.first };
+    const lock = await acquire(client, name, options, deadline);
+    if (lock === null) {
+      const code = stop.first.aborted ? EXIT.interrupted : EXIT.missing;
+      return { text: '', json: { name, held: false }, code };
+    }
+    try {
+      const code = await (command.length > 0
+        ? runLocked(command, lock, ttl, stop)
+        : wait(lock, stop.first));
+      return { text: '', json: { name, held: true, token: lock.token, exitCode: code }, code };
+    } finally {
+      await release(lock, ttl);
+    }
+  };
+  // The one attempt of --timeout 0 still needs time for its answer.
+  const timeout = limit === 0 ? DEFAULT_TIMEOUT : (flags.timeout ?? DEFAULT_TIMEOUT);
+  return reach({ ...flags, timeout }, action, deadline);
+}
+
+/** A lock that is held. Null: interrupted, or somebody else holds it, which is printed. */
+async function acquire(
+  client: Client,
+  name: string,
+  options: { ttl: number; value: KvValue; timeout: number; signal: AbortSignal },
+  deadline: number,
+): Promise<Lock | null> {
+  const { ttl, signal } = options;
+  try {
+    for (;;) {
+      const timeout = Math.max(MIN_ATTEMPT, Math.ceil(deadline - performance.now()));
+      const lock = await client.lock(name, {
+        ...options,
+        timeout: Math.min(timeout, options.timeout),
+      });
+      if (lock.isHeld && !signal.aborted) return lock;
+      await release(lock, ttl);
+      signal.throwIfAborted();
+    }
+  } catch (error) {
+    if (signal.aborted) return null;
+    if (!(error instanceof SeedraftError) || error.code !== 'LOCK_HELD') throw error;
+    note(error.message);
+    return null;
+  }
+}
+
+/** A failure must not replace the job's result, or the caller would run the job again. */
+async function release(lock: Lock, ttl: number): Promise<void> {
+  try {
+    await lock.release({ timeout: Math.min(ttl, RELEASE_TIMEOUT) });
+  } catch (error) {
+    if (!(error instanceof SeedraftError)) throw error;
+    note(`${lock.name} could not be released (${error.code}); it expires after --ttl`);
+  }
+}
+
+/** Waits for an interruption, or until the lock is lost. */
+async function wait(lock: Lock, signal: AbortSignal): Promise<number> {
+  out(`${lock.token}`);
+  const over = AbortSignal.any([signal, lock.signal]);
+  // Keeps the process alive.
+  const alive = setInterval(() => {}, 60_000);
+  await new Promise<void>((resolve) => {
+    if (over.aborted) resolve();
+    over.addEventListener('abort', () => resolve(), { once: true });
+  });
+  clearInterval(alive);
+  if (!lock.signal.aborted) return EXIT.pass;
+  note((lock.signal.reason as Error).message);
+  return EXIT.refused;
+}
+
+function show(name: string, flags: ElectFlags): Promise<number> {
+  const told = (value: KvValue | null) => ({
+    text: `${value ?? '(nobody)'}`,
+    json: { name, elected: value },
+  });
+  const once = async (client: Client) => {
+    // `holders` would wait through an outage, past --timeout.
+    const item = await client.kv('locks').get(name);
+    const holder = item === null ? null : holderOf(item);
+    return { ...told(holder?.value ?? null), code: holder === null ? EXIT.missing : EXIT.pass };
+  };
+  const watch = (client: Client) =>
+    interruptible(async (interrupted) => {
+      const signal = AbortSignal.any([interrupted, outputClosed]);
+      for await (const holder of client.holders(name, { signal })) {
+        const one = told(holder?.value ?? null);
+        out(flags.json ? JSON.stringify(one.json) : one.text);
+      }
+      return { text: '', json: null };
+    });
+  return reach({ timeout: DEFAULT_TIMEOUT, ...flags }, flags.watch ? watch : once);
+}

@@ -1,0 +1,104 @@
+/** `seedraft member ticket`, `join`, `leave-joint`: reserve ids, start members with them, and make all of them voters in one change. */
+
+import type { Client } from 'seedraft/client';
+import { formatAddress, parseAddress } from 'seedraft/node/address';
+import { UsageError } from '../../support/exit-codes.ts';
+import { commandLine } from '../../support/shell.ts';
+import type { Verb } from '../command.ts';
+import { type ReachFlags, reach } from '../shared/connect.ts';
+import { describeMembers } from '../shared/describe-members.ts';
+import { figuresAbove } from '../shared/metrics-port.ts';
+
+/** Adds a subcommand of `member`, with the options of commands that connect to a cluster. */
+type AddVerb = (line: string, summary: string) => Verb;
+
+interface TicketFlags extends ReachFlags {
+  readonly client?: string;
+  readonly name?: string;
+  readonly lostDisk?: boolean;
+}
+
+export function addTickets(verb: AddVerb): void {
+  verb('ticket', 'reserve an id for a member, to join with others in one change')
+    .description(
+      'Reserves an id for an address and prints the command that starts the new member. It ' +
+        'stays a learner until `member join`. An address that has an id keeps it, unless its disk was ' +
+        'lost. The address of a voter is refused.',
+    )
+    .argument('<host:port>', 'address for other members')
+    .option('--client <host:port>', 'address for clients (default: the next port)')
+    .option('--name <text>', 'name of the member')
+    .option('--lost-disk', 'what the member at this address had stored is gone')
+    .runs((address: string, flags: TicketFlags) =>
+      reach(flags, (client) => ticket(client, address, flags)),
+    );
+  verb('join', 'make the owners of these ids voters, all in one joint change')
+    .description(
+      'Waits until each learner has caught up, then makes all of them voters in one joint ' +
+        'change, within --timeout. Members that were replaced because of a lost disk are removed ' +
+        'in the same change.',
+    )
+    .argument('<id...>')
+    .option('--stay-joint', 'leave the joint configuration only by `member leave-joint`')
+    .examples(
+      ['member ticket 10.0.0.4:7400', 'an id for it, and how to start it; another for 10.0.0.5'],
+      ['member join 4 5 --timeout 2m', 'both are voters, or neither'],
+    )
+    .runs((ids: readonly string[], flags: ReachFlags & { stayJoint?: boolean }) =>
+      reach(flags, (client, timeout) => joinThem(client, ids, timeout, flags)),
+    );
+  verb('leave-joint', 'leave a joint configuration that was to stay').runs((flags: ReachFlags) =>
+    reach(flags, async (client) => {
+      await client.members.leaveJoint();
+      return told(client);
+    }),
+  );
+}
+
+async function ticket(client: Client, address: string, flags: TicketFlags) {
+  const at = parseAddress(address);
+  if (at === null) throw new UsageError(`${address}: give host:port, where members will reach it.`);
+  if (flags.client !== undefined && parseAddress(flags.client) === null) {
+    throw new UsageError(`--client ${flags.client}: give host:port, where clients will reach it.`);
+  }
+  const { client: clients = formatAddress({ host: at.host, port: at.port + 1 }), name } = flags;
+  const lostDisk = flags.lostDisk === true;
+  const given = await client.members.requestId(address, {
+    lostDisk,
+    ...(name !== undefined && { name }),
+  });
+  const id = given.reservedId;
+  const line = commandLine(
+    ...['serve', '--join', given.leaderAddr, '--id', `${id}`, '--learner'],
+    ...['--peer-listen', address, '--client-listen', clients, ...figuresAbove([address, clients])],
+    ...['--data', `data-n${id}`],
+  );
+  const next = commandLine('member', 'join', `${id}`);
+  return {
+    text: `member ${id} is reserved for ${address}. Start it with:\n  ${line}\nMake it a voter, alone or with others:\n  ${next}`,
+    json: { ...given, start: line },
+  };
+}
+
+async function joinThem(
+  client: Client,
+  ids: readonly string[],
+  timeout: number,
+  flags: { readonly stayJoint?: boolean },
+) {
+  const tickets = ids.map((id) => ({ reservedId: idOf(id) }));
+  await client.members.join(tickets, { timeout, stayJoint: flags.stayJoint === true });
+  return told(client);
+}
+
+async function told(client: Client) {
+  const configuration = await client.members.configuration();
+  return { text: describeMembers(configuration), json: configuration };
+}
+
+export function idOf(text: string): number {
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
+  throw new UsageError(
+    `${text}: give the number of a member, as \`${commandLine('member', 'list')}\` shows it.`,
+  );
+}

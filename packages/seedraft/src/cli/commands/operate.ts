@@ -1,0 +1,200 @@
+/** Commands for operators: `member`, `leader`, `snapshot`, `level`. */
+
+import type { Client } from 'seedraft/client';
+import { UsageError } from '../../support/exit-codes.ts';
+import { commandLine } from '../../support/shell.ts';
+import { table } from '../../testbed/reporters/table.ts';
+import type { Verb } from '../command.ts';
+import { addReachOptions, type ReachFlags, reach } from '../shared/connect.ts';
+import { type MemberAddresses, refuseFlawedAddresses } from '../shared/member-addresses.ts';
+import { figuresAbove } from '../shared/metrics-port.ts';
+import { addTickets, idOf } from './member-tickets.ts';
+
+export function addMember(program: Verb): void {
+  const member = program.command('member');
+  const verb = (line: string, summary: string): Verb =>
+    member.command(line).summary(summary).description(summary).use(addReachOptions);
+  verb('list', 'print the members').runs((flags: ReachFlags) => reach(flags, list));
+  verb('add', 'record a new member and print how to start it')
+    .description(
+      'Reserves an id for a new member, which begins as a learner, and prints the command that ' +
+        'starts it. (`serve --join` alone does both.)',
+    )
+    .requiredOption('--peer <host:port>', 'address for other members')
+    .requiredOption('--client <host:port>', 'address for clients')
+    .option('--name <text>', 'name of the member')
+    .runs((flags: ReachFlags & { peer: string; client: string; name?: string }) =>
+      reach(flags, add(flags)),
+    );
+  verb('promote', 'make a learner a voter, once it has caught up')
+    .argument('<id>')
+    .runs((id: string, flags: ReachFlags) =>
+      reach(
+        flags,
+        changed(`member ${id} is a voter`, (client) => client.members.promote(idOf(id))),
+      ),
+    );
+  verb('remove', 'remove a member for good')
+    .argument('<id>')
+    .runs((id: string, flags: ReachFlags) =>
+      reach(
+        flags,
+        changed(`member ${id} is removed`, (client) => client.members.remove(idOf(id))),
+      ),
+    );
+  verb('update', 'change where a member is reached, or its name')
+    .description(
+      'Changes the recorded address or name of a member. A member that starts at ' +
+        'another address announces it itself; use this for one that cannot.',
+    )
+    .argument('<id>')
+    .option('--peer <host:port>', 'address for other members')
+    .option('--client <host:port>', 'address for clients')
+    .option('--name <text>', 'name of the member')
+    .runs((id: string, flags: ReachFlags & MemberFacts) =>
+      reach(flags, changed(`member ${id} is changed`, update(idOf(id), flags))),
+    );
+  verb('replace', 'replace a voter by a learner that has caught up, in one change')
+    .argument('<old>')
+    .argument('<learner>')
+    .examples(['member replace 2 5', 'member 5 votes instead of member 2, which is removed'])
+    .runs((old: string, learner: string, flags: ReachFlags) =>
+      reach(
+        flags,
+        changed(`member ${learner} has taken the place of member ${old}`, (client) =>
+          client.members.replace(idOf(old), idOf(learner)),
+        ),
+      ),
+    );
+  addTickets(verb);
+}
+
+async function list(client: Client) {
+  const { members, outgoing } = await client.members.configuration();
+  const rows = members.map((one) => [
+    `${one.id}`,
+    one.name,
+    one.role,
+    one.peerAddress,
+    one.clientAddress,
+    one.incarnation,
+  ]);
+  const note = outgoing === null ? '' : `\n(joint: leaving the voters ${outgoing.join(', ')})`;
+  return {
+    text:
+      table(['id', 'name', 'role', 'members reach it at', 'clients at', 'incarnation'], rows) +
+      note,
+    json: { members, outgoing },
+  };
+}
+
+function add(flags: { readonly peer: string; readonly client: string; readonly name?: string }) {
+  return async (client: Client) => {
+    refuseFlawedAddresses(flags);
+    const { peer: peerAddress, client: clientAddress } = flags;
+    const named = flags.name === undefined ? {} : { name: flags.name };
+    const id = await client.members.add({ ...named, peerAddress, clientAddress });
+    const { name = `n${id}` } = flags;
+    const { leaderAddress } = await client.status();
+    const line = commandLine(
+      ...['serve', '--join', leaderAddress, '--id', `${id}`, '--name', name],
+      ...['--peer-listen', peerAddress, '--client-listen', clientAddress],
+      ...[...figuresAbove([peerAddress, clientAddress]), '--data', `data-${name}`],
+    );
+    return {
+      text: `member ${id} is recorded. Start it with:\n  ${line}`,
+      json: { id, start: line },
+    };
+  };
+}
+
+interface MemberFacts extends MemberAddresses {
+  readonly name?: string;
+}
+
+function update(id: number, flags: MemberFacts) {
+  const { peer, client: clients, name } = flags;
+  refuseFlawedAddresses(flags);
+  if ((peer ?? clients ?? name) === undefined) {
+    throw new UsageError('Say what is to change: --peer, --client or --name.');
+  }
+  return async (client: Client): Promise<void> => {
+    const { members } = await client.members.configuration();
+    const known = members.find((member) => member.id === id);
+    if (known === undefined) {
+      throw new UsageError(
+        `There is no member ${id}: \`${commandLine('member', 'list')}\` shows all members.`,
+      );
+    }
+    await client.members.update({
+      ...known,
+      ...(peer !== undefined && { peerAddress: peer }),
+      ...(clients !== undefined && { clientAddress: clients }),
+      ...(name !== undefined && { name }),
+    });
+  };
+}
+
+function changed(text: string, action: (client: Client) => Promise<void>) {
+  return async (client: Client) => {
+    await action(client);
+    return { text, json: await client.members.configuration() };
+  };
+}
+
+// -------------------------------------------------------------------------------------------------------- leader, snapshot, level
+
+export function addLeader(program: Verb): void {
+  const leader = program.command('leader');
+  leader
+    .command('transfer')
+    .summary('hand leadership over')
+    .description(
+      'Transfers leadership to the given member, or to the one with the longest log. Nothing is ' +
+        'lost, and there is no election timeout.',
+    )
+    .use(addReachOptions)
+    .argument('[id]')
+    .runs((id: string | undefined, flags: ReachFlags) =>
+      reach(flags, async (client) => {
+        const to = await client.transfer(id === undefined ? 0 : idOf(id));
+        return { text: `member ${to} leads`, json: { leader: to } };
+      }),
+    );
+}
+
+export function addSnapshot(program: Verb): void {
+  program
+    .command('snapshot')
+    .description(
+      'Takes a snapshot of the leader, or of the member at --at, and prints the index that it ' +
+        'covers once it is durable.',
+    )
+    .use(addReachOptions)
+    .option('--at <host:port>', "the member's client address")
+    .runs((flags: ReachFlags & { at?: string }) =>
+      reach(flags.at === undefined ? flags : { endpoints: flags.at, ...flags }, async (client) => {
+        const index = await client.snapshot(flags.at === undefined ? {} : { address: flags.at });
+        return { text: `the snapshot covers everything up to entry ${index}`, json: { index } };
+      }),
+    );
+}
+
+export function addLevel(program: Verb): void {
+  const level = program.command('level');
+  level
+    .command('raise')
+    .summary('let the cluster use what only the newer version can read')
+    .description(
+      'Run this once every member has been upgraded and none will be downgraded. Members of an older ' +
+        'version stop afterwards. Refused, with their names, while members are older or not ' +
+        'connected.',
+    )
+    .use(addReachOptions)
+    .runs((flags: ReachFlags) =>
+      reach(flags, async (client) => {
+        const raised = await client.raiseLevel();
+        return { text: `the cluster is at feature level ${raised}`, json: { level: raised } };
+      }),
+    );
+}

@@ -1,0 +1,84 @@
+/** `seedraft replay`: repeats a recorded run, and compares its events and its hash with the recording. */
+
+import pc from 'picocolors';
+import { type RunResult, run } from 'seedraft/sim';
+import { EXIT } from '../../support/exit-codes.ts';
+import { commandLine, shownPath } from '../../support/shell.ts';
+import { ownOf } from '../../testbed/config/define.ts';
+import { findConfig, subjectOf } from '../../testbed/config/load.ts';
+import { runJson, runText } from '../../testbed/reporters/run.ts';
+import { recordStory } from '../../testbed/reporters/story.ts';
+import { type RunFolder, readRunFolder } from '../../testbed/run-folder/read.ts';
+import { CHOICE_BYTES, choiceBytes } from '../../testbed/run-folder/record.ts';
+import type { Verb } from '../command.ts';
+import { out, outObject } from '../output.ts';
+import { addScenarioFlags, type ScenarioFlags } from '../shared/scenario-flags.ts';
+import { verdictExit } from './run.ts';
+
+interface ReplayFlags extends ScenarioFlags {
+  readonly trace?: boolean;
+}
+
+export function addReplay(program: Verb): void {
+  program
+    .command('replay')
+    .description(
+      'Runs the recorded plan again and compares every event with the recorded choice log. Nothing is written. ' +
+        'Refuses an incomplete folder, and one that another version, build or config has written.',
+    )
+    .argument('<folder>', 'a run folder')
+    .option('--trace', 'print every event')
+    .use(addScenarioFlags)
+    .examples(
+      ['replay runs/swarm-seed-17', 'the same failure again, event for event'],
+      ['replay runs/swarm-seed-17 --trace | tail -50', 'what happened just before it'],
+    )
+    .runs((folder: string, flags: ReplayFlags) => replay(folder, flags));
+}
+
+interface Agreement {
+  readonly agrees: boolean;
+  readonly sentence: string;
+}
+
+function agreementOf({ choices, record }: RunFolder, result: RunResult): Agreement {
+  const now = choiceBytes(result.choices);
+  const shorter = Math.min(choices.length, now.length);
+  let same = 0;
+  while (same < shorter && choices[same] === now[same]) same += 1;
+  if (same < Math.max(choices.length, now.length)) {
+    // Events are numbered from 0, as in a trace.
+    const event = Math.floor(same / CHOICE_BYTES);
+    const sentence = `event #${event} differs from the recorded one (recorded ${record.events} events, now ${result.events})`;
+    return { agrees: false, sentence };
+  }
+  if (result.hash !== record.hash) {
+    const sentence = `all ${result.events} events are the same, but the hash is ${result.hash}, recorded ${record.hash}`;
+    return { agrees: false, sentence };
+  }
+  if (result.verdict !== record.verdict || result.rule !== record.rule) {
+    const sentence = `all ${result.events} events are the same, but the verdict is ${result.rule ?? result.verdict}, recorded ${record.rule ?? record.verdict}`;
+    return { agrees: false, sentence };
+  }
+  return { agrees: true, sentence: `hash ${result.hash} agrees over all ${result.events} events` };
+}
+
+async function replay(path: string, flags: ReplayFlags): Promise<number> {
+  const inForce = await findConfig(flags.config);
+  const { config, bundle, words } = inForce;
+  const kept = readRunFolder(path, bundle);
+  const told = recordStory();
+  const record = { choices: true, history: true, trace: flags.trace === true };
+  const result = run(kept.plan, { record, observers: told.observers, ...ownOf(config) });
+  const { agrees, sentence } = agreementOf(kept, result);
+  const folder = shownPath(path);
+  const again = commandLine('replay', folder, ...words);
+  const subject = subjectOf(inForce);
+  const report = { plan: kept.plan, subject, result, story: told.lines(), folder, replay: again };
+  if (flags.json) outObject({ ...runJson(report), agrees, agreement: sentence });
+  else {
+    out(runText(report));
+    out(agrees ? pc.green(`replayed: ${sentence}`) : pc.red(`NOT the recorded run: ${sentence}`));
+  }
+  return agrees ? verdictExit(result) : EXIT.nondeterminism;
+}

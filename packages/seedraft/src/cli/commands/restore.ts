@@ -1,0 +1,172 @@
+/** `seedraft restore`: creates the data directory of a first member of a new cluster from a backup. Needs no running member. */
+
+import { type FirstMember, parseAddress } from 'seedraft/node';
+import type { BackupFile } from 'seedraft/store/level';
+import { needsDisk, restoredClusterId, restoreMember } from '../../server/restore.ts';
+import { parseFirstMember } from '../../server/serve/settings.ts';
+import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { commandLine, shownPath } from '../../support/shell.ts';
+import type { Verb } from '../command.ts';
+import { out } from '../output.ts';
+import { addJumpOption, describeJump, type JumpFlag, parseJump } from '../shared/jump-flag.ts';
+import { holdBackup } from '../shared/local-backup.ts';
+import { figuresAbove } from '../shared/metrics-port.ts';
+import { addEndpointOption, addLatestOption, type S3Flags } from '../shared/s3-flags.ts';
+
+interface RestoreFlags extends S3Flags, JumpFlag {
+  readonly data: string;
+  readonly members: readonly string[];
+  readonly id?: string;
+  readonly cluster?: string;
+  readonly json?: boolean;
+}
+
+export function addRestore(program: Verb): void {
+  program
+    .command('restore')
+    .description(
+      'Run this once for each first member, with the same file and the same --members, then ' +
+        'start the members with `serve --data DIR`. The new cluster has a name of its own, so ' +
+        'that members of the old one cannot reach it. A running cluster cannot be set back to a ' +
+        'backup: start a new one and send the clients there.',
+    )
+    .argument(
+      '<file>',
+      'a backup, a file or s3://BUCKET/KEY (every byte is checked before anything is made; from S3 it goes through a file in TMPDIR)',
+    )
+    .use(addEndpointOption)
+    .use(addLatestOption)
+    .option('--data <dir>', 'the directory to make; must be empty', 'seedraft-data')
+    .requiredOption(
+      '--members <id=peer/client>',
+      'the first members of the new cluster, with commas between them, as for serve --bootstrap',
+      (text: string, before: readonly string[] = []) => [...before, ...text.split(',')],
+    )
+    .option('--id <n>', 'which of --members this directory is for (may be left out for one)')
+    .option(
+      '--cluster <text>',
+      'the name of the new cluster (default: derived from the file and --members)',
+    )
+    .use(addJumpOption)
+    .option('--json', 'print one JSON object on stdout')
+    .examples(
+      [
+        'restore monday.backup --data d1 --members 1=127.0.0.1:7400/127.0.0.1:7401',
+        'a cluster of one; others join it',
+      ],
+      [
+        'restore monday.backup --data d1 --id 1 --members 1=a:7400/a:7401,2=b:7400/b:7401,3=c:7400/c:7401',
+        'on host a; with --id 2 on host b, 3 on c',
+      ],
+      [
+        'restore s3://backups/seedraft/ --latest --data d1 --members 1=127.0.0.1:7400/127.0.0.1:7401',
+        'the newest in a bucket; for several members name one',
+      ],
+      ['cluster up --data new --restore monday.backup', 'a local cluster in one command'],
+    )
+    .runs((file: string, flags: RestoreFlags) => restore(file, flags));
+}
+
+async function restore(file: string, flags: RestoreFlags): Promise<number> {
+  const members = firstMembers(flags.members);
+  const member = ownMember(members, flags.id);
+  const jump = parseJump(flags);
+  const { backup, release } = await holdBackup(file, flags);
+  try {
+    return await restoreFrom(backup, members, member, jump, flags);
+  } finally {
+    release();
+  }
+}
+
+async function restoreFrom(
+  backup: BackupFile,
+  members: readonly FirstMember[],
+  member: FirstMember,
+  jump: number,
+  flags: RestoreFlags,
+): Promise<number> {
+  const clusterId = flags.cluster ?? restoredClusterId(backup, JSON.stringify(members));
+  if (clusterId === backup.about.clusterId || clusterId === '') {
+    throw new UsageError(
+      `--cluster ${JSON.stringify(clusterId)}: give a name, and not the old cluster's: members of the two must never hear each other.`,
+    );
+  }
+  await restoreMember(backup, flags.data, clusterId, member.id, members, jump);
+  const { index, term, stateDigest } = backup.about;
+  const isLarge = needsDisk(backup);
+  const start = startLine(flags.data, member, members, isLarge);
+  if (flags.json) {
+    const identity = { clusterId, id: member.id, name: member.name };
+    out(JSON.stringify({ data: flags.data, ...identity, index, term, stateDigest, jump, start }));
+    return EXIT.pass;
+  }
+  const others = members.filter(({ id }) => id !== member.id).map(({ id }) => id);
+  out(
+    [
+      `${shownPath(flags.data)} is member ${member.id} of the new cluster ${clusterId}, as of entry ${index} (term ${term}), state ${stateDigest}.`,
+      describeJump(jump),
+      ...(isLarge
+        ? ['The state is too large for the memory of a member here: it needs --state disk.']
+        : []),
+      ...(others.length > 0
+        ? [`Make the directories of members ${others.join(', ')} with the same file and --members.`]
+        : []),
+      'Start it, with your settings for security:',
+      `  ${start}`,
+    ].join('\n'),
+  );
+  return EXIT.pass;
+}
+
+function firstMembers(written: readonly string[]): readonly FirstMember[] {
+  const members = written.map((text) => {
+    const read = parseFirstMember(text.trim());
+    if (read !== null) return { ...read, name: `n${read.id}` };
+    throw new UsageError(
+      `--members ${text}: write id=peer-address/client-address, such as 1=10.0.0.1:7400/10.0.0.1:7401.`,
+    );
+  });
+  members.sort((a, b) => a.id - b.id);
+  if (new Set(members.map(({ id }) => id)).size < members.length) {
+    throw new UsageError('--members: an id stands there twice.');
+  }
+  return members;
+}
+
+function ownMember(members: readonly FirstMember[], id: string | undefined): FirstMember {
+  const own =
+    id === undefined && members.length === 1
+      ? members[0]
+      : members.find((member) => `${member.id}` === id);
+  if (own !== undefined) return own;
+  const ids = members.map((member) => member.id).join(', ');
+  throw new UsageError(`--id: say for which of --members this directory is (${ids}).`);
+}
+
+function startLine(
+  data: string,
+  own: FirstMember,
+  members: readonly FirstMember[],
+  isOnDisk: boolean,
+): string {
+  const state = isOnDisk ? ['--state', 'disk'] : [];
+  const listen = ['--peer-listen', own.peerAddress, '--client-listen', own.clientAddress];
+  return commandLine(
+    'serve',
+    '--data',
+    shownPath(data),
+    ...state,
+    ...listen,
+    ...figures(own, members),
+  );
+}
+
+/** Members on the same host would all use the default port for /metrics and /status, so each gets one above its other ports. */
+function figures(own: FirstMember, members: readonly FirstMember[]): string[] {
+  const { host } = parseAddress(own.peerAddress)!;
+  const there = members.filter(({ peerAddress }) => parseAddress(peerAddress)!.host === host);
+  if (there.length === 1) return [];
+  const taken = there.flatMap(({ peerAddress, clientAddress }) => [peerAddress, clientAddress]);
+  return figuresAbove(taken, there.indexOf(own));
+}

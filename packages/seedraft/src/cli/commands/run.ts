@@ -1,0 +1,135 @@
+/** `seedraft run`: runs one scenario with one seed. */
+
+import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
+import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { commandLine, shownPath } from '../../support/shell.ts';
+import type { ScenarioSource } from '../../testbed/campaign/task.ts';
+import { ownOf, planOptions, systemOf } from '../../testbed/config/define.ts';
+import { type ConfigInForce, findConfig, subjectOf } from '../../testbed/config/load.ts';
+import { drawFailure } from '../../testbed/report/write.ts';
+import { runJson, runText } from '../../testbed/reporters/run.ts';
+import { recordStory } from '../../testbed/reporters/story.ts';
+import { assertWritable, type KeptRun, writeRunFolder } from '../../testbed/run-folder/write.ts';
+import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
+import type { Verb } from '../command.ts';
+import { exitWith, out, outObject, warn } from '../output.ts';
+import { addScenarioFlags, type ScenarioFlags } from '../shared/scenario-flags.ts';
+
+interface RunFlags extends ScenarioFlags {
+  readonly seed: string;
+  readonly out: string;
+  readonly save?: boolean;
+  readonly trace?: boolean;
+  readonly plan?: boolean;
+}
+
+export function addRun(program: Verb): void {
+  program
+    .command('run')
+    .description(
+      'Draws the plan from the scenario and the seed, runs it, and says what happened. A failure leaves a run folder.',
+    )
+    .argument('<scenario>', 'a file, or the name of a shipped scenario')
+    .requiredOption('--seed <text>', 'required: any text; numbers are what `fuzz` uses')
+    .option('--trace', 'print every event')
+    .option('--plan', 'print the plan of this seed, and do not run it')
+    .option('--save', 'write a run folder even when the run passes')
+    .option('--out <dir>', 'directory for the run folder', 'runs')
+    .use(addScenarioFlags)
+    .examples(
+      ['run paper/figure-8 --seed 1 --trace', "the paper's figure, event by event"],
+      ['run swarm --seed 17 --plan', 'what seed 17 would do, without doing it'],
+      ['run my/scenario.yaml --seed 3 --save', 'keep the run, to replay it later'],
+    )
+    .runs((name: string, flags: RunFlags) => runOne(name, flags));
+}
+
+const VERDICT_EXITS: Readonly<Record<RunResult['verdict'], number>> = {
+  pass: EXIT.pass,
+  violation: EXIT.safety,
+  liveness: EXIT.liveness,
+  inconclusive: EXIT.inconclusive,
+  mistake: EXIT.usage,
+  error: EXIT.internal,
+};
+
+export const verdictExit = ({ verdict }: RunResult): number => VERDICT_EXITS[verdict];
+
+/** The plan for a scenario and a seed. */
+export function drawnPlan(
+  name: string,
+  seed: string,
+  inForce: ConfigInForce,
+): { readonly plan: Plan; readonly source: ScenarioSource } {
+  const source = oneScenario(name, inForce);
+  const plan = scenarioToPlan(loadScenario(source), seed, planOptions(inForce.config));
+  return { plan, source };
+}
+
+function oneScenario(name: string, inForce: ConfigInForce): ScenarioSource {
+  const sources = findScenarios([name], inForce);
+  if (sources.length === 1) return sources[0]!;
+  const files = sources.map(({ file }) => file).join(', ');
+  throw new UsageError(`${name} names ${sources.length} scenarios; take one of: ${files}`);
+}
+
+async function runOne(name: string, flags: RunFlags): Promise<number> {
+  if (flags.seed === '') throw new UsageError('--seed: give some text, such as --seed 1.');
+  const inForce = await findConfig(flags.config);
+  const { config, words } = inForce;
+  const { plan, source } = drawnPlan(name, flags.seed, inForce);
+  if (flags.plan) {
+    out(JSON.stringify(plan, null, 2));
+    return EXIT.pass;
+  }
+  assertWritable(flags.out);
+  const told = recordStory();
+  const record = { choices: true, history: true, trace: flags.trace === true };
+  const result = run(plan, { record, observers: told.observers, ...ownOf(config) });
+  const kept = keep({ source: source.file, plan, result, bundle: inForce.bundle }, flags);
+  const { folder, note } = kept;
+  const replay =
+    folder === null
+      ? commandLine('run', source.file, '--seed', flags.seed, ...words)
+      : commandLine('replay', folder, ...words);
+  const picture = folder === null ? null : drawn(plan, result, folder, replay, inForce);
+  const subject = subjectOf(inForce);
+  const report = { plan, subject, result, story: told.lines(), folder, replay, picture, note };
+  if (flags.json) outObject(runJson(report));
+  else out(runText(report));
+  if (note !== null) warn(note);
+  return exitWith(verdictExit(result), note !== null);
+}
+
+/** The report page of a failure. */
+function drawn(
+  plan: Plan,
+  result: RunResult,
+  folder: string,
+  replay: string,
+  { config, words }: ConfigInForce,
+): string | null {
+  if (result.rule === null) return null;
+  const runs = [{ name: 'raw', plan, replay }] as const;
+  return drawFailure(folder, runs, result.events, systemOf(config), words);
+}
+
+interface Kept {
+  /** Path for people; null: there is no folder. */
+  readonly folder: string | null;
+  /** Explains why a folder is missing. */
+  readonly note: string | null;
+}
+
+/** Never throws because of a folder, since that would hide the result. */
+function keep(run: KeptRun, flags: RunFlags): Kept {
+  const { verdict } = run.result;
+  const isDull = verdict === 'pass' || verdict === 'inconclusive' || verdict === 'mistake';
+  if (isDull && !flags.save) return { folder: null, note: null };
+  try {
+    return { folder: shownPath(writeRunFolder(flags.out, run)), note: null };
+  } catch (error) {
+    if (error instanceof UsageError) return { folder: null, note: error.message };
+    throw error;
+  }
+}

@@ -1,0 +1,284 @@
+/** `seedraft serve`: runs one member of a cluster with the built-in key-value store until it is stopped. */
+import { Option } from 'commander';
+import { KvMachine } from 'seedraft/kv';
+import { Credentials, type NodeOptions, type RunningNode } from 'seedraft/node';
+import type { ReadyMessage } from '../../server/local-cluster/process-member.ts';
+import type { Apis } from '../../server/serve/apis.ts';
+import type { BackupSchedule } from '../../server/serve/backup-schedule.ts';
+import {
+  startWithConvertedCluster,
+  withConvertedPaths,
+} from '../../server/serve/converted-settings.ts';
+import { type HttpDoor, openHttpDoor } from '../../server/serve/http.ts';
+import { createLogger, eventWriter, type Logger } from '../../server/serve/log.ts';
+import { apiPorts, nodeOptions } from '../../server/serve/node-options.ts';
+import { reloadOnSignal } from '../../server/serve/reload.ts';
+import {
+  BACKUP_SETTINGS,
+  type MergedSettings,
+  mergeSettings,
+  SETTINGS,
+  type ServeSettings,
+  type SettingName,
+  type SettingsFile,
+} from '../../server/serve/settings.ts';
+import { listenForStop, type StopRequest } from '../../server/serve/stop-request.ts';
+import { setV8Flags } from '../../server/serve/v8-flags.ts';
+import { WatchedMember } from '../../server/serve/watched-member.ts';
+import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { readText } from '../../support/read-text.ts';
+import type { Verb } from '../command.ts';
+
+/** Codes of `startNode` that are errors in the arguments. */
+const USAGE_CODES: readonly string[] = [
+  'INVALID_OPTIONS',
+  'DIRECTORY_EMPTY',
+  'DIRECTORY_LOCKED',
+  'DIRECTORY_UNUSABLE',
+  'STORE_MISSING',
+  'IDENTITY_MISMATCH',
+  'JOIN_UNFINISHED',
+  'FORMAT_NEWER',
+  'STATE_TOO_LARGE',
+  'PORT_TAKEN',
+  'PORT_FORBIDDEN',
+  'ADDRESS_UNKNOWN',
+];
+
+export function addServe(program: Verb): void {
+  const verb = program
+    .command('serve')
+    .description(
+      'Runs a member until SIGTERM or Ctrl-C. It then transfers leadership, lets clients ' +
+        'finish, and ends within 10 s. Every setting is also an environment variable ' +
+        '(SEEDRAFT_PEER_LISTEN) and a key of the config file (peer-listen: ...). A flag overrides ' +
+        'the environment, which overrides the file. SIGHUP reads certificates and tokens again.',
+    )
+    .option('--config <file>', 'a YAML file of settings (or SEEDRAFT_CONFIG)');
+  for (const { name, kind, help, fallback } of SETTINGS) {
+    const shown =
+      typeof fallback === 'object' || fallback === '' || fallback === false || fallback === 0;
+    const note = shown ? '' : ` (default: ${kind.show?.(fallback) ?? fallback})`;
+    const option = new Option(
+      `--${name}${kind.operand === '' ? '' : ` ${kind.operand}`}`,
+      help + note,
+    );
+    if (kind.isMany)
+      option.argParser((text: string, before?: string) =>
+        before === undefined ? text : `${before},${text}`,
+      );
+    verb.addOption(option);
+  }
+  verb
+    .examples(
+      ['serve --bootstrap --cluster blue --data d1', 'a cluster of one; others can join it'],
+      ['serve --join 127.0.0.1:7401 --data d2 --peer-listen 127.0.0.1:7410 ...', 'one more member'],
+      [
+        'serve --data d1 --backup s3://backups/seedraft/ --backup-every 6h --backup-keep 28',
+        'and a week of backups; the same flags on every member',
+      ],
+      ['serve --config member.yaml', 'settings from a file'],
+    )
+    .runs(async (_flags: unknown, command: Verb) => {
+      try {
+        return await serve(command);
+      } finally {
+        // The listener for the parent's end would keep the process alive.
+        if (process.connected) process.disconnect();
+      }
+    });
+}
+
+async function serve(command: Verb): Promise<number> {
+  setV8Flags();
+  const merged = mergeSettings({
+    flags: flagTexts(command),
+    environment: process.env,
+    file: await configFile(command),
+  });
+  const stop = listenForStop();
+  const { given, converted } = merged;
+  const logger = createLogger(merged.settings.name || 'seedraft', merged.settings);
+  const settings = withConvertedPaths(merged, (message) => logger.warn(message));
+  const options = nodeOptions(settings, given, () => new KvMachine());
+  const credentials = new Credentials(options.security);
+  reloadOnSignal(settings, credentials, logger);
+  const schedule = await scheduleOf(settings, given, logger);
+  const watched = new WatchedMember(credentials, () => schedule?.figures ?? null);
+  const serving: Serving = { settings, converted, credentials, logger, schedule, watched };
+  const http = await httpDoor(serving);
+  if (http === 'failed') return EXIT.usage;
+  try {
+    return await startAndRun(options, serving, http, stop);
+  } finally {
+    await schedule?.stop();
+    await http?.close();
+  }
+}
+
+// Loaded only when needed, which saves a third of the start time.
+
+async function scheduleOf(
+  settings: ServeSettings,
+  given: ReadonlySet<SettingName>,
+  logger: Logger,
+): Promise<BackupSchedule | null> {
+  if (!BACKUP_SETTINGS.some((name) => given.has(name))) return null;
+  const { openSchedule } = await import('../../server/serve/open-schedule.ts');
+  return openSchedule(settings, given, logger);
+}
+
+async function apisOf(
+  node: RunningNode,
+  { settings, credentials, logger }: Serving,
+): Promise<Apis | 'failed'> {
+  if (settings.api.length === 0) return { addresses: {}, stop: () => Promise.resolve() };
+  const { openApis } = await import('../../server/serve/apis.ts');
+  try {
+    const ports = apiPorts(settings, credentials);
+    const apis = await openApis(node, ports, (sentence) => logger.warn(sentence));
+    for (const [protocol, address] of Object.entries(apis.addresses)) {
+      logger.info({ protocol, address }, `serves ${protocol} at ${address}`);
+    }
+    return apis;
+  } catch (error) {
+    logger.error(`--api, ${(error as Error).message}`);
+    return 'failed';
+  }
+}
+
+async function startAndRun(
+  options: NodeOptions,
+  serving: Serving,
+  http: HttpDoor | null,
+  { signal, requested }: StopRequest,
+): Promise<number> {
+  const { credentials, logger, schedule, watched } = serving;
+  const write = eventWriter(logger);
+  const running: NodeOptions = {
+    ...options,
+    advertise: { ...options.advertise, ...(http !== null && { http: http.address }) },
+    credentials,
+    signal,
+    log: (event) => {
+      write(event);
+      watched.heard(event);
+      schedule?.heard(event);
+    },
+  };
+  const earlierName = serving.converted.get('cluster');
+  const started = await startWithConvertedCluster(running, earlierName, (message) =>
+    logger.warn(message),
+  );
+  if (!started.ok) {
+    if (started.code === 'INTERRUPTED') return EXIT.interrupted;
+    if (USAGE_CODES.includes(started.code))
+      throw new UsageError(`${started.code}: ${started.sentence}`);
+    logger.error({ code: started.code }, started.sentence);
+    return started.code === 'JOIN_FAILED' ? EXIT.refused : EXIT.internal;
+  }
+  const code = await run(started.node, serving, http, requested);
+  if (code !== 'damaged') return code;
+  logger.warn('starts again without the damaged state, which the other members have');
+  return startAndRun(options, serving, http, { signal, requested });
+}
+
+/** What a member is run with. */
+interface Serving {
+  readonly settings: ServeSettings;
+  readonly converted: MergedSettings['converted'];
+  readonly credentials: Credentials;
+  readonly logger: Logger;
+  readonly schedule: BackupSchedule | null;
+  readonly watched: WatchedMember;
+}
+
+async function run(
+  node: RunningNode,
+  serving: Serving,
+  http: HttpDoor | null,
+  interrupted: Promise<'interrupted'>,
+): Promise<number | 'damaged'> {
+  const { schedule, watched } = serving;
+  const apis = await apisOf(node, serving);
+  if (apis === 'failed') {
+    await node.stop();
+    return EXIT.usage;
+  }
+  // It counts as ready only when all its ports are open.
+  watched.begin(node);
+  http?.started();
+  schedule?.begin(node);
+  tellParent(node, http, apis);
+  try {
+    const first = await Promise.race([node.stopped, interrupted]);
+    if (first === 'interrupted') {
+      await schedule?.stop();
+      await apis.stop();
+      await node.stop();
+      return EXIT.pass;
+    }
+    const isAlone = node.status().configuration.members.length === 1;
+    if (first.code === 'STATE_DAMAGED' && !isAlone) return 'damaged';
+    if (first.code === 'STATE_TOO_LARGE') return EXIT.usage;
+    return first.code === 'STOPPED' ? EXIT.pass : EXIT.internal;
+  } finally {
+    await apis.stop();
+  }
+}
+
+async function httpDoor({
+  settings,
+  logger,
+  watched,
+}: Serving): Promise<HttpDoor | null | 'failed'> {
+  const address = settings['http-listen'];
+  if (address === null) return null;
+  try {
+    const door = await openHttpDoor(address, watched);
+    logger.info(
+      { address: door.address },
+      `metrics at http://${door.address}/metrics, status page at http://${door.address}/`,
+    );
+    return door;
+  } catch (error) {
+    logger.error(`--http-listen: ${(error as Error).message}. Give another, or off.`);
+    return 'failed';
+  }
+}
+
+/** `cluster up` and `chaos` wait for this. A member whose parent is gone has nobody who would ever stop it, so it stops by itself. */
+function tellParent(node: RunningNode, http: HttpDoor | null, apis: Apis): void {
+  if (process.send === undefined) return;
+  const { id, peerAddress, clientAddress } = node;
+  const ready: ReadyMessage = {
+    type: 'ready',
+    id,
+    peerAddress,
+    clientAddress,
+    httpAddress: http?.address ?? '',
+    apis: apis.addresses,
+  };
+  process.send(ready);
+}
+
+/** As they were written, by setting. */
+function flagTexts(command: Verb): Record<string, string> {
+  const texts: Record<string, string> = {};
+  for (const option of command.options) {
+    const name = option.long!.slice(2);
+    const value: unknown = command.getOptionValue(option.attributeName());
+    if (name === 'config' || value === undefined) continue;
+    texts[name] = String(value);
+  }
+  return texts;
+}
+
+async function configFile(command: Verb): Promise<SettingsFile | null> {
+  const name =
+    (command.getOptionValue('config') as string | undefined) ?? process.env.SEEDRAFT_CONFIG;
+  if (name === undefined) return null;
+  const text = readText(name, { name: `--config ${name}` });
+  const { readSettingsFile } = await import('../../server/serve/settings-file.ts');
+  return readSettingsFile(name, text);
+}

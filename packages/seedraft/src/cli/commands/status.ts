@@ -1,0 +1,110 @@
+/** `seedraft status`: every member asked for itself, one row each; what is not known is a `?`, and what an operator can do about it stands below. */
+
+import type { Client } from 'seedraft/client';
+import type { Member } from 'seedraft/core';
+import type { MemberStatus } from 'seedraft/wire';
+import {
+  advice,
+  ask,
+  levelLine,
+  nameOf,
+  type Seen,
+  see,
+  title,
+} from '../../server/cluster-view.ts';
+import { readClusterFile } from '../../server/local-cluster/cluster-file.ts';
+import { EXIT } from '../../support/exit-codes.ts';
+import { commandLine } from '../../support/shell.ts';
+import { table } from '../../testbed/reporters/table.ts';
+import type { Verb } from '../command.ts';
+import { addReachOptions, findEndpoints, type ReachFlags, reach } from '../shared/connect.ts';
+
+/** ms for each member; one that takes longer is shown as silent. */
+const WITHIN = 2000;
+
+export function addStatus(program: Verb): void {
+  program
+    .command('status')
+    .description(
+      'Asks every member, and shows why one does not answer. Unknown values are shown as ?. ' +
+        'Exits with 1 if there is no leader, or no majority of the voters answers.',
+    )
+    .use(addReachOptions)
+    .runs((flags: ReachFlags) => reach(flags, (client) => status(client, flags)));
+}
+
+async function status(client: Client, flags: ReachFlags) {
+  const one = await client.status();
+  const known = one.configuration.members.map(({ clientAddress }) => clientAddress);
+  const addresses = [
+    ...new Set([...known.filter((address) => address !== ''), ...findEndpoints(flags)]),
+  ];
+  const answers = await Promise.all(addresses.map((address) => ask(client, address, WITHIN)));
+  const seen = see(answers);
+  const level = levelLine(seen);
+  const lines = [
+    title(seen),
+    table(HEAD, seen.places.map(row(seen))),
+    ...(level === null ? [] : [level]),
+    ...advice(seen, startLine),
+  ];
+  return {
+    text: lines.join('\n'),
+    json: asJson(seen),
+    code: seen.leader === null || !seen.hasMajority ? EXIT.missing : EXIT.pass,
+  };
+}
+
+const HEAD = [
+  ...['id', 'name', 'role', 'vote', 'term', 'log', 'commit', 'applied', 'behind', 'state'],
+  ...['version', 'address'],
+];
+
+function row({ leader }: Seen) {
+  return (place: Seen['places'][number]): string[] => {
+    const { id, member, address, status: it, isStarted } = place;
+    const vote = voteOf(member, it);
+    const who = id === 0 ? ['?', '?'] : [`${id}`, nameOf(place)];
+    if (it === null) {
+      const role = isStarted ? (address === '' ? 'not asked' : 'no answer') : 'not started';
+      const where = address || (isStarted ? 'no client port' : '?');
+      return [...who, role, vote, '?', '?', '?', '?', '?', '?', '?', where];
+    }
+    const behind = leader === null ? '?' : `${Math.max(0, leader.commitIndex - it.appliedIndex)}`;
+    const log = it.lastIndex < it.firstIndex ? 'none' : `${it.firstIndex}..${it.lastIndex}`;
+    const numbers = [it.term, log, it.commitIndex, it.appliedIndex, behind].map(String);
+    const state = it.damaged ? 'damaged' : it.stateDigest;
+    return [...who, it.role, vote, ...numbers, state, it.version, address];
+  };
+}
+
+/** In the configuration of whoever knows best. */
+function voteOf(member: Member | null, it: MemberStatus | null): string {
+  if (member !== null) return member.role;
+  return it === null ? '?' : 'none';
+}
+
+function asJson({ clusterId, leader, places, voters, answering, hasMajority }: Seen) {
+  return {
+    clusterId,
+    leader: leader?.id ?? 0,
+    voters,
+    answering,
+    hasMajority,
+    members: places.map(({ id, member, address, status: it, why, isStarted }) =>
+      it !== null
+        ? { address, vote: voteOf(member, it), ...it }
+        : {
+            ...{ address, id, name: member?.name ?? null, vote: voteOf(member, null) },
+            unreachable: isStarted ? why : 'It was not started yet.',
+          },
+    ),
+  };
+}
+
+/** How a member of this directory's local cluster is started again; null: it is none. */
+function startLine(address: string): string | null {
+  const file = readClusterFile();
+  const member = file?.members.find(({ client }) => client === address);
+  return member?.start === undefined ? null : commandLine('serve', ...member.start);
+}

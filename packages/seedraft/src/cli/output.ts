@@ -1,0 +1,68 @@
+/**
+ * Output of commands: results on stdout, everything else on stderr. If a result cannot be written to stdout, this is reported once on stderr.
+ * The verdict stays, but a command that would have succeeded ends with an error.
+ */
+import { fstatSync, writeFileSync } from 'node:fs';
+import pc from 'picocolors';
+import { harmless, harmlessJson } from '../support/escape.ts';
+import { EXIT } from '../support/exit-codes.ts';
+import { writeProblem } from '../support/write-problem.ts';
+
+const STDOUT = 1;
+
+let isFile: boolean | undefined;
+let isLost = false;
+const closing = new AbortController();
+
+/** Aborted when a write to stdout has failed. A command that only prints should then end. */
+export const outputClosed: AbortSignal = closing.signal;
+
+export const out = (text: string): void => {
+  try {
+    isFile ??= fstatSync(STDOUT).isFile();
+    // A stream reports a partial write to a full disk to nobody, so files are written synchronously.
+    if (isFile) writeFileSync(STDOUT, `${text}\n`);
+    else process.stdout.write(`${text}\n`);
+  } catch (error) {
+    onOutputError(error as NodeJS.ErrnoException);
+  }
+};
+
+/** One object on one line. */
+export const outObject = (value: unknown): void => out(harmlessJson(value));
+
+/** One line of JSON, with bytes in base64 instead of an object of numbers. */
+export const jsonText = (value: unknown): string =>
+  JSON.stringify(value, (_, one: unknown) =>
+    one instanceof Uint8Array ? { base64: Buffer.from(one).toString('base64') } : one,
+  );
+
+export const note = (text: string): void => {
+  process.stderr.write(`${text}\n`);
+};
+
+/** A problem besides the result. */
+export const warn = (text: string): void => note(`${pc.yellow('warning:')} ${harmless(text)}`);
+
+/** The exit code if part of the result was lost: findings keep their code, and success becomes an error. */
+export function exitWith(verdict: number, isSomethingLost: boolean): number {
+  return isSomethingLost && verdict === EXIT.pass ? EXIT.refused : verdict;
+}
+
+/** Reports that stdout cannot be written. A pipe that was closed early (`| head`) is not an error. */
+function onOutputError(error: NodeJS.ErrnoException): void {
+  closing.abort();
+  if (error.code === 'EPIPE' || isLost) return;
+  isLost = true;
+  warn(`standard output ${writeProblem(error)}. The exit code says how it ended.`);
+}
+
+/** Ensures that the exit code is right, whatever happens to the output. */
+export function guardOutput(): void {
+  process.stdout.on('error', onOutputError);
+  // Errors of stderr cannot be reported.
+  process.stderr.on('error', () => {});
+  process.on('exit', (code) => {
+    process.exitCode = exitWith(code, isLost);
+  });
+}

@@ -1,0 +1,130 @@
+/** All commands of `seedraft`, in the groups of --help. */
+import { version } from '../support/installation.ts';
+import { commandLine } from '../support/shell.ts';
+import { Verb } from './command.ts';
+
+const WIDTH = 100;
+
+const operate = () => import('./commands/operate.ts');
+
+/** SIGHUP would end the process until it is handled. Ignoring it at first is safe, since the files that it refers to are read later anyway. */
+async function serve() {
+  process.on('SIGHUP', () => {});
+  // Node opens all files of an import at once, and a process may be allowed only a few.
+  await import('seedraft/store/level');
+  return (await import('./commands/serve.ts')).addServe;
+}
+
+/** Each command is loaded only when it is used, so that reading a key does not wait for the simulator. */
+const COMMANDS: Readonly<Record<string, () => Promise<(program: Verb) => void>>> = {
+  init: async () => (await import('./commands/init.ts')).addInit,
+  fuzz: async () => (await import('./commands/fuzz.ts')).addFuzz,
+  explain: async () => (await import('./commands/explain.ts')).addExplain,
+  cluster: async () => (await import('./commands/cluster.ts')).addCluster,
+  kv: async () => (await import('./commands/kv.ts')).addKv,
+  run: async () => (await import('./commands/run.ts')).addRun,
+  replay: async () => (await import('./commands/replay.ts')).addReplay,
+  shrink: async () => (await import('./commands/shrink.ts')).addShrink,
+  report: async () => (await import('./commands/report.ts')).addReport,
+  explore: async () => (await import('./commands/explore.ts')).addExplore,
+  check: async () => (await import('./commands/check.ts')).addCheck,
+  corpus: async () => (await import('./commands/corpus.ts')).addCorpus,
+  chaos: async () => (await import('./commands/chaos.ts')).addChaos,
+  serve,
+  compat: async () => (await import('./commands/compat.ts')).addCompat,
+  lock: async () => (await import('./commands/lock.ts')).addLock,
+  elect: async () => (await import('./commands/lock.ts')).addElect,
+  status: async () => (await import('./commands/status.ts')).addStatus,
+  member: async () => (await operate()).addMember,
+  leader: async () => (await operate()).addLeader,
+  snapshot: async () => (await operate()).addSnapshot,
+  level: async () => (await operate()).addLevel,
+  backup: async () => (await import('./commands/backup.ts')).addBackup,
+  restore: async () => (await import('./commands/restore.ts')).addRestore,
+  debug: async () => (await import('./commands/debug.ts')).addDebug,
+  completion: async () => (await import('./commands/completion.ts')).addCompletion,
+  help: async () => (await import('./help.ts')).addHelp,
+};
+
+/** The summaries in the groups of --help; the first has what a newcomer needs. */
+const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'Start here:': {
+    init: 'create an example state machine with its tests',
+    fuzz: 'test the state machine on simulated clusters, under many seeds',
+    explain: 'explain why a run failed',
+    'cluster up': 'start a cluster on this machine',
+    kv: 'read and write keys of a cluster',
+  },
+  'Test:': {
+    run: 'run one scenario with one seed',
+    replay: 'reproduce a run folder exactly',
+    shrink: 'find the smallest run that fails in the same way',
+    report: 'draw a run as a page for a browser',
+    explore: 'check every interleaving of a small cluster, and find the shortest counterexample',
+    check: 'check a recorded history for linearizability',
+    corpus: 'merge the results of many machines',
+    chaos: 'inject faults into a real local cluster, and check what its clients saw',
+  },
+  'Run a cluster:': {
+    serve: 'run one member of a cluster',
+    compat: "run a member by another system's command line",
+    lock: 'run a command while holding a lock',
+    elect: 'elect one of several machines, or show which one is elected',
+  },
+  'Operate a cluster:': {
+    status: 'show the leader, the members and their problems',
+    member: 'list and change the members',
+    leader: 'transfer leadership',
+    snapshot: 'take a snapshot now',
+    level: 'raise the feature level after an upgrade',
+    backup: 'copy the whole state of a running cluster into a file or a bucket, or check a backup',
+    restore: 'make the data directory of a member of a new cluster from a backup',
+    debug: 'inspect a data directory or a member',
+  },
+  'Other:': {
+    completion: 'complete commands and options in your shell',
+    help: 'show the help of a command, or a topic',
+  },
+};
+
+/** These need all commands. */
+const WHOLE = ['completion', 'help'];
+
+/** `meant`: the first word of the command line; undefined: all commands are loaded. */
+export async function program(meant: string | undefined): Promise<Verb> {
+  const root = new Verb('seedraft')
+    .description(
+      'Replicates a state machine or a key-value store with Raft, and tests it in a simulator.',
+    )
+    .version(version())
+    .helpCommand('help [command]', 'show the help of a command')
+    .configureOutput({ getOutHelpWidth: () => WIDTH, getErrHelpWidth: () => WIDTH })
+    .showSuggestionAfterError(true)
+    .showHelpAfterError(`(${commandLine('--help')} lists the commands)`)
+    .exitOverride();
+  if (meant === '--version' || meant === '-V') return root;
+  const isWhole = meant === undefined || WHOLE.includes(meant);
+  const loaded = Object.hasOwn(COMMANDS, meant ?? '') ? meant : 'help';
+  for (const [title, summaries] of Object.entries(GROUPS)) {
+    root.commandsGroup(title);
+    for (const [line, summary] of Object.entries(summaries)) {
+      const words = line.split(' ');
+      const name = words[0]!;
+      if (isWhole || name === loaded) (await COMMANDS[name]!())(root);
+      else words.reduce((verb, word) => verb.command(word), root);
+      root.commands.at(-1)!.summary(summary);
+    }
+  }
+  for (const verb of root.commands) {
+    verb.allowExcessArguments(false);
+    const names = verb.commands.map((one) => one.name());
+    if (names.length > 0) verb.showHelpAfterError(`(${verb.name()} has: ${names.join(', ')})`);
+    else verb.showHelpAfterError(`(${commandLine(verb.name(), '--help')} explains the arguments)`);
+    for (const one of verb.commands) {
+      one.showHelpAfterError(
+        `(${commandLine(verb.name(), one.name(), '--help')} explains the arguments)`,
+      );
+    }
+  }
+  return root;
+}

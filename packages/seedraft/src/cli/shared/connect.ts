@@ -1,0 +1,132 @@
+/** Connects commands to a running cluster, and explains failures. */
+import { type Client, type ConnectOptions, connect, SeedraftError } from 'seedraft/client';
+import { CLUSTER_FILE, isAlive, readClusterFile } from '../../server/local-cluster/cluster-file.ts';
+import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { readText } from '../../support/read-text.ts';
+import { commandLine } from '../../support/shell.ts';
+import type { Verb } from '../command.ts';
+import { jsonText, note, out } from '../output.ts';
+import { parseTime } from './time.ts';
+
+export interface ReachFlags {
+  readonly endpoints?: string;
+  readonly token?: string;
+  readonly tlsCa?: string;
+  readonly timeout: string;
+  readonly json?: boolean;
+}
+
+export const DEFAULT_TIMEOUT = '10s';
+
+/** `withoutTimeout`: what the command does if --timeout has no default. */
+export function addReachOptions(verb: Verb, withoutTimeout?: string): Verb {
+  return verb
+    .option(
+      '--endpoints <host:port,...>',
+      `client addresses (or SEEDRAFT_ENDPOINTS, or ${CLUSTER_FILE})`,
+    )
+    .option('--token <text>', 'client token (or SEEDRAFT_TOKEN)')
+    .option(
+      '--tls-ca <file>',
+      'use TLS, and trust the certificates of this CA (or SEEDRAFT_TLS_CA)',
+    )
+    .option(
+      '--timeout <time>',
+      `give up after this time${withoutTimeout ? ` (default: ${withoutTimeout})` : ''}`,
+      withoutTimeout ? undefined : DEFAULT_TIMEOUT,
+    )
+    .option('--json', 'print one JSON object on stdout');
+}
+
+/** `--endpoints` takes precedence over SEEDRAFT_ENDPOINTS, and that over the local cluster in this directory. */
+export function findEndpoints(flags: Pick<ReachFlags, 'endpoints'>): readonly string[] {
+  const written = flags.endpoints ?? process.env.SEEDRAFT_ENDPOINTS;
+  if (written !== undefined) {
+    const endpoints = written.split(',').map((one) => one.trim());
+    const wrong = endpoints.find((one) => !/^(\[[^\]]+\]|[^:\s]+):\d{1,5}$/.test(one));
+    if (wrong === undefined) return endpoints;
+    throw new UsageError(`--endpoints: ${JSON.stringify(wrong)} is not host:port.`);
+  }
+  const file = readClusterFile();
+  if (file !== null && isAlive(file)) return file.members.map(({ client }) => client);
+  throw new UsageError(
+    `which cluster? Give --endpoints HOST:PORT,..., set SEEDRAFT_ENDPOINTS, or start one here: ${commandLine('cluster', 'up')}` +
+      `${file === null ? '' : ` (${CLUSTER_FILE} is of one that runs no more)`}.`,
+  );
+}
+
+/**
+ * Runs the action with a client, and prints its result as text or as an object. `connectUntil`: a
+ * time of `performance.now()` until which a cluster that does not answer is tried again.
+ */
+export async function reach(
+  flags: ReachFlags,
+  action: (
+    client: Client,
+    timeout: number,
+  ) => Promise<{ readonly text: string; readonly json: unknown; readonly code?: number }>,
+  connectUntil = 0,
+): Promise<number> {
+  const timeout = parseTime('--timeout', flags.timeout);
+  const endpoints = findEndpoints(flags);
+  let client: Client | null = null;
+  try {
+    const options = { endpoints, name: 'seedraft command', ...credentials(flags) };
+    client = await connectRetrying(options, timeout, connectUntil);
+    const { text, json, code } = await action(client, timeout);
+    const shown = flags.json ? jsonText(json) : text;
+    if (shown !== '') out(shown);
+    return code ?? EXIT.pass;
+  } catch (error) {
+    if (!(error instanceof SeedraftError)) throw error;
+    return failed(error, endpoints, flags);
+  } finally {
+    await client?.close({ within: 100 });
+  }
+}
+
+async function connectRetrying(
+  options: ConnectOptions,
+  call: number,
+  until: number,
+): Promise<Client> {
+  const attempt = (within: number) => connect({ ...options, timeouts: { call, connect: within } });
+  try {
+    return await attempt(Math.min(call, 5000));
+  } catch (error) {
+    const left = until - performance.now();
+    if (!(error instanceof SeedraftError) || error.code !== 'TIMEOUT' || left <= 0) throw error;
+    note(`no member answers at ${options.endpoints.join(', ')}; still trying`);
+    return attempt(left);
+  }
+}
+
+export function failed(
+  error: SeedraftError,
+  endpoints: readonly string[],
+  flags: Pick<ReachFlags, 'tlsCa' | 'json'>,
+): number {
+  const { code, message, outcome } = error;
+  if (flags.json) out(JSON.stringify({ error: { code, message, outcome } }));
+  const doubt =
+    outcome === 'unknown' ? ' It may have taken effect, or may yet: read to find out.' : '';
+  const said = doubt === '' || /[.!?]$/.test(message) ? message : `${message}.`;
+  const ca = caFile(flags);
+  const trusted = ca === undefined ? '' : `; trusted: ${ca}`;
+  note(`error: ${said}${doubt} (asked: ${endpoints.join(', ')}${trusted})`);
+  return EXIT.refused;
+}
+
+/** Token and trusted CA from flags and environment. */
+export function credentials(
+  flags: Pick<ReachFlags, 'token' | 'tlsCa'>,
+): Pick<ConnectOptions, 'token' | 'tls'> {
+  const token = flags.token ?? process.env.SEEDRAFT_TOKEN ?? '';
+  const file = caFile(flags);
+  if (file === undefined) return { token };
+  const from = flags.tlsCa === undefined ? 'SEEDRAFT_TLS_CA' : '--tls-ca';
+  return { token, tls: { ca: readText(file, { name: `${from} ${file}`, isLenient: true }) } };
+}
+
+const caFile = ({ tlsCa }: Pick<ReachFlags, 'tlsCa'>): string | undefined =>
+  tlsCa ?? (process.env.SEEDRAFT_TLS_CA || undefined);

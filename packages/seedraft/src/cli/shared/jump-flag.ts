@@ -1,0 +1,31 @@
+/** `--jump` of the commands that begin a new cluster from the data of an old one. */
+import { MIN_JUMP } from 'seedraft/replica';
+import { UsageError } from '../../support/exit-codes.ts';
+import type { Verb } from '../command.ts';
+
+export interface JumpFlag {
+  readonly jump?: string;
+}
+
+export function addJumpOption(verb: Verb): Verb {
+  return verb.option(
+    '--jump <n>',
+    `how far revisions and fencing tokens jump ahead, at least (default and least: ${MIN_JUMP})`,
+  );
+}
+
+export function parseJump({ jump }: JumpFlag): number {
+  if (jump === undefined) return MIN_JUMP;
+  const amount = Number(jump);
+  if (Number.isSafeInteger(amount) && amount >= MIN_JUMP) return amount;
+  throw new UsageError(
+    `--jump ${jump}: give a whole number of at least ${MIN_JUMP}, such as 1e12.`,
+  );
+}
+
+export function describeJump(jump = MIN_JUMP): string {
+  return (
+    `Revisions and fencing tokens jump ahead by at least ${jump} when the cluster starts.\n` +
+    "They continue that far beyond this host's clock in microseconds, and so above all that were given out before."
+  );
+}

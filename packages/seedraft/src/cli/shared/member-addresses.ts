@@ -1,0 +1,15 @@
+import { parseAddress } from 'seedraft/node/address';
+import { UsageError } from '../../support/exit-codes.ts';
+
+/** Addresses of a member, as given by flags. */
+export interface MemberAddresses {
+  readonly peer?: string;
+  readonly client?: string;
+}
+
+export function refuseFlawedAddresses({ peer, client }: MemberAddresses): void {
+  for (const [flag, text] of Object.entries({ peer, client })) {
+    if (text === undefined || parseAddress(text) !== null) continue;
+    throw new UsageError(`--${flag} ${text}: give host:port.`);
+  }
+}

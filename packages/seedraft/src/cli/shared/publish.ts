@@ -1,0 +1,67 @@
+/** Publishes the result of a campaign: on stdout, as `--junit`, and to GitHub if this runs there. */
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { UsageError } from '../../support/exit-codes.ts';
+import { removeRest, writeProblem } from '../../support/write-problem.ts';
+import { campaignJson } from '../../testbed/reporters/campaign-json.ts';
+import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
+import { campaignText } from '../../testbed/reporters/campaign-text.ts';
+import { annotations, stepSummary } from '../../testbed/reporters/github.ts';
+import { exitWith, note, out, outObject, warn } from '../output.ts';
+
+export interface PublishFlags {
+  readonly json?: boolean;
+  readonly junit?: string;
+}
+
+/** Checks before a long campaign whether the file can be written. Removes an existing one. Throws UsageError. */
+export function prepareJunit({ junit }: PublishFlags): void {
+  if (junit === undefined) return;
+  const problem = writeJunit(junit, '');
+  removeRest(junit);
+  if (problem !== null) throw new UsageError(problem);
+}
+
+/** Returns a sentence if the file could not be written; it then does not exist. */
+function writeJunit(file: string, text: string): string | null {
+  try {
+    writeFileSync(file, text);
+    return null;
+  } catch (error) {
+    removeRest(file);
+    return `--junit ${file} ${writeProblem(error)}.`;
+  }
+}
+
+/**
+ * Prints the result, then writes the other formats, and returns the exit code. `lost`: describes results that could not be saved before. They do
+ * not change a finding, but a campaign that passed then ends with an error.
+ */
+export async function publish(
+  report: CampaignReport,
+  flags: PublishFlags,
+  lost: readonly string[] = [],
+): Promise<number> {
+  if (process.env.GITHUB_ACTIONS === 'true') toGithub(report);
+  if (flags.json === true) outObject(campaignJson(report));
+  else out(campaignText(report));
+  const problems = [...lost];
+  if (flags.junit !== undefined) {
+    const { junitXml } = await import('../../testbed/reporters/junit.ts');
+    const problem = writeJunit(flags.junit, junitXml(report));
+    if (problem !== null) problems.push(problem);
+  }
+  for (const problem of problems) warn(problem);
+  return exitWith(report.verdict.exit, problems.length > 0);
+}
+
+/** An error here must not hide the result. */
+function toGithub(report: CampaignReport): void {
+  for (const line of annotations(report)) note(line);
+  const summary = process.env.GITHUB_STEP_SUMMARY;
+  if (summary === undefined || summary === '') return;
+  try {
+    appendFileSync(summary, stepSummary(report));
+  } catch (error) {
+    warn(`The step summary ${summary} ${writeProblem(error)}.`);
+  }
+}

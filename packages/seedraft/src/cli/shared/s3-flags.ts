@@ -1,0 +1,87 @@
+/** Shared code of commands that accept `s3://` URLs: the endpoint flag, opening a bucket, and selecting a backup. */
+
+import { S3Backups } from '../../server/s3/backups.ts';
+import { Bucket } from '../../server/s3/bucket.ts';
+import { ENCRYPTION_FORM, parseEncryption } from '../../server/s3/encryption.ts';
+import { parseLocation, type S3Location, urlOf } from '../../server/s3/location.ts';
+import { UsageError } from '../../support/exit-codes.ts';
+import type { Verb } from '../command.ts';
+
+export interface S3Flags {
+  readonly s3Endpoint?: string;
+  readonly s3Encryption?: string;
+  readonly latest?: boolean;
+}
+
+export function addEndpointOption(verb: Verb): Verb {
+  return verb.option(
+    '--s3-endpoint <url>',
+    'URL of the store, if it is not AWS (or AWS_ENDPOINT_URL_S3); credentials and region come from the environment, as for the AWS tools',
+  );
+}
+
+export function addEncryptionOption(verb: Verb): Verb {
+  return verb.option(
+    '--s3-encryption <AES256|aws:kms|aws:kms=KEY>',
+    `encryption headers, if the bucket's policy requires them: ${ENCRYPTION_FORM}`,
+  );
+}
+
+export function addLatestOption(verb: Verb): Verb {
+  return verb.option('--latest', 'with an s3:// prefix: use the newest backup below it');
+}
+
+export interface OpenedLocation extends S3Location {
+  readonly backups: S3Backups;
+}
+
+/** Throws UsageError. For an object, `backups` covers its whole folder. */
+export async function openLocation(
+  text: string,
+  { s3Endpoint = '', s3Encryption = '' }: S3Flags,
+): Promise<OpenedLocation> {
+  const location = parseLocation(text);
+  const { bucket, key, isObject } = location;
+  const prefix = isObject ? key.slice(0, key.lastIndexOf('/') + 1) : key;
+  const encryption = parseEncryption(s3Encryption);
+  if (encryption === null) throw new UsageError(`--s3-encryption: give ${ENCRYPTION_FORM}.`);
+  const opened = await Bucket.open(bucket, s3Endpoint, encryption);
+  return { ...location, backups: new S3Backups(opened, prefix) };
+}
+
+/** The key of the selected backup. Throws UsageError if several are possible. */
+export async function oneBackup(
+  { backups, bucket, key, isObject }: OpenedLocation,
+  { latest }: S3Flags,
+): Promise<string> {
+  if (isObject) {
+    if (!latest) return key;
+    throw new UsageError(
+      `--latest: ${urlOf(bucket, key)} is one backup; name a prefix, or leave it out.`,
+    );
+  }
+  const prefix = urlOf(bucket, key);
+  const found = (await backups.list()).sort((a, b) => b.name.takenAt - a.name.takenAt);
+  const [newest] = found;
+  if (newest === undefined) throw new UsageError(`there is no backup below ${prefix}.`);
+  const example = backups.url(newest.key);
+  if (!latest)
+    throw new UsageError(
+      `${prefix} is a prefix: name a backup, such as ${example}, or give --latest.`,
+    );
+  refuseSeveral(
+    found.map((one) => backups.url(one.key)),
+    prefix,
+  );
+  return newest.key;
+}
+
+/** Two clusters in different folders may have the same name. */
+function refuseSeveral(found: readonly string[], prefix: string): void {
+  const folders = new Set(found.map((url) => url.slice(0, url.lastIndexOf('/') + 1)));
+  if (folders.size < 2) return;
+  const names = [...folders].sort().join(', ');
+  throw new UsageError(
+    `--latest: several clusters have backups below ${prefix}: name one (${names}).`,
+  );
+}

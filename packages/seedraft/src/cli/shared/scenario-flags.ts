@@ -1,0 +1,19 @@
+/** Flags of commands that run scenarios. */
+import { CONFIG_FILE } from '../../testbed/config/load.ts';
+import type { Verb } from '../command.ts';
+
+export interface ScenarioFlags {
+  readonly json?: boolean;
+  /** `false`: `--no-config`. */
+  readonly config?: string | boolean;
+}
+
+export function addScenarioFlags(verb: Verb): Verb {
+  return verb
+    .option('--json', 'print one JSON object on stdout')
+    .option(
+      '--config <file>',
+      `your state machine, workload, model and scenarios (default: ${CONFIG_FILE} here, if there is one)`,
+    )
+    .option('--no-config', 'test the built-in key-value store, and ignore a config');
+}

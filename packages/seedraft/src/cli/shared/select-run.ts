@@ -1,0 +1,84 @@
+/** Selects the run for a command: a run folder, or a scenario with a seed. */
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import type { Plan, RunResult } from 'seedraft/sim';
+import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { type ConfigInForce, findConfig } from '../../testbed/config/load.ts';
+import { type RecordedRun, readRecordedRun } from '../../testbed/run-folder/read.ts';
+import { RECORD_FILE } from '../../testbed/run-folder/record.ts';
+import type { Verb } from '../command.ts';
+import { drawnPlan, verdictExit } from '../commands/run.ts';
+import { note } from '../output.ts';
+import type { ScenarioFlags } from './scenario-flags.ts';
+
+export interface OneRunFlags extends ScenarioFlags {
+  readonly seed?: string;
+}
+
+/** `which`: describes the seed for the help. */
+export function addOneRun(verb: Verb, which = 'the seed that fails'): Verb {
+  return verb
+    .argument('<run>', 'a run folder, or a scenario with --seed')
+    .option('--seed <text>', `for a scenario: ${which}`);
+}
+
+export interface OneRun {
+  readonly inForce: ConfigInForce;
+  readonly plan: Plan;
+  /** The scenario as given to `seedraft run`. */
+  readonly source: string;
+  /** Null: a scenario was named. */
+  readonly folder: string | null;
+  /** Set if another build recorded the folder. */
+  readonly recordedElsewhere: RecordedRun | null;
+}
+
+/** `verb`: the purpose, for error messages. Throws UsageError. */
+export async function oneRun(
+  name: string,
+  { seed, config }: OneRunFlags,
+  verb: string,
+): Promise<OneRun> {
+  const inForce = await findConfig(config);
+  if (existsSync(path.join(name, RECORD_FILE))) {
+    if (seed !== undefined) {
+      throw new UsageError('--seed is for scenarios; a run folder has its own.');
+    }
+    const recorded = readRecordedRun(name, inForce.bundle);
+    const { plan, record, otherBuild } = recorded;
+    const recordedElsewhere = otherBuild === null ? null : recorded;
+    if (otherBuild !== null) {
+      note(`${name} was recorded by ${otherBuild}: its plan runs with the code of this build.`);
+    }
+    return { inForce, plan, source: record.source, folder: name, recordedElsewhere };
+  }
+  if (seed === undefined || seed === '') {
+    throw new UsageError(
+      `${name} is not a run folder. To ${verb} a run of a scenario, add its seed, such as --seed 17.`,
+    );
+  }
+  const { plan, source } = drawnPlan(name, seed, inForce);
+  return { inForce, plan, source: source.file, folder: null, recordedElsewhere: null };
+}
+
+/** For a folder from another build: whether the same rule is still broken. */
+export function compareWithRecorded(
+  { recordedElsewhere }: Pick<OneRun, 'recordedElsewhere'>,
+  { verdict, rule }: Pick<RunResult, 'verdict' | 'rule'>,
+): void {
+  if (recordedElsewhere === null) return;
+  const { record } = recordedElsewhere;
+  const before = record.rule === null ? `ended as ${record.verdict}` : `broke ${record.rule}`;
+  const now = rule === null ? `ends as ${verdict}` : `breaks ${rule}`;
+  const isSame = rule === record.rule && verdict === record.verdict;
+  note(`The recorded run ${before}; with this build it ${isSame ? 'does so too' : now}.`);
+}
+
+/**
+ * The exit code if the run does not break a rule: an error in the arguments, unless another build recorded the folder, since the bug may have
+ * been corrected.
+ */
+export function exitWithout({ recordedElsewhere }: OneRun, result: RunResult): number {
+  if (result.verdict === 'pass' && recordedElsewhere === null) return EXIT.usage;
+  return verdictExit(result);
+}

@@ -1,0 +1,64 @@
+/** `--learn` and `--steer` of `fuzz`. */
+import path from 'node:path';
+import type { PlanOptions } from 'seedraft/sim';
+import { UsageError } from '../../support/exit-codes.ts';
+import type { CampaignWork } from '../../testbed/campaign/task.ts';
+import { Learning } from '../../testbed/steering/learning.ts';
+import { Steering } from '../../testbed/steering/steering.ts';
+import type { Verb } from '../command.ts';
+import { warn } from '../output.ts';
+
+export interface SteeringFlags {
+  readonly learn?: string;
+  readonly steer?: string;
+  readonly results?: string;
+  readonly junit?: string;
+}
+
+export function addSteeringFlags(verb: Verb): void {
+  verb
+    .option(
+      '--learn <file>',
+      'measure the coverage of each run, and keep the seeds that reach the most in this file',
+    )
+    .option('--steer <file>', 'run the seeds that --learn has kept first, then variations of them');
+}
+
+/** Throws UsageError. Must come before any file is written. */
+export function refuseConflicts(flags: SteeringFlags): void {
+  const { learn, steer, results } = flags;
+  const file = learn ?? steer;
+  if (file === undefined) return;
+  if (file === '') throw new UsageError('--learn and --steer need a file, such as seeds.json.');
+  if (learn !== undefined && steer !== undefined) {
+    throw new UsageError('--learn is steered by its own file. Leave out --steer.');
+  }
+  if (learn !== undefined && results !== undefined) {
+    throw new UsageError(
+      '--learn chooses other seeds each time, so its results cannot be merged. Leave out --results.',
+    );
+  }
+  for (const flag of ['results', 'junit'] as const) {
+    if (path.resolve(flags[flag] ?? '') !== path.resolve(file)) continue;
+    throw new UsageError(`--${flag} ${file} would destroy the learned seeds. Name another file.`);
+  }
+}
+
+/** Null: the seeds are plain. Throws UsageError. */
+export function guideOf(
+  { learn, steer }: SteeringFlags,
+  work: CampaignWork,
+  options: PlanOptions,
+): Learning | Steering | null {
+  if (learn !== undefined) return new Learning(learn, work, options);
+  if (steer === undefined) return null;
+  const steering = new Steering(steer, work, options);
+  const unknown = work.scenarios.filter((_, place) => steering.learned[place]!.length === 0);
+  if (unknown.length > 0) {
+    const more = unknown.length > 1 ? ` and ${unknown.length - 1} more` : '';
+    warn(
+      `--steer ${steer} has no seeds for ${unknown[0]!.file}${more}. To add them, use --learn in place of --steer.`,
+    );
+  }
+  return steering;
+}

@@ -1,0 +1,22 @@
+/** Times as people write them in flags. */
+import { microsOf } from 'seedraft/codec';
+import { UsageError } from '../../support/exit-codes.ts';
+
+/** Of a campaign, when neither seeds nor time are given. */
+export const CAMPAIGN_TIME = '45s';
+
+/** `90s`, `2m`, `1.5h`; a bare number is seconds. In whole milliseconds, at least one. */
+export function parseTime(flag: string, text: string): number {
+  const time = parseTimeOrZero(flag, text);
+  if (time === 0) throw new UsageError(`${flag} ${text}: give a time above 0, such as 60s.`);
+  return time;
+}
+
+export function parseTimeOrZero(flag: string, text: string): number {
+  const written = text.trim();
+  const micros = microsOf(written) ?? microsOf(`${written}s`);
+  if (micros !== null) return Math.ceil(micros / 1000);
+  throw new UsageError(
+    `${flag} ${text}: give a time as one number and its unit (us, ms, s, m, h or d), such as 60s, 2m or 1.5h.`,
+  );
+}

@@ -1,0 +1,255 @@
+/**
+ * The state of a cluster, combined from the answers of all members. For a member that does not answer, only the configuration of the best
+ * informed member is known: that of the leader with the highest term, otherwise that with the highest commit index. The cluster works if a
+ * majority answers, of both halves during a joint change.
+ */
+import { type Client, SeedraftError, type SeedraftErrorCode } from 'seedraft/client';
+import { type Configuration, type Member, quorumSize } from 'seedraft/core';
+import type { MemberStatus, Problem } from 'seedraft/wire';
+import { commandLine, withLocalCommands } from '../support/shell.ts';
+import { problemsOf } from './problems-of.ts';
+
+/** The answer from an address, or the failure. */
+export type Answer =
+  | { readonly address: string; readonly status: MemberStatus }
+  | {
+      readonly address: string;
+      readonly status: null;
+      readonly code: SeedraftErrorCode;
+      readonly why: string;
+    };
+
+/** `within`: a member that takes longer, in ms, counts as silent. */
+export async function ask(
+  client: Client | Promise<Client>,
+  address: string,
+  within: number,
+): Promise<Answer> {
+  try {
+    return { address, status: await (await client).status({ address, timeout: within }) };
+  } catch (error) {
+    if (!(error instanceof SeedraftError)) throw error;
+    return { address, status: null, code: error.code, why: error.message };
+  }
+}
+
+/** A member, or an address whose member is unknown. */
+export interface Place {
+  /** 0: unknown. */
+  readonly id: number;
+  /** Its entry in the best known configuration; null: not in it. */
+  readonly member: Member | null;
+  /** The address that was asked; '': it has announced no address for clients. */
+  readonly address: string;
+  /** Null: it did not answer, or could not be asked. */
+  readonly status: MemberStatus | null;
+  readonly code: SeedraftErrorCode | null;
+  readonly why: string;
+  /** False: its id is reserved, and no data directory uses it yet. */
+  readonly isStarted: boolean;
+}
+
+export interface Seen {
+  readonly clusterId: string;
+  /** The leader with the highest term; null: no member that answered leads. */
+  readonly leader: MemberStatus | null;
+  readonly places: readonly Place[];
+  /** Number of voters, and how many of them answered. */
+  readonly voters: number;
+  readonly answering: number;
+  readonly hasMajority: boolean;
+  /** Number of voters that may still fail with a majority left; below 0: number of missing ones. */
+  readonly spare: number;
+}
+
+export function see(answers: readonly Answer[]): Seen {
+  const statuses = answers.flatMap(({ status }) => (status === null ? [] : [status]));
+  const leader = statuses
+    .filter(({ role }) => role === 'leader')
+    .reduce<MemberStatus | null>((best, one) => (one.term > (best?.term ?? -1) ? one : best), null);
+  const best = leader ?? statuses.reduce((one, other) => (knowsMore(other, one) ? other : one));
+  const { configuration } = best;
+  const places = placesOf(configuration, answers);
+  const answered = new Set(places.flatMap(({ id, status }) => (status === null ? [] : [id])));
+  const voters = configuration.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
+  const halves = [voters, configuration.outgoing ?? voters];
+  const spares = halves.map((half) => countIn(half, answered) - quorumSize(half.length));
+  const spare = Math.min(...spares);
+  return {
+    clusterId: best.clusterId,
+    leader,
+    places,
+    voters: voters.length,
+    answering: countIn(voters, answered),
+    hasMajority: spare >= 0,
+    spare,
+  };
+}
+
+function knowsMore(one: MemberStatus, other: MemberStatus): boolean {
+  if (one.commitIndex !== other.commitIndex) return one.commitIndex > other.commitIndex;
+  return one.configuration.members.length > other.configuration.members.length;
+}
+
+function countIn(ids: readonly number[], among: ReadonlySet<number>): number {
+  return ids.filter((id) => among.has(id)).length;
+}
+
+/** The members in their order, then all other addresses. A member that answers at several addresses appears once. */
+function placesOf({ members }: Configuration, answers: readonly Answer[]): readonly Place[] {
+  const rest = new Set(answers);
+  const take = (isIt: (answer: Answer) => boolean): Answer | undefined => {
+    const all = [...rest].filter(isIt);
+    for (const one of all) rest.delete(one);
+    return all.find(({ status }) => status !== null) ?? all[0];
+  };
+  const known = members.map((member) => {
+    const { id, clientAddress } = member;
+    const answer = take(
+      ({ status, address }) =>
+        status?.id === id || (status === null && clientAddress !== '' && address === clientAddress),
+    );
+    return placeOf(id, member, clientAddress, answer);
+  });
+  const others: Place[] = [];
+  for (const answer of answers) {
+    if (!rest.has(answer)) continue;
+    const id = answer.status?.id ?? 0;
+    take((one) => one === answer || (id !== 0 && one.status?.id === id));
+    others.push(placeOf(id, null, answer.address, answer));
+  }
+  return [...known, ...others];
+}
+
+function placeOf(
+  id: number,
+  member: Member | null,
+  address: string,
+  answer: Answer | undefined,
+): Place {
+  const isSilent = answer?.status === null;
+  const isReserved = member?.role === 'learner' && member.incarnation === '';
+  return {
+    id,
+    member,
+    address: answer?.address ?? address,
+    status: answer?.status ?? null,
+    code: isSilent ? answer.code : null,
+    why: isSilent ? answer.why : 'It has not announced an address for clients.',
+    isStarted: !isReserved || answer?.status != null,
+  };
+}
+
+/** The name of a member for people. */
+export function nameOf({ id, status, member, address }: Place): string {
+  const known = status?.name || member?.name;
+  if (known) return known;
+  return id === 0 ? `the member at ${address}` : `n${id}`;
+}
+
+/** One line about the leader. */
+export function title({ clusterId, leader, places, hasMajority }: Seen): string {
+  const leads = places.find(({ status }) => status !== null && status === leader);
+  if (leader === null || leads === undefined) return `cluster ${clusterId}: no leader`;
+  const { term } = leader;
+  if (hasMajority) return `cluster ${clusterId}: ${nameOf(leads)} leads in term ${term}`;
+  return `cluster ${clusterId}: ${nameOf(leads)} claims to lead in term ${term}, but no majority answers`;
+}
+
+/** The feature level, and what prevents a higher one; null: all members that answered have version 0.1.0, without levels. */
+export function levelLine({ leader, places }: Seen): string | null {
+  const statuses = [leader, ...places.map(({ status }) => status)];
+  const known = statuses.find((status) => status?.level !== undefined);
+  if (known?.level === undefined) return null;
+  const { level, highestLevel = level, heldBack } = known;
+  if (heldBack != null)
+    return `feature level ${level}; ${highestLevel} is not possible yet: ${heldBack}`;
+  if (level >= highestLevel) return `feature level ${level}`;
+  // No advice to raise it: a new cluster begins at level 1 too, and cannot be told from an old one.
+  return `feature level ${level} (this version supports ${highestLevel})`;
+}
+
+/**
+ * Problems with their remedies, one per line; empty if there are none. `startLine` returns the
+ * command that starts the member at an address, if known. `ofSilent` introduces a silent member.
+ */
+export function advice(
+  seen: Seen,
+  startLine: (address: string) => string | null,
+  ofSilent = (name: string) => `${name} does not answer`,
+): string[] {
+  const { places, leader, voters, answering, hasMajority, spare } = seen;
+  const lines: string[] = [];
+  for (const place of places) {
+    const name = nameOf(place);
+    if (place.status === null && place.isStarted && place.address !== '') {
+      lines.push(`${ofSilent(name)}: ${silence(place)}`);
+      const line = place.code === 'CONNECTION_LOST' ? startLine(place.address) : null;
+      if (line !== null) lines.push(`  ${line}`);
+    } else if (!place.isStarted) {
+      lines.push(
+        `${name} has an id but has never been started: start it with the command that \`member ticket\` or \`member add\` printed, or run \`${commandLine('member', 'remove', `${place.id}`)}\`.`,
+      );
+    }
+    const { damaged, founding, configuration } = place.status ?? {};
+    if (damaged != null) lines.push(`${name} is damaged: ${damaged}`);
+    if (founding != null) lines.push(`${name} waits for the first members: ${founding}`);
+    if (place.status !== null) {
+      const told = problemsOf(place.status).filter((problem) => !isToldAnyway(problem, seen));
+      lines.push(...told.map(({ sentence }) => `${name} reports: ${sentence}`));
+    }
+    if (place.member === null && place.status !== null && configuration !== undefined) {
+      const isGone = leader !== null && place.id <= leader.configuration.highestId;
+      if (isGone) lines.push(`${name} was removed from the cluster: stop it.`);
+    }
+  }
+  const isElecting = leader === null && hasMajority;
+  if (isElecting && !places.some((place) => hasReason(place, seen))) {
+    const answer = answering === voters ? 'All voters answer' : 'A majority of the voters answers';
+    lines.push(`${answer}: a leader will be elected within seconds; run this again.`);
+  } else if (answering < voters && !isElecting) {
+    lines.push(majority(voters, answering, hasMajority, spare));
+  }
+  return lines.map(withLocalCommands);
+}
+
+/** Whether a member reports a problem that may prevent an election, so that waiting may not help. */
+function hasReason({ status }: Place, seen: Seen): boolean {
+  if (status === null) return false;
+  const { founding, damaged } = status;
+  const mayHinder = (problem: Problem): boolean =>
+    !isToldAnyway(problem, seen) && !problem.code.startsWith('BACKUP');
+  return founding !== null || damaged !== null || problemsOf(status).some(mayHinder);
+}
+
+/** Silent members and a missing majority have their own lines, so the reports of other members about them are left out. */
+function isToldAnyway({ code, subject }: Problem, { places, hasMajority }: Seen): boolean {
+  if (code === 'NO_LEADER') return !hasMajority;
+  const isSilent = ({ id, status }: Place): boolean => status === null && `${id}` === subject;
+  return code === 'PEER_UNREACHABLE' && places.some(isSilent);
+}
+
+function silence({ code, why, address }: Place): string {
+  switch (code) {
+    case 'CONNECTION_LOST':
+      return /ECONNREFUSED/.test(why)
+        ? `nothing listens at ${address}. If its process has ended, start it again with the same data directory and flags; nothing is lost. If it now runs elsewhere, use its new address.`
+        : why;
+    case 'TIMEOUT':
+      return `no answer from ${address} in time. It hangs, is paused, or cannot be reached from here: check its process, its log and the network.`;
+    default:
+      return why;
+  }
+}
+
+function majority(voters: number, answering: number, hasMajority: boolean, spare: number): string {
+  const answer = `${answering} of ${voters} voters ${answering === 1 ? 'answers' : 'answer'}`;
+  if (hasMajority) {
+    const rest = spare === 0 ? 'no further voter may fail' : `${spare} more may fail`;
+    return `${answer}, a majority: reads and writes continue, and ${rest}.`;
+  }
+  return (
+    `${answer}, no majority: until ${-spare} more ${spare === -1 ? 'is' : 'are'} back, nothing can be written, and only reads with --consistency stale are served. ` +
+    `If their disks are lost for good: \`${commandLine('debug', 'force-configuration', '--help')}\`.`
+  );
+}

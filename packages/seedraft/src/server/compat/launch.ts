@@ -1,0 +1,244 @@
+/**
+ * Shared code of the four imitated command lines: a port for members, native clients and clients of the protocol, the member behind it, and its
+ * end. Each command line only interprets its own arguments. Members run without authentication, like those systems, after a clear warning.
+ * SEEDRAFT_CLUSTER_SECRET enables it, SEEDRAFT_BACKUP schedules backups, and SEEDRAFT_API_ORIGIN lists web pages with access.
+ */
+import { rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  MemberDoor,
+  type Membership,
+  openApi,
+  openNativePort,
+  type ProtocolName,
+} from 'seedraft/api';
+import { KvMachine } from 'seedraft/kv';
+import {
+  type Address,
+  formatAddress,
+  type NodeOptions,
+  type RunningNode,
+  type Start,
+  startNode,
+} from 'seedraft/node';
+import { EXIT, UsageError } from '../../support/exit-codes.ts';
+import { leaderAsker } from '../serve/ask-leader.ts';
+import type { BackupSchedule } from '../serve/backup-schedule.ts';
+import { createLogger, eventWriter } from '../serve/log.ts';
+import { schedulesOfEnvironment } from '../serve/open-schedule.ts';
+import { type ServeSettings, settingsOfEnvironment } from '../serve/settings.ts';
+import { listenForStop } from '../serve/stop-request.ts';
+import { testingControls } from '../serve/testing.ts';
+import { LateMember } from './late-member.ts';
+
+export interface Launch {
+  readonly protocol: ProtocolName;
+  /** Until the cluster assigns another one. */
+  readonly id: number;
+  readonly name: string;
+  /** Address for members and native clients. */
+  readonly listen: Address;
+  /** Address for clients of the protocol; usually the same. */
+  readonly apiListen: Address;
+  /** Addresses that are announced to others, if they differ from those listened on. */
+  readonly advertised?: { readonly peer: string; readonly client: string };
+  readonly directory: string;
+  /** Null: the member waits until it is told which cluster to join. */
+  readonly start: Start | null;
+  /** Explains how to tell it. */
+  readonly waits?: string;
+  /** Members that a member with a wiped disk asks for a new id; empty: it does not join again by itself. */
+  readonly others: readonly string[];
+  readonly raft?: NodeOptions['raft'];
+  readonly logLevel: ServeSettings['log-level'];
+  readonly answers?: 'head' | 'doc';
+  readonly membership?: (launched: Launched) => Membership;
+  /** Called once the member runs. */
+  readonly onStarted?: (launched: Launched) => Promise<void>;
+}
+
+/** A running command line, as its parts see it. */
+export interface Launched {
+  readonly member: LateMember;
+  readonly door: MemberDoor;
+  readonly secret: string | null;
+  begin(start: Start): Promise<string | null>;
+}
+
+/** Short timeouts, since somebody who tries a quick start waits for the first leader. */
+const TIMEOUTS = { electionTimeoutMin: 500, electionTimeoutMax: 1000, heartbeatInterval: 100 };
+
+const SECRET_VARIABLE = 'SEEDRAFT_CLUSTER_SECRET';
+const SHORTEST_SECRET = 16;
+const REJOIN_LOOK_MS = 200;
+
+export async function launch(plan: Launch): Promise<number> {
+  const { protocol, name, listen, apiListen, directory, others, answers, membership } = plan;
+  const secret = process.env[SECRET_VARIABLE] ?? null;
+  if (secret !== null && secret.length < SHORTEST_SECRET) {
+    throw new UsageError(`${SECRET_VARIABLE}: give at least ${SHORTEST_SECRET} characters.`);
+  }
+  const logger = createLogger(name, { 'log-level': plan.logLevel, 'log-format': 'text' });
+  const address = formatAddress(listen);
+  if (secret === null) {
+    logger.warn(
+      `OPEN TO EVERYBODY: whoever reaches ${address} can vote, read, write and stop this member. Set ${SECRET_VARIABLE} on every member to close it.`,
+    );
+  }
+  const origins = settingsOfEnvironment(['api-origin']).settings['api-origin'];
+  const openSchedule = await schedulesOfEnvironment(logger);
+  const { signal, requested } = listenForStop();
+  const advertised = plan.advertised ?? { peer: address, client: address };
+  const joining = {
+    how: 'join',
+    endpoints: others,
+    name,
+    ...(secret && { token: secret }),
+  } as const;
+  const member = new LateMember(plan.id, name);
+  const askLeader = leaderAsker(
+    () => member.status(),
+    () => ({ token: secret ?? '' }),
+  );
+  const door = new MemberDoor(member, { askLeader });
+  const ports: (() => Promise<void>)[] = [];
+  let schedule = null as BackupSchedule | null;
+  let isClosing = false;
+  /** Resolves with the code with which the last member ended. */
+  let end: (code: string) => void = () => {};
+  const ended = new Promise<string>((resolve) => {
+    end = resolve;
+  });
+
+  const open = async (): Promise<void> => {
+    const isShared = address === formatAddress(apiListen);
+    if (!isShared) {
+      const port = await openNativePort(listen, member.accept);
+      ports.push(() => port.stop());
+    }
+    const api = await openApi({
+      protocol,
+      listen: apiListen,
+      door,
+      native: member.accept,
+      origins,
+      isClientAddress: isShared || plan.advertised !== undefined,
+      access: (token) => (secret === null || token === secret ? 'admin' : 'none'),
+      ...(answers && { answers }),
+      ...(membership && { membership: membership(launched) }),
+      ...(secret === null && { testing: testingControls(() => member.node) }),
+    });
+    ports.push(() => api.stop());
+    logger.info(`speaks ${api.protocol} at ${api.address}`);
+  };
+
+  /** Null: it runs. Otherwise the reason why not. */
+  const begin = async (start: Start): Promise<string | null> => {
+    const next = await openSchedule();
+    const write = eventWriter(logger);
+    const started = await startNode({
+      directory,
+      machine: () => new KvMachine(),
+      peerListen: null,
+      clientListen: null,
+      advertise: advertised,
+      start,
+      signal,
+      raft: { ...TIMEOUTS, ...plan.raft, forwardProposals: true },
+      security: {
+        ...(secret !== null && {
+          peers: { kind: 'secret', secret } as const,
+          clients: { tokens: [{ token: secret, role: 'admin' as const }] },
+        }),
+      },
+      log: (event) => {
+        write(event);
+        next?.heard(event);
+      },
+    });
+    if (!started.ok) {
+      await next?.stop();
+      return `${started.code}: ${started.sentence}`;
+    }
+    // Stops the schedule of the previous member.
+    await schedule?.stop();
+    schedule = next;
+    schedule?.begin(started.node);
+    attach(started.node);
+    return null;
+  };
+  const launched: Launched = { member, door, secret, begin };
+
+  const attach = (node: RunningNode): void => {
+    member.attach(node);
+    plan.onStarted?.(launched).catch((error: unknown) => logger.error(String(error)));
+    node.stopped
+      .then(async ({ code }) => {
+        const isWiped = code === 'MEMBER_WIPED' && others.length > 0;
+        if (isWiped && !isClosing) await rejoin();
+        else end(code);
+      })
+      .catch((error: unknown) => {
+        logger.error(String(error));
+        end('INTERNAL_ERROR');
+      });
+  };
+
+  /** Serves the first start and all later ones: the member in the directory is started, even if it has another id than at first. */
+  const beginOrGoOn = async (start: Start): Promise<string | null> => {
+    const why = await begin({ how: 'existing' });
+    if (why?.startsWith('DIRECTORY_EMPTY') === true) return await begin(start);
+    if (why?.startsWith('JOIN_UNFINISHED') === true && others.length > 0) {
+      return await begin(joining);
+    }
+    if (why !== null || start.how !== 'bootstrap') return why;
+    if (member.status().clusterId === start.clusterId) return null;
+    return `The data in ${directory} is of another set of members: give every member the same list that the cluster began with.`;
+  };
+
+  /**
+   * The data directory is lost, and with it all promises of this member. It must never act as that member again, so it joins with a new id, and
+   * the old one is removed when it has a vote.
+   */
+  const rejoin = async (): Promise<void> => {
+    logger.warn('the data of this member was lost: it joins anew, as another member');
+    rmSync(directory, { recursive: true, force: true });
+    const why = await begin(joining);
+    if (why !== null) {
+      if (!signal.aborted) logger.error(why);
+      end('JOIN_FAILED');
+      return;
+    }
+    while (!isClosing) {
+      const { id, configuration } = member.status();
+      const { members } = configuration;
+      const isVoter = members.some((one) => one.id === id && one.role === 'voter');
+      const old = members.find((one) => one.id !== id && one.peerAddress === advertised.peer);
+      if (isVoter && old === undefined) return;
+      if (isVoter && old !== undefined) {
+        const changes = [{ type: 'remove', id: old.id }] as const;
+        await door.ask({ type: 'ChangeMembership', mode: 'single', changes });
+      }
+      await sleep(REJOIN_LOOK_MS);
+    }
+  };
+
+  try {
+    await open().catch((error: unknown) => {
+      throw new UsageError(`${(error as Error).message}. Is it running already?`);
+    });
+    if (plan.start !== null) {
+      const why = await beginOrGoOn(plan.start);
+      if (signal.aborted) return EXIT.interrupted;
+      if (why !== null) throw new UsageError(why);
+    } else logger.info(plan.waits ?? `member ${plan.id} waits for an order to join a cluster`);
+    const why = await Promise.race([ended, requested]);
+    return why === 'interrupted' || why === 'STOPPED' ? EXIT.pass : EXIT.internal;
+  } finally {
+    isClosing = true;
+    await schedule?.stop();
+    // Client ports first, so that open requests are answered. Members stay connected until this member has transferred its leadership.
+    await Promise.all(ports.map((close) => close()));
+    await member.node?.stop();
+  }
+}

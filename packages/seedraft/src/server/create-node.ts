@@ -1,0 +1,318 @@
+/**
+ * The front door to a real member: `startNode` of the room node, with words for the common case. The same options serve the first start and
+ * every later one: a directory that holds a member is started as that member, and only an empty one is told what to become.
+ */
+import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
+import type { Ticket } from 'seedraft/client';
+import type { RaftConfig } from 'seedraft/core';
+import type {
+  Address,
+  ClientRole,
+  NodeEvent,
+  NodeOptions,
+  RunningNode,
+  Start,
+  StartCode,
+} from 'seedraft/node';
+import { isLoopbackHost } from 'seedraft/node/address';
+import type { StateMachine } from 'seedraft/replica';
+import { isBundled, KEEP_OUTSIDE_BUNDLE } from '../support/bundled.ts';
+import { withLocalCommands } from '../support/shell.ts';
+import type { NodeHandle } from './node-handle.ts';
+import type { ReadOptions } from './read-node-options.ts';
+import type { ApiPortError } from './serve/apis.ts';
+import type { ApiWish } from './serve/settings.ts';
+import { unusableOption } from './unusable-options.ts';
+
+/** Another first member of a new cluster. */
+export interface PeerAddress {
+  /** The id of the member. */
+  readonly id: number;
+  /** Address for other members, `host:port`. */
+  readonly address: string;
+  /** Address for clients, `host:port`. Default: the member serves no clients. */
+  readonly clientAddress?: string;
+}
+
+/** Options of `createNode`. Only `address` and `data` are required; a first member also needs `id`. */
+export interface CreateNodeOptions {
+  /** Id of this member: 1, 2, ... An id must never be used for another member. Leave it out to join a cluster. */
+  readonly id?: number;
+  /** Address on which this member listens for other members, `host:port`. */
+  readonly address: string;
+  /** Address on which it listens for clients, `host:port`. Default: it serves no clients. */
+  readonly clientAddress?: string;
+  /** Data directory. It is created at the first start; later starts continue with its contents. */
+  readonly data: string;
+  /** Creates the state machine, which must be deterministic and synchronous. Default: the built-in key-value store. */
+  readonly machine?: () => StateMachine;
+  /**
+   * Ports for clients of other systems, by protocol: `{ redis: '127.0.0.1:6379' }`. Port 0 takes a free one, see `NodeHandle.apis`. Needs the
+   * built-in key-value store.
+   */
+  readonly apis?: Readonly<Partial<Record<ProtocolName, string>>>;
+  /**
+   * Origins of web pages that may use these ports over HTTP and WebSocket (`https://host:port`; `*`: all). Default: only pages from the port
+   * itself.
+   */
+  readonly apiOrigins?: readonly string[];
+  /** The other first members of a new cluster; each member must list all others. Default: a cluster of one, which others can join. */
+  readonly peers?: readonly PeerAddress[];
+  /** Client addresses of a running cluster that this member joins, instead of `peers`. It becomes a voter once it has caught up. */
+  readonly join?: readonly string[];
+  /** Joins a running cluster with the id that `requestId` reserved for `address`. The member is a learner until `join` is called with the ticket. */
+  readonly ticket?: Ticket;
+  /** Name of the cluster. Members of another one are refused. Default `seedraft`. */
+  readonly cluster?: string;
+  /**
+   * Settings of Raft, in ms and bytes: `electionTimeoutMin`, `heartbeatInterval`, `leaseReads`, ... Followers forward commands to the leader,
+   * unless `forwardProposals` is false.
+   */
+  readonly config?: Partial<RaftConfig>;
+  /** When to take snapshots. Default: after the log has grown by 16 MiB or by the size of the state, at the latest after 64 MiB or 200,000 entries. */
+  readonly snapshot?: NodeOptions['snapshot'];
+  /** `paranoid` protects acknowledged entries even if a power loss and disk damage coincide, with one more fsync per commit. Default `default`. */
+  readonly durability?: NodeOptions['durability'];
+  /**
+   * `disk`: the state may be larger than the memory. It needs a state machine with `disk` (`MachineOnDisk`). Members of both kinds form one cluster, and
+   * a member changes its kind when it starts. Default `memory`.
+   */
+  readonly state?: NodeOptions['state'];
+  /** State on disk: memory for the parts of it that were read or written last, in bytes or as `64MiB`. Default 128 MiB. */
+  readonly stateCacheBytes?: number | string;
+  /** Size of the state, in bytes or as `2GiB`, above which writes are refused. Default: what fits into the memory of this process; on disk, no limit. */
+  readonly maxStateBytes?: number | string;
+  /** Raises the feature level by itself when every member has supported it for this long, in ms or as `10m`. Default: only `raiseLevel` does. */
+  readonly raiseLevelAfter?: number | string;
+  /** Secret that members use to authenticate each other, at least 16 characters, the same on every member. It does not encrypt connections. */
+  readonly secret?: string;
+  /** Tokens of clients with their roles. Default: every client has full access. */
+  readonly tokens?: readonly { readonly token: string; readonly role: ClientRole }[];
+  /** TLS and roles of clients without a token, instead of `secret` and `tokens`. */
+  readonly security?: NodeOptions['security'];
+  /** Allows addresses beyond loopback without `secret`, `tokens` or TLS. Default false. */
+  readonly insecure?: boolean;
+  /** Receives all events as objects. Called synchronously, and must not throw. */
+  readonly log?: (event: NodeEvent) => void;
+}
+
+/**
+ * Thrown by `createNode` if the member could not start. `code` is stable; the message names cause and remedy.
+ */
+export class NodeStartError extends Error {
+  readonly code: StartCode;
+  constructor(code: StartCode, sentence: string) {
+    super(withLocalCommands(sentence));
+    this.name = 'NodeStartError';
+    this.code = code;
+  }
+}
+
+/**
+ * Starts a member of a cluster inside this program. The same options serve the first start and all later ones: if the data directory holds a
+ * member, that member is started.
+ *
+ * The promise resolves when the member runs, which may be before there is a leader. It rejects with a NodeStartError, and then leaves nothing
+ * running.
+ *
+ * @example A cluster of one member
+ * ```ts
+ * const node = await createNode({
+ *   id: 1,
+ *   address: '127.0.0.1:7400',
+ *   clientAddress: '127.0.0.1:7401',
+ *   data: 'data/n1',
+ * });
+ * await node.propose(['put', 'default', 'colour', 'blue']);
+ * await node.stop();
+ * ```
+ */
+export async function createNode(options: CreateNodeOptions): Promise<NodeHandle> {
+  if (typeof options !== 'object' || options === null) throw invalid('give address and data.');
+  const { readNodeOptions } = await import('./read-node-options.ts');
+  const warn = (message: string): void =>
+    process.emitWarning(`createNode: ${message}`, { code: 'SEEDRAFT_INVALID_OPTION' });
+  return start(readNodeOptions(options, warn));
+}
+
+function blameBundle(error: unknown): never {
+  throw isBundled ? invalid(`${KEEP_OUTSIDE_BUNDLE} (${error})`) : error;
+}
+
+async function start(options: ReadOptions): Promise<NodeHandle> {
+  const unusable = unusableOption(options, securityOf(options));
+  if (unusable !== null) throw invalid(unusable);
+
+  // With the node come sockets and LevelDB; who only fuzzes needs neither.
+  const { Credentials, parseAddress, startNode } = await import('seedraft/node');
+  const { KvMachine } = await import('seedraft/kv');
+  const { NodeHandle } = await import('./node-handle.ts');
+  const { openApis } = await import('./serve/apis.ts').catch(blameBundle);
+  const { asClient } = await import('./serve/ask-leader.ts');
+  const listen = (name: 'address' | 'clientAddress'): Address | null => {
+    const text = options[name];
+    const address = text === undefined ? null : parseAddress(text);
+    if (address === null && (name === 'address' || text !== undefined)) {
+      throw invalid(`${name}: write host:port, not ${String(text)}.`);
+    }
+    return address;
+  };
+  const peerListen = listen('address')!;
+  const clientListen = listen('clientAddress');
+  const { config, snapshot, durability, maxStateBytes, raiseLevelAfter, log } = options;
+  const { state, stateCacheBytes } = options;
+  const wishes = wishesOf(options, parseAddress);
+  for (const { protocol } of wishes) await PROTOCOLS[protocol]().catch(blameBundle);
+  refuseOpen(options, peerListen, clientListen, wishes);
+  const credentials = new Credentials(securityOf(options));
+  let machine: StateMachine | null = null;
+  const started = await startNode({
+    directory: options.data,
+    machine: () => {
+      machine = options.machine?.() ?? new KvMachine();
+      return machine;
+    },
+    peerListen,
+    clientListen,
+    start: startOf(options),
+    credentials,
+    raft: { forwardProposals: true, ...config },
+    ...(snapshot && { snapshot }),
+    ...(durability && { durability }),
+    ...(state && { state }),
+    ...(stateCacheBytes !== undefined && { stateCacheBytes }),
+    ...(maxStateBytes !== undefined && { maxStateBytes }),
+    ...(raiseLevelAfter !== undefined && { raiseLevelAfter }),
+    ...(log && { log }),
+  });
+  // LevelDB is loaded when the directory is opened.
+  if (!started.ok && started.code === 'INTERNAL_ERROR' && isBundled)
+    throw invalid(KEEP_OUTSIDE_BUNDLE);
+  if (!started.ok) throw new NodeStartError(started.code, started.sentence);
+  await refuseOther(started.node, options);
+  const origins = options.apiOrigins ?? [];
+  const ports = { wishes, credentials, isTlsOnly: false, origins, hasTesting: false };
+  const apis = await openApis(started.node, ports).catch(
+    async ({ code, message }: ApiPortError) => {
+      await started.node.stop();
+      throw new NodeStartError(code, `apis.${message}`);
+    },
+  );
+  return new NodeHandle(started.node, machine!, apis, () => asClient(credentials));
+}
+
+function wishesOf(
+  { apis = {}, machine }: CreateNodeOptions,
+  parse: (text: string) => Address | null,
+): ApiWish[] {
+  const wished = Object.entries(apis);
+  if (wished.length > 0 && machine !== undefined) {
+    throw invalid(
+      "apis: other systems' protocols work only with the built-in key-value store: leave out machine, or apis.",
+    );
+  }
+  return wished.map(([protocol, text]) => {
+    const listen = parse(String(text));
+    if (!Object.hasOwn(PROTOCOLS, protocol)) {
+      throw invalid(
+        `apis: ${protocol} is not supported. Use one of ${Object.keys(PROTOCOLS).join(', ')}.`,
+      );
+    }
+    if (listen === null) throw invalid(`apis.${protocol}: write host:port, not ${String(text)}.`);
+    return { protocol: protocol as ProtocolName, listen };
+  });
+}
+
+/** A directory that holds a member is started as that one: a ticket for another was meant for another directory. */
+async function refuseOther(node: RunningNode, { ticket, data }: CreateNodeOptions): Promise<void> {
+  if (ticket === undefined || ticket.reservedId === node.id) return;
+  await node.stop();
+  throw new NodeStartError(
+    'IDENTITY_MISMATCH',
+    `${data} belongs to member ${node.id}, and the ticket is for member ${ticket.reservedId}. Give the new member its own directory, or start this one without a ticket.`,
+  );
+}
+
+const invalid = (sentence: string): NodeStartError =>
+  new NodeStartError('INVALID_OPTIONS', sentence);
+
+function startOf(options: CreateNodeOptions): Start {
+  const { id = 1, address, clientAddress = '', peers = [], cluster = 'seedraft' } = options;
+  const entering = joinOf(options);
+  if (entering !== null) {
+    if (peers.length > 0)
+      throw invalid(
+        'join enters an existing cluster, and peers creates one: give only one of them.',
+      );
+    return entering;
+  }
+  const members = [{ id, address, clientAddress }, ...peers]
+    .sort((one, other) => one.id - other.id)
+    .map((member) => ({
+      id: member.id,
+      name: `n${member.id}`,
+      peerAddress: member.address,
+      clientAddress: member.clientAddress ?? '',
+    }));
+  if (new Set(members.map((member) => member.id)).size < members.length) {
+    throw invalid(
+      `peers: two members have the same id (this member has id ${id}). Give each its own.`,
+    );
+  }
+  return { how: 'bootstrap', clusterId: cluster, id, members };
+}
+
+function joinOf({ join, ticket, ...options }: CreateNodeOptions): Start | null {
+  const token = adminToken(options);
+  if (ticket === undefined) {
+    return join === undefined ? null : { how: 'join', endpoints: join, token };
+  }
+  const known = [ticket.leaderAddr, ...ticket.peers.map(({ clientAddress }) => clientAddress)];
+  const endpoints = [...new Set(join ?? known)].filter((address) => address !== '');
+  return { how: 'join', endpoints, token, id: ticket.reservedId, promote: false };
+}
+
+/** What this member shows to the others' client ports; '': they ask for nothing, or it has nothing to show. */
+function adminToken(options: CreateNodeOptions): string {
+  const tokens = securityOf(options).clients?.tokens ?? [];
+  return tokens.find(({ role }) => role === 'admin')?.token ?? '';
+}
+
+function securityOf({
+  security,
+  secret,
+  tokens,
+}: CreateNodeOptions): NonNullable<NodeOptions['security']> {
+  return {
+    ...(secret !== undefined && { peers: { kind: 'secret', secret } as const }),
+    ...(tokens && { clients: { tokens } }),
+    ...security,
+  };
+}
+
+/** Off loopback whoever reaches the port could vote, or write. */
+function refuseOpen(
+  options: CreateNodeOptions,
+  peers: Address,
+  clients: Address | null,
+  apis: readonly ApiWish[],
+): void {
+  if (options.insecure === true) return;
+  const security = securityOf(options);
+  const advice = 'or set insecure: true if everybody on this network may have full access.';
+  if (!isLoopbackHost(peers.host) && (security.peers?.kind ?? 'open') === 'open') {
+    throw invalid(
+      `address ${options.address}: anyone who can reach it could act as a member. Give secret, ${advice}`,
+    );
+  }
+  if (security.clients?.tokens !== undefined) return;
+  const doors: [string, Address | null][] = [
+    [`clientAddress ${options.clientAddress}`, clients],
+    ...apis.map(({ protocol, listen }): [string, Address] => [`apis.${protocol}`, listen]),
+  ];
+  for (const [what, door] of doors) {
+    if (door !== null && !isLoopbackHost(door.host)) {
+      throw invalid(`${what}: anyone who can reach it could write. Give tokens, ${advice}`);
+    }
+  }
+}

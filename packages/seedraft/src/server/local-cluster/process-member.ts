@@ -1,0 +1,104 @@
+/**
+ * A member as a child process that runs `seedraft serve`. It is controlled by signals, and observed through its output and one message when it
+ * is ready. Every end of the process is reported, whatever the cause.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+
+const BIN = fileURLToPath(new URL('../../../bin/seedraft.js', import.meta.url));
+
+/** The message that `serve` sends to its parent process when it listens. */
+export interface ReadyMessage {
+  readonly type: 'ready';
+  readonly id: number;
+  readonly peerAddress: string;
+  readonly clientAddress: string;
+  readonly httpAddress: string;
+  /** By protocol, `host:port`. */
+  readonly apis: Readonly<Record<string, string>>;
+}
+
+export interface Exit {
+  readonly code: number | null;
+  readonly signal: NodeJS.Signals | null;
+}
+
+export interface ProcessMemberOptions {
+  /** Flags of `serve`. */
+  readonly flags: readonly string[];
+  /** The `seedraft.js` of another version. */
+  readonly program?: string | undefined;
+  readonly environment?: Readonly<Record<string, string>>;
+  readonly onLine: (line: string) => void;
+  readonly onExit: (exit: Exit) => void;
+}
+
+/** The same flag as in deploy/: most data of a member lives either long or very briefly. */
+const SMALL_NURSERY = '--max-semi-space-size=4';
+
+export class ProcessMember {
+  readonly #child: ChildProcess;
+  /** Resolves when the member is ready; rejects with its last lines if it ends before. */
+  readonly ready: Promise<ReadyMessage>;
+  /** Resolves when the process has ended. */
+  readonly exited: Promise<Exit>;
+  readonly #lastLines: string[] = [];
+
+  constructor({ flags, program = BIN, environment, onLine, onExit }: ProcessMemberOptions) {
+    // In a separate process group, so that Ctrl-C in a terminal reaches only the parent, which then stops the members in order.
+    this.#child = spawn(process.execPath, [SMALL_NURSERY, program, 'serve', ...flags], {
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      env: { ...process.env, ...environment },
+    });
+    for (const stream of [this.#child.stdout, this.#child.stderr]) {
+      createInterface({ input: stream! }).on('line', (line) => {
+        if (this.#lastLines.push(line) > 20) this.#lastLines.shift();
+        onLine(line);
+      });
+    }
+    this.exited = new Promise((resolve) => {
+      this.#child.once('error', () => resolve({ code: null, signal: null }));
+      this.#child.once('close', (code, signal) => resolve({ code, signal }));
+    });
+    this.ready = new Promise((resolve, reject) => {
+      this.#child.on('message', (message) => resolve(message as ReadyMessage));
+      void this.exited.then((exit) => reject(new Error(this.#sentence(exit))));
+    });
+    // Callers may wait only for the exit.
+    this.ready.catch(() => {});
+    void this.exited.then(onExit);
+  }
+
+  get pid(): number {
+    return this.#child.pid ?? 0;
+  }
+
+  get isRunning(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null;
+  }
+
+  signal(name: NodeJS.Signals): void {
+    if (this.isRunning) this.#child.kill(name);
+  }
+
+  /** Sends SIGTERM, and SIGKILL if the process still runs after `patience` ms. */
+  async stop(patience: number): Promise<Exit> {
+    this.signal('SIGCONT');
+    this.signal('SIGTERM');
+    const timer = setTimeout(() => this.signal('SIGKILL'), patience);
+    try {
+      return await this.exited;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #sentence({ code, signal }: Exit): string {
+    const how = signal === null ? `with exit code ${code}` : `by ${signal}`;
+    return [`A member ended ${how} before it took part. Its last lines:`, ...this.#lastLines].join(
+      '\n  ',
+    );
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * The thread that serves the HTTP port of a member. It answers /healthz and the status page by itself, so that long work on the main thread
+ * (opening a large directory, restoring a state, a long garbage collection) does not look like a failure. It passes all other requests to the
+ * member.
+ */
+import { readFileSync } from 'node:fs';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { parentPort, workerData } from 'node:worker_threads';
+import type { Address } from 'seedraft/node';
+
+export interface Answer {
+  readonly status: number;
+  readonly type: string;
+  readonly body: string;
+}
+
+export type ToThread =
+  | { readonly answer: Answer; readonly id: number }
+  | { readonly started: true }
+  | { readonly close: true };
+
+export type FromThread =
+  | { readonly port: number }
+  | { readonly failure: string }
+  | { readonly ask: string; readonly id: number }
+  | { readonly closed: true };
+
+/** A running member whose main thread does not answer for this long counts as hanging, ms. */
+const LONGEST_SILENCE = 60_000;
+/** Probes wait for a second. If the main thread is busy for longer than this, the member is not ready, ms. */
+const READY_WITHIN = 800;
+const CONNECTIONS = 256;
+const ALIVE = { status: 200, type: 'text/plain', body: 'alive\n' };
+
+const asked = new Map<number, ServerResponse>();
+let lastId = 0;
+let isStarted = false;
+/** When the member was asked for a sign of life that is still missing; 0: none is missing. */
+let silentSince = 0;
+
+const tell = (message: FromThread): void => parentPort!.postMessage(message);
+
+const server = createServer(
+  { requestTimeout: 5000, headersTimeout: 5000, connectionsCheckingInterval: 1000 },
+  (request, response) => {
+    // The bodies of requests are ignored.
+    request.resume();
+    if (request.method !== 'GET' && request.method !== 'HEAD') {
+      response.setHeader('allow', 'GET, HEAD');
+      send(response, { status: 405, type: 'text/plain', body: 'Only GET.\n' });
+      return;
+    }
+    const path = pathOf(request.url ?? '/');
+    const own = path === '/healthz' ? health() : path === '/' ? pageFor(request) : null;
+    if (own !== null) {
+      send(response, own);
+      return;
+    }
+    lastId += 1;
+    asked.set(lastId, response);
+    const id = lastId;
+    response.on('close', () => asked.delete(id));
+    tell({ ask: path, id });
+    if (path !== '/readyz') return;
+    const timer = setTimeout(() => send(response, busy()), READY_WITHIN);
+    response.on('close', () => clearTimeout(timer));
+  },
+);
+
+/** A new connection replaces the oldest: idle ones must not keep out those that ask whether the member is alive. */
+const sockets = new Set<Socket>();
+server.on('connection', (socket: Socket) => {
+  sockets.add(socket);
+  socket.once('close', () => sockets.delete(socket));
+  if (sockets.size > CONNECTIONS) sockets.values().next().value!.destroy();
+});
+
+/** Without the query, and without the host if a proxy sent the absolute form. */
+function pathOf(url: string): string {
+  const [path] = url.replace(/^https?:\/\/[^/?#]*/i, '').split(/[?#]/, 1);
+  return path || '/';
+}
+
+/** The page; null: a program sends the request, or the page was not built. It is served however busy the member is. */
+function pageFor({ headers }: IncomingMessage): Answer | null {
+  if (!/\btext\/html\b/.test(headers.accept ?? '')) return null;
+  try {
+    const body = readFileSync(new URL('../../member.html', import.meta.url), 'utf8');
+    return { status: 200, type: 'text/html; charset=utf-8', body };
+  } catch {
+    return null;
+  }
+}
+
+function health(): Answer {
+  const now = performance.now();
+  const silence = silentSince === 0 ? 0 : now - silentSince;
+  if (silentSince === 0) {
+    silentSince = now;
+    tell({ ask: '', id: 0 });
+  }
+  if (!isStarted || silence < LONGEST_SILENCE) return ALIVE;
+  const seconds = Math.round(silence / 1000);
+  const body = `the member has not responded for ${seconds} s: it hangs, or is busy with one long operation\n`;
+  return { status: 503, type: 'text/plain', body };
+}
+
+function busy(): Answer {
+  const seconds = Math.round(performance.now() / 1000);
+  const what = isStarted
+    ? 'busy: one long operation'
+    : `starting: has been opening its data directory for ${seconds} s`;
+  return { status: 503, type: 'text/plain', body: `${what}\n` };
+}
+
+function send(response: ServerResponse, { status, type, body }: Answer): void {
+  if (response.headersSent) return;
+  response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(body) });
+  response.end(body);
+}
+
+parentPort!.on('message', (message: ToThread) => {
+  if ('answer' in message) {
+    if (message.id === 0) silentSince = 0;
+    const response = asked.get(message.id);
+    if (response !== undefined) send(response, message.answer);
+  } else if ('started' in message) {
+    isStarted = true;
+  } else {
+    server.close(() => tell({ closed: true }));
+    server.closeAllConnections();
+  }
+});
+
+server.on('error', ({ message }) => tell({ failure: message }));
+const { host, port } = workerData as Address;
+server.listen({ host, port }, () => {
+  tell({ port: (server.address() as { port: number }).port });
+});

@@ -1,0 +1,129 @@
+/**
+ * The HTTP port of a member for monitoring: /metrics (Prometheus), /healthz, /readyz, /status, and a status page with its data (/cluster). It
+ * changes nothing. It is open from the start of the process, since opening a large directory or joining a cluster may take long, which must not
+ * look like a failure. A separate thread listens (http-thread.ts), and this code answers for the member.
+ */
+import { Worker } from 'node:worker_threads';
+import { type Address, formatAddress, type RunningNode } from 'seedraft/node';
+import type { ClusterReport } from '#viewer';
+import { withLocalCommands } from '../../support/shell.ts';
+import type { BackupFigures } from './backup-schedule.ts';
+import type { Answer, FromThread, ToThread } from './http-thread.ts';
+import type { WatchedMember } from './watched-member.ts';
+
+export interface HttpDoor {
+  readonly address: string;
+  /** The member runs: from now on, a missing answer means that it hangs. */
+  started(): void;
+  close(): Promise<void>;
+}
+
+/** Rejects if the port is in use. */
+export async function openHttpDoor(address: Address, member: WatchedMember): Promise<HttpDoor> {
+  const thread = new Worker(new URL('./http-thread.js', import.meta.url), { workerData: address });
+  const tell = (message: ToThread): void => thread.postMessage(message);
+  let onClosed = (): void => {};
+  const port = await new Promise<number>((resolve, reject) => {
+    thread.on('error', reject);
+    thread.on('message', (message: FromThread) => {
+      if ('port' in message) resolve(message.port);
+      else if ('failure' in message) reject(new Error(message.failure));
+      else if ('closed' in message) onClosed();
+      else
+        void answerOrFailure(message.ask, member).then((a) => tell({ id: message.id, answer: a }));
+    });
+  }).catch(async (error: unknown) => {
+    await thread.terminate();
+    throw error;
+  });
+  return {
+    address: formatAddress({ host: address.host, port }),
+    started: () => tell({ started: true }),
+    close: async () => {
+      await new Promise<void>((resolve) => {
+        onClosed = resolve;
+        thread.once('exit', resolve);
+        tell({ close: true });
+      });
+      await thread.terminate();
+    },
+  };
+}
+
+async function answerOrFailure(path: string, member: WatchedMember): Promise<Answer> {
+  try {
+    return await answer(path, member);
+  } catch (error) {
+    return text(500, error instanceof Error ? error.message : String(error));
+  }
+}
+
+function text(status: number, line: string): Answer {
+  return { status, type: 'text/plain', body: `${withLocalCommands(line)}\n` };
+}
+
+function json(status: number, value: unknown): Answer {
+  return { status, type: 'application/json', body: `${JSON.stringify(value, null, 2)}\n` };
+}
+
+async function answer(path: string, member: WatchedMember): Promise<Answer> {
+  const { node, backups, starting } = member;
+  switch (path) {
+    case '/metrics': {
+      const metrics = node === null ? null : await node.metrics();
+      // Loaded here because it needs prom-client, which members without monitoring do not.
+      const { metricsText } = await import('./metrics.ts');
+      const body = await metricsText(metrics, backups, node?.status());
+      return { status: 200, type: 'text/plain; version=0.0.4', body };
+    }
+    case '/readyz': {
+      const why = node === null ? starting : whyNotReady(node);
+      const problems = node?.status().problems?.map(({ sentence }) => sentence) ?? [];
+      const lines = new Set([why ?? 'ready', ...problems]);
+      return text(why === null ? 200 : 503, [...lines].join('\n'));
+    }
+    case '/status': {
+      const status = node === null ? { starting } : statusOf(node, backups);
+      return json(node === null ? 503 : 200, status);
+    }
+    case '/cluster':
+      return json(200, await member.report());
+    case '/':
+      return text(200, pageText(await member.report()));
+    default:
+      return text(404, `Not found. ${PATHS}`);
+  }
+}
+
+const PATHS = 'Paths: /metrics /healthz /readyz /status';
+
+/** The status page for clients that do not ask for HTML, such as curl. */
+function pageText({ title, members, advice }: ClusterReport): string {
+  const rows = members.map(({ name, role, clientAddress }) => `${name}  ${role}  ${clientAddress}`);
+  return [title, ...rows, ...advice, PATHS].join('\n');
+}
+
+function statusOf(node: RunningNode, backups: BackupFigures | null) {
+  if (backups === null) return node.status();
+  const { lastSuccess, ...figures } = backups;
+  const last = lastSuccess === 0 ? null : new Date(lastSuccess).toISOString();
+  return { ...node.status(), backup: { lastSuccess: last, ...figures } };
+}
+
+/**
+ * Null: the member can serve clients. A member without a leader, or with committed entries that are not applied yet, would send them away or
+ * keep them waiting.
+ */
+export function whyNotReady(node: RunningNode): string | null {
+  const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding } = node.status();
+  if (damaged !== null) return damaged;
+  if (founding !== null) return founding;
+  if (leader === 0) return 'no leader is known';
+  if (!configuration.members.some((member) => member.id === id)) {
+    return 'this member is not yet in the configuration of the cluster';
+  }
+  if (appliedIndex > commitIndex) return `revisions are jumping ahead to ${appliedIndex}`;
+  return appliedIndex < commitIndex
+    ? `catching up: has applied ${appliedIndex} of ${commitIndex} committed entries`
+    : null;
+}

@@ -1,0 +1,164 @@
+/** The log of a running member: JSON lines by pino for programs, or text for people, with one sentence for each event. */
+
+import pc from 'picocolors';
+import { type LogFn, type Logger, pino } from 'pino';
+import type { NodeEvent } from 'seedraft/node';
+import { withLocalCommands } from '../../support/shell.ts';
+import { FloodGate } from './flood-gate.ts';
+import type { ServeSettings } from './settings.ts';
+
+export type { Logger };
+
+/** A line for a terminal: time, level, member, message. */
+function textLine(line: string): string {
+  const { time, level, name, msg } = JSON.parse(line) as Record<string, string | number>;
+  const clock = new Date(Number(time)).toISOString().slice(11, 23);
+  // `cluster up` adds the name itself.
+  const who = process.connected ? '' : `${name} `;
+  return `${pc.dim(clock)} ${LEVEL_MARKS[String(level)] ?? level} ${who}${msg}\n`;
+}
+
+const LEVEL_MARKS: Readonly<Record<string, string>> = {
+  debug: pc.dim('debug'),
+  info: pc.cyan('info '),
+  warn: pc.yellow('warn '),
+  error: pc.red('error'),
+};
+
+export function createLogger(
+  name: string,
+  settings: Pick<ServeSettings, 'log-level' | 'log-format'>,
+): Logger {
+  const options = {
+    name,
+    level: settings['log-level'],
+    formatters: { level: (label: string) => ({ level: label }) },
+    hooks: {
+      logMethod(words: Parameters<LogFn>, method: LogFn): void {
+        const shown = words.map((one) => (typeof one === 'string' ? withLocalCommands(one) : one));
+        method.apply(this, shown as typeof words);
+      },
+    },
+  };
+  const logger =
+    settings['log-format'] === 'json'
+      ? pino(options, process.stderr)
+      : pino(options, { write: (line: string) => process.stderr.write(textLine(line)) });
+  // Node would print warnings of libraries by itself, in lines that programs cannot read.
+  process.removeAllListeners('warning').on('warning', ({ name: warning, message }) => {
+    logger.warn({ warning }, message);
+  });
+  return logger;
+}
+
+/** Events that unauthenticated clients can cause, and that are rare otherwise. */
+export const OF_STRANGERS: ReadonlySet<NodeEvent['type']> = new Set([
+  'BadFrame',
+  'ConnectionRefused',
+  'PeerRefused',
+]);
+
+/** Returns a function that logs the events of a member. */
+export function eventWriter(logger: Logger): (event: NodeEvent) => void {
+  const gate = new FloodGate();
+  let id = 0;
+  return (event) => {
+    const { level, ...fields } = event;
+    if (event.type === 'Started') id = event.id;
+    if (isOwnLeadership(event, id)) {
+      logger[level](fields, 'leads the cluster');
+      return;
+    }
+    if (!OF_STRANGERS.has(event.type)) {
+      logger[level](fields, describeEvent(event));
+      return;
+    }
+    const withheld = gate.admit(event.type, performance.now());
+    if (withheld === null) return;
+    const sentence = describeEvent(event);
+    if (withheld === 0) logger[level](fields, sentence);
+    else
+      logger[level]({ ...fields, withheld }, `${sentence} (and ${withheld} similar ones before)`);
+  };
+}
+
+/** Whether member `id` reports itself as the leader, which it does not follow. */
+export function isOwnLeadership(event: NodeEvent, id: number): boolean {
+  return event.type === 'Raft' && event.event.type === 'LeaderKnown' && event.event.leader === id;
+}
+
+/** One sentence without a subject. */
+export function describeEvent(event: NodeEvent): string {
+  switch (event.type) {
+    case 'Started':
+      return `started as member ${event.id} of ${event.clusterId}; members at ${event.peerAddress}, clients at ${event.clientAddress || 'no port'}`;
+    case 'StorageWarning':
+    case 'StateMove':
+      return event.sentence;
+    case 'ProblemRaised':
+      return event.sentence;
+    case 'ProblemCleared':
+      return `resolved: ${event.sentence}`;
+    case 'Raft':
+      return describeRaft(event.event);
+    case 'PeerConnected':
+      return `connected with member ${event.id} at ${event.address}`;
+    case 'PeerDisconnected':
+      return `lost member ${event.id} at ${event.address}: ${event.reason}`;
+    case 'PeerRefused':
+      return event.by === 'us'
+        ? `refused ${event.id === 0 ? 'an unknown peer' : `member ${event.id}`} at ${event.address}: ${event.sentence}`
+        : `was refused by ${event.address}: ${event.sentence}`;
+    case 'PeerSlow':
+      return `disconnected member ${event.id}, which reads too slowly (${event.waitingBytes} bytes waited)`;
+    case 'BadFrame':
+      return `closed a ${event.from}'s connection from ${event.address}: ${event.reason} (${event.code})`;
+    case 'ConnectionRefused':
+      return `refused a ${event.from}'s connection from ${event.address}: ${event.reason}`;
+    case 'ClientConnected':
+      return `client ${event.client} connected from ${event.address}`;
+    case 'ClientDisconnected':
+      return `client ${event.client} at ${event.address} disconnected: ${event.reason}`;
+    case 'Founding':
+      return event.sentence;
+    case 'Founded':
+      return 'all first members have answered: the cluster is founded';
+    case 'Joining':
+      return `joining: ${event.step}`;
+    case 'Stopping':
+      return `stopping: ${event.step}`;
+    case 'Stopped':
+      return `stopped (${event.code}): ${event.sentence}${event.report === '' ? '' : ` Details: ${event.report}`}`;
+  }
+}
+
+type RaftEvent = Extract<NodeEvent, { type: 'Raft' }>['event'];
+
+function describeRaft(event: RaftEvent): string {
+  switch (event.type) {
+    case 'BecameRole':
+      return `is ${event.role} in term ${event.term} (${event.reason})`;
+    case 'LeaderKnown':
+      return `follows member ${event.leader}, leader of term ${event.term}`;
+    case 'ConfigurationInForce': {
+      const { members, outgoing } = event.configuration;
+      const who = members.map(({ id, role }) => (role === 'voter' ? `${id}` : `${id} (${role})`));
+      return `members as of entry ${event.index}: ${who.join(', ')}${outgoing === null ? '' : `; leaving ${outgoing.join(', ')}`}`;
+    }
+    case 'Truncated':
+      return `drops its uncommitted entries from ${event.fromIndex} on: those of another leader replace them`;
+    case 'FollowerLost':
+      return (
+        `member ${event.id} has lost entries ${event.fromIndex} to ${event.toIndex}, which it had acknowledged, and receives them again: was its data directory restored from a copy, or ` +
+        "its machine from a snapshot? See 'Never restore a member's directory from a copy' in docs/disaster-recovery.md"
+      );
+    case 'SnapshotInstalled':
+      return `installed a snapshot up to entry ${event.snapshot.lastIncludedIndex}`;
+    case 'SnapshotNeeded':
+      return `needs a snapshot (${event.reason})`;
+    case 'HighWater':
+      return `refuses writes until fewer bytes are uncommitted: now ${event.uncommittedBytes}`;
+    case 'LowWater':
+      return 'accepts writes again';
+  }
+}

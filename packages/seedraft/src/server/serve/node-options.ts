@@ -1,0 +1,282 @@
+/** Converts settings to options of a node: reads files, checks combinations, and refuses unsafe ones. Does not access the data directory or the network. */
+import {
+  type Address,
+  type ClientRole,
+  type ClientSecurity,
+  Credentials,
+  flawOfTls,
+  formatAddress,
+  type JoinWish,
+  type NodeOptions,
+  type PeerSecurity,
+  type Renewal,
+  type Security,
+  type Start,
+  type TlsMaterial,
+} from 'seedraft/node';
+import { isLoopbackHost } from 'seedraft/node/address';
+import type { StateMachine } from 'seedraft/replica';
+import { UsageError } from '../../support/exit-codes.ts';
+import { readInput } from '../../support/read-input.ts';
+import { readText } from '../../support/read-text.ts';
+import type { ApiPorts } from './apis.ts';
+import {
+  parseApi,
+  parseFirstMember,
+  parsePeer,
+  type ServeSettings,
+  type SettingName,
+} from './settings.ts';
+
+type Given = ReadonlySet<SettingName>;
+
+/** Throws UsageError for contradictory settings, unreadable files, and a member that would be open to everyone. */
+export function nodeOptions(
+  settings: ServeSettings,
+  given: Given,
+  machine: () => StateMachine,
+): Omit<NodeOptions, 'log'> {
+  const security = securityOf(settings);
+  if (!settings.insecure) refuseOpen(settings, security);
+  if (settings['api-tls-only'] && settings.api.length > 0 && security.clients.tls === undefined) {
+    throw new UsageError(
+      '--api-tls-only needs a certificate. Give --client-cert, --client-key and --client-ca, or leave it out.',
+    );
+  }
+  const advertise = {
+    ...(settings['peer-advertise'] !== '' && { peer: settings['peer-advertise'] }),
+    ...(settings['client-advertise'] !== '' && { client: settings['client-advertise'] }),
+  };
+  return {
+    directory: settings.data,
+    durability: settings.durability,
+    state: settings.state,
+    stateCacheBytes: settings['state-cache'],
+    machine,
+    peerListen: settings['peer-listen'],
+    clientListen: settings['client-listen'],
+    advertise,
+    ...(settings.name !== '' && { name: settings.name }),
+    peers: settings.peers.map((one) => parsePeer(one)!),
+    start: startOf(settings, given),
+    raft: {
+      electionTimeoutMin: settings['election-timeout'],
+      electionTimeoutMax: 2 * settings['election-timeout'],
+      heartbeatInterval: settings['heartbeat-interval'],
+      leaseReads: settings['lease-reads'],
+      // Some clients cannot contact the leader themselves: those of other protocols, and those that cannot reach it.
+      forwardProposals: true,
+    },
+    snapshot: {
+      everyEntries: settings['snapshot-entries'],
+      everyBytes: settings['snapshot-bytes'],
+      mostBytes: settings['snapshot-bytes-max'],
+    },
+    ...(settings['max-state'] !== 0 && { maxStateBytes: settings['max-state'] }),
+    ...(given.has('raise-level-after') && { raiseLevelAfter: settings['raise-level-after'] }),
+    security,
+  };
+}
+
+/**
+ * The same flags serve the first start and all later ones: a member in the directory is started, and only an empty directory needs the flags for
+ * its creation.
+ */
+function startOf(settings: ServeSettings, given: Given): Start {
+  for (const name of ['cluster', 'members'] as const) {
+    if (given.has(name) && !settings.bootstrap) {
+      throw new UsageError(
+        `--${name} is used only when a cluster is created: add --bootstrap, or leave it out.`,
+      );
+    }
+  }
+  if (given.has('id') && !settings.bootstrap && settings.join.length === 0) {
+    throw new UsageError(
+      '--id needs --bootstrap or --join; a member that exists has its id in its data directory. Leave it out.',
+    );
+  }
+  if (settings.bootstrap) return bootstrap(settings);
+  const wish = joinWish(settings);
+  if (wish === null) return { how: 'existing' };
+  return { how: 'join', ...wish, ...(settings.id !== 0 && { id: settings.id }) };
+}
+
+function joinWish(settings: ServeSettings): JoinWish | null {
+  if (settings.join.length === 0) return null;
+  return {
+    endpoints: settings.join,
+    promote: !settings.learner,
+    ...(settings.name !== '' && { name: settings.name }),
+    ...(process.env.SEEDRAFT_TOKEN !== undefined && { token: process.env.SEEDRAFT_TOKEN }),
+  };
+}
+
+function bootstrap(settings: ServeSettings): Start {
+  if (settings.cluster === '') {
+    throw new UsageError('--bootstrap needs --cluster NAME, the same on every first member.');
+  }
+  const listed = settings.members.map((one) => parseFirstMember(one)!);
+  const members = listed.length > 0 ? listed : [onlyMember(settings)];
+  const ids = members.map(({ id }) => id);
+  if (new Set(ids).size < ids.length)
+    throw new UsageError('--members: two members have the same id. Give each its own.');
+  const id = settings.id === 0 && members.length === 1 ? ids[0]! : settings.id;
+  const wish = joinWish(settings);
+  if (!ids.includes(id)) {
+    // A member that joins with a reserved id.
+    if (wish !== null && settings.id !== 0) return { how: 'join', ...wish };
+    throw new UsageError(
+      `--id: give the id that this member has in --members (${ids.join(', ')}).`,
+    );
+  }
+  const named = members.map((member) => {
+    const isSelf = member.id === id && settings.name !== '';
+    return { ...member, name: isSelf ? settings.name : `n${member.id}` };
+  });
+  const begin = { how: 'bootstrap', clusterId: settings.cluster, id, members: named } as const;
+  return wish === null ? begin : { ...begin, unlessBegun: wish };
+}
+
+/** Without --members, --bootstrap creates a cluster of one, which others can join. */
+function onlyMember(settings: ServeSettings) {
+  const peerAddress = settings['peer-advertise'] || formatAddress(settings['peer-listen']);
+  const client = settings['client-listen'];
+  const clientAddress =
+    settings['client-advertise'] || (client === null ? '' : formatAddress(client));
+  return { id: settings.id === 0 ? 1 : settings.id, peerAddress, clientAddress };
+}
+
+// ----------------------------------------------------------------------------------------------------------------- authentication
+
+/** Reads the current files. Throws UsageError with the name of the file. */
+function securityOf(settings: ServeSettings): Required<Security> {
+  const peers = peerSecurity(settings);
+  const clients = clientSecurity(settings);
+  if (peers.kind === 'tls') refuseFlaw(settings, 'peer', peers);
+  if (clients.tls !== undefined) refuseFlaw(settings, 'client', clients.tls);
+  return { peers, clients };
+}
+
+/** The credentials that SIGHUP reads again. The secret is not among them, since all members must change it at once. */
+export function renewalOf(settings: ServeSettings): Renewal {
+  const { peers, clients } = securityOf({ ...settings, 'secret-file': '' });
+  return {
+    ...(peers.kind === 'tls' && { peers }),
+    ...(clients.tls && { clients: clients.tls }),
+    ...(clients.tokens && { tokens: clients.tokens }),
+  };
+}
+
+function refuseFlaw(settings: ServeSettings, whose: 'peer' | 'client', tls: TlsMaterial): void {
+  const flaw = flawOfTls(tls);
+  if (flaw === null) return;
+  const name = `${whose}-${flaw.part}` as const;
+  throw new UsageError(`${settings[name]} (--${name}) ${flaw.sentence}.`);
+}
+
+function peerSecurity(settings: ServeSettings): PeerSecurity {
+  const [cert, key, ca] = [settings['peer-cert'], settings['peer-key'], settings['peer-ca']];
+  const tls = [cert, key, ca].filter((file) => file !== '').length;
+  if (tls > 0 && settings['secret-file'] !== '') {
+    throw new UsageError(
+      '--secret-file and --peer-cert are two ways to authenticate members: give one of them.',
+    );
+  }
+  if (tls > 0 && tls < 3) {
+    throw new UsageError('Mutual TLS needs all of --peer-cert, --peer-key and --peer-ca.');
+  }
+  if (tls === 3) {
+    return {
+      kind: 'tls',
+      cert: read('peer-cert', cert),
+      key: read('peer-key', key),
+      ca: read('peer-ca', ca),
+    };
+  }
+  const file = settings['secret-file'];
+  if (file === '') return { kind: 'open' };
+  // The bytes as they are, whatever their encoding: members of every version must get the same secret from the same file.
+  const bytes = readInput(file, LARGEST_SECRET_MEBIBYTES, `--secret-file ${file}`);
+  return { kind: 'secret', secret: bytes.toString('utf8').trim() };
+}
+
+/** The ports of --api. */
+export function apiPorts(
+  settings: ServeSettings,
+  credentials = new Credentials(securityOf(settings)),
+): ApiPorts {
+  return {
+    wishes: settings.api.map((one) => parseApi(one)!),
+    credentials,
+    isTlsOnly: settings['api-tls-only'],
+    origins: settings['api-origin'],
+    hasTesting: settings['api-testing'],
+  };
+}
+
+const LARGEST_SECRET_MEBIBYTES = 1;
+const ROLES: readonly ClientRole[] = ['read', 'write', 'admin'];
+
+function clientSecurity(settings: ServeSettings): ClientSecurity {
+  const names = ['client-cert', 'client-key', 'client-ca'] as const;
+  const files = names.map((name) => settings[name]);
+  const named = files.filter((file) => file !== '').length;
+  if (named > 0 && named < 3) {
+    throw new UsageError(
+      'TLS for clients needs all of --client-cert, --client-key and --client-ca.',
+    );
+  }
+  const [cert, key, ca] = named === 0 ? [] : names.map((name, at) => read(name, files[at]!));
+  const tls = cert === undefined ? null : { cert, key: key!, ca: ca! };
+  const file = settings['tokens-file'];
+  const tokens = file === '' ? [] : parseTokens(file, read('tokens-file', file));
+  return { ...(tokens.length > 0 && { tokens }), ...(tls !== null && { tls }) };
+}
+
+function parseTokens(file: string, text: string) {
+  const tokens: { token: string; role: ClientRole }[] = [];
+  for (const [at, line] of text.split('\n').entries()) {
+    if (line.trim() === '' || line.startsWith('#')) continue;
+    const [role, token, ...rest] = line.trim().split(/\s+/);
+    const known = ROLES.find((one) => one === role);
+    if (known === undefined || token === undefined || rest.length > 0) {
+      throw new UsageError(
+        `${file}, line ${at + 1}: a line must hold a role (${ROLES.join(', ')}) and a token.`,
+      );
+    }
+    tokens.push({ token, role: known });
+  }
+  if (tokens.length === 0)
+    throw new UsageError(
+      `${file} holds no token: add a line with a role (${ROLES.join(', ')}) and a token.`,
+    );
+  return tokens;
+}
+
+function refuseOpen(settings: ServeSettings, { peers, clients }: Required<Security>): void {
+  const isOff = (address: Address | null) => address !== null && !isLoopbackHost(address.host);
+  const advice = 'Or give --insecure if everybody on this network may have full access.';
+  if (isOff(settings['peer-listen']) && peers.kind === 'open') {
+    throw new UsageError(
+      `--peer-listen ${formatAddress(settings['peer-listen'])}: anyone who can reach this port could act as a member. ` +
+        `Give --secret-file, or --peer-cert, --peer-key and --peer-ca. ${advice}`,
+    );
+  }
+  const client = settings['client-listen'];
+  if (client !== null && isOff(client) && clients.tokens === undefined) {
+    throw new UsageError(
+      `--client-listen ${formatAddress(client)}: anyone who can reach this port could write. Give --tokens-file. ${advice}`,
+    );
+  }
+  for (const { protocol, listen } of settings.api.map((one) => parseApi(one)!)) {
+    if (!isOff(listen) || clients.tokens !== undefined) continue;
+    throw new UsageError(
+      `--api ${protocol}=${formatAddress(listen)}: anyone who can reach this port could write. Give --tokens-file. ${advice}`,
+    );
+  }
+}
+
+/** Not necessarily UTF-8: PEM files may contain comments in any encoding. */
+function read(name: SettingName, file: string): string {
+  return readText(file, { name: `--${name} ${file}`, isLenient: name !== 'tokens-file' });
+}

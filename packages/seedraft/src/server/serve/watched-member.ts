@@ -1,0 +1,79 @@
+/** A member as the HTTP port shows it: its progress while it starts, and then its view of the cluster. */
+import { Credentials, type NodeEvent, type RunningNode } from 'seedraft/node';
+import type { ClusterReport, ReportedEvent } from '#viewer';
+import { withLocalCommands } from '../../support/shell.ts';
+import type { BackupFigures } from './backup-schedule.ts';
+import type { ClusterReporter } from './cluster-report.ts';
+import { History } from './history.ts';
+import { describeEvent, isOwnLeadership, OF_STRANGERS } from './log.ts';
+
+const MAX_EVENTS = 12;
+
+export class WatchedMember {
+  /** Null: still starting. */
+  node: RunningNode | null = null;
+  /** What the start is waiting for. */
+  starting = 'starting: opening its data directory';
+  readonly #credentials: Credentials;
+  readonly #backups: () => BackupFigures | null;
+  readonly #history = new History();
+  readonly #events: ReportedEvent[] = [];
+  #id = 0;
+  #reporter: ClusterReporter | null = null;
+
+  /** `credentials`: for requests to other members. */
+  constructor(credentials = new Credentials(), backups: () => BackupFigures | null = () => null) {
+    this.#credentials = credentials;
+    this.#backups = backups;
+  }
+
+  get backups(): BackupFigures | null {
+    return this.#backups();
+  }
+
+  heard(event: NodeEvent): void {
+    if (this.node === null) this.starting = `starting: ${describeEvent(event)}`;
+    if (event.type === 'Started') this.#id = event.id;
+    const { level, type } = event;
+    // Strangers must not be able to push the other events out, or to put their words on the page.
+    if (level === 'debug' || OF_STRANGERS.has(type) || isOwnLeadership(event, this.#id)) return;
+    this.#events.push({ at: Date.now(), level, message: withLocalCommands(describeEvent(event)) });
+    if (this.#events.length > MAX_EVENTS) this.#events.shift();
+  }
+
+  begin(node: RunningNode): void {
+    this.node = node;
+    this.#reporter = null;
+    this.#history.begin(node);
+    void node.stopped.then(() => {
+      this.#history.stop();
+      this.#reporter?.stop();
+    });
+  }
+
+  /** The data of the status page. */
+  async report(): Promise<ClusterReport> {
+    if (this.node === null) {
+      return {
+        title: this.starting,
+        isWell: false,
+        hasWarnings: false,
+        advice: [],
+        self: null,
+        members: [],
+        history: [],
+        events: this.#events,
+      };
+    }
+    if (this.#reporter === null) {
+      // Loaded here because it needs the client, which members without visitors do not.
+      const { ClusterReporter } = await import('./cluster-report.ts');
+      this.#reporter = new ClusterReporter(this.node, this.#credentials);
+    }
+    return {
+      ...(await this.#reporter.report()),
+      history: this.#history.samples,
+      events: this.#events,
+    };
+  }
+}

@@ -1,3 +1,0 @@
-/** The module `seedraft` as programs on simulated machines get it: what runs members, without the simulator. */
-export { raftifyConfig } from '../compat/raftify-config.ts';
-export { createNode, NodeStartError } from '../create-node.ts';

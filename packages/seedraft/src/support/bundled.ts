@@ -1,0 +1,17 @@
+/** Recognises a copy of seedraft in a user's bundle, which lacks its native code and its files. */
+
+/** Undefined in a bundle in CommonJS. */
+const url: string | undefined = import.meta.url;
+
+export const isBundled = !/\/(dist\/support\/bundled\.js|src\/support\/bundled\.ts)(\?|$)/.test(
+  url ?? '',
+);
+
+export const KEEP_OUTSIDE_BUNDLE =
+  'seedraft must stay outside the bundle, because it loads native code and files of its package. ' +
+  'Give esbuild --packages=external, or list seedraft among the externals of your bundler.';
+
+/** A bundle of ES modules may work, if the packages that seedraft loads are outside it. */
+export function refuseCommonJsBundle(): void {
+  if (typeof url !== 'string') throw new Error(KEEP_OUTSIDE_BUNDLE);
+}

@@ -1,0 +1,225 @@
+/**
+ * A campaign runs every scenario with a range of seeds, on all workers. The result covers the longest range of seeds without gaps. A seed is
+ * complete when all scenarios have run with it; its results are then added up and dropped, so memory does not grow with the number of seeds.
+ */
+import { availableParallelism } from 'node:os';
+import { Piscina } from 'piscina';
+import type { Coverage } from './coverage.ts';
+import { failedUnit, seedOf } from './runner.ts';
+import { type SeedRange, seedsIn } from './seeds.ts';
+import { CampaignTally } from './tally.ts';
+import type {
+  CampaignTask,
+  CampaignWork,
+  ScenarioSource,
+  WatchedWork,
+  WorkerData,
+} from './task.ts';
+import { isFailure, type MeasuredResult, type UnitResult } from './unit.ts';
+import { UnitWatch, type WatchedTask, type WatchOptions } from './watch.ts';
+
+/** Options of `runCampaign`. */
+export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' | 'onLong'> {
+  /** The scenarios to run; see `findScenarios`. */
+  readonly scenarios: readonly ScenarioSource[];
+  /** The bundled config with the system to test. Default: the built-in key-value store. */
+  readonly config?: CampaignWork['config'];
+  /** Name of the family of seeds; empty for the usual one. */
+  readonly root: string;
+  /** The seeds to run. */
+  readonly seeds: SeedRange;
+  /** Time limit for starting new runs; the first seed is always completed. Infinity: runs all seeds. */
+  readonly forMilliseconds: number;
+  /** Number of worker threads. */
+  readonly workers: number;
+  /** Ends the campaign at once; the result contains the seeds that are complete. */
+  readonly signal: AbortSignal;
+  /** Called after each run. */
+  readonly onProgress: (progress: CampaignProgress) => void;
+  /** Called for each complete seed, in order, with its results for all scenarios. */
+  readonly onSeed?: (seed: number, results: readonly UnitResult[]) => void;
+  /** Chooses the seeds in place of their numbers. */
+  readonly guide?: Guide;
+}
+
+export interface Guide {
+  /** Gives the same answer until the unit has ended. */
+  seedOf(unit: number): string;
+  /** With this, runs are measured. One that ended in an error has no coverage. */
+  take?(result: UnitResult, coverage: Coverage | undefined): void;
+}
+
+/** Totals over all finished runs. */
+export interface CampaignProgress {
+  readonly units: number;
+  readonly failed: number;
+  readonly events: number;
+  readonly simulatedMicros: number;
+  readonly wallSeconds: number;
+}
+
+export interface CampaignResult {
+  readonly tally: CampaignTally;
+  /** The complete seeds without gaps; empty if no seed is complete. */
+  readonly seeds: SeedRange;
+  /** Failures after this range, and runs that were given up. They are not counted, but always reported. */
+  readonly beyond: readonly UnitResult[];
+  readonly interrupted: boolean;
+  readonly wallSeconds: number;
+  readonly workers: number;
+}
+
+/** Few, so that all workers are busy until the end; more than one, so that other runs lie between the two of a unit that runs twice. */
+const UNITS_PER_TASK = 4;
+
+export const defaultWorkers = (): number => availableParallelism();
+
+/**
+ * Runs scenarios with many seeds on several threads. `seedraft fuzz` uses it too.
+ *
+ * @example
+ * ```ts
+ * const { tally, seeds } = await runCampaign({
+ *   scenarios: findScenarios(['elections']),
+ *   root: '',
+ *   seeds: { first: 1, last: 100 },
+ *   forMilliseconds: Infinity,
+ *   workers: 4,
+ *   signal: new AbortController().signal,
+ *   onProgress: () => {},
+ * });
+ * ```
+ */
+export async function runCampaign(options: CampaignOptions): Promise<CampaignResult> {
+  const { scenarios, root, seeds, forMilliseconds, workers, signal, config, guide } = options;
+  const work: CampaignWork = { scenarios, root, ...(config && { config }) };
+  const began = performance.now();
+  const wallSeconds = (): number => (performance.now() - began) / 1000;
+  // Units [first, end) are to be run.
+  const first = seeds.first * scenarios.length;
+  const end = (seeds.last + 1) * scenarios.length;
+  const planned = seedsIn(seeds) * scenarios.length;
+  const unitsPerTask = Math.max(1, Math.min(UNITS_PER_TASK, Math.floor(planned / workers)));
+  const lanes = Math.min(workers, Math.ceil(planned / unitsPerTask));
+  const tally = new CampaignTally();
+  /** Units that have finished, but are not counted yet because an earlier one has not. */
+  const finished = new Map<number, UnitResult>();
+  /** Units that were given up. They end the campaign, since each one blocks a worker for the whole time limit, and no range of seeds could extend past it. */
+  const unfinished: UnitResult[] = [];
+  const counts = { units: 0, failed: 0, events: 0, simulatedMicros: 0 };
+  /** The first unit that was not started, not finished, and not counted. */
+  let [next, contiguous, counted] = [first, first, first];
+
+  const isOver = (): boolean => {
+    // The campaign needs at least one complete seed.
+    const hasOne = next - first >= scenarios.length;
+    const isLate = wallSeconds() * 1000 >= forMilliseconds && hasOne;
+    return signal.aborted || isLate || unfinished.length > 0;
+  };
+  const seedFor = (unit: number): string => guide?.seedOf(unit) ?? seedOf(work, unit);
+  const pool = new Piscina<WatchedWork, MeasuredResult[]>({
+    filename: new URL('./worker.js', import.meta.url).href,
+    minThreads: lanes,
+    maxThreads: lanes,
+    workerData: { campaign: work, measures: guide?.take !== undefined } satisfies WorkerData,
+  });
+  const watch = new UnitWatch({ ...options, isOver });
+
+  /** Units for the next task: fewer when the rest of the time is too short for a whole one. */
+  const fittingUnits = (): number => {
+    if (counts.units === 0) return unitsPerTask;
+    const secondsEach = (wallSeconds() * lanes) / counts.units;
+    const secondsLeft = forMilliseconds / 1000 - wallSeconds();
+    return Math.max(1, Math.min(unitsPerTask, Math.floor(secondsLeft / secondsEach)));
+  };
+
+  /** If a worker dies (out of memory), its task is repeated unit by unit, to find the one that causes it. */
+  const perform = async (task: CampaignTask): Promise<readonly MeasuredResult[]> => {
+    if (signal.aborted) return [];
+    const units = Array.from({ length: task.to - task.from }, (_, place) => task.from + place);
+    const seeds = units.map(seedFor);
+    const watched = watch.begin(task);
+    try {
+      const { pulse } = watched;
+      return await pool.run({ ...task, pulse, seeds }, { signal: watched.signal });
+    } catch (error) {
+      if (signal.aborted) return [];
+      if (watched.overdue !== null) return await giveUp(watched, watched.overdue);
+      if (units.length > 1) return await oneByOne(units);
+      const died = { unit: task.from, seed: seeds[0]! };
+      return [failedUnit(work, died, `its worker died: ${String(error)}`)];
+    } finally {
+      watch.end(watched);
+    }
+  };
+
+  /** Runs the units that had finished before it in the same task again, because their results were lost with the worker. */
+  const giveUp = (
+    { ended, seconds }: WatchedTask,
+    unit: number,
+  ): Promise<readonly UnitResult[]> => {
+    const sentence = `it had not ended after ${seconds} s of wall time, and was given up`;
+    unfinished.push(failedUnit(work, { unit, seed: seedFor(unit) }, sentence, 'unfinished'));
+    counts.failed += 1;
+    return oneByOne(ended);
+  };
+
+  const oneByOne = async (units: readonly number[]): Promise<readonly UnitResult[]> => {
+    const results: UnitResult[] = [];
+    for (const unit of units) results.push(...(await perform({ from: unit, to: unit + 1 })));
+    return results;
+  };
+
+  const finish = ({ coverage, ...result }: MeasuredResult): void => {
+    guide?.take?.(result, coverage);
+    finished.set(result.unit, result);
+    counts.units += 1;
+    counts.events += result.events;
+    counts.simulatedMicros += result.simulatedMicros;
+    if (isFailure(result)) counts.failed += 1;
+  };
+
+  /** Counts the seeds that are now complete. */
+  const count = (): void => {
+    while (finished.has(contiguous)) contiguous += 1;
+    while (contiguous - counted >= scenarios.length) {
+      const results = scenarios.map((_, place) => finished.get(counted + place)!);
+      for (const result of results) {
+        tally.take(result);
+        finished.delete(result.unit);
+      }
+      options.onSeed?.(counted / scenarios.length, results);
+      counted += scenarios.length;
+    }
+  };
+
+  /** Keeps one worker busy. */
+  const lane = async (): Promise<void> => {
+    while (next < end && !isOver()) {
+      const from = next;
+      next = Math.min(end, from + fittingUnits());
+      for (const result of await perform({ from, to: next })) finish(result);
+      count();
+      options.onProgress({ ...counts, wallSeconds: wallSeconds() });
+    }
+  };
+
+  const interrupt = (): void => watch.interrupt();
+  signal.addEventListener('abort', interrupt);
+  try {
+    await Promise.all(Array.from({ length: lanes }, lane));
+  } finally {
+    signal.removeEventListener('abort', interrupt);
+    watch.close();
+    await pool.destroy();
+  }
+  const failed = [...finished.values()].filter(isFailure);
+  return {
+    tally,
+    seeds: { first: seeds.first, last: counted / scenarios.length - 1 },
+    beyond: [...failed, ...unfinished].sort((a, b) => a.unit - b.unit),
+    interrupted: signal.aborted,
+    wallSeconds: wallSeconds(),
+    workers: lanes,
+  };
+}

@@ -1,0 +1,186 @@
+/**
+ * Executes units. The result depends only on the campaign and the unit's number, and is the same on any machine. An error of the tool becomes
+ * the verdict `error` of that unit, and does not end the campaign.
+ */
+import {
+  type Divergence,
+  firstDivergence,
+  type Plan,
+  type PlanOptions,
+  type RunOptions,
+  type RunResult,
+  run,
+  type Scenario,
+  scenarioToPlan,
+} from 'seedraft/sim';
+import { parseScenario } from '../scenario-file.ts';
+import type { CoverageMeter } from './coverage.ts';
+import { seedText } from './seeds.ts';
+import type { CampaignWork, ScenarioSource } from './task.ts';
+import { type MeasuredResult, notReproduced, type UnitResult, type UnitVerdict } from './unit.ts';
+
+/** Each scenario runs twice for one seed in this many. */
+const TWICE_EVERY = 32;
+
+/** The units are distributed over seeds and scenarios, and the first unit of a campaign from seed 1 is among them. */
+export function isRunTwice(seedNumber: number, scenario: number): boolean {
+  return (seedNumber + 7 * scenario) % TWICE_EVERY === 1;
+}
+
+type Execute = (plan: Plan, options?: RunOptions) => RunResult;
+
+export class UnitRunner {
+  readonly #work: CampaignWork;
+  readonly #execute: Execute;
+  readonly #options: PlanOptions;
+  readonly #meter: CoverageMeter | null;
+  readonly #parsed = new Map<ScenarioSource, Scenario>();
+
+  /** `execute` is the simulator, with the user's state machine or protocol if there is one; `options` are the facts about it that plans need. */
+  constructor(
+    work: CampaignWork,
+    execute: Execute = run,
+    options: PlanOptions = {},
+    meter: CoverageMeter | null = null,
+  ) {
+    this.#work = work;
+    this.#execute = execute;
+    this.#options = options;
+    this.#meter = meter;
+  }
+
+  /** Units [from, to). Those that run twice run first, and again after all others. `mark` is called before and after each run. `seeds`: one for each unit, in place of their own. */
+  runAll(
+    from: number,
+    to: number,
+    mark: (unit: number) => void = () => {},
+    seeds: readonly string[] = [],
+  ): MeasuredResult[] {
+    const marked = (unit: number, action: () => UnitResult): UnitResult => {
+      mark(unit);
+      const result = action();
+      mark(unit);
+      return result;
+    };
+    const run = (unit: number): UnitResult =>
+      marked(unit, () => this.run(unit, seeds[unit - from]));
+    const units = Array.from({ length: to - from }, (_, place) => from + place);
+    const twice = units.filter((unit) => this.#isDueTwice(unit)).map(run);
+    const once = units.filter((unit) => !this.#isDueTwice(unit)).map(run);
+    return [...once, ...twice.map((first) => marked(first.unit, () => this.again(first)))];
+  }
+
+  run(unit: number, seed = seedOf(this.#work, unit)): MeasuredResult {
+    try {
+      const plan = this.#planOf(unit, seed);
+      const result = summary(unit, plan, this.#execute(plan));
+      return this.#meter === null ? result : { ...result, coverage: this.#meter.take(result) };
+    } catch (error) {
+      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      return failedUnit(this.#work, { unit, seed }, text);
+    }
+  }
+
+  /** Runs a unit for the second time, and compares the results. */
+  again(first: UnitResult): UnitResult {
+    if (first.verdict === 'error') return first;
+    const second = this.run(first.unit, first.seed);
+    if (second.hash === first.hash && second.verdict === first.verdict) {
+      return { ...first, twice: true };
+    }
+    const plan = this.#planOf(first.unit, first.seed);
+    const runner = (options: RunOptions): RunResult => this.#execute(plan, options);
+    const divergence = firstDivergence(runner, runner);
+    const difference = differenceOf(first, second, divergence);
+    return { ...notReproduced(first, second, difference), twice: true, divergence };
+  }
+
+  #isDueTwice(unit: number): boolean {
+    const { seed, scenario } = placeOf(this.#work, unit);
+    return isRunTwice(seed, scenario);
+  }
+
+  #planOf(unit: number, seed: string): Plan {
+    const source = this.#work.scenarios[placeOf(this.#work, unit).scenario]!;
+    return scenarioToPlan(this.#scenarioOf(source), seed, this.#options);
+  }
+
+  #scenarioOf(source: ScenarioSource): Scenario {
+    const known = this.#parsed.get(source);
+    if (known !== undefined) return known;
+    const loaded = parseScenario(source.text, source.members);
+    if (!loaded.ok) throw new Error(`${source.file} was valid when the campaign began`);
+    this.#parsed.set(source, loaded.scenario);
+    // Loading code and scenarios is no merit of the first run.
+    this.#meter?.reset();
+    return loaded.scenario;
+  }
+}
+
+function differenceOf(first: UnitResult, second: UnitResult, found: Divergence | null): string {
+  const hashes = `the same plan gave ${first.hash} and then, after other runs, ${second.hash}`;
+  return found === null
+    ? `${hashes}; two more runs agreed, so it depends on what ran before`
+    : `${hashes}; they part where ${found.sentence}`;
+}
+
+/** The seed number of a unit, and the position of its scenario. */
+export function placeOf(work: CampaignWork, unit: number): { seed: number; scenario: number } {
+  const count = work.scenarios.length;
+  return { seed: Math.floor(unit / count), scenario: unit % count };
+}
+
+/** Unless a guide chooses another. */
+export const seedOf = (work: CampaignWork, unit: number): string =>
+  seedText(work.root, placeOf(work, unit).seed);
+
+function summary(unit: number, plan: Plan, result: RunResult): UnitResult {
+  const { verdict, rule, definition, hash, events, simulatedMicros } = result;
+  const { faults, rules, messages, sometimes } = result;
+  return {
+    unit,
+    scenario: plan.scenario,
+    seed: plan.seed,
+    verdict,
+    rule,
+    ...(definition !== undefined && { definition }),
+    sentence: result.sentence ?? result.reason,
+    hash,
+    events,
+    simulatedMicros,
+    acknowledged: result.operations.acknowledged,
+    faults,
+    rules,
+    messages,
+    sometimes,
+    twice: false,
+    divergence: null,
+  };
+}
+
+/** A unit without a result, because the tool failed or the unit was given up. */
+export function failedUnit(
+  work: CampaignWork,
+  { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
+  sentence: string,
+  verdict: UnitVerdict = 'error',
+): UnitResult {
+  return {
+    unit,
+    scenario: work.scenarios[placeOf(work, unit).scenario]!.file,
+    seed,
+    verdict,
+    rule: null,
+    sentence,
+    hash: '',
+    events: 0,
+    simulatedMicros: 0,
+    acknowledged: 0,
+    faults: {},
+    rules: {},
+    messages: {},
+    sometimes: {},
+    twice: false,
+    divergence: null,
+  };
+}

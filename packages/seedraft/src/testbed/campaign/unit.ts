@@ -1,0 +1,52 @@
+/**
+ * The unit of a campaign: one scenario with one seed. A campaign runs all units in order of (seed number, scenario), so that a range of seeds is
+ * the same work on one machine, with many workers, or in many shards.
+ */
+import type { Divergence, RunResult } from 'seedraft/sim';
+import type { Coverage } from './coverage.ts';
+
+/** A campaign can also find that a run was not reproducible, or exceeded its time limit. */
+export type UnitVerdict = RunResult['verdict'] | 'nondeterminism' | 'unfinished';
+
+/** The result of one run in a campaign; small plain data that can be sent between threads. */
+export interface UnitResult
+  extends Pick<RunResult, 'rule' | 'definition' | 'hash' | 'events' | 'simulatedMicros'>,
+    Pick<RunResult, 'faults' | 'rules' | 'messages' | 'sometimes'> {
+  /** Seed number times the number of scenarios, plus the position of its scenario. */
+  readonly unit: number;
+  readonly scenario: string;
+  readonly seed: string;
+  readonly verdict: UnitVerdict;
+  /** Describes the failure, or why the run was inconclusive. */
+  readonly sentence: string | null;
+  readonly acknowledged: number;
+  /** Whether this unit also ran a second time, after others, for a comparison. */
+  readonly twice: boolean;
+  /** Where the two runs differ, if that was found. */
+  readonly divergence: Divergence | null;
+}
+
+/** As a worker returns it. Only a campaign that learns measures coverage. */
+export interface MeasuredResult extends UnitResult {
+  readonly coverage?: Coverage;
+}
+
+export const isFailure = ({ verdict }: Pick<UnitResult, 'verdict'>): boolean =>
+  verdict !== 'pass' && verdict !== 'inconclusive';
+
+const CAUSES =
+  'Usual causes in your own code: a variable outside of the class, such as a counter of the module, which keeps its value from run to run; ' +
+  'files, the environment and native modules, which are not part of the plan';
+
+/** A unit whose second run differed. If both runs failed in the same way, that failure remains the finding, since it is nearer to the cause. */
+export function notReproduced(
+  first: UnitResult,
+  second: Pick<UnitResult, 'verdict'>,
+  difference: string,
+): UnitResult {
+  if (isFailure(first) && isFailure(second)) {
+    return { ...first, sentence: `${first.sentence}. Besides, ${difference}. ${CAUSES}` };
+  }
+  const sentence = `${difference}. ${CAUSES}`;
+  return { ...first, verdict: 'nondeterminism', rule: 'determinism', sentence };
+}

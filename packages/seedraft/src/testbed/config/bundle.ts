@@ -1,0 +1,174 @@
+/**
+ * Bundles a config with esbuild into one self-contained module, which every worker loads. Its hash identifies the state machine, workload and
+ * model of a run, and does not depend on where files or seedraft are located.
+ *
+ * A bundle in a run folder can be used as a config too. It keeps its hash, and is never bundled again.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { BuildOptions, Message, Plugin } from 'esbuild';
+import { readText } from '../../support/read-text.ts';
+import { shownPath } from '../../support/shell.ts';
+import { sha256 } from '../run-folder/record.ts';
+import { buildError } from './build-error.ts';
+
+export interface Bundle {
+  /** Path for people. */
+  readonly file: string;
+  /** The same on every machine; imports of seedraft are unchanged. */
+  readonly text: string;
+  /** 16 hex digits of the text. */
+  readonly hash: string;
+  /** A file with the same code, whose imports lead to the modules of this program, with a source map. Deleted when the process ends. */
+  readonly module: string;
+}
+
+/** First line of a saved bundle. */
+const HEADER = '// A seedraft.config as it was bundled for a run; its hash is in run.json.';
+
+/** Throws UsageError with file, line and column of compile errors. */
+export async function bundleConfig(file: string, flag = '--config'): Promise<Bundle> {
+  const source = readText(file, { name: `${flag} ${file}` });
+  const isKept = source.startsWith(HEADER);
+  const text = isKept
+    ? source
+    : `${HEADER}\n${await build(file, { plugins: [filesOf(false), seedraftOutside((name) => name)], minifyWhitespace: true })}`;
+  const module = path.join(temporaryFolder(), 'seedraft.config.mjs');
+  await build(file, {
+    // `@seedraft/core` is the same as `seedraft/core`.
+    plugins: [
+      filesOf(true),
+      seedraftOutside((name) => import.meta.resolve(name.replace(/^@/, ''))),
+    ],
+    define: Object.fromEntries(PLACES.map((name) => [name, variableOf(name)])),
+    sourcemap: 'inline',
+    outfile: module,
+    write: true,
+  });
+  return { file: shownPath(file), text, hash: sha256(text).slice(0, 16), module };
+}
+
+/** Removed when the process ends. */
+const temporary: string[] = [];
+
+/** Stack traces name the user's files only if the code is a file with a source map. */
+function temporaryFolder(): string {
+  if (temporary.length === 0) {
+    process.once('exit', () => {
+      for (const folder of temporary) rmSync(folder, { recursive: true, force: true });
+    });
+  }
+  const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-config-'));
+  temporary.push(folder);
+  return folder;
+}
+
+/** CommonJS code in the bundle needs a `require` for modules of Node, which ES modules do not have. */
+const requireFrom = (place: string): { readonly js: string } => ({
+  js: `import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(${place});`,
+});
+
+async function build(file: string, options: BuildOptions): Promise<string> {
+  const text = await buildAsIs(file, { ...options, write: false });
+  const hasRequire = text.includes('Dynamic require of');
+  if (!hasRequire && options.write !== true) return text;
+  const place = options.write === true ? JSON.stringify(path.resolve(file)) : 'import.meta.url';
+  return await buildAsIs(file, { ...options, ...(hasRequire && { banner: requireFrom(place) }) });
+}
+
+/** Some systems save files with endings in capitals. */
+const IN_CAPITALS = { '.TS': 'ts', '.MTS': 'ts', '.JS': 'js', '.MJS': 'js' } as const;
+
+async function buildAsIs(file: string, options: BuildOptions): Promise<string> {
+  const esbuild = await import('esbuild');
+  try {
+    const { outputFiles } = await esbuild.build({
+      entryPoints: [path.resolve(file)],
+      absWorkingDir: path.dirname(path.resolve(file)),
+      bundle: true,
+      write: false,
+      format: 'esm',
+      platform: 'node',
+      target: 'node20',
+      conditions: ['module', ...conditionsOfNode()],
+      legalComments: 'none',
+      logLevel: 'silent',
+      loader: IN_CAPITALS,
+      ...options,
+    });
+    return outputFiles?.[0]?.text ?? '';
+  } catch (error) {
+    const { errors } = error as { errors?: readonly Message[] };
+    if (errors === undefined) throw error;
+    throw buildError(errors, file);
+  }
+}
+
+/** Conditions for the `exports` of packages that Node was given: `NODE_OPTIONS=--conditions=source`. */
+function conditionsOfNode(): string[] {
+  const options = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ');
+  return [...options.matchAll(/(?:--conditions|-C)[ =]"?([^\s"]+)/g)].map(([, name]) => name!);
+}
+
+/** Code uses these to find files beside it. In a bundle they would refer to the bundle. */
+const PLACES = ['import.meta.url', '__filename', '__dirname'] as const;
+const variableOf = (place: string): string => `seedraft_${place.replaceAll('.', '_')}`;
+
+/**
+ * Reads files like `readText`, since esbuild silently replaces invalid UTF-8. `isPlaced`: code finds the files beside it, and native modules, at
+ * their location on this machine.
+ */
+function filesOf(isPlaced: boolean): Plugin {
+  return {
+    name: 'files of the project',
+    setup(build) {
+      build.onResolve({ filter: /^\.{1,2}\/.*\.node$/ }, ({ path: name, resolveDir }) => ({
+        path: isPlaced ? path.resolve(resolveDir, name) : name,
+        external: true,
+      }));
+      const filter = /\.([cm]?[jt]sx?|json|txt)$/;
+      build.onLoad({ filter, namespace: 'file' }, ({ path: file }) => {
+        const isForeign = file.includes(`${path.sep}node_modules${path.sep}`);
+        if (isForeign && !isPlaced) return null;
+        const text = readText(file, { name: shownPath(file), isLenient: isForeign });
+        return { contents: isPlaced ? placedText(file, text) : text, loader: 'default' };
+      });
+    },
+  };
+}
+
+/** Inserted in the first line, so that line numbers stay the same. */
+function placedText(file: string, text: string): string {
+  if (!/\.[cm]?[jt]sx?$/.test(file) || text.startsWith('#!')) return text;
+  const values = [pathToFileURL(file).href, file, path.dirname(file)];
+  const used = PLACES.flatMap((name, at) =>
+    text.includes(name) ? [`var ${variableOf(name)} = ${JSON.stringify(values[at])};`] : [],
+  );
+  return used.join('') + text;
+}
+
+const REQUIRED = 'required';
+
+/** Makes imports of seedraft refer to this program, so that a process has only one copy. */
+function seedraftOutside(pathOf: (name: string) => string): Plugin {
+  return {
+    name: 'seedraft outside',
+    setup(build) {
+      const filter = /^(seedraft|@seedraft\/[a-z]+)(\/|$)/;
+      build.onResolve({ filter }, ({ path: name, kind }) => {
+        // A `require` needs a module inside the bundle, which then imports the real one.
+        if (kind === 'require-call') return { path: name, namespace: REQUIRED };
+        try {
+          return { path: pathOf(name), external: true };
+        } catch {
+          return { errors: [{ text: `seedraft has no ${name}` }] };
+        }
+      });
+      build.onLoad({ filter, namespace: REQUIRED }, ({ path: name }) => ({
+        contents: `export * from ${JSON.stringify(name)};`,
+      }));
+    },
+  };
+}

@@ -1,0 +1,135 @@
+/**
+ * What a seedraft.config.ts says: a machine for Raft to replicate, the workload of its clients and the model that judges them; or a protocol
+ * of one's own; and scenarios. The same machine is what `createNode` runs for real.
+ */
+
+import type { Model } from 'seedraft/check';
+import type { ProgramsConfig } from 'seedraft/programs';
+import {
+  type OwnSystem,
+  type PlanOptions,
+  type Protocol,
+  planOptionsOf,
+  protocolFlaw,
+  type RunOptions,
+  type ScenarioInput,
+  type SimulatedPrograms,
+} from 'seedraft/sim';
+import { UsageError } from '../../support/exit-codes.ts';
+
+interface Scenarios {
+  /** The scenarios that `fuzz` runs by default: objects, files relative to the config, or names of shipped scenarios. Default: `swarm`. */
+  readonly scenarios?: readonly (string | ScenarioInput)[];
+}
+
+/** The configuration that tests a state machine, replicated by Raft. */
+export interface MachineConfig extends Omit<OwnSystem, 'model'>, Scenarios {
+  /** The right answers, as a sequential model: `defineModel` of seedraft/check, or your own Model. */
+  // biome-ignore lint/suspicious/noExplicitAny: a model's state is its own business, and methods of Model take it back.
+  readonly model: Model<any>;
+}
+
+/** The configuration that tests your own protocol, in place of Raft. */
+export interface ProtocolConfig extends Scenarios {
+  /** The result of `defineProtocol`. */
+  // biome-ignore lint/suspicious/noExplicitAny: its messages and states are its own business, and its functions take them back.
+  readonly protocol: Protocol<any, any>;
+}
+
+/** The default export of seedraft.config.ts. */
+export type Config = MachineConfig | ProtocolConfig | LoadedProgramsConfig;
+
+/** A configuration that tests programs, from a file. It also runs them. */
+export interface LoadedProgramsConfig extends Omit<ProgramsConfig, 'scenarios'>, Scenarios {
+  readonly system: SimulatedPrograms;
+}
+
+/**
+ * Defines the system under test, as the default export of `seedraft.config.ts`. Returns its argument, and gives it the right type.
+ *
+ * @example
+ * ```ts
+ * export default defineConfig({
+ *   machine: () => new Counter(),
+ *   workload: () => ({
+ *     next: (draw) =>
+ *       draw.chance(0.5) ? { f: 'read', query: [] } : { f: 'add', command: ['add', draw.integer(1, 9)] },
+ *   }),
+ *   model: counterModel,
+ * });
+ * ```
+ */
+export function defineConfig(config: MachineConfig): MachineConfig;
+export function defineConfig(config: ProtocolConfig): ProtocolConfig;
+export function defineConfig(config: Config): Config {
+  return config;
+}
+
+/** What runs are about; undefined: the built-in machine. */
+export function systemOf(config: Config | null | undefined): RunOptions['own'] {
+  if (config === null || config === undefined) return undefined;
+  if ('programs' in config) {
+    if (config.system !== undefined) return config.system;
+    throw new UsageError(
+      "a config with programs must be loaded from its file: const config = await loadConfig('seedraft.config.ts');",
+    );
+  }
+  return 'protocol' in config ? config.protocol : config;
+}
+
+/** `{ own }` for `run`, if there is a config. */
+export function ownOf(config: Config | null | undefined): Pick<RunOptions, 'own'> {
+  const own = systemOf(config);
+  return own === undefined ? {} : { own };
+}
+
+/** The names of the members, unless scenarios decide how many there are. */
+export function fixedMembers(config: Config | null): readonly string[] | undefined {
+  if (config === null) return undefined;
+  if ('programs' in config) return config.system.machines;
+  const count = 'protocol' in config ? config.protocol?.members : undefined;
+  if (typeof count !== 'number') return undefined;
+  return Array.from({ length: count }, (_, index) => `n${index + 1}`);
+}
+
+/** What plans must know of a config, if there is one. */
+export function planOptions(config: Config | null | undefined): PlanOptions {
+  return planOptionsOf(systemOf(config));
+}
+
+/** The sentence that says what is wrong with a config's shape, or null. */
+export async function configFlaw(value: unknown): Promise<string | null> {
+  if (typeof value !== 'object' || value === null) {
+    return 'has no default export: write `export default defineConfig({ ... })`';
+  }
+  const config = value as Record<string, unknown>;
+  const { scenarios } = config;
+  if (scenarios !== undefined && !Array.isArray(scenarios)) return 'scenarios must be a list';
+  if ('programs' in config) return (await import('#programs')).programsFlaw(config);
+  const flaw = 'protocol' in config ? protocolFlaw(config.protocol) : machineFlaw(config);
+  if (flaw !== null) return flaw;
+  const known: readonly string[] =
+    'protocol' in config
+      ? ['protocol', 'scenarios']
+      : ['machine', 'workload', 'model', 'settles', 'settled', 'scenarios', 'protocol'];
+  const strange = Object.keys(config).find((key) => !known.includes(key));
+  return strange === undefined ? null : `${strange} means nothing here; it has ${known.join(', ')}`;
+}
+
+function machineFlaw(config: Readonly<Record<string, unknown>>): string | null {
+  for (const name of ['machine', 'workload'] as const) {
+    if (typeof config[name] !== 'function') return `${name} must be a function${SHAPE[name]}`;
+  }
+  if (typeof (config.model as Model | undefined)?.step !== 'function') {
+    return 'model must be a model of seedraft/check: model: defineModel({ ... })';
+  }
+  const { settles, settled } = config;
+  if (settled === undefined && settles === undefined) return null;
+  if (typeof settled === 'function' && (settles === undefined || Number(settles) >= 0)) return null;
+  return 'settles is a number of milliseconds, after which settled checks the machine: settles: 2000, settled(machine) { ... }';
+}
+
+const SHAPE = {
+  machine: ' that creates a machine: machine: () => new Counter()',
+  workload: ' that creates a client: workload: (client) => ({ next: (draw) => ... })',
+} as const;

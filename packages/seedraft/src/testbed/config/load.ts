@@ -1,0 +1,119 @@
+/** Finds and loads a config, and describes errors in it with file and position. Workers also use it, on the bundled text. */
+import { readdirSync } from 'node:fs';
+import path from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import type { ProgramsConfig } from 'seedraft/programs';
+import { setTraps } from 'seedraft/sim';
+import { UsageError } from '../../support/exit-codes.ts';
+import { type Bundle, bundleConfig } from './bundle.ts';
+import { type Config, configFlaw } from './define.ts';
+import { projectFolders } from './project.ts';
+
+const NAME = 'seedraft.config';
+/** The first existing file counts: if there are `.ts` and `.js`, the second is compiled from the first. */
+const ENDINGS = ['ts', 'mts', 'cts', 'js', 'mjs', 'cjs'];
+export const CONFIG_FILE = `${NAME}.${ENDINGS[0]}`;
+
+/** The system under test: the user's, or the built-in one without a config. */
+export interface ConfigInForce {
+  readonly config: Config | null;
+  readonly bundle: Bundle | null;
+  /** Arguments that select this config on a command line. */
+  readonly words: readonly string[];
+}
+
+export const NO_CONFIG: ConfigInForce = { config: null, bundle: null, words: [] };
+
+/** The name of the tested system for the first line of output. */
+export const subjectOf = ({ bundle }: ConfigInForce): string =>
+  bundle?.file ?? 'the built-in key-value machine';
+
+/** `--config FILE`, or the config of the project; `false` (`--no-config`): none. Throws UsageError. */
+export async function findConfig(given: string | boolean | undefined): Promise<ConfigInForce> {
+  const usual = usualConfig(given === undefined);
+  if (given === false) return { ...NO_CONFIG, words: usual === undefined ? [] : ['--no-config'] };
+  const file = typeof given === 'string' ? given : usual;
+  if (file === undefined) return NO_CONFIG;
+  const own = await bundleConfig(file);
+  const config = await runBundle(own);
+  let bundle = own;
+  if ('programs' in config) {
+    const { withPrograms } = await import('../programs/bundle.ts');
+    bundle = await withPrograms(own, config, path.dirname(file));
+  }
+  // A path that begins here is also valid on other machines.
+  const written = file.startsWith('..') ? file : bundle.file;
+  return { config, bundle, words: file === usual ? [] : ['--config', written] };
+}
+
+/**
+ * Loads a `seedraft.config.ts` for `simulate` and tests. A config with programs needs this, since its programs are bundled; others can also be
+ * imported. Throws UsageError.
+ *
+ * @example
+ * ```ts
+ * const config = await loadConfig('seedraft.config.ts');
+ * testScenario('swarm', { config, seeds: 20 });
+ * ```
+ */
+export async function loadConfig(file: string | URL): Promise<Config> {
+  const { config } = await findConfig(file instanceof URL ? fileURLToPath(file) : file);
+  return config!;
+}
+
+/** Searches the working directory and its parents, up to the project's `package.json`. */
+function usualConfig(isWanted: boolean): string | undefined {
+  for (const folder of projectFolders()) {
+    const found = readdirSync(folder || '.').filter((name) => path.parse(name).name === NAME);
+    const [ending] = ENDINGS.filter((one) => found.includes(`${NAME}.${one}`));
+    if (ending !== undefined) return path.join(folder, `${NAME}.${ending}`);
+    if (found.length > 0 && isWanted) {
+      const file = path.join(folder, found[0]!);
+      throw new UsageError(
+        `${file} is no config: it ends in none of ${ENDINGS.map((one) => `.${one}`).join(', ')}. Rename it, or run the built-in machine with --no-config.`,
+      );
+    }
+  }
+  return undefined;
+}
+
+/** Throws UsageError if the bundle throws when it is loaded, or does not export a config. */
+export async function runBundle({
+  file,
+  module,
+}: Pick<Bundle, 'file' | 'module'>): Promise<Config> {
+  process.setSourceMapsEnabled(true);
+  // Set before dependencies store functions such as `randomUUID`.
+  setTraps();
+  let loaded: { readonly default?: unknown };
+  try {
+    loaded = await import(pathToFileURL(module).href);
+  } catch (error) {
+    throw new UsageError(`${file} cannot be loaded: ${withPlace(error, file)}`);
+  }
+  const config = defaultOf(loaded);
+  const flaw = await configFlaw(config);
+  if (flaw !== null) throw new UsageError(`${file}: ${flaw}.`);
+  if ('programs' in (config as Config)) {
+    const programs = config as ProgramsConfig;
+    const { RemotePrograms } = await import('../programs/remote.ts');
+    return { ...programs, system: new RemotePrograms(programs, { file, module }) } as Config;
+  }
+  return config as Config;
+}
+
+/** In a module compiled to CommonJS, the default export is a property of the exports. */
+function defaultOf({ default: given }: { readonly default?: unknown }): unknown {
+  const isCompiled = typeof given === 'object' && given !== null && '__esModule' in given;
+  return isCompiled ? (given as { readonly default?: unknown }).default : given;
+}
+
+/** The error, with the first position in the user's files in its stack. */
+function withPlace(error: unknown, file: string): string {
+  if (!(error instanceof Error)) return String(error);
+  const folder = path.dirname(path.resolve(file));
+  const [, place] =
+    /\(?(?:file:\/\/)?((?:\/|[A-Z]:\\)[^()\s]*:\d+:\d+)\)?$/m.exec(error.stack ?? '') ?? [];
+  const at = place === undefined ? '' : ` (${path.relative(folder, place)})`;
+  return `${error.name}: ${error.message}${at}`;
+}

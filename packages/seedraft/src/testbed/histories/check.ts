@@ -1,0 +1,145 @@
+/**
+ * Judges what a file holds. The file may leave open in which order the events happened, whether values bear keys, and how the objects began. An
+ * assumption that changes the verdict is said, and none makes a history pass in silence.
+ */
+import {
+  type CheckOptions,
+  checkLinearizability,
+  type Model,
+  ModelError,
+  type Operation,
+  partitionOf,
+  type Verdict,
+} from 'seedraft/check';
+import { UsageError } from '../../support/exit-codes.ts';
+import { arrange } from './arrange.ts';
+import { beginAs } from './beginnings.ts';
+import { type ModelChoice, modelsWith } from './models.ts';
+import { otherReadings } from './other-readings.ts';
+import type { ReadHistory } from './read.ts';
+
+export interface Assumptions {
+  readonly order?: 'lines' | 'time';
+  /** Each value is `[key value]`. Default: if reads say so. */
+  readonly keyed?: boolean;
+  /** Default: as the model begins. */
+  readonly initial?: unknown;
+  readonly maxSteps?: number;
+}
+
+export interface Judgement {
+  readonly verdict: Verdict;
+  readonly model: Model;
+  /** Sentences about what was assumed, and what another assumption gives. */
+  readonly notes: readonly string[];
+}
+
+/** Throws UsageError if an assumption does not fit the history, or the model is wrong. */
+export function judge(parsed: ReadHistory, choice: ModelChoice, assumed: Assumptions): Judgement {
+  try {
+    const { byTime, order } = parsed;
+    if (assumed.order === 'time') return judgeOrder(timed(parsed), choice, assumed);
+    const judged = judgeOrder(parsed.operations, choice, assumed);
+    if (order === 'time') {
+      const note = 'The lines alone are no history, so the order of the times was taken.';
+      return { ...judged, notes: [note, ...judged.notes] };
+    }
+    if (byTime === null || assumed.order === 'lines') return withClockNote(judged, parsed, assumed);
+    const other = search(byTime.operations, choice, assumed, NO_WINDOW).verdict;
+    return agreed(judged, other, byTime.events);
+  } catch (error) {
+    if (error instanceof ModelError) throw new UsageError(`${error.message}.`);
+    throw error;
+  }
+}
+
+function timed({ byTime, operations, untimed }: ReadHistory): readonly Operation[] {
+  if (untimed === null) return byTime?.operations ?? operations;
+  throw new UsageError(
+    `--order time: line ${untimed.line} has no time that can be compared with the others. Give each event a number, or each a date such as 2026-01-31T12:00:00.123Z, or each a time of day such as 12:00:00.123.`,
+  );
+}
+
+function withClockNote(
+  judged: Judgement,
+  { untimed, hasTimes }: ReadHistory,
+  { order }: Assumptions,
+): Judgement {
+  if (!hasTimes || untimed === null || order !== undefined) return judged;
+  const note = `Line ${untimed.line} has no time that can be compared with the others, so only the order of the lines counts.`;
+  return { ...judged, notes: [note, ...judged.notes] };
+}
+
+/** Where only the verdict counts. */
+const NO_WINDOW: CheckOptions = { windowSteps: 0 };
+const WORDS = { ok: 'linearizable', illegal: 'not linearizable', unknown: 'undecided' };
+
+function agreed(
+  byLines: Judgement,
+  times: Verdict,
+  [first, second]: NonNullable<ReadHistory['byTime']>['events'],
+): Judgement {
+  const contradiction = `Lines and times contradict each other: line ${first.line} comes before line ${second.line}, but has the later time.`;
+  const lines = byLines.verdict;
+  if (lines.verdict === times.verdict) {
+    return {
+      ...byLines,
+      notes: [`${contradiction} The verdict is the same in both orders.`, ...byLines.notes],
+    };
+  }
+  const reason =
+    `${contradiction} In the order of the lines it is ${WORDS[lines.verdict]}, in that of the times ${WORDS[times.verdict]}. ` +
+    'Give --order time if all clients share one clock, or --order lines if one program wrote the lines as the events happened';
+  return {
+    model: byLines.model,
+    verdict: { verdict: 'unknown', steps: lines.steps + times.steps, reason },
+    notes: [],
+  };
+}
+
+function search(
+  operations: readonly Operation[],
+  choice: ModelChoice,
+  assumed: Assumptions,
+  options: CheckOptions = {},
+) {
+  const arranged = arrange(operations, choice, assumed.keyed);
+  const isKeyed = choice.keys === 'inside' || arranged[0]?.key !== undefined;
+  const model = beginAs(choice, assumed.initial, isKeyed);
+  const verdict = checkLinearizability(arranged, model, { ...assumed, ...options });
+  return { arranged, model, verdict };
+}
+
+function judgeOrder(
+  operations: readonly Operation[],
+  choice: ModelChoice,
+  assumed: Assumptions,
+): Judgement {
+  const { arranged, model, verdict } = search(operations, choice, assumed);
+  const notes: string[] = [];
+  if (arranged !== operations && choice.keys === 'beside') {
+    const keys = new Set(arranged.map((operation) => partitionOf(operation, model))).size;
+    notes.push(`Each value is [key value]; judged by key (${keys}).`);
+  }
+  if (verdict.verdict === 'unknown') notes.push(...otherModels(operations, model));
+  if (verdict.verdict !== 'illegal') return { verdict, model, notes };
+  notes.push(...otherReadings(operations, choice, assumed));
+  if (choice.keys === 'many') {
+    notes.push(
+      'Transactions are judged as single steps (strict serializability); for weaker levels of isolation use Elle.',
+    );
+  }
+  return { verdict, model, notes };
+}
+
+function otherModels(operations: readonly Operation[], { operations: known }: Model): string[] {
+  const names = new Set(operations.map(({ f }) => f));
+  if (known === undefined || [...names].every((f) => known.includes(f))) return [];
+  const fitting = modelsWith(names);
+  if (fitting.length === 0) {
+    return [
+      'No model here has all these operations; write one (docs/histories.md) and give its file: --model ./lock.ts.',
+    ];
+  }
+  return [`Models with all these operations: ${fitting.join(', ')}. Choose one with --model.`];
+}

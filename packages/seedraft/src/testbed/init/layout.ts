@@ -1,0 +1,79 @@
+/** Where `seedraft init` runs: the repository around the project, and how it installs and runs things. */
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import {
+  type FoundManager,
+  foldersUp,
+  isRepository,
+  packageManager,
+} from '../../support/package-manager.ts';
+import { isCommonJs } from '../config/project.ts';
+
+export interface Layout {
+  readonly isCommonJs: boolean;
+  /** From the working directory to the top of the repository: '' or '../../'. */
+  readonly top: string;
+  /** From there to the working directory: '.' or 'apps/shop'. */
+  readonly folder: string;
+  readonly manager: FoundManager;
+  /** From the top of the repository to the lockfile's folder. */
+  readonly lockfileFolder: string;
+  /** The major version. */
+  readonly node: string;
+  /** The file of a GitLab pipeline that is free; null: this is no project of GitLab. */
+  readonly gitlab: string | null;
+  /** The installed JSON Schema of scenarios; null: none was found. */
+  readonly schema: string | null;
+}
+
+const NODE = '24';
+
+export function layoutHere(): Layout {
+  const here = process.cwd();
+  const top = foldersUp().find(isRepository) ?? here;
+  const manager = packageManager();
+  const up = path.relative(here, top);
+  return {
+    isCommonJs: isCommonJs(),
+    top: up === '' ? '' : `${posix(up)}/`,
+    folder: posix(path.relative(top, here)) || '.',
+    manager,
+    lockfileFolder: posix(path.relative(top, manager.folder ?? here)) || '.',
+    node: nodeVersion(top) ?? NODE,
+    gitlab: gitlabFile(top),
+    schema: schemaFile(),
+  };
+}
+
+const posix = (file: string): string => file.replaceAll(path.sep, '/');
+
+function textOf(file: string): string {
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
+
+/** Of `.nvmrc` and the like, or the lowest that `engines` allows. */
+function nodeVersion(top: string): string | undefined {
+  const folders = foldersUp();
+  for (const folder of folders.slice(0, folders.indexOf(top) + 1)) {
+    const named = textOf(path.join(folder, '.nvmrc')) || textOf(path.join(folder, '.node-version'));
+    const [, engines = ''] =
+      /"engines"[^}]*"node":\s*"([^"]*)"/.exec(textOf(path.join(folder, 'package.json'))) ?? [];
+    const version = /\d+/.exec(named || engines)?.[0];
+    if (version !== undefined) return version;
+  }
+  return undefined;
+}
+
+function gitlabFile(top: string): string | null {
+  const usual = '.gitlab-ci.yml';
+  if (existsSync(path.join(top, usual))) return '.gitlab/seedraft.yml';
+  return /url = .*gitlab/.test(textOf(path.join(top, '.git', 'config'))) ? usual : null;
+}
+
+function schemaFile(): string | null {
+  const schema = 'node_modules/seedraft/scenarios/schema.json';
+  const folder = foldersUp().find((one) => existsSync(path.join(one, schema)));
+  return folder === undefined
+    ? null
+    : posix(path.join(path.relative(process.cwd(), folder), schema));
+}

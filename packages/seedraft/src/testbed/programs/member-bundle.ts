@@ -1,0 +1,78 @@
+/** Bundles `seedraft serve` as a program for simulated machines. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import type { BuildOptions, Plugin } from 'esbuild';
+import { bundleProgram } from '#programs';
+import { TOP, version } from '../../support/installation.ts';
+
+/** Shows the running node to the simulator, whose faults choose leaders. */
+const SHOWN: Plugin = {
+  name: 'shown node',
+  setup: (build) => {
+    build.onResolve({ filter: /^@?seedraft\/node$/ }, ({ path: node, importer, resolveDir }) =>
+      /(verbs|commands).serve\.[jt]s$/.test(importer)
+        ? { path: node, namespace: 'shown', pluginData: resolveDir }
+        : undefined,
+    );
+    build.onLoad({ filter: /./, namespace: 'shown' }, ({ path: node, pluginData: resolveDir }) => ({
+      resolveDir,
+      contents: `
+        import { startNode as start } from '${node}';
+        export * from '${node}';
+        export async function startNode(options) {
+          const started = await start(options);
+          if (started.ok) MACHINE.runs(started.node);
+          return started;
+        }`,
+    }));
+  },
+};
+
+const MANIFEST = /readFileSync\(new URL\('\.\.\/package\.json', import\.meta\.url\), 'utf8'\)/;
+
+/** Leaves out the other commands, and the files of the package, which no simulated machine has. */
+function alone(main: string): Plugin {
+  return {
+    name: 'one command',
+    setup: (build) => {
+      const installation = `export const TOP = '/', version = () => '${version()}';`;
+      build.onLoad({ filter: /\/installation\.[jt]s$/ }, () => ({ contents: installation }));
+      // 0.1.0 reads its version here.
+      build.onLoad({ filter: /\/main\.js$/ }, ({ path: file }) => {
+        if (file !== main) return undefined;
+        const manifest = () => JSON.stringify('{ "version": "0.1.0" }');
+        return { contents: readFileSync(file, 'utf8').replace(MANIFEST, manifest) };
+      });
+      build.onResolve({ filter: /^\.\/(verbs|commands)\// }, ({ path: name, kind }) =>
+        kind !== 'dynamic-import' || /\/serve\./.test(name)
+          ? undefined
+          : { path: name, external: true },
+      );
+    },
+  };
+}
+
+/** `main`: the file of the command, compiled or not. */
+export async function bundleMember(
+  { plugins = [], ...options }: BuildOptions = {},
+  main = path.join(TOP, 'packages/seedraft/dist/main.js'),
+): Promise<string> {
+  // 0.1.0 refuses variables that it does not know.
+  const contents = `
+    delete process.env.SEEDRAFT_SIMULATION;
+    process.argv.push('serve');
+    await import(${JSON.stringify(main)});`;
+  return await bundleProgram(main, {
+    ...{ entryPoints: [], stdin: { contents, resolveDir: path.dirname(main) } },
+    ...{ external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'], ...options },
+    ...{ minifyWhitespace: true, plugins: [...plugins, SHOWN, alone(main)] },
+  });
+}
+
+/** `folder`: that of an earlier version's package. */
+export async function bundleEarlierMember(folder: string): Promise<string> {
+  const manifest = readFileSync(path.join(folder, 'package.json'), 'utf8');
+  const { bin } = JSON.parse(manifest) as { readonly bin?: { readonly seedraft?: string } };
+  if (bin?.seedraft === undefined) throw new Error('it is not the folder of the package seedraft');
+  return await bundleMember({}, path.join(folder, path.dirname(bin.seedraft), '../dist/main.js'));
+}

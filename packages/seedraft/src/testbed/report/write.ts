@@ -1,0 +1,64 @@
+/** Writes report.html, for `report`, and automatically for short failures. */
+
+import path from 'node:path';
+import type { RunOptions } from 'seedraft/sim';
+import type { Report, ReportedRun } from '#viewer';
+import { buildIdentity } from '../../support/build-identity.ts';
+import { UsageError } from '../../support/exit-codes.ts';
+import { replaceFile } from '../../support/replace-file.ts';
+import { commandLine, shownPath } from '../../support/shell.ts';
+import { writeProblem } from '../../support/write-problem.ts';
+import { pageOf, readTemplate } from './page.ts';
+import { recordRun, type ShownRun } from './report-of.ts';
+
+/** Name in a run folder. */
+export const REPORT_FILE = 'report.html';
+
+/** Runs with up to this many events get a page automatically, which takes a fraction of a second; for a user's protocol, up to a second. */
+const DRAWN_AT_ONCE = 8_000;
+
+export interface Written {
+  readonly bytes: number;
+  /** The report in the file, which may have been shortened. */
+  readonly report: Report;
+}
+
+/** Overwrites an existing file. Throws UsageError. */
+export function writeReport(file: string, runs: readonly ReportedRun[]): Written {
+  const template = readTemplate();
+  if (template === null) {
+    throw new UsageError('the page of reports has not been built yet: npm run build.');
+  }
+  const { html, report } = pageOf({ format: 1, version: buildIdentity().version, runs }, template);
+  try {
+    replaceFile(file, html);
+  } catch (error) {
+    throw new UsageError(`${file} ${writeProblem(error)}.`);
+  }
+  return { bytes: Buffer.byteLength(html), report };
+}
+
+/**
+ * Writes the page of a failure to its folder. Returns its path, or the command that creates it if that would take long. Null: the template has
+ * not been built. Never throws, since an error here must not hide the failure.
+ */
+export function drawFailure(
+  folder: string,
+  runs: readonly ShownRun[],
+  events: number,
+  own: RunOptions['own'],
+  words: readonly string[],
+): string | null {
+  const later = commandLine('report', shownPath(folder), ...words);
+  if (readTemplate() === null) return null;
+  if (events > DRAWN_AT_ONCE) return later;
+  try {
+    const file = path.join(folder, REPORT_FILE);
+    const drawn = runs.map((run) => recordRun(run, own).run);
+    writeReport(file, drawn);
+    return shownPath(file);
+  } catch {
+    // The command explains the error when it is run.
+    return later;
+  }
+}

@@ -1,0 +1,99 @@
+/** Describes a failed run: the violation, the rule with its definition, the events before it, and the command that replays it. */
+
+import pc from 'picocolors';
+import type { Divergence } from 'seedraft/sim';
+import { harmlessBlock, harmlessLine } from '../../support/escape.ts';
+import { shellWord } from '../../support/shell.ts';
+import { brokenRule } from '../rules.ts';
+import { lastEvent } from './last-event.ts';
+
+export interface FailureReport {
+  readonly scenario: string;
+  readonly seed: string;
+  readonly verdict: string;
+  readonly rule: string | null;
+  /** For a rule of the user's protocol. */
+  readonly definition?: string;
+  readonly sentence: string | null;
+  readonly simulatedMicros: number;
+  readonly events: number;
+  /** Events before the failure in plain English, oldest first. */
+  readonly story: readonly string[];
+  /** The run folder, or null if none was written. */
+  readonly folder: string | null;
+  readonly replay: string;
+  /** The report page, or the command that creates it; null or absent: neither. */
+  readonly picture?: string | null;
+  readonly divergence?: Divergence | null;
+  /** A remark about this report. */
+  readonly note?: string | null;
+}
+
+const HEADINGS: Record<string, string> = {
+  violation: 'SAFETY VIOLATION',
+  liveness: 'LIVENESS VIOLATION',
+  nondeterminism: 'NOT DETERMINISTIC',
+  unfinished: 'DID NOT END',
+  inconclusive: 'INCONCLUSIVE',
+  mistake: 'MISTAKE IN YOUR CONFIG (not a finding about your machine)',
+  error: 'SEEDRAFT ITSELF FAILED (not a finding about your cluster)',
+};
+
+export function failureText(report: FailureReport): string {
+  const heading =
+    report.rule === 'EXPECT' ? 'NOT AS EXPECTED' : (HEADINGS[report.verdict] ?? report.verdict);
+  const { scenario, seed, rule, note } = report;
+  const definition = brokenRule(report);
+  const lines = [
+    pc.red(pc.bold(`${heading}: ${harmlessLine(`${scenario}, seed ${seed}`)}`)),
+    `At ${lastEvent(report)}: ${harmlessBlock(report.sentence ?? 'no reason was given')}`,
+  ];
+  if (definition !== undefined) {
+    lines.push(
+      '',
+      `${pc.bold(harmlessLine(`${rule} ${definition.name}`.trim()))}: ${harmlessBlock(definition.definition)}`,
+    );
+  }
+  if (report.divergence && report.verdict === 'nondeterminism')
+    lines.push('', ...divergenceLines(report.divergence));
+  if (report.story.length > 0) {
+    lines.push('', pc.bold('Events before it:'), ...report.story.map(indented));
+  }
+  lines.push('');
+  if (report.folder !== null) lines.push(`${pc.bold('Run folder:')} ${shellWord(report.folder)}`);
+  if (note) lines.push(`${pc.bold('No run folder:')} ${harmlessBlock(note)}`);
+  lines.push(`${pc.bold('Replay it:')}  ${report.replay}`);
+  if (report.picture) lines.push(`${pc.bold('See it:')}     ${harmlessLine(report.picture)}`);
+  lines.push(...further(report));
+  return lines.join('\n');
+}
+
+const indented = (line: string): string => `  ${harmlessLine(line)}`;
+
+/** Further commands for a broken rule, with the same run folder. */
+function further({ folder, verdict, replay }: FailureReport): string[] {
+  if (folder === null || (verdict !== 'violation' && verdict !== 'liveness')) return [];
+  const line = (verb: string): string => replay.replace(' replay ', ` ${verb} `);
+  return [
+    `${pc.bold('Explain it:')} ${line('explain')}`,
+    `${pc.bold('Shrink it:')}  ${line('shrink')}`,
+  ];
+}
+
+/** The last events that both runs share, then those that differ. */
+function divergenceLines({ traces: [first, second] }: Divergence): string[] {
+  let same = 0;
+  while (same < first.length && first[same] === second[same]) same += 1;
+  const side = (trace: readonly string[]): string[] =>
+    trace.slice(same, same + SHOWN).map(indented);
+  const lists: readonly (readonly [heading: string, lines: readonly string[]])[] = [
+    ['The same in both runs:', first.slice(Math.max(0, same - SHOWN), same).map(indented)],
+    ['then in one:', side(first)],
+    ['and in the other:', side(second)],
+  ];
+  return lists.flatMap(([heading, lines]) =>
+    lines.length === 0 ? [] : [pc.bold(heading), ...lines],
+  );
+}
+
+const SHOWN = 6;

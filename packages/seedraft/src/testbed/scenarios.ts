@@ -1,0 +1,160 @@
+/** Finds scenario files: shipped ones, and those that a user names (a file, a folder, or the name of a shipped one such as `paper/figure-8`). */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { isUsersSystem, type Scenario } from 'seedraft/sim';
+import { UsageError } from '../support/exit-codes.ts';
+import { TOP } from '../support/installation.ts';
+import { nearestNames } from '../support/nearest-names.ts';
+import { fileProblem } from '../support/read-input.ts';
+import { readText } from '../support/read-text.ts';
+import { commandLine, shownPath } from '../support/shell.ts';
+import type { ScenarioSource } from './campaign/task.ts';
+import { type Config, fixedMembers } from './config/define.ts';
+import { type ConfigInForce, NO_CONFIG } from './config/load.ts';
+import { parseScenario } from './scenario-file.ts';
+
+const FILE = /\.(ya?ml|json)$/;
+const LARGEST_MEBIBYTES = 1;
+const PROBLEMS_SHOWN = 10;
+
+function shippedFolder(): string {
+  const folder = path.join(TOP, 'scenarios');
+  if (existsSync(folder)) return folder;
+  throw new Error('the shipped scenarios are missing from this installation');
+}
+
+/** Sorted, without hidden files, dependencies and the JSON Schema. */
+function filesBelow(folder: string): string[] {
+  const files: string[] = [];
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
+    if (entry.name.startsWith('.') || entry.name === 'node_modules') continue;
+    const at = path.join(folder, entry.name);
+    if (entry.isDirectory()) files.push(...filesBelow(at));
+    else if (FILE.test(entry.name) && entry.name !== 'schema.json') files.push(at);
+  }
+  return files.sort();
+}
+
+/** `paper/figure-8` for a shipped file, otherwise its path. */
+function nameOf(file: string): string {
+  const relative = path.relative(shippedFolder(), path.resolve(file));
+  const isShipped = !relative.startsWith('..') && !path.isAbsolute(relative);
+  return isShipped ? relative.replace(FILE, '') : shownPath(file);
+}
+
+function filesAt(place: string): string[] {
+  if (!existsSync(place)) return [];
+  return statSync(place).isDirectory() ? filesBelow(place) : [place];
+}
+
+/** An existing path takes precedence over a shipped name, unless it is a folder without scenarios. */
+function resolveName(name: string): string[] {
+  const shipped = path.join(shippedFolder(), name);
+  for (const place of [name, shipped, `${shipped}.yaml`, `${shipped}.yml`, `${shipped}.json`]) {
+    const files = filesAt(place);
+    if (files.length > 0) return files;
+  }
+  if (existsSync(name)) throw new UsageError(`No scenario files (.yaml, .yml, .json) in ${name}.`);
+  const all = filesBelow(shippedFolder()).map(nameOf);
+  const near = nearestNames(name.replace(FILE, ''), all);
+  const groups = new Set(all.map((one) => one.replace(/\/.*/, '/')));
+  const known =
+    near.length > 0
+      ? `Did you mean: ${near.join(', ')}`
+      : `Shipped scenarios: ${[...groups].join(', ')}`;
+  throw new UsageError(
+    `There is no scenario ${name}: no file, folder or shipped scenario has this name. ${known}`,
+  );
+}
+
+/**
+ * Finds scenarios by name: files, folders, shipped scenarios, or those of the config. Without names, returns the scenarios of the config, or
+ * else all shipped ones. Throws UsageError, with line and column, if a file is not valid.
+ */
+export function findScenarios(
+  names: readonly string[],
+  { config, bundle }: ConfigInForce = NO_CONFIG,
+): ScenarioSource[] {
+  const written = config === null ? [] : writtenIn(config, bundle?.file ?? 'the config');
+  const asked = names.length > 0 ? names : askedBy(config, bundle);
+  const members = fixedMembers(config);
+  const found = asked.flatMap((name): ScenarioSource[] => {
+    const own = written.find(({ file }) => file === name);
+    const sources = own === undefined ? filesOf(name).map(sourceAt) : [own];
+    return sources.map((source) => ({ ...source, ...(members && { members }) }));
+  });
+  const sources = new Map<string, ScenarioSource>();
+  const wrong: string[] = [];
+  for (const source of found) {
+    if (sources.has(source.file)) continue;
+    sources.set(source.file, source);
+    wrong.push(...problemsOf(source, config !== null));
+  }
+  if (wrong.length > 0) throw new UsageError(wrong.join('\n'));
+  return [...sources.values()];
+}
+
+const sourceAt = (file: string): ScenarioSource => ({
+  file: nameOf(file),
+  text: readText(file, { mostMebibytes: LARGEST_MEBIBYTES }),
+});
+
+/** Scenarios written in the config itself, by name. */
+function writtenIn({ scenarios = [] }: Config, origin: string): ScenarioSource[] {
+  return scenarios.flatMap((one, place) => {
+    if (typeof one === 'string') return [];
+    const file = typeof one?.name === 'string' ? one.name : `scenarios[${place}]`;
+    const text = JSON.stringify(one) ?? '';
+    return [{ file, text, origin: `${origin}: scenario ${file}` }];
+  });
+}
+
+/** The default scenarios. Files are looked up beside the config. */
+function askedBy(config: Config | null, bundle: ConfigInForce['bundle']): string[] {
+  if (config === null) return [shippedFolder()];
+  const beside = path.dirname(bundle?.file ?? '.');
+  const { scenarios = ['swarm'] } = config;
+  return scenarios.map((one, place) => {
+    if (typeof one !== 'string') return one?.name ?? `scenarios[${place}]`;
+    const file = path.join(beside, one);
+    return existsSync(file) ? file : one;
+  });
+}
+
+function filesOf(name: string): string[] {
+  try {
+    return resolveName(name);
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    throw new UsageError(`${name} ${fileProblem(error)}.`);
+  }
+}
+
+/** `file:line:column: path: message` for each problem; empty if the scenario is valid. */
+function problemsOf(source: ScenarioSource, hasConfig: boolean): string[] {
+  const loaded = parseScenario(source.text, source.members);
+  if (loaded.ok) {
+    const { kind } = loaded.scenario.workload;
+    if (!isUsersSystem(kind) || hasConfig) return [];
+    const what = kind === 'own' ? 'a machine' : kind === 'protocol' ? 'a protocol' : 'programs';
+    return [
+      `${source.file}: its workload is that of ${what} of your own (kind: ${kind}), and there is no seedraft.config.ts here. ` +
+        `Write one (${commandLine('init')}), or name it with --config.`,
+    ];
+  }
+  const lines = loaded.problems.slice(0, PROBLEMS_SHOWN).map((problem) => {
+    const place = source.origin ?? `${source.file}:${problem.line}:${problem.column}`;
+    const at = problem.path === '' ? '' : ` ${problem.path}:`;
+    const hint = problem.suggestion === null ? '' : `. Did you mean ${problem.suggestion}?`;
+    return `${place}:${at} ${problem.message}${hint}`;
+  });
+  const more = loaded.problems.length - lines.length;
+  return more > 0 ? [...lines, `${source.file}: and ${more} more problems`] : lines;
+}
+
+/** Parses a result of `findScenarios`. Throws UsageError. */
+export function loadScenario(source: ScenarioSource): Scenario {
+  const loaded = parseScenario(source.text, source.members);
+  if (loaded.ok) return loaded.scenario;
+  throw new UsageError(problemsOf(source, true).join('\n'));
+}

@@ -1,0 +1,63 @@
+/**
+ * A run as a test runner shows it: one sentence that says what went wrong, the rule, what led there, the lines that show it again. Plain
+ * functions: any test runner can use them; `matchers.ts` says the same in vitest's words.
+ */
+import { explain, type Model, type Verdict } from 'seedraft/check';
+import type { RunResult } from 'seedraft/sim';
+import { harmlessBlock, harmlessLine } from '../../support/escape.ts';
+import { lastEvent } from '../reporters/last-event.ts';
+import { brokenRule } from '../rules.ts';
+
+/** Thrown by the `assert` functions. The message describes the failure and how to reproduce it. */
+export class SimulationFailure extends Error {
+  readonly result: RunResult | null;
+  constructor(message: string, result: RunResult | null = null) {
+    super(message);
+    this.name = 'SimulationFailure';
+    this.result = result;
+  }
+}
+
+/** Details about a run for the message of a failure. */
+export interface FailureDetails {
+  readonly scenario?: string;
+  readonly seed?: string;
+  /** Events that led to the failure, oldest first. */
+  readonly story?: readonly string[];
+  /** Commands that reproduce the failure. */
+  readonly lines?: readonly string[];
+}
+
+/** Describes the result of a run in a few lines. */
+export function describeRun(result: RunResult, told: FailureDetails = {}): string {
+  const { verdict, sentence, reason, events, rules } = result;
+  const which = told.scenario === undefined ? 'the run' : `${told.scenario}, seed ${told.seed}`;
+  if (verdict === 'pass') {
+    const checks = Object.values(rules).reduce((sum, count) => sum + count, 0);
+    const { acknowledged } = result.operations;
+    return `${which}: ${events} events, ${acknowledged} acknowledged operations, ${checks} rule checks`;
+  }
+  const why = harmlessBlock(sentence ?? reason ?? 'no reason was given');
+  const lines = [`${harmlessLine(which)}: ${verdict} at ${lastEvent(result)}: ${why}`];
+  const definition = brokenRule(result);
+  if (definition !== undefined) {
+    const { id, name, definition: text } = definition;
+    lines.push('', `${harmlessLine(`${id} ${name}`.trim())}: ${harmlessBlock(text)}`);
+  }
+  const { story = [] } = told;
+  if (story.length > 0) {
+    lines.push('', 'Events before it:', ...story.map((line) => `  ${harmlessLine(line)}`));
+  }
+  if (told.lines !== undefined) lines.push('', ...told.lines);
+  return lines.join('\n');
+}
+
+/** Throws a SimulationFailure unless the verdict is `pass`. Inconclusive runs fail too. */
+export function assertPass(result: RunResult, told: FailureDetails = {}): void {
+  if (result.verdict !== 'pass') throw new SimulationFailure(describeRun(result, told), result);
+}
+
+/** Throws a SimulationFailure unless the verdict is `ok`. The verdict `unknown` fails too. */
+export function assertLinearizable(verdict: Verdict, model: Model): void {
+  if (verdict.verdict !== 'ok') throw new SimulationFailure(explain(verdict, model));
+}

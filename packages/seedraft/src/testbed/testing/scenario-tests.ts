@@ -1,0 +1,110 @@
+/** A scenario under a range of seeds as tests of any runner: one test a seed, so that the runner names, filters and counts them. */
+import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
+import { UsageError } from '../../support/exit-codes.ts';
+import { commandLine } from '../../support/shell.ts';
+import { parseSeeds, type SeedRange, seedsIn, seedText } from '../campaign/seeds.ts';
+import type { ScenarioSource } from '../campaign/task.ts';
+import { type Config, ownOf, planOptions } from '../config/define.ts';
+import { recordStory } from '../reporters/story.ts';
+import { findScenarios, loadScenario } from '../scenarios.ts';
+import { assertPass, type FailureDetails } from './failure-message.ts';
+
+export interface ScenarioRunOptions {
+  /** Number of seeds (`20` means 1 to 20), or a range (`100..120`). Default 10. */
+  readonly seeds?: number | string;
+  /** Name of another family of seeds. Default: that of `seedraft fuzz`. */
+  readonly root?: string;
+  /** The system to test. Default: the built-in key-value store. */
+  readonly config?: Config;
+}
+
+/** A test for any test runner. */
+export interface ScenarioTest {
+  /** For example `short.yaml, seed 3`. */
+  readonly name: string;
+  /** Throws SimulationFailure unless the run passes. An inconclusive run fails. */
+  readonly run: () => void;
+}
+
+/**
+ * Creates one test for each seed, for `node:test`, Jest and other runners. `scenario` is a file, a folder, the name of a shipped scenario, or an
+ * object. Throws UsageError, with line and column, if it is not valid.
+ *
+ * @example
+ * ```ts
+ * for (const { name, run } of scenarioTests('short.yaml', { seeds: 3 })) test(name, run);
+ * ```
+ */
+export function scenarioTests(
+  scenario: string | ScenarioInput,
+  options: ScenarioRunOptions = {},
+): readonly ScenarioTest[] {
+  return scenarioRuns(scenario, options).flatMap(({ file, seeds }) =>
+    seeds.map(({ seed, perform }) => ({
+      name: `${file}, seed ${seed}`,
+      run: () => {
+        const { result, told } = perform();
+        assertPass(result, told);
+      },
+    })),
+  );
+}
+
+export interface ScenarioRuns {
+  readonly file: string;
+  readonly seeds: readonly SeedRun[];
+}
+
+export interface SeedRun {
+  readonly seed: string;
+  readonly perform: () => { readonly result: RunResult; readonly told: FailureDetails };
+}
+
+const SEEDS = 10;
+
+export function scenarioRuns(
+  scenario: string | ScenarioInput,
+  { seeds = SEEDS, root = '', config }: ScenarioRunOptions,
+): readonly ScenarioRuns[] {
+  const range = rangeOf(seeds);
+  return sourcesOf(scenario, config).map((source) => {
+    const { file } = source;
+    const parsed = loadScenario(source);
+    const runs = Array.from({ length: seedsIn(range) }, (_, place): SeedRun => {
+      const seed = seedText(root, range.first + place);
+      const perform: SeedRun['perform'] = () => {
+        const plan = scenarioToPlan(parsed, seed, planOptions(config));
+        const story = recordStory();
+        const result = run(plan, { ...ownOf(config), observers: story.observers });
+        const lines = typeof scenario === 'string' ? linesFor(file, seed) : [];
+        return { result, told: { scenario: file, seed, story: story.lines(), lines } };
+      };
+      return { seed, perform };
+    });
+    return { file, seeds: runs };
+  });
+}
+
+function rangeOf(seeds: number | string): SeedRange {
+  const range = parseSeeds(String(seeds));
+  if (range === null) {
+    throw new UsageError(`seeds: ${seeds}: give a number of seeds (20), or which (100..120).`);
+  }
+  return range;
+}
+
+function sourcesOf(scenario: string | ScenarioInput, config?: Config): ScenarioSource[] {
+  const isNamed = typeof scenario === 'string';
+  const scenarios = isNamed ? (config?.scenarios ?? []) : [scenario];
+  // Without a config one written here has nowhere to stand but in one.
+  const holder = { ...(config ?? ({} as Config)), scenarios };
+  const inForce = { config: config || !isNamed ? holder : null, bundle: null, words: [] };
+  return findScenarios([isNamed ? scenario : scenario.name], inForce);
+}
+
+function linesFor(file: string, seed: string): string[] {
+  return [
+    `Run it again:     ${commandLine('run', file, '--seed', seed)}`,
+    `Make it small:    ${commandLine('shrink', file, '--seed', seed)}`,
+  ];
+}

@@ -1,9 +1,0 @@
-import { UsageError } from '../exit-codes.ts';
-
-/** The value of a flag; throws UsageError unless it is a whole number from `least` to `most`. */
-export function wholeNumber(flag: string, text: string, least = 0, most = Infinity): number {
-  const value = /^\d{1,15}$/.test(text) ? Number(text) : -1;
-  if (value >= least && value <= most) return value;
-  const range = most < Infinity ? ` from ${least} to ${most}` : least > 0 ? ' above 0' : '';
-  throw new UsageError(`${flag} ${text}: give a whole number${range}.`);
-}

@@ -1,0 +1,77 @@
+/**
+ * The port to the storage engine: the simulated LevelDB, classic-level, or memory. Calls return at once; the driver reports their end through a
+ * method of MemberStore with the same token. Engines do not interpret the bytes.
+ */
+import type { Slot } from './tail-marker.ts';
+
+export interface Put {
+  readonly key: string;
+  readonly value: Uint8Array;
+}
+
+/** Atomic: first the deletions, then the puts. */
+export interface Batch {
+  readonly deletes: readonly string[];
+  readonly puts: readonly Put[];
+}
+
+/**
+ * NO_SPACE guarantees that nothing of the batch was written; an engine that cannot guarantee this reports EIO. After any other code, the result
+ * is unknown until the next recovery. A write is never repeated after FSYNC_FAILED: the kernel has dropped the pages, and would report success.
+ */
+export type WriteFailure = 'NO_SPACE' | 'EIO' | 'FSYNC_FAILED';
+
+export interface Engine {
+  /** Writes durably; one call at a time. Ends with `store.written(token)` or `store.writeFailed(token, code)`. */
+  write(token: number, batch: Batch): void;
+  /** Replaces both copies of one slot in place, with an fsync if `sync`. Ends with `store.witnessWritten(token)` or `store.witnessFailed(token, code)`. */
+  writeWitness(token: number, slot: Slot, bytes: Uint8Array, sync: boolean): void;
+  /** Reads the current value of a key from the disk. Ends with `store.valueRead(token, value)` (null: none) or `store.readFailed(token, code)`. */
+  read(token: number, key: string): void;
+  /**
+   * Hint that everything between two keys was deleted durably, so that its space can be freed. Never reports back. Meant for engines that only
+   * mark deletions, and free the space at some later time.
+   */
+  reclaim?(first: string, last: string): void;
+}
+
+/** A position in a file, for messages. */
+export interface Place {
+  readonly file: string;
+  readonly offset: number;
+}
+
+/** `value` may be read from the file at each access, so that large values need no memory. */
+export interface FoundRecord extends Put, Place {}
+
+/** Bytes that are missing or differ from those that were written. */
+export interface Defect extends Place {
+  /** Continues a sentence such as "WITNESS, offset 0: ". */
+  readonly reason: string;
+  /**
+   * `torn`: at the end of the last written bytes, with nothing intact after it. A crash causes this, and so does damage to the last record; only
+   * the witness file tells them apart. `damage`: cannot be caused by a crash.
+   */
+  readonly kind: 'torn' | 'damage';
+}
+
+export type SlotCopies = readonly Uint8Array[];
+
+/** The contents of a directory, read and verified before a database may open it. */
+export interface Scan {
+  /** Live records in order of their keys. */
+  readonly records: readonly FoundRecord[];
+  readonly defects: readonly Defect[];
+  /** The copies in each slot of the witness file; null if the file is missing. */
+  readonly witness: readonly [SlotCopies, SlotCopies] | null;
+  /** Neither a witness file nor a database exists. */
+  readonly empty: boolean;
+  /** The engine must not open these files, even if nothing is missing (a damaged MANIFEST): they must be written again. */
+  readonly rewrite: boolean;
+  /** Start of a torn tail, at which the file must be truncated before the engine opens it. */
+  readonly cut: Place | null;
+}
+
+export function describeDefect(defect: Defect): string {
+  return `${defect.file}, offset ${defect.offset}: ${defect.reason}`;
+}

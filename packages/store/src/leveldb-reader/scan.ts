@@ -1,0 +1,274 @@
+/**
+ * Reads and verifies a LevelDB directory and the witness file before LevelDB may open them: CURRENT, MANIFEST, every record of every live log,
+ * every block of every live table. LevelDB would silently skip damage, or abort the process.
+ *
+ * If CURRENT or the MANIFEST is damaged, every log and table in the directory is read instead. Keys are never written twice, so an obsolete file
+ * can only add records that are no longer needed, and the chain of groups tells which.
+ *
+ * Memory: the live logs, one table at a time, and for each key the position of its newest value. Values in tables are read when they are used.
+ */
+import { utf8Decode } from 'seedraft/codec';
+import type { Defect, FoundRecord, Place, Scan, SlotCopies } from '../format/engine.ts';
+import { SLOT_BYTES, SLOT_OFFSETS, WITNESS_FILE } from '../format/tail-marker.ts';
+import { type Directory, type FileContents, readWhole } from './directory.ts';
+import { type BadPlace, readLog } from './log-reader.ts';
+import { readTable, verifyTable } from './table-reader.ts';
+import { TableRecord, TableValues } from './table-values.ts';
+import { Version } from './version.ts';
+import { decodeWriteBatch } from './write-batch.ts';
+
+export const CURRENT_FILE = 'CURRENT';
+
+const numbered = (number: number): string => number.toString().padStart(6, '0');
+export const logName = (number: number): string => `${numbered(number)}.log`;
+export const tableName = (number: number): string => `${numbered(number)}.ldb`;
+export const manifestName = (number: number): string => `MANIFEST-${numbered(number)}`;
+
+const LOG_NAME = /^(\d+)\.log$/;
+const TABLE_NAME = /^(\d+)\.ldb$/;
+const MANIFEST_LINE = /^(MANIFEST-\d+)\n$/;
+
+export function scanLevelDirectory(directory: Directory): Scan {
+  return new DirectoryScan(directory).scan();
+}
+
+/**
+ * Checks a database whose keys are written more than once before LevelDB opens it, which leaves out damaged batches of its logs and keeps later ones. A torn
+ * tail is no damage. Returns the names of its tables, which are not read; null: it must not be opened.
+ */
+export function tablesOf(directory: Directory): readonly string[] | null {
+  return new DirectoryScan(directory).tables();
+}
+
+/** Like `tablesOf`, but verifies the tables, too. Returns the records that are wanted; null: something is damaged. */
+export function recordsOf(
+  directory: Directory,
+  isWanted: (key: string) => boolean,
+): readonly FoundRecord[] | null {
+  return new DirectoryScan(directory, isWanted).wanted();
+}
+
+/** Whether a table is there and shows no damage. */
+export function isTableWhole(directory: Directory, name: string): boolean {
+  const { bytes, unreadable } = readWhole(directory, name);
+  if (unreadable.length > 0) return false;
+  const steps = verifyTable(bytes);
+  for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
+}
+
+interface Found extends Place {
+  readonly sequence: number;
+  /** Length of the value; null: deleted. */
+  readonly length: number | null;
+  /** Null: it lies in a table. */
+  readonly value: Uint8Array | null;
+}
+
+class DirectoryScan {
+  readonly #directory: Directory;
+  readonly #isWanted: (key: string) => boolean;
+  readonly #names: ReadonlySet<string>;
+  readonly #values: TableValues;
+  readonly #newest = new Map<string, Found>();
+  readonly #defects: Defect[] = [];
+  #rewrite = false;
+  #cut: Place | null = null;
+
+  constructor(directory: Directory, isWanted = (_key: string) => true) {
+    this.#isWanted = isWanted;
+    this.#directory = directory;
+    this.#names = new Set(directory.list());
+    this.#values = new TableValues(directory);
+  }
+
+  scan(): Scan {
+    const witness = this.#readWitness();
+    const logs = this.#numbersOf(LOG_NAME);
+    const tables = this.#numbersOf(TABLE_NAME);
+    const hasDatabase =
+      this.#names.has(CURRENT_FILE) || logs.length > 0 || tables.length > 0 || this.#hasManifest();
+    if (witness === null && !hasDatabase) {
+      return { records: [], defects: [], witness, empty: true, rewrite: false, cut: null };
+    }
+    const version = this.#readVersion();
+    if (version === null) {
+      for (const number of tables) this.#readTable(number, null);
+      this.#readLogs(logs);
+    } else this.#readLive(version);
+    return {
+      records: this.#records(),
+      defects: this.#defects,
+      witness,
+      empty: false,
+      rewrite: this.#rewrite,
+      cut: this.#cut,
+    };
+  }
+
+  tables(): readonly string[] | null {
+    const version = this.#readVersion(true);
+    if (version === null) return null;
+    this.#readLogs(this.#liveLogs(version, this.#numbersOf(LOG_NAME)), false);
+    const tables = [...version.tables.keys()].map(tableName);
+    return this.#isWhole && tables.every((name) => this.#names.has(name)) ? tables : null;
+  }
+
+  wanted(): readonly FoundRecord[] | null {
+    const version = this.#readVersion(true);
+    if (version === null) return null;
+    this.#readLive(version);
+    return this.#isWhole ? this.#records() : null;
+  }
+
+  get #isWhole(): boolean {
+    return this.#defects.every(({ kind }) => kind === 'torn');
+  }
+
+  #readLive(version: Version): void {
+    for (const { number, size } of version.tables.values()) this.#readTable(number, size);
+    this.#readLogs(this.#liveLogs(version, this.#numbersOf(LOG_NAME)));
+  }
+
+  #readWitness(): [SlotCopies, SlotCopies] | null {
+    if (!this.#names.has(WITNESS_FILE)) return null;
+    const bytes = this.#readFile(WITNESS_FILE);
+    const copy = (offset: number): Uint8Array => bytes.slice(offset, offset + SLOT_BYTES);
+    return [SLOT_OFFSETS[0].map(copy), SLOT_OFFSETS[1].map(copy)];
+  }
+
+  /** Null if CURRENT or the MANIFEST is damaged. `isTornAllowed`: the last edit may be incomplete, as for LevelDB. */
+  #readVersion(isTornAllowed = false): Version | null {
+    if (!this.#names.has(CURRENT_FILE)) return this.#distrust(CURRENT_FILE, 0, 'is missing');
+    const line = utf8Decode(this.#readFile(CURRENT_FILE));
+    const name = line === null ? null : (MANIFEST_LINE.exec(line)?.[1] ?? null);
+    if (name === null) return this.#distrust(CURRENT_FILE, 0, 'does not name a MANIFEST');
+    if (!this.#names.has(name)) return this.#distrust(name, 0, 'is missing, but CURRENT names it');
+
+    const version = new Version();
+    const { records, damages, tail } = readLog(this.#readFile(name));
+    const [damage] = damages;
+    if (damage !== undefined) return this.#distrust(name, damage.offset, damage.reason);
+    for (const { offset, bytes } of records) {
+      if (!version.apply(bytes)) return this.#distrust(name, offset, 'an edit cannot be decoded');
+    }
+    if (records.length === 0) return this.#distrust(name, 0, 'has no intact edit');
+    if (tail === null || isTornAllowed) return version;
+    // The cause is either a crash during an append, or damage to the last edit. Reading all files is right for both.
+    this.#add('torn', name, tail);
+    this.#rewrite = true;
+    return null;
+  }
+
+  #liveLogs(version: Version, present: readonly number[]): number[] {
+    const { logNumber, previousLogNumber } = version;
+    if (!present.includes(logNumber)) {
+      const reason = 'is missing, but the MANIFEST names it';
+      this.#add('damage', logName(logNumber), { offset: 0, reason });
+    }
+    return present.filter((number) => number >= logNumber || number === previousLogNumber);
+  }
+
+  #readTable(number: number, size: number | null): void {
+    const file = tableName(number);
+    if (!this.#names.has(file)) {
+      const reason = 'is missing, but the MANIFEST names it';
+      this.#add('damage', file, { offset: 0, reason });
+      return;
+    }
+    const bytes = this.#noteUnreadable(file, this.#values.load(file));
+    if (size !== null && bytes.length !== size) {
+      const reason = `is ${bytes.length} bytes long, but the MANIFEST says ${size}`;
+      this.#add('damage', file, { offset: 0, reason });
+    }
+    const { changes, defects } = readTable(bytes);
+    for (const defect of defects) this.#add('damage', file, defect);
+    for (const { key, sequence, value, offset } of changes) {
+      if (!this.#isNewest(key, sequence)) continue;
+      this.#newest.set(key, { sequence, length: value?.length ?? null, value: null, file, offset });
+    }
+  }
+
+  /** Reads logs in order. A damaged tail counts as torn only if no later log holds anything intact. `areTaken`: false if only damage matters. */
+  #readLogs(numbers: readonly number[], areTaken = true): void {
+    let torn: { readonly file: string; readonly place: BadPlace } | null = null;
+    for (const number of numbers) {
+      const file = logName(number);
+      const { records, damages, tail } = readLog(this.#readFile(file));
+      if (torn !== null && (records.length > 0 || tail !== null)) {
+        this.#add('damage', torn.file, torn.place);
+        torn = null;
+      }
+      for (const damage of damages) this.#add('damage', file, damage);
+      if (areTaken) {
+        for (const { offset, bytes } of records) this.#takeBatch(file, offset, bytes);
+      }
+      if (tail !== null) torn = { file, place: tail };
+    }
+    if (torn === null) return;
+    this.#add('torn', torn.file, torn.place);
+    this.#cut = { file: torn.file, offset: torn.place.offset };
+  }
+
+  #takeBatch(file: string, offset: number, bytes: Uint8Array): void {
+    const changes = decodeWriteBatch(bytes);
+    if (changes === null) {
+      this.#add('damage', file, { offset, reason: 'a write batch cannot be decoded' });
+      return;
+    }
+    for (const { key, sequence, value } of changes) {
+      if (!this.#isNewest(key, sequence)) continue;
+      this.#newest.set(key, { sequence, length: value?.length ?? null, value, file, offset });
+    }
+  }
+
+  #isNewest(key: string, sequence: number): boolean {
+    if (!this.#isWanted(key)) return false;
+    const known = this.#newest.get(key);
+    return known === undefined || known.sequence < sequence;
+  }
+
+  #records(): FoundRecord[] {
+    const live: FoundRecord[] = [];
+    for (const key of [...this.#newest.keys()].sort()) {
+      const { length, value, file, offset } = this.#newest.get(key)!;
+      if (value !== null) live.push({ key, value, file, offset });
+      else if (length !== null) live.push(new TableRecord(key, file, offset, length, this.#values));
+    }
+    return live;
+  }
+
+  #readFile(name: string): Uint8Array {
+    return this.#noteUnreadable(name, readWhole(this.#directory, name));
+  }
+
+  #noteUnreadable(name: string, { bytes, unreadable }: FileContents): Uint8Array {
+    for (const offset of unreadable) {
+      this.#add('damage', name, { offset, reason: 'cannot be read (EIO)' });
+    }
+    return bytes;
+  }
+
+  #distrust(file: string, offset: number, reason: string): null {
+    this.#add('damage', file, { offset, reason });
+    this.#rewrite = true;
+    return null;
+  }
+
+  #add(kind: Defect['kind'], file: string, { offset, reason }: BadPlace): void {
+    this.#defects.push({ kind, file, offset, reason });
+  }
+
+  #hasManifest(): boolean {
+    for (const name of this.#names) if (name.startsWith('MANIFEST-')) return true;
+    return false;
+  }
+
+  #numbersOf(pattern: RegExp): number[] {
+    const numbers: number[] = [];
+    for (const name of this.#names) {
+      const match = pattern.exec(name);
+      if (match !== null) numbers.push(Number(match[1]));
+    }
+    return numbers.sort((a, b) => a - b);
+  }
+}

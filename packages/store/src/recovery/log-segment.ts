@@ -1,0 +1,135 @@
+/**
+ * Stretches of a log: entries that are known to follow one another. Damage leaves several stretches, and this code combines them. Two stretches
+ * connect without a gap if the last entry of the lower one has the same term as the first entry of the upper one. Only the leader of that term
+ * created both, in order, so the same entries precede them wherever they are found.
+ */
+import type { Entry, Index, Term } from 'seedraft/core';
+import type { Group } from '../format/group.ts';
+import { isSameDigest } from '../format/integrity.ts';
+import { ReplayedLog } from '../log/replayed-log.ts';
+import type { Collection } from './collect.ts';
+
+export interface Stretch {
+  /** The index before entries[0]. */
+  readonly floor: Index;
+  readonly entries: readonly Entry[];
+  /** Term of the first entry; without entries, of the hard state at that point. */
+  readonly term: Term;
+}
+
+/** Both ends are included. */
+export interface IndexRange {
+  readonly from: Index;
+  readonly to: Index;
+}
+
+export const endOf = ({ floor, entries }: Stretch): Index => floor + entries.length;
+
+/** The entries of each run of connected groups, oldest first. */
+export function stretchesIn({ groups }: Pick<Collection, 'groups'>, incarnation: string) {
+  const stretches: Stretch[] = [];
+  let log: ReplayedLog | null = null;
+  let begun: Term = 0;
+  let before: { readonly seq: number; readonly hash: Group['previous'] } | null = null;
+  const end = (): void => {
+    if (log === null) return;
+    const { floor, entries } = log;
+    stretches.push({ floor, entries, term: entries[0]?.term ?? begun });
+  };
+  for (const seq of [...groups.keys()].sort((one, other) => one - other)) {
+    const { group, hash } = groups.get(seq)!;
+    if (group.incarnation !== incarnation) continue;
+    const continues = before?.seq === seq - 1 && isSameDigest(group.previous, before.hash);
+    if (log === null || !continues) {
+      end();
+      log = new ReplayedLog({ floor: floorBefore(group), snapshot: null });
+      begun = group.hardState.term;
+    }
+    log.apply(group.steps);
+    before = { seq, hash };
+  }
+  end();
+  return stretches;
+}
+
+/** Last index before this group, or the index at which the group truncated the log. */
+export function floorBefore({ steps, lastIndex }: Group): Index {
+  for (const step of steps) {
+    if (step.kind === 'install') return step.snapshot.lastIncludedIndex;
+    if (step.kind !== 'append') continue;
+    const [first] = step.entries;
+    if (first !== undefined) return first.index - 1;
+    if (step.truncateFrom !== 0) return step.truncateFrom - 1;
+  }
+  return lastIndex;
+}
+
+/**
+ * The log below `top`, down to `ground`, from the available stretches: lowest first, with a gap between each and the next. A gap may be empty,
+ * if nothing proves that the two connect.
+ */
+export function assemble(top: Stretch, others: readonly Stretch[], ground: Index): Stretch[] {
+  const log = [top];
+  for (;;) {
+    const lowest = log[0]!;
+    if (lowest.floor <= ground) return log;
+    const joining = deepest(others.filter((one) => termAt(one, lowest.floor) === lowest.term));
+    if (joining !== null) {
+      const entries = upTo(joining, lowest.floor).concat(lowest.entries);
+      log[0] = { floor: joining.floor, entries, term: joining.term };
+      continue;
+    }
+    const below = nearest(others, lowest);
+    if (below === null) return log;
+    log.unshift({ ...below, entries: upTo(below, lowest.floor) });
+  }
+}
+
+/** The indexes from `ground` to `end` that no stretch of an assembled log holds. */
+export function gapsIn(log: readonly Stretch[], ground: Index, end: Index): IndexRange[] {
+  const gaps: IndexRange[] = [];
+  let known = ground;
+  for (const stretch of log) {
+    if (stretch.floor > known) gaps.push({ from: known + 1, to: stretch.floor });
+    known = Math.max(known, endOf(stretch));
+  }
+  if (end > known) gaps.push({ from: known + 1, to: end });
+  return gaps;
+}
+
+/** For a sentence: "entry 7", "entries 4 to 7 and 12". */
+export function describeRanges(ranges: readonly IndexRange[]): string {
+  const parts = ranges.map(({ from, to }) => (from === to ? `${from}` : `${from} to ${to}`));
+  const isOne = ranges.length === 1 && ranges[0]!.from === ranges[0]!.to;
+  const last = parts.pop()!;
+  const all = parts.length === 0 ? last : `${parts.join(', ')} and ${last}`;
+  return `${isOne ? 'entry' : 'entries'} ${all}`;
+}
+
+function termAt({ floor, entries }: Stretch, index: Index): Term | undefined {
+  return entries[index - floor - 1]?.term;
+}
+
+function upTo({ floor, entries }: Stretch, index: Index): Entry[] {
+  return entries.slice(0, index - floor);
+}
+
+function deepest(stretches: readonly Stretch[]): Stretch | null {
+  return stretches.reduce<Stretch | null>(
+    (best, one) => (best === null || one.floor < best.floor ? one : best),
+    null,
+  );
+}
+
+/** The stretch that ends highest below `above`. Stretches with a later term were overwritten. */
+function nearest(stretches: readonly Stretch[], above: Stretch): Stretch | null {
+  let best: Stretch | null = null;
+  const reach = (one: Stretch): Index => Math.min(endOf(one), above.floor);
+  for (const one of stretches) {
+    if (one.floor >= above.floor || one.entries.length === 0) continue;
+    if (termAt(one, reach(one))! > above.term) continue;
+    if (best === null || reach(one) > reach(best)) best = one;
+    else if (reach(one) === reach(best) && one.floor < best.floor) best = one;
+  }
+  return best;
+}

@@ -1,0 +1,154 @@
+/**
+ * Combines the data of several directories of one cluster, whether or not their members may still vote, into the newest possible state: a
+ * complete snapshot and the log after it. Used for a member that continues alone under a new cluster id.
+ *
+ * An entry that is intact in no directory is replaced by one without effect, so that all later entries keep their index.
+ */
+import { crc32c } from 'seedraft/codec';
+import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
+import { MIN_JUMP, type RecoveredMember } from 'seedraft/replica';
+import { ChunkIndex } from '../format/chunk.ts';
+import type { Put, Scan } from '../format/engine.ts';
+import { Collection } from './collect.ts';
+import {
+  assemble,
+  endOf,
+  gapsIn,
+  type IndexRange,
+  type Stretch,
+  stretchesIn,
+} from './log-segment.ts';
+
+/** The contents of one directory, and the incarnation in its groups. */
+export interface Source {
+  readonly scan: Scan;
+  readonly incarnation: string;
+  /** The state on disk in the directory; see `recover`. */
+  readonly rows?: SnapshotMetadata | null;
+}
+
+export interface Salvaged {
+  readonly outcome: 'salvaged';
+  readonly member: RecoveredMember;
+  readonly chunkRecords: readonly Put[];
+  readonly chunks: ChunkIndex;
+  /** Above the number of every group that was found. */
+  readonly nextSeq: number;
+  /** Entries that are intact in no directory. */
+  readonly missing: readonly IndexRange[];
+}
+
+export type Salvage =
+  | Salvaged
+  /** Nothing was ever written. */
+  | { readonly outcome: 'nothing' }
+  /** The log builds on a snapshot that is complete in no directory, so no state machine can start from it. */
+  | { readonly outcome: 'groundless'; readonly upTo: Index }
+  | { readonly outcome: 'newer'; readonly sentence: string };
+
+/** The first source belongs to the member that continues. `otherwise`: the configuration to use if no record contains one. */
+export function salvage(
+  sources: readonly [Source, ...Source[]],
+  otherwise: Configuration,
+): Salvage {
+  // Only the rows of the member that continues can be used.
+  const found = sources.map(({ scan, rows }, at) => new Collection(scan, at === 0 ? rows : null));
+  for (const { newer } of found) if (newer !== null) return { outcome: 'newer', sentence: newer };
+  const all = found.flatMap((one, at) => stretchesIn(one, sources[at]!.incarnation));
+  const { snapshot, holder } = newestSnapshot(found);
+  const ground = snapshot?.lastIncludedIndex ?? 0;
+  const top = all.reduce(later, { floor: ground, entries: [], term: 0 });
+  const log = endOf(top) <= ground ? [] : assemble(top, all, ground);
+  const missing = gapsIn(log, ground, Math.max(...found.map(lostUntil)));
+
+  const wasCompacted = found.some(({ sealed }) => sealed.length > 0);
+  if (snapshot === null && wasCompacted && missing[0]?.from === 1) {
+    return { outcome: 'groundless', upTo: missing[0].to };
+  }
+  // The snapshot with which the log jumped is lost, and an older one is left.
+  const jumped = log.find(
+    ({ floor }, at) => floor - (at > 0 ? endOf(log[at - 1]!) : ground) > MIN_JUMP / 2,
+  );
+  if (jumped !== undefined) return { outcome: 'groundless', upTo: jumped.floor };
+  const [own] = found;
+  const configuration = own!.bases[0]?.configuration ?? firstConfigurationIn(found) ?? otherwise;
+  const hardState = highestHardState(found);
+  if (hardState === null) return { outcome: 'nothing' };
+  const entries = filled(log, ground, snapshot?.lastIncludedTerm ?? 0);
+  const { incarnation } = sources[0];
+  const repairUntil = 0;
+  const core = { hardState, snapshot, entries, configuration, applied: ground, repairUntil };
+  const kept = snapshot === null ? undefined : holder?.snapshots.get(snapshot.id);
+  return {
+    outcome: 'salvaged',
+    member: { incarnation, core },
+    chunkRecords: kept?.records ?? [],
+    chunks: kept?.index ?? new ChunkIndex(),
+    nextSeq: Math.max(...found.map(({ newestSeq }) => newestSeq)) + 1,
+    missing,
+  };
+}
+
+function newestSnapshot(found: readonly Collection[]) {
+  let newest: { snapshot: SnapshotMetadata | null; holder: Collection | null } = {
+    snapshot: null,
+    holder: null,
+  };
+  for (const holder of found) {
+    const snapshot = holder.newestWholeSnapshot();
+    if (snapshot === null) continue;
+    if (snapshot.lastIncludedIndex <= (newest.snapshot?.lastIncludedIndex ?? 0)) continue;
+    newest = { snapshot, holder };
+  }
+  return newest;
+}
+
+/** The log that would win an election: the one with the later last term, then the longer one. */
+function later(one: Stretch, other: Stretch): Stretch {
+  const [mine, theirs] = [one.entries.at(-1)?.term ?? 0, other.entries.at(-1)?.term ?? 0];
+  if (mine !== theirs) return mine > theirs ? one : other;
+  return endOf(one) >= endOf(other) ? one : other;
+}
+
+/** The last index that the log once had, if this directory lacks entries up to it; otherwise 0. */
+function lostUntil({ groups, newestSeq, witnesses }: Collection): Index {
+  const repairUntil = groups.get(newestSeq)?.group.repairUntil ?? 0;
+  const witness = witnesses[0]?.witness;
+  const isCut = witness !== undefined && witness.seq > newestSeq;
+  return Math.max(repairUntil, isCut ? witness.lastIndex : 0);
+}
+
+function highestHardState(found: readonly Collection[]): HardState | null {
+  const known = found.flatMap(({ groups, newestSeq, witnesses }) => [
+    groups.get(newestSeq)?.group.hardState,
+    ...witnesses.map(({ witness }) => witness.hardState),
+  ]);
+  return known.reduce<HardState | null>(
+    (best, one) => (one !== undefined && (best === null || one.term > best.term) ? one : best),
+    null,
+  );
+}
+
+function firstConfigurationIn(found: readonly Collection[]): Configuration | null {
+  for (const { bases, sealed } of found) {
+    const known = bases[0]?.configuration ?? sealed[0]?.configuration;
+    if (known !== undefined) return known;
+  }
+  return null;
+}
+
+function filled(log: readonly Stretch[], ground: Index, termAtGround: number): Entry[] {
+  const entries: Entry[] = [];
+  const data = new Uint8Array(0);
+  for (const stretch of log) {
+    while (ground + entries.length < stretch.floor) {
+      const index = ground + entries.length + 1;
+      const term = entries.at(-1)?.term ?? termAtGround;
+      const nothing = { kind: 'noop' as const, data, checksum: crc32c(data), configuration: null };
+      entries.push({ index, term, ...nothing });
+    }
+    const known = ground + entries.length;
+    for (const entry of stretch.entries) if (entry.index > known) entries.push(entry);
+  }
+  return entries;
+}

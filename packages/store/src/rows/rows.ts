@@ -1,0 +1,256 @@
+/** The rows of a state on disk. The record `head` says what they hold; without it, they hold nothing that can be used. */
+import {
+  MemberStopped,
+  type RecoveredMember,
+  type Row,
+  type RowBatch,
+  type RowStore,
+} from 'seedraft/replica';
+import { field, shape } from 'seedraft/wire';
+import type { Batch, Put, WriteFailure } from '../format/engine.ts';
+import { encodeRecord, FORMAT_VERSION, openRecord } from '../format/record.ts';
+import type { StoreEvents } from '../format/store-events.ts';
+import { PrefetchedRows } from './prefetched-rows.ts';
+import { type OpenedRow, openRow, openRows, type Place } from './sealed-row.ts';
+import {
+  Contents,
+  type ContentsPolicy,
+  DEFAULTS,
+  fitting,
+  SPACE_KEY,
+  spaceIn,
+} from './value-log.ts';
+
+export const STATE_DAMAGED = 'STATE_DAMAGED';
+export const STATE_REMEDY =
+  'The next start of this member fetches the state from another one; if there is one, `serve` makes that start by itself. A cluster of one needs a backup: ' +
+  '`npx seedraft restore --help`';
+
+/** Without this record, the rows are not used. */
+export const HEAD_KEY = 'head';
+
+/** The port to the database of the rows, and to their contents. Calls are carried out in order, and `done` is called on a later turn. */
+export interface RowEngine {
+  /** Null: there is none. */
+  get(key: string): Uint8Array | null;
+  /** Like `get` for each key, without blocking. The list is empty if they cannot be read. */
+  getMany(keys: readonly string[], done: (values: readonly (Uint8Array | null)[]) => void): void;
+  /** Atomic and durable. Null: it succeeded. */
+  write(batch: Batch, done: (failure: WriteFailure | null) => void): void;
+  clear(done: (failure: WriteFailure | null) => void): void;
+  /** The first rows from `from` (included) to `before` (excluded), at most `most`; null: they cannot be read. */
+  read(
+    view: number,
+    from: string,
+    before: string,
+    most: number,
+    done: (page: Page | null) => void,
+  ): void;
+  freeze(): number;
+  release(view: number): void;
+  /** Writes contents durably, from a place that is at most the end of those written. Nothing lies behind them afterwards. */
+  append(place: number, contents: Uint8Array, done: (failure: WriteFailure | null) => void): void;
+  /** Null: they cannot be read. */
+  contentAt(place: Place): Uint8Array | null;
+  contentsAt(
+    places: readonly Place[],
+    done: (contents: readonly (Uint8Array | null)[]) => void,
+  ): void;
+  /** Frees the space of all contents before this place. */
+  drop(before: number): void;
+}
+
+export interface Page {
+  readonly rows: readonly Put[];
+  readonly isLast: boolean;
+}
+
+export class MemberRows implements RowStore {
+  readonly #engine: RowEngine;
+  readonly #events: StoreEvents;
+  readonly #incarnation: string;
+  readonly #policy: ContentsPolicy;
+  readonly #contents: Contents;
+  readonly #prefetched: PrefetchedRows;
+  /** Calls that change the rows, one after the other. */
+  readonly #waiting: ((end: () => void) => void)[] = [];
+  #isBusy = false;
+
+  constructor(
+    engine: RowEngine,
+    events: StoreEvents,
+    incarnation: string,
+    policy: Partial<ContentsPolicy> = {},
+  ) {
+    this.#engine = engine;
+    this.#events = events;
+    this.#incarnation = incarnation;
+    this.#policy = { ...DEFAULTS, ...policy };
+    this.#prefetched = new PrefetchedRows(engine);
+    this.#contents = new Contents(engine, this.#policy);
+    this.#next();
+  }
+
+  get(name: string): Uint8Array | undefined {
+    return this.#open(name, this.#prefetched.take(name))?.value;
+  }
+
+  prefetch(names: readonly string[]): void {
+    this.#prefetched.read(names);
+  }
+
+  content(name: string): Uint8Array | undefined {
+    const row = this.#open(name, this.#engine.get(name));
+    const content = row === undefined ? undefined : this.#contents.contentOf(row);
+    if (content === null) throw this.#damaged(name);
+    return content;
+  }
+
+  #open(name: string, stored: Uint8Array | null): OpenedRow | undefined {
+    if (stored === null) return undefined;
+    const row = openRow(name, stored);
+    if (row === null) throw this.#damaged(name);
+    this.#contents.saw(row);
+    return row;
+  }
+
+  write(token: number, { deletes, puts, saved }: RowBatch): void {
+    const head =
+      saved === null ? [] : [{ key: HEAD_KEY, value: encodeSaved(this.#incarnation, saved) }];
+    this.#do((end) => {
+      this.#contents.write(deletes, puts, head, (failure) => {
+        for (const name of deletes) this.#prefetched.forget(name);
+        for (const { key } of puts) this.#prefetched.forget(key);
+        end();
+        this.#answer(token, failure);
+      });
+    });
+  }
+
+  clear(token: number): void {
+    this.#do((end) => {
+      this.#engine.clear((failure) => {
+        this.#contents.clear();
+        this.#prefetched.clear();
+        end();
+        this.#answer(token, failure);
+      });
+    });
+  }
+
+  #do(work: (end: () => void) => void): void {
+    this.#waiting.push(work);
+    if (!this.#isBusy) this.#next();
+  }
+
+  #next(): void {
+    const next = () => this.#next();
+    const work = this.#waiting.shift();
+    this.#isBusy = work !== undefined || this.#contents.areTooMany;
+    if (work !== undefined) work(next);
+    else if (this.#isBusy) this.#contents.collect(next);
+  }
+
+  read(
+    token: number,
+    view: number,
+    from: string,
+    before: string,
+    most: number,
+    withContents = true,
+  ): void {
+    const reader = {};
+    this.#contents.hold(reader, view);
+    const end = (rows: readonly Row[] | string, isLast = true): void => {
+      this.#contents.release(reader);
+      if (typeof rows === 'string') this.#events.rowsFailed?.(token, rows);
+      else this.#events.rowsRead?.(token, rows, isLast);
+    };
+    this.#engine.read(view, from, before, most, (page) => {
+      const rows = page && openRows(page.rows);
+      if (rows === null) end(page === null ? 'EIO' : this.#damaged(from).code);
+      else if (!withContents) {
+        for (const row of rows) this.#contents.saw(row);
+        end(rows, page!.isLast);
+      } else {
+        const whole = fitting(rows, this.#policy.pageBytes);
+        const isLast = page!.isLast && whole.length === rows.length;
+        this.#contents.read(whole, (found) => end(found ?? this.#damaged(from).code, isLast));
+      }
+    });
+  }
+
+  freeze(): number {
+    const view = this.#engine.freeze();
+    this.#contents.hold(view);
+    return view;
+  }
+
+  release(view: number): void {
+    this.#engine.release(view);
+    this.#contents.release(view);
+  }
+
+  #answer(token: number, failure: WriteFailure | null): void {
+    if (failure === null) this.#events.rowsWritten?.(token);
+    else this.#events.rowsFailed?.(token, failure);
+  }
+
+  /** Without its record, the next start does not use this state, and fetches it from another member. */
+  #damaged(name: string): MemberStopped {
+    this.#engine.write({ deletes: [HEAD_KEY], puts: [] }, () => {});
+    const what = `the state on the disk is damaged (row ${JSON.stringify(name)} fails its checksum)`;
+    return new MemberStopped(STATE_DAMAGED, `${what}. ${STATE_REMEDY}`);
+  }
+}
+
+/** For anything in the database of the rows. */
+export function isRowWhole({ key, value }: Put): boolean {
+  const isRecord = key === HEAD_KEY || key === SPACE_KEY;
+  return isRecord ? openRecord(key, value).status === 'intact' : openRow(key, value) !== null;
+}
+
+type SavedRows = NonNullable<RecoveredMember['rows']>;
+
+function encodeSaved(incarnation: string, saved: SavedRows['saved']): Uint8Array {
+  const { snapshot, clusterTime, level, digest, dropped } = saved;
+  const body = [
+    ...[incarnation, shape.snapshotTuple(snapshot), clusterTime, level],
+    ...[digest.hi >>> 0, digest.lo >>> 0, dropped.map(bytesOf)],
+  ];
+  return encodeRecord(HEAD_KEY, body, FORMAT_VERSION);
+}
+
+const bytesOf = (name: string): Uint8Array => Uint8Array.from(name, (unit) => unit.charCodeAt(0));
+const nameOf = (bytes: Uint8Array): string => String.fromCharCode(...bytes);
+
+/** The records that a start reads from the database of the rows. */
+export interface FoundRows {
+  get(key: string): Uint8Array | null;
+  /** All rows from `from` to `before`. */
+  between(from: string, before: string): readonly Put[];
+}
+
+/** The state in the rows of a data directory; null: there is none that can be used. */
+export function recoverRows(found: FoundRows, incarnation: string): SavedRows | null {
+  const record = found.get(HEAD_KEY);
+  const opened = record === null ? null : openRecord(HEAD_KEY, record);
+  if (opened?.status !== 'intact') return null;
+  const read = field.readOrNull(() => {
+    const [whose, snapshot, clusterTime, level, hi, lo, dropped] = field.tuple(opened.body, 7);
+    return {
+      whose: field.text(whose),
+      saved: {
+        snapshot: shape.readSnapshot(snapshot),
+        clusterTime: field.natural(clusterTime),
+        level: field.natural(level),
+        digest: { hi: field.natural(hi), lo: field.natural(lo) },
+        dropped: field.list(dropped).map((name) => nameOf(field.bytes(name))),
+      },
+    };
+  });
+  if (read?.whose !== incarnation) return null;
+  if (spaceIn(found) === null) return null;
+  const sessions = openRows(found.between('s', 't'));
+  return sessions && { saved: read.saved, sessions };
+}

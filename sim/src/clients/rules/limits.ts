@@ -1,0 +1,190 @@
+/**
+ * Rules for the engine of the production client, whatever happens to it: its limits hold (S22), it makes no useless work for members (S25), and it finds
+ * those that answer (L2).
+ */
+import {
+  type Ask,
+  type Batching,
+  type Call,
+  type Outcome,
+  verdictOn,
+} from 'seedraft/client/engine';
+import { encode } from 'seedraft/codec';
+import type { ClientReply } from 'seedraft/replica';
+import type { RequestFrame } from 'seedraft/wire';
+import { type ClientOperation, Violation } from '../../plan/observer.ts';
+import { seconds } from '../../properties/rule.ts';
+import type { Micros } from '../../time/clock.ts';
+import type { Connection } from '../connection.ts';
+
+/** A client gives up its session after five timeouts without a write. */
+const MOST_IDLE = 6;
+/** In a search for the leader it asks a member some 30 times a second, and more often if elections follow each other. */
+const MOST_ASKED = 100;
+const SECOND: Micros = 1_000_000;
+/** A request may have been refused because of others that were sent with it. */
+const MOST_REFUSED = 2;
+
+export interface Limits {
+  /** Most requests of a session that are open. */
+  readonly window: number;
+  readonly batching: Batching;
+  /** Of sessions, in ms; null: there are none. */
+  readonly sessionTimeout: number | null;
+  /** In ms; a member that is silent for a quarter of it is asked for a sign of life. */
+  readonly silence: number;
+  /** In ms: within this time it must reach a member that answers. */
+  readonly search: number;
+}
+
+export class Conduct {
+  readonly #name: string;
+  readonly #limits: Limits;
+  /** When a session was opened or used for a write. */
+  #usedAt: Micros = 0;
+  #searchesSince: Micros = Infinity;
+  /** Requests to each member in the current second without a useful answer. */
+  readonly #vain = new Map<number, number>();
+  #vainSince: Micros = Infinity;
+  readonly #lost = new Set<number>();
+  readonly #refused = new Map<ClientOperation, number>();
+
+  constructor(client: number, limits: Limits) {
+    this.#name = `client ${client}`;
+    this.#limits = limits;
+  }
+
+  /** It has no connection, and something to ask. */
+  searches(now: Micros): void {
+    this.#searchesSince = now;
+  }
+
+  welcomed(now: Micros): void {
+    const took = now - this.#searchesSince;
+    this.#searchesSince = Infinity;
+    if (took <= this.#limits.search * 1000) return;
+    throw this.#broken('L2', `needed ${seconds(took)} to find a member that answers`);
+  }
+
+  /** `operation`: the first one in the request; null: no caller asked for it. */
+  asks(
+    now: Micros,
+    at: Connection,
+    request: RequestFrame['request'],
+    operation: ClientOperation | null,
+  ): void {
+    at.open += 1;
+    if (at.open > at.credits) {
+      const what = `has ${at.open} requests open at n${at.member}, which allows ${at.credits}`;
+      throw this.#broken('S22', what);
+    }
+    if (request.type === 'Status') {
+      if (operation === null) this.#probes(now, at);
+      return;
+    }
+    if (operation !== null && (this.#refused.get(operation) ?? 0) >= MOST_REFUSED) {
+      throw this.#broken('S25', `repeats operation ${operation.id}, which was refused for good`);
+    }
+    if ('sequence' in request) this.#writes(now, request);
+    if (request.type === 'Watch') return;
+    if (request.type !== 'Query' || request.mode !== 'stale') this.#counts(now, at.member);
+  }
+
+  /** The commands of these calls share a request. */
+  groups(calls: readonly Call[]): void {
+    if (calls.length <= 1) return;
+    const { maxCommands, maxBytes } = this.#limits.batching;
+    if (calls.length > maxCommands) {
+      throw this.#broken('S22', `sends ${calls.length} commands as one, above ${maxCommands}`);
+    }
+    const { length } = encode(calls.map(({ ask }) => ('command' in ask ? ask.command : null)));
+    // The limit is rough: it counts a character as one byte.
+    if (length <= 3 * maxBytes) return;
+    throw this.#broken('S22', `sends ${length} bytes of commands as one, far above ${maxBytes}`);
+  }
+
+  /** Reads, and writes in a session, can be repeated. A member that was named may not be there. */
+  settles({ id, readOnly, sessionId }: ClientOperation, ask: Ask, outcome: Outcome): void {
+    if (outcome.ok || !['CONNECTION_LOST', 'UNKNOWN_OUTCOME'].includes(outcome.code)) return;
+    if (readOnly ? 'address' in ask && ask.address !== null : sessionId === 0) return;
+    throw this.#broken('S25', `gives up operation ${id} with ${outcome.code}, and could repeat it`);
+  }
+
+  /** A member has answered a request of this session by saying that it has expired. */
+  loses(sessionId: number): void {
+    this.#lost.add(sessionId);
+  }
+
+  /** `open`: the operations that use the session. */
+  closes(sessionId: number, open: Iterable<ClientOperation>): void {
+    for (const { id, sessionId: used } of open) {
+      if (used !== sessionId) continue;
+      throw this.#broken('S25', `closes the session of operation ${id}, which is open`);
+    }
+  }
+
+  answered(
+    now: Micros,
+    request: string,
+    operation: ClientOperation | null,
+    reply: ClientReply,
+  ): void {
+    if (request === 'OpenSession') this.#usedAt = now;
+    const verdict = reply.type === 'Refused' ? verdictOn(reply.code) : null;
+    if (verdict === 'elsewhere' || verdict === 'later') {
+      this.#vainSince = Math.min(this.#vainSince, now);
+    } else if (request !== 'Status') {
+      this.#vainSince = Infinity;
+      this.#vain.clear();
+    }
+    if (verdict !== 'final' || operation === null) return;
+    this.#refused.set(operation, (this.#refused.get(operation) ?? 0) + 1);
+  }
+
+  /** Members refuse commands of a session that has too many open. An empty batch, which keeps a session alive, needs no room. */
+  #writes(now: Micros, request: Extract<RequestFrame['request'], { sequence: number }>): void {
+    const { window, sessionTimeout } = this.#limits;
+    const { sessionId, sequence, firstIncomplete } = request;
+    if (this.#lost.has(sessionId)) {
+      throw this.#broken(
+        'S25',
+        `uses session ${sessionId}, although it was told that it has expired`,
+      );
+    }
+    if (request.type === 'Command' || request.commands.length > 0) {
+      this.#usedAt = now;
+      if (sequence - firstIncomplete <= window) return;
+      const what = `sends sequence ${sequence} although it still waits for ${firstIncomplete}: more than ${window} are open`;
+      throw this.#broken('S22', what);
+    }
+    const idle = now - this.#usedAt;
+    if (firstIncomplete < sequence || idle <= MOST_IDLE * sessionTimeout! * 1000) return;
+    throw this.#broken('S25', `keeps a session that it has not used for ${seconds(idle)}`);
+  }
+
+  #probes(now: Micros, at: Connection): void {
+    const since = now - at.probedAt;
+    at.probedAt = now;
+    if (since >= this.#limits.silence * 200) return;
+    throw this.#broken(
+      'S25',
+      `asks n${at.member} for a sign of life again after ${seconds(since)}`,
+    );
+  }
+
+  #counts(now: Micros, member: number): void {
+    if (now < this.#vainSince) return;
+    if (now - this.#vainSince > SECOND) {
+      this.#vain.clear();
+      this.#vainSince = now;
+    }
+    const times = (this.#vain.get(member) ?? 0) + 1;
+    this.#vain.set(member, times);
+    if (times <= MOST_ASKED) return;
+    throw this.#broken('S25', `has asked n${member} ${times} times in a second, in vain`);
+  }
+
+  #broken(rule: string, what: string): Violation {
+    return new Violation(rule, `${this.#name} ${what}`);
+  }
+}

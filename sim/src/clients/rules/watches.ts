@@ -1,0 +1,94 @@
+/**
+ * The watches of clients (S23). After its first event a watch hears every change that it selects,
+ * once and in the order of the log, so a mirror that is built from them equals the store. Only a
+ * malformed watch is refused as such.
+ */
+import type { Ask, Outcome } from 'seedraft/client/engine';
+import type { Index } from 'seedraft/core';
+import { type KvChange, type KvWatch, MAX_KEY_LENGTH } from 'seedraft/kv';
+import { Violation } from '../../plan/observer.ts';
+import { anyWatch, type ChangesByIndex, mistakeOfWatch } from '../../properties/watch-oracle.ts';
+import type { Stream } from '../../time/random.ts';
+
+interface Watch {
+  readonly client: number;
+  readonly query: KvWatch;
+  /** The indexes of its first and its last event; -1: there was none. */
+  first: Index;
+  last: Index;
+  readonly heard: Map<Index, KvChange[]>;
+}
+
+/** Share (ppm) of the watches that are malformed. */
+const MALFORMED_SHARE = 50_000;
+const MALFORMED: readonly unknown[] = [
+  null,
+  ['watch', 'default'],
+  ['watch', 1, ''],
+  ['watch', 'default', null],
+  ['watch', 'default', 'k'.repeat(MAX_KEY_LENGTH + 1)],
+  ['watch', 'default', '', null],
+  ['watch', 'default', '', { previous: 1 }],
+  ['watch', 'default', '', { conflicts: 'yes' }],
+  ['watch', 'default', '', { from: 1 }],
+  ['watch', 'default', '', {}, {}],
+  ['get', 'default', ''],
+];
+
+interface Begun {
+  readonly ask: Ask;
+  onSettled(outcome: Outcome): void;
+}
+
+export class Watches {
+  readonly #all: Watch[] = [];
+
+  begin(client: number, stream: Stream): Begun {
+    if (stream.chance(MALFORMED_SHARE)) return malformed(client, stream);
+
+    const query = anyWatch(stream.uint32());
+    const watch: Watch = { client, query, first: -1, last: -1, heard: new Map() };
+    this.#all.push(watch);
+    const onEvent = (index: Index, value: unknown): void =>
+      hear(watch, index, value as KvChange | null);
+    const onSettled = (outcome: Outcome): void => {
+      if (outcome.ok || outcome.code !== 'BAD_REQUEST') return;
+      throw broken(client, `is refused as malformed: ${JSON.stringify(query)}`);
+    };
+    return { ask: { type: 'watch', query, onEvent }, onSettled };
+  }
+
+  /** The events of an entry are several frames, so those of the last one may be incomplete. */
+  judge(changes: ChangesByIndex): void {
+    for (const { client, query, first, last, heard } of this.#all) {
+      for (let index = first + 1; index < last; index += 1) {
+        const mistake = mistakeOfWatch(query, heard.get(index) ?? [], changes[index]);
+        if (mistake === null) continue;
+        throw broken(client, `begins after index ${first}, and at index ${index} ${mistake}`);
+      }
+    }
+  }
+}
+
+function malformed(client: number, stream: Stream): Begun {
+  const query = MALFORMED[stream.below(MALFORMED.length)];
+  const onEvent = (): never => {
+    throw broken(client, `is malformed, and begins: ${JSON.stringify(query)}`);
+  };
+  return { ask: { type: 'watch', query, onEvent }, onSettled: () => {} };
+}
+
+function hear(watch: Watch, index: Index, change: KvChange | null): void {
+  const isInOrder =
+    change === null
+      ? watch.first < 0
+      : watch.first >= 0 && index > watch.first && index >= watch.last;
+  if (!isInOrder) throw broken(watch.client, `hears of index ${index} after index ${watch.last}`);
+  watch.last = index;
+  if (change === null) watch.first = index;
+  else watch.heard.set(index, [...(watch.heard.get(index) ?? []), change]);
+}
+
+function broken(client: number, what: string): Violation {
+  return new Violation('S23', `a watch of client ${client} ${what}`);
+}

@@ -1,0 +1,19 @@
+/** Judges the history of a user's system by the user's model. */
+import { checkLinearizability, explain, type Model, type Operation } from 'seedraft/check';
+import { type Ending, inconclusive, PASS } from '../engine/stop-reason.ts';
+import { Violation } from '../plan/observer.ts';
+import { usersOwn } from '../workloads/own-system.ts';
+
+/** Limit of the search for a linearization, since a step costs as much as the user's model. */
+const SEARCH_STEPS = 500_000;
+
+/** Throws a Violation of LIN if no order of the operations is legal. */
+export function judgedBy(model: Model, history: readonly Operation[]): Ending {
+  return usersOwn(`the model ${model.name}`, () => {
+    const verdict = checkLinearizability(history, model, { maxSteps: SEARCH_STEPS });
+    if (verdict.verdict === 'illegal') throw new Violation('LIN', explain(verdict, model));
+    return verdict.verdict === 'ok'
+      ? PASS
+      : inconclusive(`linearizability undecided: ${verdict.reason}`);
+  });
+}

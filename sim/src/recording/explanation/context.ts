@@ -1,0 +1,94 @@
+/**
+ * Crashes, restarts, elections and faults around the relevant steps, for the members that took part. They need not be in the causal past: a fault
+ * acts through messages that do not arrive.
+ */
+
+import type { EventNumber, FaultBar, RecordedEvent, Recording } from '../format/recording.ts';
+import { seconds } from './raft-reasons.ts';
+import type { Weighed } from './relevant-past.ts';
+
+/** `steps`: the relevant events, including the violation. */
+export function contextOf(
+  recording: Recording,
+  steps: readonly EventNumber[],
+): ReadonlyMap<EventNumber, Weighed> {
+  const { header, events, faults } = recording;
+  const end = header.violation ?? Infinity;
+  const mattered = new Set(steps);
+  const before = events.filter(({ number }) => mattered.has(number) && number < end);
+  const since = before.reduce((least, { number }) => Math.min(least, number), end);
+  const involved = new Set([...header.about.members, ...before.map(({ where }) => where)]);
+  const found = new Map<EventNumber, Weighed>();
+  for (const event of events) {
+    if (event.number > end) break;
+    if (event.number < since) continue;
+    const why = livesIn(event, involved);
+    if (why !== null) found.set(event.number, why);
+  }
+  for (const bar of faults) {
+    const isOver = (bar.healedBy ?? Infinity) < since;
+    if (bar.event > end || isOver || !touches(bar, involved)) continue;
+    // Earlier faults without a duration already show in the states; a scheduled crash is shown when it happens.
+    const isDamage = DAMAGE.has(bar.name);
+    if (bar.to === null && bar.event < since && !LASTING.has(bar.name) && !isDamage) continue;
+    if (bar.name === 'crash' && / will crash /.test(bar.sentence)) continue;
+    const weight = isDamage && touches(bar, new Set(header.about.members)) ? 6 : 3;
+    if (isDamage || !found.has(bar.event)) found.set(bar.event, { why: sentenceOf(bar), weight });
+  }
+  return found;
+}
+
+function livesIn(event: RecordedEvent, involved: ReadonlySet<string>): Weighed | null {
+  const whys: string[] = [];
+  for (const action of event.did) {
+    const { member, type } = action;
+    if (member === null || !involved.has(member)) continue;
+    if (type === 'down') whys.push(`${member} goes down and loses its memory`);
+    else if (type === 'wiped') whys.push(`${member} loses its disk`);
+    else if (type === 'boot' && event.number > 0 && event.time > 0) {
+      const vote = action.votedFor === null ? 'no vote' : `its vote for ${action.votedFor}`;
+      whys.push(`${member} starts from its disk in term ${action.term}, with ${vote}`);
+    } else if (type === 'start' && event.number > 0 && event.time > 0) {
+      whys.push(`${member} starts from its disk`);
+    } else if (type === 'role' && action.role === 'leader') {
+      whys.push(`${member} becomes leader of term ${action.term}`);
+    }
+  }
+  return whys.length === 0 ? null : { why: whys.join('; '), weight: 4 };
+}
+
+/** Faults of the whole network or of clients name no member. */
+function touches({ members }: FaultBar, involved: ReadonlySet<string>): boolean {
+  return members.length === 0 || members.some((name) => involved.has(name));
+}
+
+/** Faults that last until they are healed. */
+const LASTING: ReadonlySet<string> = new Set([
+  'partition',
+  'network',
+  'clog',
+  'swizzle',
+  'slow',
+  'pause',
+  'clients-cut',
+  'clock-drift',
+  'clock-freeze',
+  'disk-full',
+  'disk-slow',
+]);
+
+/** Disk damage stays, and no member's state shows it. */
+const DAMAGE: ReadonlySet<string> = new Set([
+  'bit-rot',
+  'record-rot',
+  'state-rot',
+  'misdirected-write',
+  'stale-read',
+  'short-read',
+  'fsync-failure',
+  'old-copy',
+]);
+
+function sentenceOf({ name, sentence, to }: FaultBar): string {
+  return to === null ? `${name}: ${sentence}` : `${name}: ${sentence}, until t=${seconds(to)} s`;
+}

@@ -1,0 +1,62 @@
+/** Shared by the reasons for both kinds of run: the messages that events receive, and descriptions of clients' operations. */
+import type {
+  Action,
+  EventNumber,
+  RecordedEvent,
+  RecordedMessage,
+  RecordedOperation,
+  Recording,
+} from '../format/recording.ts';
+import { shown } from '../format/shown.ts';
+import type { Weighed } from './relevant-past.ts';
+
+export abstract class EventReasons {
+  /** By event: the message that it received. */
+  protected readonly taken: ReadonlyMap<EventNumber, RecordedMessage>;
+  readonly #described = new Set<number>();
+
+  constructor({ messages }: Recording) {
+    this.taken = new Map(messages.map((message) => [message.deliveredAt ?? -1, message]));
+  }
+
+  /** Null: the event is not relevant. Call it for events in ascending order. */
+  abstract of(event: RecordedEvent): Weighed | null;
+
+  /** In full the first time, by number from then on. */
+  protected named({ id, f, input, mode, readOnly }: RecordedOperation): string {
+    if (this.#described.has(id)) return `operation ${id}`;
+    this.#described.add(id);
+    const how = readOnly && mode !== 'read' ? `${mode} ` : '';
+    return `operation ${id} (${how}${f}${input === null ? '' : ` ${shown(input, 60)}`})`;
+  }
+
+  /** Null: the action is neither the beginning nor the end of an operation. */
+  protected ofClient(
+    event: EventNumber,
+    { type }: Action,
+    operation: RecordedOperation,
+  ): string | null {
+    const { client, outcome, output, index } = operation;
+    if (type === 'invoke') return `${client} begins ${this.named(operation)}`;
+    if (type !== 'complete') return null;
+    const answer = this.taken.get(event);
+    const from = answer === undefined ? '' : ` from ${answer.from}`;
+    const place = index > 0 ? `, at index ${index}` : '';
+    const end = outcome === 'ok' ? `${shown(output, 60)}${place}` : ENDINGS[outcome];
+    return `${client} learns${from} of ${this.named(operation)}: ${end}`;
+  }
+}
+
+const ENDINGS = {
+  fail: 'it did not happen',
+  info: 'nothing, for ever',
+  open: 'nothing yet',
+} as const;
+
+/** Several reasons for one event; null: none. */
+export function combined(found: readonly (Weighed | null)[]): Weighed | null {
+  const all = found.filter((one) => one !== null);
+  if (all.length === 0) return null;
+  const whys = new Set(all.map(({ why }) => why));
+  return { why: [...whys].join('; '), weight: Math.max(...all.map(({ weight }) => weight)) };
+}

@@ -1,0 +1,71 @@
+/** The refusal that is repeated the most while a demand of liveness is not met: its likely cause. */
+import { lastIn } from '../format/log-runs.ts';
+import type { MessageFacts, RecordedMessage, Recording } from '../format/recording.ts';
+import { stateAt, UNBORN } from '../format/state-at.ts';
+
+/** Fewer happen in any run. */
+const LEAST = 5;
+
+/** Null: none is repeated. */
+export function repeatedRefusal(recording: Recording): string | null {
+  const healed = recording.faults.find(({ name }) => name === 'healed');
+  const since = recording.header.liveness?.event ?? healed?.event ?? 0;
+  const found = new Map<string, { count: number; last: RecordedMessage }>();
+  for (const message of recording.messages) {
+    const refused = message.sentBy < since ? null : refusalIn(message);
+    if (refused === null) continue;
+    const count = (found.get(refused)?.count ?? 0) + 1;
+    found.set(refused, { count, last: message });
+  }
+  const [most] = [...found].sort(([, one], [, other]) => other.count - one.count);
+  if (most === undefined || most[1].count < LEAST) return null;
+  const [what, { count, last }] = most;
+  return `Likely cause: ${what} ${count} times${reasonOf(recording, last)}.`;
+}
+
+/** Null: the message refuses nothing. A redirection to the leader is no refusal. */
+function refusalIn({ from, to, type, facts }: RecordedMessage): string | null {
+  if (facts.granted === false) return `${from} refused ${to} its vote`;
+  if (type === 'AppendEntriesReply' && facts.success === false) {
+    return `${from} refused the entries of ${to}`;
+  }
+  const { refused } = facts;
+  if (refused === undefined || refused === 'NOT_LEADER' || refused === 'NO_LEADER') return null;
+  return `${from} refused requests with "${refused}"`;
+}
+
+/**
+ * For votes: the voter has the newer log, follows a leader, or has voted for another candidate. For entries: the follower lacks the one before them,
+ * or has another one there.
+ */
+function reasonOf(recording: Recording, refusal: RecordedMessage): string {
+  const { from, to, type, facts, sentBy } = refusal;
+  if (facts.granted !== false && type !== 'AppendEntriesReply') return '';
+  const { log, leader, votedFor } = stateAt(recording, sentBy).get(from) ?? UNBORN;
+  const asked = lastAsked(recording, refusal);
+  const own = lastIn(log);
+  if (type === 'AppendEntriesReply') {
+    const { prevIndex = 0, prevTerm = 0 } = asked ?? {};
+    return `, since they follow ${prevIndex}@${prevTerm} and its own log ends at ${own.index}@${own.term}`;
+  }
+  const { lastIndex = 0, lastTerm = 0 } = asked ?? {};
+  if (asked !== null && (own.term - lastTerm || own.index - lastIndex) > 0) {
+    return `, since its own log ends at ${own.index}@${own.term} and that of ${to} at ${lastIndex}@${lastTerm}`;
+  }
+  if (leader !== null) return `, since it follows ${leader}`;
+  return votedFor === null || votedFor === to ? '' : `, since it had voted for ${votedFor}`;
+}
+
+/** What the latest request said that this refusal may answer. */
+function lastAsked({ messages }: Recording, refusal: RecordedMessage): MessageFacts | null {
+  const isVote = refusal.facts.granted !== undefined;
+  const asked = messages.findLast(
+    ({ from, to, facts, deliveredAt }) =>
+      from === refusal.to &&
+      to === refusal.from &&
+      (isVote ? facts.lastTerm : facts.prevTerm) !== undefined &&
+      deliveredAt !== null &&
+      deliveredAt <= refusal.sentBy,
+  );
+  return asked?.facts ?? null;
+}

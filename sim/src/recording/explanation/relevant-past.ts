@@ -1,0 +1,135 @@
+/**
+ * The relevant part of a violation's causal past, with a reason for each step: elections, votes and terms in the violation's sentence, the life of its
+ * entries (written, acknowledged, committed, dropped), its operations, and crashes and faults in between.
+ *
+ * Events in the sentence need not be causes of the violation: a stale read misses a write that another leader committed. So the search starts from
+ * them as well as from the violation.
+ */
+
+import type { EventNumber, RecordedEvent, Recording } from '../format/recording.ts';
+import { causalPast, numbered } from './causal-past.ts';
+import { contextOf } from './context.ts';
+import { meantOperations } from './named-operations.ts';
+import { ProtocolReasons } from './protocol-reasons.ts';
+import { subjectOf } from './protocol-subject.ts';
+import { covers, RaftReasons } from './raft-reasons.ts';
+
+export interface RelevantStep {
+  readonly event: EventNumber;
+  /** Why it mattered, in words that stand alone. */
+  readonly why: string;
+  /** The more, the more it mattered; the violation's is Infinity. */
+  readonly weight: number;
+}
+
+export interface RelevantPast {
+  /** Ascending by event; the last one is the violation. */
+  readonly steps: readonly RelevantStep[];
+  /** Further steps, earlier or of less weight, that were left out beyond `limit`. */
+  readonly leftOut: number;
+}
+
+/** A reason, not yet at its event. */
+export interface Weighed extends Omit<RelevantStep, 'event'> {
+  /** Steps of one kind repeat each other. Absent: those with the same words do. */
+  readonly kind?: string;
+}
+
+/** As many steps of a kind are a repetition. */
+const REPEATED = 3;
+
+/** What people read to the end. */
+const LIMIT = 40;
+
+/** Empty for a run that broke no rule. `limit`: steps at most. */
+export function relevantPast(recording: Recording, limit: number = LIMIT): RelevantPast {
+  const { violation } = recording.header;
+  if (violation === null) return { steps: [], leftOut: 0 };
+  const isRaft = recording.header.protocol === undefined;
+  const subject = isRaft ? null : subjectOf(recording);
+  const starts = [...startsOf(recording), ...(subject?.events ?? [])];
+  const past = new Set(causalPast(recording, ...starts));
+  const events = recording.events.filter(({ number }) => past.has(number));
+  const reasons =
+    subject === null ? new RaftReasons(recording, events) : new ProtocolReasons(recording, subject);
+  const found = new Map<EventNumber, Weighed>();
+  for (const event of events) {
+    const reason = reasons.of(event);
+    if (reason !== null) found.set(event.number, reason);
+  }
+  const final = found.get(violation);
+  found.delete(violation);
+  const weighed = folded(found);
+  const last = numbered(recording.events).get(violation);
+  if (last !== undefined) weighed.set(violation, finale(recording, last, final));
+  for (const [event, found] of contextOf(recording, [...weighed.keys()])) {
+    const known = weighed.get(event);
+    if (known === undefined) weighed.set(event, found);
+  }
+  return heaviest(weighed, limit);
+}
+
+/** Repetitions are one step, the first of them, with their number. */
+function folded(found: ReadonlyMap<EventNumber, Weighed>): Map<EventNumber, Weighed> {
+  const kinds = new Map<string, EventNumber[]>();
+  for (const [event, { why, kind }] of found) {
+    // Only the first reason describes the operation in full.
+    const key = kind ?? why.replace(/\boperation (\d+) \(.*\)/, 'operation $1');
+    kinds.set(key, [...(kinds.get(key) ?? []), event]);
+  }
+  const result = new Map(found);
+  for (const [first, ...others] of kinds.values()) {
+    if (first === undefined || others.length + 1 < REPEATED) continue;
+    for (const event of others) result.delete(event);
+    const { why, weight } = found.get(first)!;
+    const more = `${others.length} times more, the last in event #${others.at(-1)}`;
+    result.set(first, { why: `${why} (${more})`, weight });
+  }
+  return result;
+}
+
+function finale({ header }: Recording, event: RecordedEvent, known: Weighed | undefined): Weighed {
+  const said = header.isJudgedAtEnd ? 'the last event; judged after it' : 'here the rule is broken';
+  const also = known === undefined || header.isJudgedAtEnd ? '' : `: ${known.why}`;
+  return { why: event.number === header.violation ? `${said}${also}` : said, weight: Infinity };
+}
+
+/** The violation, and what its sentence speaks of. */
+function startsOf(recording: Recording): readonly EventNumber[] {
+  const { header, events } = recording;
+  const { about, violation, isJudgedAtEnd } = header;
+  const starts = new Set(meantOperations(recording).flatMap(({ events: own }) => own));
+  if (violation !== null && !isJudgedAtEnd) starts.add(violation);
+  const committed = new Set<number>();
+  for (const { number, did } of events) {
+    for (const action of did) {
+      const isElection = action.type === 'role' && action.role === 'leader';
+      if (isElection && about.terms.includes(action.term)) starts.add(number);
+      if (action.type !== 'commit') continue;
+      const fresh = about.indexes.filter(
+        (one) => !committed.has(one) && covers(action.entries, one),
+      );
+      for (const index of fresh) committed.add(index);
+      if (fresh.length > 0) starts.add(number);
+    }
+  }
+  return starts.size > 0 ? [...starts] : lastOfEach(events);
+}
+
+/** Nothing in particular is named (a demand of liveness): all that everybody did last. */
+function lastOfEach(events: readonly RecordedEvent[]): readonly EventNumber[] {
+  const last = new Map<string, EventNumber>();
+  for (const { number, where } of events) if (where !== 'world') last.set(where, number);
+  return [...last.values()];
+}
+
+/** Of too many, the light ones go first, and of those the earliest. */
+function heaviest(weighed: ReadonlyMap<EventNumber, Weighed>, limit: number): RelevantPast {
+  const ordered = [...weighed].sort(
+    ([one, { weight: left }], [other, { weight: right }]) =>
+      (left === right ? 0 : right - left) || other - one,
+  );
+  const kept = ordered.slice(0, limit).sort(([one], [other]) => one - other);
+  const steps = kept.map(([event, { why, weight }]) => ({ event, why, weight }));
+  return { steps, leftOut: ordered.length - kept.length };
+}

@@ -1,0 +1,111 @@
+/**
+ * The state of each member at a liveness failure, and the requests that members received since their last start and never answered.
+ */
+import { lastIn } from '../format/log-runs.ts';
+import type {
+  EventNumber,
+  MessageFacts,
+  RecordedOperation,
+  Recording,
+} from '../format/recording.ts';
+import { stateAt, UNBORN } from '../format/state-at.ts';
+
+export interface Waiting {
+  /** A member. */
+  readonly who: string;
+  readonly what: string;
+  /** The event since which it waits; null: `what` is the state at the end. */
+  readonly event: EventNumber | null;
+}
+
+/** A request that was received and not answered. */
+interface Owed {
+  readonly member: string;
+  readonly operation: RecordedOperation;
+  readonly event: EventNumber;
+}
+
+/** Empty unless the run came to its liveness phase. */
+export function whoWaits(recording: Recording): readonly Waiting[] {
+  const { liveness, members, protocol } = recording.header;
+  if (protocol !== undefined) return whoWaitsOfOwn(recording);
+  if (liveness === null) return [];
+  const states = stateAt(recording, Infinity);
+  const standing = members.map(({ name }): Waiting => {
+    const state = states.get(name);
+    const isCore = liveness.core.includes(name);
+    if (state === undefined || state.status === 'down' || state.status === 'gone') {
+      return { who: name, what: state?.status ?? 'down', event: null };
+    }
+    const { role, term, leader, commitIndex, lastApplied, log } = state;
+    const last = lastIn(log);
+    const follows = role === 'leader' ? '' : `, follows ${leader ?? 'nobody'}`;
+    const what = `${role} in term ${term}${follows}, log to ${last.index}@${last.term}, commit ${commitIndex}, applied ${lastApplied}`;
+    return { who: name, what: isCore ? what : `outside of the core: ${what}`, event: null };
+  });
+  const owed = new Map<string, { readonly first: Owed; count: number }>();
+  for (const one of owedRequests(recording)) {
+    const key = `${one.member} ${one.operation.id}`;
+    const known = owed.get(key) ?? { first: one, count: 0 };
+    known.count += 1;
+    owed.set(key, known);
+  }
+  const waiting = [...owed.values()].map(({ first, count }): Waiting => {
+    const { id, client, f } = first.operation;
+    const often = count === 1 ? '' : `, asked ${count} times`;
+    const what = `has not answered operation ${id} (${f}) of ${client}${often}`;
+    return { who: first.member, what, event: first.event };
+  });
+  return [...standing, ...waiting];
+}
+
+/** For protocols: each member's state at the end, and the operations that were still open. */
+function whoWaitsOfOwn({ header, states: changes, operations }: Recording): readonly Waiting[] {
+  const states = stateAt({ states: changes }, Infinity);
+  const standing = header.members.map(({ name }): Waiting => {
+    const { status, own } = states.get(name) ?? UNBORN;
+    const fields = Object.entries(own?.fields ?? {}).map(([field, text]) => `${field} ${text}`);
+    return { who: name, what: [status, ...fields].join(', '), event: null };
+  });
+  const open = operations.filter(({ outcome }) => outcome === 'open');
+  const owed = open.map(({ id, client, f, member, events }): Waiting => {
+    const what = `waits for operation ${id} (${f}), last asked of ${member}`;
+    return { who: client, what, event: events[0] ?? null };
+  });
+  return [...standing, ...owed];
+}
+
+/** Only members of the core must answer. */
+export function owedRequests({ header, events, messages, operations }: Recording): readonly Owed[] {
+  const core = new Set(header.liveness?.core);
+  const started = new Map<string, EventNumber>();
+  for (const { number, did } of events) {
+    for (const { type, member } of did) {
+      if (type === 'boot' && member !== null) started.set(member, number);
+    }
+  }
+  const owed = new Map<string, EventNumber[]>();
+  const of = (member: string, { operation, attempt }: MessageFacts): EventNumber[] => {
+    const key = `${member} ${operation} ${attempt}`;
+    const open = owed.get(key) ?? [];
+    owed.set(key, open);
+    return open;
+  };
+  for (const { type, to, facts, deliveredAt } of messages) {
+    if (type !== 'ClientRequest' || facts.operation === undefined || deliveredAt === null) continue;
+    if (deliveredAt > (started.get(to) ?? 0)) of(to, facts).push(deliveredAt);
+  }
+  for (const { type, from, facts, sentBy } of messages) {
+    if (type !== 'ClientReply' || facts.operation === undefined) continue;
+    if (sentBy > (started.get(from) ?? 0)) of(from, facts).shift();
+  }
+  const byId = new Map(operations.map((operation) => [operation.id, operation]));
+  const found: Owed[] = [];
+  for (const [key, open] of owed) {
+    const [member = '', id] = key.split(' ');
+    const operation = byId.get(Number(id));
+    if (operation === undefined || !core.has(member)) continue;
+    for (const event of open) found.push({ member, operation, event });
+  }
+  return found.sort((one, other) => one.event - other.event);
+}

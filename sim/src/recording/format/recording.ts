@@ -1,0 +1,322 @@
+/**
+ * A recording: one run as plain JSON, with enough detail to draw it, explain it, and show the state at any event. An observer writes it while the
+ * plan is run again (record.ts).
+ *
+ * Events are numbered as in traces and choice logs, from 0. Times are true simulated time in integer microseconds; in a run of `schedule:` steps
+ * each step counts a millisecond. Endpoints are `n1` for members, `c0` for clients, and `world` for faults and operators. Lists are in the order of
+ * events. Null stands for what did not happen.
+ */
+
+import type { Index, Role, Term } from 'seedraft/core';
+import type { Loss } from '../../engine/link.ts';
+import type { EventKind } from '../../time/choices.ts';
+import type { Micros } from '../../time/clock.ts';
+import type { About } from '../explanation/about.ts';
+
+/** Raised when the format changes incompatibly. */
+export const RECORDING_FORMAT = 1;
+
+/** `n1`, `c0`, or `world`. */
+export type Endpoint = string;
+export type EventNumber = number;
+
+export interface Recording {
+  readonly header: RecordingHeader;
+  /** Ascending by number; all of the run, unless `header.leftOut` is set. */
+  readonly events: readonly RecordedEvent[];
+  /** In the order of sending. In a cut recording an `id` is not the position. */
+  readonly messages: readonly RecordedMessage[];
+  /** Ascending by event; `stateAt` applies them. */
+  readonly states: readonly StateChange[];
+  readonly faults: readonly FaultBar[];
+  /** In the order of invocation. */
+  readonly operations: readonly RecordedOperation[];
+}
+
+export interface RecordingHeader {
+  readonly format: typeof RECORDING_FORMAT;
+  readonly scenario: string;
+  readonly seed: string;
+  readonly verdict: 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'mistake' | 'error';
+  /** `S1`, `L1`, `LIN`, `EXPECT` or a protocol's own rule; null: none was broken. */
+  readonly rule: string | null;
+  /** What broke the rule; null: none was broken. */
+  readonly sentence: string | null;
+  /** The likely cause of the violation, in a sentence or two; absent: none is known. */
+  readonly cause?: string;
+  /** Why the run is inconclusive, or an error. */
+  readonly reason: string | null;
+  /** Of the whole run, also in a cut recording. */
+  readonly hash: string;
+  /** Of the whole run. */
+  readonly eventCount: number;
+  readonly simulatedMicros: Micros;
+  /** By id, including spares and replacements. */
+  readonly members: readonly { readonly id: number; readonly name: string }[];
+  /** Clients of the plan; the liveness phase adds more. */
+  readonly clients: number;
+  /** A run of `schedule:` steps: times only give the order. */
+  readonly isSchedule: boolean;
+  /** The event that broke the rule, or the last one if the rule was judged at the end; null: none was broken. */
+  readonly violation: EventNumber | null;
+  /** The rule was judged after the last event: LIN, S21, or a liveness bound. */
+  readonly isJudgedAtEnd: boolean;
+  readonly about: About;
+  /** The liveness phase, in which a core of members is healed; null: the run did not get there. */
+  readonly liveness: {
+    readonly at: Micros;
+    /** The first event of the phase. */
+    readonly event: EventNumber;
+    readonly core: readonly string[];
+  } | null;
+  /** Absent in a run of a Raft cluster. */
+  readonly protocol?: {
+    readonly name: string;
+    /** The types of its messages. */
+    readonly messages: readonly string[];
+    /** The definition of the broken rule; null: none was broken, or it is one of the simulator's. */
+    readonly definition: string | null;
+  };
+  /** Null: this is the whole run. */
+  readonly leftOut: LeftOut | null;
+}
+
+/** Describes a cut recording. */
+export interface LeftOut {
+  /** Every event in [from, to) is here. */
+  readonly from: EventNumber;
+  readonly to: EventNumber;
+  /** Events outside of that range that are kept because they are relevant to the violation. */
+  readonly kept: number;
+  /** Events that were left out. */
+  readonly events: number;
+  readonly messages: number;
+  readonly operations: number;
+}
+
+export interface RecordedEvent {
+  readonly number: EventNumber;
+  readonly time: Micros;
+  readonly where: Endpoint;
+  readonly kind: keyof typeof EventKind;
+  /** The input, in one line. */
+  readonly what: string;
+  /**
+   * Its direct causes, ascending: the event that sent the message, the event that made the request, and the previous event at the same endpoint.
+   */
+  readonly causes: readonly EventNumber[];
+  /** Its actions, in order. For sent messages see `RecordedMessage.sentBy`. */
+  readonly did: readonly Action[];
+}
+
+interface AnyAction {
+  /** The member concerned, which need not be the event's own: a fault crashes others. Null: none. */
+  readonly member: string | null;
+  /** In the words of a trace. */
+  readonly line: string;
+}
+
+export type Action = AnyAction &
+  (
+    | { readonly type: 'role'; readonly role: Role; readonly term: Term; readonly reason: string }
+    | { readonly type: 'term'; readonly term: Term; readonly before: Term }
+    /** votedFor was set in memory; the write that makes it durable is a `persist`. */
+    | { readonly type: 'vote'; readonly term: Term; readonly votedFor: string }
+    /** A write began. */
+    | {
+        readonly type: 'persist';
+        readonly seq: number;
+        readonly term: Term;
+        readonly votedFor: string | null;
+        /** Entries from this index on were removed first; 0: none. */
+        readonly truncateFrom: Index;
+        readonly entries: readonly LogRun[];
+        readonly snapshotIndex: Index;
+        /** Null: it never became durable in this run. */
+        readonly durableAt: Micros | null;
+      }
+    | { readonly type: 'commit' | 'apply'; readonly entries: readonly LogRun[] }
+    | { readonly type: 'restore'; readonly index: Index; readonly term: Term }
+    | { readonly type: 'configuration'; readonly index: Index }
+    /** The core answered a request. */
+    | { readonly type: 'reply'; readonly outcome: string; readonly index: Index }
+    | { readonly type: 'read'; readonly operation: number | null; readonly readIndex: Index }
+    | { readonly type: 'boot'; readonly term: Term; readonly votedFor: string | null }
+    | { readonly type: 'down' | 'wiped' }
+    | { readonly type: 'fault'; readonly fault: string; readonly phase: 'inject' | 'heal' }
+    | { readonly type: 'invoke' | 'complete'; readonly operation: number }
+    // Of a user's protocol:
+    | { readonly type: 'start' }
+    | {
+        readonly type: 'write';
+        /** `kept`, `torn` and `undone`: by a crash. Null: the write was pending when the run ended. */
+        readonly fate: 'durable' | 'kept' | 'torn' | 'undone' | null;
+      }
+    | { readonly type: 'answer'; readonly operation: number }
+    /** Anything else worth a line. */
+    | { readonly type: 'note' }
+  );
+
+/** The earlier name of `Action`. */
+export type Deed = Action;
+
+/** Entries first..last, all of one term. */
+export interface LogRun {
+  readonly first: Index;
+  readonly last: Index;
+  readonly term: Term;
+}
+
+export interface RecordedMessage {
+  readonly id: number;
+  readonly from: Endpoint;
+  readonly to: Endpoint;
+  readonly type: string;
+  /** The number of earlier messages of this type on this link; copies share it. */
+  readonly ordinal: number;
+  readonly isCopy: boolean;
+  /** The content in one line: `term=4 last=11@3`. */
+  readonly detail: string;
+  readonly facts: MessageFacts;
+  readonly sentBy: EventNumber;
+  readonly sentAt: Micros;
+  /** The planned arrival; a held message arrives later. Null: lost at once, or never delivered in a schedule. */
+  readonly arrivesAt: Micros | null;
+  /** The event that received it; null: lost, or still on its way when the run ended. */
+  readonly deliveredAt: EventNumber | null;
+  readonly lost: {
+    /** `down`: the receiver was down, or crashed before it handled the message. */
+    readonly reason: Loss;
+    readonly at: Micros;
+  } | null;
+}
+
+/** The fields of a message that explanations and pictures use. */
+export interface MessageFacts {
+  readonly term?: Term;
+  /** A vote or pre-vote reply. */
+  readonly granted?: boolean;
+  /** AppendEntries; a heartbeat has no entries. */
+  readonly entries?: readonly LogRun[];
+  readonly prevIndex?: Index;
+  readonly prevTerm?: Term;
+  readonly commit?: Index;
+  /** AppendEntriesReply. */
+  readonly success?: boolean;
+  readonly matchIndex?: Index;
+  /** RequestVote, PreVote: the candidate's last entry. */
+  readonly lastIndex?: Index;
+  readonly lastTerm?: Term;
+  /** InstallSnapshot. */
+  readonly snapshotIndex?: Index;
+  readonly round?: number;
+  /** A user's protocol: the scalar fields at any depth, as `tx=2`. */
+  readonly marks?: readonly string[];
+  /** Values in the violation's sentence that are new to the receiver. */
+  readonly brings?: readonly string[];
+  /** A client's request or its answer; absent when a session is opened. */
+  readonly operation?: number;
+  /** The client's attempt, from 1. */
+  readonly attempt?: number;
+  /** Why a member refused a client's request. */
+  readonly refused?: string;
+}
+
+/** The visible state of a member. */
+export interface MemberState {
+  readonly status: 'up' | 'down' | 'paused' | 'gone';
+  // While a member is down, the rest is as it was before.
+  readonly role: Role;
+  readonly term: Term;
+  /** Null: nobody. */
+  readonly votedFor: string | null;
+  /** The leader that it follows; null: none. */
+  readonly leader: string | null;
+  readonly commitIndex: Index;
+  readonly lastApplied: Index;
+  /** The last entry known to be durable on its own disk. */
+  readonly durableIndex: Index;
+  /** The last index in its latest snapshot; 0: none. */
+  readonly snapshotIndex: Index;
+  /** The first entry in its log; one more than the last index if the log is empty. */
+  readonly firstIndex: Index;
+  /** The entries in its log, ascending and without gaps. */
+  readonly log: readonly LogRun[];
+  /** A user's protocol: only this, `status` and `role` have a meaning then; `leads` decides the role. */
+  readonly own?: OwnState;
+}
+
+/** The visible state of a member of a user's protocol, as shortened text. */
+export interface OwnState {
+  /** The result of `state()`, by field. */
+  readonly fields: Texts;
+  /** The durable records, by key. */
+  readonly records: Texts;
+}
+
+export type Texts = Readonly<Record<string, string>>;
+
+/** Null: removed. Absent: unchanged. */
+export interface OwnPatch {
+  readonly fields?: Readonly<Record<string, string | null>>;
+  readonly records?: Readonly<Record<string, string | null>>;
+}
+
+/** Absent fields are unchanged. */
+export interface StateChange {
+  readonly event: EventNumber;
+  readonly member: string;
+  readonly set: Partial<Omit<MemberState, 'log' | 'own'>> & {
+    readonly log?: LogPatch;
+    readonly own?: OwnPatch;
+  };
+}
+
+/** `runs` replaces the log from index `from` on. */
+export interface LogPatch {
+  readonly from: Index;
+  readonly runs: readonly LogRun[];
+}
+
+export interface FaultBar {
+  /** `partition`, `crash`, ...; `stop` and `recovery` for events that members cause themselves. */
+  readonly name: string;
+  readonly sentence: string;
+  /** The members in the sentence. */
+  readonly members: readonly string[];
+  readonly event: EventNumber;
+  readonly from: Micros;
+  /** Null: the fault has no duration, or was never healed. */
+  readonly to: Micros | null;
+  readonly healedBy: EventNumber | null;
+}
+
+export interface RecordedOperation {
+  /** From 1, unique in the run. */
+  readonly id: number;
+  readonly client: Endpoint;
+  readonly f: string;
+  readonly input: unknown;
+  /** Null unless `outcome` is `ok`. */
+  readonly output: unknown;
+  /** `info`: unknown for ever; `open`: not over when the run ended. */
+  readonly outcome: 'ok' | 'fail' | 'info' | 'open';
+  readonly readOnly: boolean;
+  /** `write`, `linearizable`, `lease` or `stale`; in a user's protocol `write` or `read`. */
+  readonly mode: string;
+  /** 0: outside of any session. */
+  readonly sessionId: number;
+  readonly sequence: number;
+  readonly invokedAt: Micros;
+  readonly completedAt: Micros | null;
+  /** The place in the order of invocations and answers, as in histories. */
+  readonly invoked: number;
+  /** Null unless `outcome` is ok. */
+  readonly returned: number | null;
+  /** Its invocation, requests, answers and completion; ascending. */
+  readonly events: readonly EventNumber[];
+  /** The member last asked. */
+  readonly member: string;
+  /** The log index at which it took effect; 0: unknown or none. */
+  readonly index: Index;
+}

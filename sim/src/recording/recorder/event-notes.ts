@@ -1,0 +1,202 @@
+/**
+ * Notes on each event while a run goes on: its input, its actions, the events it answers, the members it took down, and the operations it belongs to.
+ * `RaftNotes` and `ProtocolNotes` add the steps of members.
+ */
+
+import { CLIENT_BASE, endpointName } from '../../engine/link.ts';
+import type { ClientOperation, Observer } from '../../plan/observer.ts';
+import type { Invocation } from '../../protocol/early-observer.ts';
+import { formatOperation as formatOfProtocol } from '../../protocol/trace.ts';
+import { formatCompletion, formatOperation } from '../../raft/trace.ts';
+import type {
+  Action,
+  EventNumber,
+  RecordedMessage,
+  RecordedOperation,
+  RecordingHeader,
+} from '../format/recording.ts';
+import { shown } from '../format/shown.ts';
+import type { Moment } from './message-log.ts';
+
+type AnyOperation = ClientOperation | Invocation;
+
+interface Asked {
+  readonly operation: AnyOperation;
+  readonly events: Set<EventNumber>;
+  /** Places in the order of invocations and answers. */
+  readonly invoked: number;
+  returned: number | null;
+  completedAt: number | null;
+  /** The member last asked. */
+  member: string;
+}
+
+export class EventNotes implements Observer {
+  readonly actions = new Map<EventNumber, Action[]>();
+  /** One line for each event that an observer heard of. */
+  readonly inputs = new Map<EventNumber, string>();
+  /** By event: the earlier events whose requests it answers. */
+  readonly asked = new Map<EventNumber, EventNumber[]>();
+  /** By event: the members that it took down. */
+  readonly downed = new Map<EventNumber, string[]>();
+  liveness: RecordingHeader['liveness'] = null;
+  /** The last event is over. */
+  isOver = false;
+  protected readonly moment: Moment;
+  readonly #operations: Asked[] = [];
+  #places = 0;
+
+  constructor(moment: Moment) {
+    this.moment = moment;
+  }
+
+  onFollowUp(of: EventNumber): void {
+    if (of >= 0) this.follows(of);
+  }
+
+  onEnd(): void {
+    this.isOver = true;
+  }
+
+  onFault(fault: string, phase: 'inject' | 'heal', sentence: string): void {
+    this.lookAround();
+    this.input(sentence);
+    this.did({ type: 'fault', member: null, line: sentence, fault, phase });
+  }
+
+  /** Faults pause and resume members. */
+  protected lookAround(): void {}
+
+  // ----------------------------------------------------------------------------------------------------------------- operations
+
+  onInvoke(operation: AnyOperation, event: EventNumber = this.moment.event): void {
+    const line = lineOf(operation);
+    const { id } = operation;
+    const asked = clip(`${clientOf(operation)} asks ${line.replace(/^\S+ /, '')}`);
+    if (event === this.moment.event) this.input(asked);
+    this.at(event).push({
+      type: 'invoke',
+      member: null,
+      line: clip(`${line} invoked`),
+      operation: id,
+    });
+    const open = { returned: null, completedAt: null, member: '' };
+    this.#operations.push({
+      operation,
+      events: new Set([event]),
+      invoked: this.#places,
+      ...open,
+    });
+    this.#places += 1;
+  }
+
+  onComplete(operation: AnyOperation): void {
+    const { id, outcome } = operation;
+    this.did({ type: 'complete', member: null, line: clip(endOf(operation)), operation: id });
+    this.input(`${clientOf(operation)} ${outcome === 'ok' ? 'has its answer' : 'gives up'}`);
+    const asked = this.#operations[id - 1];
+    if (asked === undefined) return;
+    asked.events.add(this.moment.event);
+    asked.completedAt = this.moment.now;
+    if (outcome !== 'ok') return;
+    asked.returned = this.#places;
+    this.#places += 1;
+  }
+
+  /** `messages`: all of the run. */
+  operations(messages: readonly RecordedMessage[]): RecordedOperation[] {
+    for (const { type, to, facts, sentBy, deliveredAt } of messages) {
+      const asked = this.#operations[(facts.operation ?? 0) - 1];
+      if (asked === undefined) continue;
+      if (type === 'ClientRequest') {
+        asked.events.add(sentBy);
+        asked.member = to;
+      }
+      if (deliveredAt !== null) asked.events.add(deliveredAt);
+    }
+    return this.#operations.map(recorded);
+  }
+
+  // -------------------------------------------------------------------------------------------------------------------- writing
+
+  /** The first line stands. */
+  protected input(line: string): void {
+    const { event } = this.moment;
+    if (!this.inputs.has(event)) this.inputs.set(event, line);
+  }
+
+  protected follows(event: EventNumber): void {
+    const now = this.moment.event;
+    const asked = this.asked.get(now) ?? [];
+    this.asked.set(now, [...asked, event]);
+  }
+
+  protected downs(name: string): void {
+    const downed = this.downed.get(this.moment.event) ?? [];
+    this.downed.set(this.moment.event, [...downed, name]);
+    this.did({ type: 'down', member: name, line: `${name} is down` });
+  }
+
+  protected did(action: Action): void {
+    this.at(Math.max(0, this.moment.event)).push(action);
+  }
+
+  protected at(event: EventNumber): Action[] {
+    const known = this.actions.get(event);
+    if (known !== undefined) return known;
+    const fresh: Action[] = [];
+    this.actions.set(event, fresh);
+    return fresh;
+  }
+}
+
+const isOfRaft = (operation: AnyOperation): operation is ClientOperation =>
+  'sessionId' in operation;
+
+function clientOf({ client }: AnyOperation): string {
+  return typeof client === 'string' ? client : endpointName(CLIENT_BASE + client);
+}
+
+function lineOf(operation: AnyOperation): string {
+  return isOfRaft(operation) ? formatOperation(operation) : formatOfProtocol(operation);
+}
+
+function endOf(operation: AnyOperation): string {
+  if (isOfRaft(operation)) return formatCompletion(operation);
+  const { outcome, output } = operation;
+  const answer = outcome === 'ok' ? ` = ${shown(output, 100)}` : '';
+  return `${lineOf(operation)} ${outcome}${answer}`;
+}
+
+function clip(line: string): string {
+  return line.length <= 200 ? line : `${line.slice(0, 197)}...`;
+}
+
+function recorded({ operation, events, ...asked }: Asked): RecordedOperation {
+  const { id, f, input, output, outcome, readOnly, invokedAt } = operation;
+  const { invoked, returned, completedAt } = asked;
+  const { mode, sessionId, sequence, member, index } = isOfRaft(operation)
+    ? { ...operation, member: endpointName(operation.member) }
+    : { ...NO_SESSION, mode: readOnly ? 'read' : 'write', member: asked.member };
+  return {
+    id,
+    client: clientOf(operation),
+    f,
+    input: input ?? null,
+    output: outcome === 'ok' ? (output ?? null) : null,
+    outcome,
+    readOnly,
+    mode,
+    sessionId,
+    sequence,
+    invokedAt,
+    completedAt,
+    invoked,
+    returned,
+    events: [...events].sort((one, other) => one - other),
+    member,
+    index,
+  };
+}
+
+const NO_SESSION = { sessionId: 0, sequence: 0, index: 0 } as const;

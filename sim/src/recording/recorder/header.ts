@@ -1,0 +1,63 @@
+/** The header of a recording: the run's verdict, and the subject of its violation. */
+import type { RunResult } from '../../engine/result.ts';
+import type { MemberView } from '../../plan/observer.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { Protocol } from '../../protocol/protocol.ts';
+import { aboutSentence } from '../explanation/about.ts';
+import {
+  RECORDING_FORMAT,
+  type RecordedOperation,
+  type RecordingHeader,
+} from '../format/recording.ts';
+import type { EventNotes } from './event-notes.ts';
+
+interface WorldWords {
+  readonly members: readonly Pick<MemberView, 'id' | 'name'>[];
+  readonly protocol?: Pick<Protocol, 'name' | 'messages'>;
+}
+
+/** Numbers in sentences of these are not terms and indexes. */
+const isOwnKind = (kind: Plan['workload']['kind']): boolean =>
+  kind === 'protocol' || kind === 'programs';
+
+/** `world`: null if the run ended before it had one. */
+export function headerOf(
+  { members: planned, scenario, seed, workload, schedule }: Plan,
+  result: RunResult,
+  operations: readonly RecordedOperation[],
+  { isOver, liveness }: Pick<EventNotes, 'isOver' | 'liveness'>,
+  world: WorldWords | null,
+): RecordingHeader {
+  const { verdict, rule, sentence, reason, hash, events, simulatedMicros } = result;
+  const isBroken = verdict === 'violation' || verdict === 'liveness';
+  const { members = [], protocol } = world ?? {};
+  const known = members.length > 0 ? members : planned.map(({ name }, n) => ({ id: n + 1, name }));
+  return {
+    format: RECORDING_FORMAT,
+    scenario,
+    seed,
+    verdict,
+    rule,
+    sentence,
+    reason,
+    hash,
+    eventCount: events,
+    simulatedMicros,
+    members: known.map(({ id, name }) => ({ id, name })),
+    clients: workload.kind === 'none' ? 0 : workload.clients,
+    isSchedule: schedule !== undefined,
+    violation: isBroken ? events - 1 : null,
+    isJudgedAtEnd: isBroken && (verdict === 'liveness' || isOver),
+    about: aboutSentence(isBroken ? sentence : null, operations, isOwnKind(workload.kind)),
+    liveness,
+    leftOut: null,
+    ...(protocol !== undefined && { protocol: wordsOf(protocol, result.definition) }),
+  };
+}
+
+function wordsOf(
+  { name, messages }: Pick<Protocol, 'name' | 'messages'>,
+  definition: string | undefined,
+) {
+  return { name, messages, definition: definition ?? null };
+}

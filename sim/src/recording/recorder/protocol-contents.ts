@@ -1,0 +1,28 @@
+/** Describes the messages of a user's protocol. */
+import { wireOf } from '../../protocol/contract.ts';
+import type { Answered, Submission } from '../../protocol/member.ts';
+import type { Protocol } from '../../protocol/protocol.ts';
+import { contentOf, marksOf, shown } from '../format/shown.ts';
+import type { Contents } from './message-log.ts';
+
+export function protocolContents(protocol: Protocol): Contents {
+  return {
+    types: wireOf(protocol).types,
+    member: (message) => {
+      const marks = marksOf(message);
+      return { detail: contentOf(message as object), facts: marks.length === 0 ? {} : { marks } };
+    },
+    client: (message) => {
+      const sent = message as Submission | Answered;
+      const { operation, attempt, f, input } = 'submission' in sent ? sent.submission : sent;
+      const detail = `${f} ${shown(input, 80)} (operation ${operation})`;
+      const facts = { operation, attempt };
+      if (!('submission' in sent)) return { detail, facts };
+      const { reply } = sent;
+      if ('output' in reply) return { detail: `${detail}: ${shown(reply.output, 80)}`, facts };
+      // A reply that names another member to ask is a redirection.
+      const refused = reply.ask === undefined ? { refused: reply.refused } : {};
+      return { detail: `${detail}: refused: ${reply.refused}`, facts: { ...facts, ...refused } };
+    },
+  };
+}

@@ -1,0 +1,129 @@
+/**
+ * The actions of a user's protocol, event by event: starts, crashes, answers and writes. A crash keeps a pending write, drops it, or leaves a part of
+ * it, so the disk is checked after each crash.
+ */
+import { encode } from 'seedraft/codec';
+import type { MemberView } from '../../plan/observer.ts';
+import type { ProtocolWitness } from '../../protocol/early-observer.ts';
+import type { SimProtocolMember } from '../../protocol/member.ts';
+import type { ProtocolEffects, ProtocolInput } from '../../protocol/protocol.ts';
+import { formatInput } from '../../protocol/trace.ts';
+import type { ProtocolWorld } from '../../protocol/world.ts';
+import type { Action, EventNumber } from '../format/recording.ts';
+import { shown } from '../format/shown.ts';
+import { EventNotes } from './event-notes.ts';
+import type { FaultLog } from './fault-log.ts';
+import type { Moment } from './message-log.ts';
+import { changeOf } from './protocol-state.ts';
+import type { StateLog } from './state-log.ts';
+
+type WriteAction = Extract<Action, { type: 'write' }>;
+type Writing = { -readonly [K in keyof WriteAction]: WriteAction[K] };
+
+interface UnderWay {
+  readonly event: EventNumber;
+  readonly action: Writing;
+  readonly records: Readonly<Record<string, unknown>>;
+}
+
+export class ProtocolNotes extends EventNotes {
+  readonly witness: ProtocolWitness = {
+    onStep: (name, input, effects) => this.#stepped(name, input, effects),
+    onInvoke: (operation) => this.onInvoke(operation),
+    onComplete: (operation) => this.onComplete(operation),
+    onChecked: (event) => event.type === 'crash' && this.#settle(event.member),
+  };
+  readonly #states: StateLog;
+  readonly #world: ProtocolWorld;
+  readonly #faults: FaultLog;
+  /** By member: its pending writes, in order. */
+  readonly #writes = new Map<string, UnderWay[]>();
+  /** By request: its operation. */
+  readonly #requests = new Map<number, number>();
+  /** By member that has just gone down: the writes that were pending. */
+  readonly #fallen = new Map<string, UnderWay[]>();
+
+  constructor(moment: Moment, states: StateLog, world: ProtocolWorld, faults: FaultLog) {
+    super(moment);
+    this.#states = states;
+    this.#world = world;
+    this.#faults = faults;
+  }
+
+  #member(name: string): SimProtocolMember {
+    return this.#world.members[this.#world.names.indexOf(name)]!;
+  }
+
+  /** `isDisk`: durable records may have changed too. */
+  #look(member: SimProtocolMember, isDisk: boolean): void {
+    const known = this.#states.known(member.name);
+    this.#states.note(member.name, changeOf(known, member, this.#world.protocol.leads, isDisk));
+  }
+
+  protected override lookAround(): void {
+    for (const member of this.#world.members) this.#look(member, false);
+  }
+
+  #stepped(name: string, input: ProtocolInput, effects: ProtocolEffects): void {
+    const member = this.#member(name);
+    this.input(`${name} ${formatInput(input)}`);
+    if (input.type === 'Start') {
+      this.#faults.onBoot(member);
+      this.did({ type: 'start', member: name, line: `${name} starts from its disk` });
+    } else if (input.type === 'Request') {
+      this.#requests.set(input.request.id, input.request.operation);
+    } else if (input.type === 'Persisted') this.#durable(name);
+    const { persist, replies = [] } = effects;
+    if (persist !== undefined) this.#writing(name, persist.records);
+    for (const reply of replies) {
+      const operation = this.#requests.get(reply.request) ?? 0;
+      const what = 'output' in reply ? shown(reply.output, 100) : `refused: ${reply.refused}`;
+      const line = `${name} answers operation ${operation}: ${what}`;
+      this.did({ type: 'answer', member: name, line, operation });
+    }
+    this.#look(member, input.type === 'Start' || input.type === 'Persisted');
+  }
+
+  #writing(member: string, records: UnderWay['records']): void {
+    const line = `${member} begins to write ${shown(records, 200)}`;
+    const action: Writing = { type: 'write', member, line, fate: null };
+    this.did(action);
+    const writes = this.#writes.get(member) ?? [];
+    this.#writes.set(member, [...writes, { event: this.moment.event, action, records }]);
+  }
+
+  /** Writes become durable in order. */
+  #durable(member: string): void {
+    const [first, ...others] = this.#writes.get(member) ?? [];
+    if (first === undefined) return;
+    first.action.fate = 'durable';
+    this.follows(first.event);
+    this.#writes.set(member, others);
+  }
+
+  onCrash({ name }: MemberView): void {
+    this.downs(name);
+    this.#fallen.set(name, this.#writes.get(name) ?? []);
+    this.#writes.delete(name);
+  }
+
+  /** The crash has been applied to the disk. */
+  #settle(name: string): void {
+    const member = this.#member(name);
+    const writes = this.#fallen.get(name) ?? [];
+    this.#fallen.delete(name);
+    for (const { action, records } of writes) {
+      const keys = Object.keys(records);
+      const there = keys.filter((key) => isWritten(records[key], member.disk.records.get(key)));
+      action.fate = there.length === 0 ? 'undone' : there.length < keys.length ? 'torn' : 'kept';
+    }
+    this.#look(member, true);
+  }
+}
+
+function isWritten(wanted: unknown, found: unknown): boolean {
+  if (wanted === null) return found === undefined;
+  if (found === undefined) return false;
+  const [one, other] = [encode(wanted), encode(found)];
+  return one.length === other.length && one.every((byte, n) => byte === other[n]);
+}

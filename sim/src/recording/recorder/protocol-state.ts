@@ -1,0 +1,58 @@
+/** Changes in the visible state of a member of a user's protocol. */
+
+import type { SimProtocolMember } from '../../protocol/member.ts';
+import type { Protocol } from '../../protocol/protocol.ts';
+import { ownPatch } from '../format/own-state.ts';
+import type { MemberState, Texts } from '../format/recording.ts';
+import { fieldsOf, shown } from '../format/shown.ts';
+import type { Change } from './state-log.ts';
+
+/** `isDisk`: durable records may have changed too. */
+export function changeOf(
+  known: MemberState,
+  { instance, status, disk }: SimProtocolMember,
+  leads: Protocol['leads'],
+  isDisk: boolean,
+): Change {
+  const set: Change = status === known.status ? {} : { status };
+  // A crash loses the memory and keeps the disk.
+  const state = instance === null ? {} : stateOf(instance);
+  if (instance !== null) {
+    const role = isLeading(leads, state) ? 'leader' : 'follower';
+    if (role !== known.role) set.role = role;
+  }
+  const records = isDisk ? recordsOf(disk.records) : (known.own?.records ?? {});
+  const own = ownPatch(known.own, { fields: fieldsOf(state), records });
+  return own === null ? set : { ...set, own };
+}
+
+/** Cache: most records are read again and again without a change. */
+const texts = new WeakMap<object, string>();
+
+function recordsOf(records: ReadonlyMap<string, unknown>): Texts {
+  return Object.fromEntries([...records].map(([key, value]) => [key, textOf(value)]));
+}
+
+function textOf(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return shown(value);
+  const text = texts.get(value) ?? shown(value);
+  texts.set(value, text);
+  return text;
+}
+
+function isLeading(leads: Protocol['leads'], state: unknown): boolean {
+  try {
+    return leads?.(state) === true;
+  } catch {
+    return false;
+  }
+}
+
+/** The run itself judges a `state()` that throws; the recording shows the error. */
+function stateOf(instance: NonNullable<SimProtocolMember['instance']>): unknown {
+  try {
+    return instance.state();
+  } catch (thrown) {
+    return { state: `state() threw ${String(thrown)}` };
+  }
+}

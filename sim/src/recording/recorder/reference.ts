@@ -1,0 +1,89 @@
+/**
+ * Compares what members answered with a reference: a machine that applies every entry once, in order, and never restores a snapshot. If all members
+ * have lost the same state, only this shows it.
+ */
+import { EMPTY_CONFIGURATION, type Entry, type Index, type SnapshotMetadata } from 'seedraft/core';
+import { ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
+import type { Digest, MemberView, Observer } from '../../plan/observer.ts';
+import type { SimMember } from '../../raft/member.ts';
+import type { RecordedOperation } from '../format/recording.ts';
+import { shown } from '../format/shown.ts';
+import { type Disagreement, haveSameAnswer, type Side, type Watch } from './disagreement.ts';
+
+type Asked = Pick<RecordedOperation, 'index' | 'input' | 'member' | 'readOnly'>;
+
+/** The first of these operations that the reference answers differently; null: none. `again` runs the plan once more. */
+export function comparedWithReference(
+  operations: readonly Asked[],
+  create: () => StateMachine,
+  again: (watch: Watch) => void,
+): Disagreement | null {
+  const asked = operations.filter(({ index }) => index > 0).sort((a, b) => a.index - b.index);
+  let logs: readonly ReferenceLog[] = [];
+  again(({ choices }) => {
+    logs = asked.map((one) => new ReferenceLog(one, create(), () => choices.events - 1));
+    return logs;
+  });
+  return logs.find(({ disagreement }) => disagreement !== null)?.disagreement ?? null;
+}
+
+class ReferenceLog implements Observer {
+  disagreement: Disagreement | null = null;
+  readonly #asked: Asked;
+  readonly #machine: StateMachine;
+  readonly #state: ReplicatedState;
+  readonly #event: () => number;
+  readonly #restored = new Map<string, Index>();
+  #right: Side | null = null;
+
+  constructor(asked: Asked, machine: StateMachine, event: () => number) {
+    this.#asked = asked;
+    this.#machine = machine;
+    this.#state = new ReplicatedState(machine, new ClusterTime(0), EMPTY_CONFIGURATION, undefined);
+    this.#event = event;
+  }
+
+  onBoot({ name }: MemberView): void {
+    this.#restored.delete(name);
+  }
+
+  onApply(member: MemberView, entry: Entry, value: unknown, digest: Digest): void {
+    const { index } = entry;
+    if (index === this.#state.index + 1 && index <= this.#asked.index) {
+      const outcome = this.#state.apply(entry, 0, false)!;
+      const given = outcome.refused === null ? outcome.value : outcome;
+      const answer = this.#answer(this.#machine, given);
+      const name = 'a machine that applied every entry';
+      this.#right = { member: name, event: -1, digest, restored: 0, ...answer };
+    }
+    this.#reached(member, index, digest, value);
+  }
+
+  onRestore(member: MemberView, snapshot: SnapshotMetadata, digest: Digest): void {
+    this.#restored.set(member.name, snapshot.lastIncludedIndex);
+    if (this.#asked.readOnly) this.#reached(member, snapshot.lastIncludedIndex, digest, null);
+  }
+
+  #reached(member: MemberView, index: Index, digest: Digest, value: unknown): void {
+    const { index: wanted, input, member: told } = this.#asked;
+    const { machine } = member as SimMember;
+    const { name } = member;
+    if (index !== wanted || name !== told || machine === null || this.#right === null) return;
+    const restored = this.#restored.get(name) ?? 0;
+    const answer = this.#answer(machine, value);
+    const side = { member: name, event: this.#event(), digest, restored, ...answer };
+    if (haveSameAnswer(this.#right, side)) return;
+    this.disagreement = { index, request: `\`${shown(input, 80)}\``, sides: [this.#right, side] };
+  }
+
+  /** Queries are asked at one time everywhere. Without an answer if the model's input is not what the machine was asked. */
+  #answer(machine: StateMachine, value: unknown): Pick<Side, 'answer'> {
+    const { readOnly, input, index } = this.#asked;
+    if (!readOnly) return { answer: { value } };
+    try {
+      return { answer: { value: machine.query(input, { index, time: 0 }) } };
+    } catch {
+      return {};
+    }
+  }
+}

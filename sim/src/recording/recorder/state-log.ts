@@ -1,0 +1,28 @@
+/** Changes in the visible state of members, event by event. */
+
+import type { MemberState, StateChange } from '../format/recording.ts';
+import { changed, UNBORN } from '../format/state-at.ts';
+import type { Moment } from './message-log.ts';
+
+export type Change = { -readonly [K in keyof StateChange['set']]: StateChange['set'][K] };
+
+export class StateLog {
+  readonly changes: StateChange[] = [];
+  readonly #moment: Moment;
+  readonly #known = new Map<string, MemberState>();
+
+  constructor(moment: Moment) {
+    this.#moment = moment;
+  }
+
+  known(name: string): MemberState {
+    return this.#known.get(name) ?? UNBORN;
+  }
+
+  note(member: string, set: Change): void {
+    if (Object.keys(set).length === 0) return;
+    const event = Math.max(0, this.#moment.event);
+    this.#known.set(member, changed(this.known(member), set));
+    this.changes.push({ event, member, set });
+  }
+}

@@ -1,0 +1,30 @@
+/** Workloads of the built-in state machine that have their own model: each is a system like one that a user defines. */
+
+import type { Plan, WorkloadPlan } from '../plan/plan.ts';
+import { expirySystem } from './expiry.ts';
+import { locksSystem } from './locks.ts';
+import type { OwnSystem } from './own-system.ts';
+import { ringSystem } from './ring.ts';
+import { sketchesSystem } from './sketches.ts';
+
+const SYSTEMS = {
+  ring: ringSystem,
+  expiry: expirySystem,
+  sketches: sketchesSystem,
+  locks: locksSystem,
+};
+
+/** Whether workloads of this kind are judged by their own model, and not as keys and values. */
+export function isBuiltInSystem(kind: WorkloadPlan['kind']): kind is keyof typeof SYSTEMS {
+  return Object.hasOwn(SYSTEMS, kind);
+}
+
+/** Whether the system under test is the user's own: a state machine, a protocol, or programs. */
+export function isUsersSystem(kind: WorkloadPlan['kind'] | undefined): boolean {
+  return kind === 'own' || kind === 'protocol' || kind === 'programs';
+}
+
+/** Null: the plan has a workload of another kind. */
+export function builtInSystem({ workload }: Plan): OwnSystem | null {
+  return isBuiltInSystem(workload.kind) ? SYSTEMS[workload.kind](workload) : null;
+}

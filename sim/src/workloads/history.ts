@@ -1,0 +1,130 @@
+/**
+ * Converts the clients' operations to a history for the package `check`. Stale reads guarantee nothing and are left out, as are lease reads if clocks
+ * drift more than leases assume; keys that expire are not part of the model. A batch counts as its individual writes, each at the index of the batch.
+ */
+import type { Operation, Witness } from 'seedraft/check';
+import type { Entry } from 'seedraft/core';
+import { decodeEnvelope } from 'seedraft/replica';
+import { leasesHold } from '../plan/drift.ts';
+import type { ClientOperation } from '../plan/observer.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Intent } from './kv.ts';
+
+/** An operation with its position in the history. */
+export interface Invocation extends ClientOperation {
+  readonly process: number;
+  readonly intent: Intent;
+  /** Positions in the order of invocations and completions; `returned` is Infinity while open, or if the outcome remains unknown. */
+  readonly invoked: number;
+  returned: number;
+  /** Number of operations after it in the same request, which has one index. */
+  trailing: number;
+}
+
+/**
+ * `claimOf`: the index at which an operation with an unknown outcome took effect, 0 if it did not. `timeOf`: the cluster time at an index, which is
+ * added to inputs; operations without an index have no time, and are left out.
+ */
+export function historyOf(
+  operations: readonly Invocation[],
+  plan: Plan,
+  claimOf: (operation: Invocation) => number,
+  timeOf: ((index: number) => number) | null = null,
+): Operation[] {
+  const history: Operation[] = [];
+  for (const operation of operations) {
+    if (!isJudged(operation, plan)) continue;
+    const known = operation.outcome === 'ok';
+    const index = known ? operation.index : claimOf(operation);
+    const { trailing } = operation;
+    const place = trailing === 0 ? index : index - trailing / 64;
+    const witness: Witness | null = index > 0 ? witnessAt(place, operation.readOnly) : null;
+    if (timeOf !== null) {
+      if (witness === null) continue;
+      const input = { ...(operation.input as object), time: timeOf(index) };
+      history.push(judged(operation, operation.f, input, witness));
+    } else if (operation.f === 'batch' && hasBatches(plan)) {
+      history.push(...writesOf(operation, witness));
+    } else history.push(judged(operation, operation.f, operation.input, witness));
+  }
+  return history;
+}
+
+/** Only for batches of the key-value store's clients; an operation named `batch` by a user has its own meaning. */
+function hasBatches({ workload }: Plan): boolean {
+  return workload.kind === 'kv';
+}
+
+/** Cluster time by log index: it advances by the timestamps of applied commands, and never goes back. */
+export function clusterTimes(applied: readonly Entry[]): (index: number) => number {
+  const times: number[] = [];
+  let time = 0;
+  for (const entry of applied) {
+    if (entry.kind === 'command') time = Math.max(time, decodeEnvelope(entry).time);
+    times[entry.index] = time;
+  }
+  return (index) => times[index] ?? 0;
+}
+
+function isJudged(operation: Invocation, plan: Plan): boolean {
+  if (operation.outcome === 'fail' || !operation.intent.isJudged) return false;
+  // The result of the read is unknown.
+  if (operation.readOnly && operation.outcome !== 'ok') return false;
+  if (operation.mode === 'stale') return false;
+  const { mode, invokedAt, completedAt } = operation;
+  return mode !== 'lease' || leasesHold(plan, invokedAt, completedAt);
+}
+
+function judged(
+  operation: Invocation,
+  f: string,
+  input: unknown,
+  witness: Witness | null,
+): Operation {
+  const known = operation.outcome === 'ok';
+  const { process, invoked } = operation;
+  const output = known ? (operation.output ?? null) : undefined;
+  const returned = known ? operation.returned : Infinity;
+  return witness === null
+    ? { process, f, input, output, invoked, returned }
+    : { process, f, input, output, invoked, returned, witness };
+}
+
+/**
+ * `read` must be the first field: JavaScript engines share the layout of objects whose first fields have the same names. After one index with a
+ * fraction here, every log index in an object that begins with `index` would be stored as a double, and so would all values read from it.
+ */
+function witnessAt(index: number, read: boolean): Witness {
+  return { read, index };
+}
+
+/** The writes of a batch have the same index. In the history they get positions up to it, in their order, after the previous index. */
+function writesOf(operation: Invocation, witness: Witness | null): Operation[] {
+  const writes = operation.input as readonly { key: string; value: unknown }[];
+  return writes.map((write, position) => {
+    const before = (writes.length - 1 - position) / 16;
+    const place = witness && witnessAt(witness.index - before, false);
+    const one = judged(operation, 'put', write, place);
+    return one.output === undefined ? one : { ...one, output: null };
+  });
+}
+
+/** The first applied entry that contains the value of an operation; values are distinct. */
+export function entryBearing(applied: readonly Entry[], operation: ClientOperation): Entry | null {
+  const input = operation.f === 'batch' ? (operation.input as unknown[])[0] : operation.input;
+  const { value } = input as { value?: unknown };
+  if (typeof value !== 'string') return null;
+  const wanted = Array.from(value, (character) => character.charCodeAt(0));
+  return applied.find(({ data }) => holds(data, wanted)) ?? null;
+}
+
+function holds(data: Uint8Array, wanted: readonly number[]): boolean {
+  const first = wanted[0]!;
+  const last = data.length - wanted.length;
+  for (let at = data.indexOf(first); at >= 0 && at <= last; at = data.indexOf(first, at + 1)) {
+    let length = 1;
+    while (length < wanted.length && data[at + length] === wanted[length]) length += 1;
+    if (length === wanted.length) return true;
+  }
+  return false;
+}

@@ -1,0 +1,168 @@
+/**
+ * A wrapper around a user's state machine that detects each violation of its contract where it happens. Results of apply and query are frozen, so
+ * that changing them later throws at that line; values that cannot be encoded are refused immediately; and a state machine without a digest gets one
+ * over its own snapshot, since S20 could not check it otherwise. The wrapper never changes the behaviour of a correct state machine.
+ */
+
+import { encode, Hash64, tryEncode } from 'seedraft/codec';
+import {
+  type ApplyContext,
+  MachineError,
+  type MachineOnDisk,
+  type StateMachine,
+} from 'seedraft/replica';
+import { describeThrown, OwnMistake } from '../engine/stop-reason.ts';
+import { frozen, isFrozenWrite, usersOwn } from './own-system.ts';
+
+type QueryContext = Parameters<StateMachine['query']>[1];
+type Digest = { readonly hi: number; readonly lo: number };
+
+const hash = new Hash64();
+
+/** Creates wrapped state machines. Throws OwnMistake if the factory fails, or returns the same object twice, since members would share one state. */
+export function onProbation(create: () => StateMachine): () => StateMachine {
+  const given = new WeakSet<StateMachine>();
+  return () => {
+    const machine = usersOwn('machine()', create);
+    if (typeof machine?.apply !== 'function') {
+      throw new OwnMistake(
+        'machine() must return a state machine: an object with apply, query, snapshot and restore',
+      );
+    }
+    if (given.has(machine)) {
+      throw new OwnMistake(
+        'machine() returned the same machine twice: it must create a new one for each member',
+      );
+    }
+    given.add(machine);
+    return new Probation(machine);
+  };
+}
+
+/** Returns the user's own object. */
+export function machineBehind(machine: StateMachine): StateMachine {
+  return machine instanceof Probation ? machine.machine : machine;
+}
+
+class Probation implements StateMachine {
+  readonly machine: StateMachine;
+  readonly disk?: MachineOnDisk;
+  #index = 0;
+  #digest: Digest | null = null;
+
+  constructor(machine: StateMachine) {
+    this.machine = machine;
+    if (machine.disk !== undefined) this.disk = machine.disk;
+  }
+
+  apply(command: unknown, context: ApplyContext): unknown {
+    this.#index = context.index;
+    this.#digest = null;
+    return this.#answer('apply', () => this.machine.apply(command, context));
+  }
+
+  query(query: unknown, context: QueryContext): unknown {
+    this.#index = 0;
+    return this.#answer('query', () => this.machine.query(query, context));
+  }
+
+  snapshot(): Iterator<unknown> {
+    this.#index = 0;
+    const chunks = this.#named('snapshot', () => this.machine.snapshot());
+    if (typeof chunks?.next !== 'function') {
+      throw this.#error('snapshot must return an iterator over its chunks (a generator will do)');
+    }
+    return { next: () => this.#chunk(chunks) };
+  }
+
+  restore(chunks: Iterable<unknown>): void {
+    this.#index = 0;
+    this.#digest = null;
+    this.#named('restore', () => this.machine.restore(chunks));
+  }
+
+  nextDeadline(): number {
+    return this.machine.nextDeadline?.() ?? Infinity;
+  }
+
+  onTime(time: number, index: number): void {
+    this.#index = index;
+    this.#digest = null;
+    this.#named('onTime', () => this.machine.onTime?.(time, index));
+  }
+
+  size(): number {
+    return this.machine.size?.() ?? 0;
+  }
+
+  digest(): Digest {
+    if (this.machine.digest !== undefined) return this.#ownDigest();
+    this.#digest ??= this.#digestOfSnapshot();
+    return this.#digest;
+  }
+
+  #ownDigest(): Digest {
+    const digest = this.#named('digest', () => this.machine.digest?.());
+    if (isDigest(digest)) return digest;
+    throw this.#error('digest must return { hi, lo }, two whole numbers of 32 bits');
+  }
+
+  #digestOfSnapshot(): Digest {
+    const chunks = this.snapshot();
+    hash.reset();
+    for (let chunk = chunks.next(); !chunk.done; chunk = chunks.next()) {
+      hash.bytes(encode(chunk.value));
+    }
+    return hash.digest();
+  }
+
+  #chunk(chunks: Iterator<unknown>): IteratorResult<unknown> {
+    const chunk = this.#named('snapshot', () => chunks.next());
+    if (!chunk.done) this.#assertPlain('a chunk of the snapshot', chunk.value);
+    return chunk;
+  }
+
+  #answer(method: 'apply' | 'query', ask: () => unknown): unknown {
+    const answer = this.#named(method, ask);
+    if (answer !== undefined) this.#assertPlain(`what ${method} returned`, answer);
+    return frozen(answer);
+  }
+
+  #assertPlain(what: string, value: unknown): void {
+    const encoded = tryEncode(value);
+    if (encoded.ok) return;
+    throw this.#error(`${what} cannot be carried: ${encoded.code}: ${encoded.reason}`);
+  }
+
+  #named<T>(method: string, action: () => T): T {
+    let result: T;
+    try {
+      result = action();
+    } catch (thrown) {
+      const hint = isFrozenWrite(thrown) ? CHANGED : '';
+      throw this.#error(`${method} threw ${describeThrown(thrown)}${hint}`);
+    }
+    if (isPromise(result)) {
+      throw this.#error(
+        `${method} returned a promise: a machine is synchronous, or members would differ in what came first`,
+      );
+    }
+    return result;
+  }
+
+  #error(sentence: string): MachineError {
+    return new MachineError(this.#index, `the machine broke its contract: ${sentence}`);
+  }
+}
+
+const CHANGED =
+  '. What apply and query returned is frozen here: an answer that is changed later would reach clients changed. Return a copy';
+
+function isDigest(digest: Digest | undefined): digest is Digest {
+  return Number.isInteger(digest?.hi) && Number.isInteger(digest?.lo);
+}
+
+function isPromise(value: unknown): boolean {
+  const then = (value as { then?: unknown } | null | undefined)?.then;
+  return typeof then === 'function';
+}

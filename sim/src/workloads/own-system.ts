@@ -1,0 +1,91 @@
+/**
+ * A user's system for the simulator: a state machine, its clients' operations, and a model that defines the valid answers. Errors in it are reported
+ * by type: a state machine that violates its contract is a finding (S22, S20, S19, S18), an error in a workload or model is an OwnMistake, which says
+ * nothing about the cluster.
+ */
+
+import type { Model } from 'seedraft/check';
+import type { ReadMode, StateMachine } from 'seedraft/replica';
+import { OwnMistake } from '../engine/stop-reason.ts';
+import { Violation } from '../plan/observer.ts';
+
+/** The next operation of a client. The model gets `f`, `input` and the output; the state machine gets the command or query. */
+export type OwnOperation = {
+  readonly f: string;
+  /** Plain data. Default: the command, or the query. */
+  readonly input?: unknown;
+  /** Converts the state machine's answer to the output for the model. Default: the answer itself. */
+  output?(answer: unknown): unknown;
+} & (
+  | { readonly command: unknown; readonly query?: undefined }
+  /** `mode`: by default drawn from the plan's mix of read modes. */
+  | { readonly command?: undefined; readonly query: unknown; readonly mode?: ReadMode }
+);
+
+/** Random values for a workload, which depend on the run's seed, the client and the number of earlier draws. */
+export interface OwnDraw {
+  /** The number of the operation, unique in the whole run, for values that identify their write. */
+  readonly id: number;
+  /** From 0. */
+  readonly client: number;
+  /** Uniform in [lowest, highest]. */
+  integer(lowest: number, highest: number): number;
+  /** True with this probability, 0 to 1. */
+  chance(probability: number): boolean;
+  pick<T>(from: readonly T[]): T;
+  /** One of the names, by relative weight. */
+  weighted<Name extends string>(weights: Readonly<Record<Name, number>>): Name;
+  /** `k0`, `k1`, ... with the number and skew in the plan. */
+  key(): string;
+}
+
+/** One client of the workload, with its state. */
+export interface OwnClient {
+  next(draw: OwnDraw): OwnOperation;
+  /** Called when an operation of this client was acknowledged with this output. */
+  learn?(operation: { readonly f: string; readonly input: unknown }, output: unknown): void;
+}
+
+export interface OwnSystem {
+  /** Creates a new state machine in its initial state at each call. */
+  readonly machine: () => StateMachine;
+  /** Creates a new client for each number, since a client's state must not outlive a run. */
+  readonly workload: (client: number) => OwnClient;
+  readonly model: Model;
+  /**
+   * If true, the model's inputs, which must be objects, contain `time`: the cluster time (ms) at the operation's log index, from the timestamps of
+   * the entries. Operations that are not in the log are left out of the history.
+   */
+  readonly timed?: boolean;
+  /** Milliseconds after which the system must have settled, once every fault is healed and clients write nothing more. */
+  readonly settles?: number;
+  /** Checks the state of the state machine at that time: throws `violation(...)`. */
+  settled?(machine: StateMachine): void;
+}
+
+/** Runs the user's code; `what` is the beginning of the error message if it throws. */
+export function usersOwn<T>(what: string, action: () => T): T {
+  try {
+    return action();
+  } catch (thrown) {
+    if (thrown instanceof OwnMistake || thrown instanceof Violation) throw thrown;
+    throw new OwnMistake(`${what} threw`, thrown);
+  }
+}
+
+/** Freezes plain data; bytes cannot be frozen, and remain as they are. */
+export function frozen<T>(value: T): T {
+  if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
+  if (ArrayBuffer.isView(value)) return value;
+  Object.freeze(value);
+  for (const inner of Object.values(value)) frozen(inner);
+  return value;
+}
+
+/** Whether the error was caused by changing frozen data. */
+export function isFrozenWrite(thrown: unknown): boolean {
+  if (!(thrown instanceof TypeError)) return false;
+  return /read only|not extensible|^Cannot (add|delete|define|redefine) property/.test(
+    thrown.message,
+  );
+}
