@@ -31,9 +31,9 @@ import { predecessorOf } from './peers/succession.ts';
 import { type Ending, endingOf, writeReport } from './runtime/fatal-error.ts';
 import { stateCapacity } from './settings/memory-limits.ts';
 import { joinWishOf } from './settings/options.ts';
+import { StateMove } from './state-move.ts';
 import { LeasePromise } from './storage/lease-promise.ts';
 import { type LocalBackup, localBackup } from './storage/local-backup.ts';
-import { StateMove } from './storage/state-move.ts';
 import type { OpenedStorage } from './storage/storage.ts';
 
 export interface RunningNode {

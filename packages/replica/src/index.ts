@@ -4,7 +4,7 @@
  * @module seedraft/replica
  */
 
-export { ClientWatches } from './clients/client-watches.ts';
+export { ClientWatches } from './client-watches.ts';
 export {
   BATCH,
   CLOSE_SESSION,
@@ -36,9 +36,9 @@ export {
   type ProcessFacts,
 } from './membership/known-peers.ts';
 export { Replica, type ReplicaOptions } from './replica.ts';
+export { snapshotFits } from './rows/capacity.ts';
 export { ClusterTime } from './sessions/cluster-time.ts';
 export { MAX_REMEMBERED } from './sessions/sessions.ts';
-export { snapshotFits } from './state/capacity.ts';
 export {
   type BackupHeader,
   Capture,

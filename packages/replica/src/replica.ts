@@ -21,6 +21,7 @@ import {
   type Reply,
   type Tick,
 } from 'seedraft/core';
+import { Backlog } from './backlog.ts';
 import { type ClientLimits, Clients } from './clients/clients.ts';
 import { StateLimits } from './clients/state-limits.ts';
 import { Timestamps } from './clients/timestamps.ts';
@@ -43,12 +44,11 @@ import { IndexJump } from './membership/index-jump.ts';
 import { KnownPeers, type ProcessFacts } from './membership/known-peers.ts';
 import { RaiseLevel } from './membership/raise-level.ts';
 import { Chores } from './periodic-tasks.ts';
+import type { Capacity } from './rows/capacity.ts';
 import { type RowsPolicy, StateOnDisk } from './rows/state-on-disk.ts';
 import { ClusterTime } from './sessions/cluster-time.ts';
 import type { SnapshotPolicy } from './snapshots/own-snapshots.ts';
 import { Snapshots } from './snapshots/snapshots.ts';
-import { Backlog } from './state/backlog.ts';
-import type { Capacity } from './state/capacity.ts';
 import { ReplicatedState } from './state/state.ts';
 import type { Watches } from './state/watches.ts';
 

@@ -6,7 +6,7 @@
 import type { RowStore, SavedState } from '../contract/ports.ts';
 import type { MachineOnDisk, Row } from '../contract/rows.ts';
 import { SnapshotWriter } from '../contract/snapshot-stream.ts';
-import type { SnapshotMeter } from '../state/capacity.ts';
+import type { SnapshotMeter } from './capacity.ts';
 import { FrozenRows } from './frozen-rows.ts';
 import { RowReads } from './row-reads.ts';
 

@@ -35,10 +35,10 @@ import {
   SESSIONS_PER_PIECE,
 } from '../contract/snapshot-stream.ts';
 import { MachineError, MemberStopped } from '../contract/stopped.ts';
+import { type Capacity, SnapshotMeter, UNLIMITED } from '../rows/capacity.ts';
 import type { StateOnDisk } from '../rows/state-on-disk.ts';
 import type { ClusterTime } from '../sessions/cluster-time.ts';
 import { type FrozenSession, Sessions } from '../sessions/sessions.ts';
-import { type Capacity, SnapshotMeter, UNLIMITED } from './capacity.ts';
 import { Watches } from './watches.ts';
 
 /** The outcome of an entry: a result for the client, or a refusal without any effect. */

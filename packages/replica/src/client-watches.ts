@@ -3,9 +3,9 @@
  * changes, then one reply. The node and the simulator only carry these frames.
  */
 import type { Index } from 'seedraft/core';
-import type { ClientRefusalCode, ClientReply } from '../contract/request.ts';
-import type { Replica } from '../replica.ts';
-import type { Watch } from '../state/watches.ts';
+import type { ClientRefusalCode, ClientReply } from './contract/request.ts';
+import type { Replica } from './replica.ts';
+import type { Watch } from './state/watches.ts';
 
 export interface WatchConnection {
   /** Sends an event. A code: it could not be sent, which ends the watch. Must not throw. */

@@ -3,9 +3,9 @@
  * after which the directory holds nothing that 0.1.0 cannot read.
  */
 import type { Replica } from 'seedraft/replica';
-import type { NodeEnvironment } from '../node-environment.ts';
-import type { Cancel } from '../runtime/clock.ts';
-import type { OpenedStorage } from './storage.ts';
+import type { NodeEnvironment } from './node-environment.ts';
+import type { Cancel } from './runtime/clock.ts';
+import type { OpenedStorage } from './storage/storage.ts';
 
 /** Milliseconds between two looks at a move into memory. */
 const POLL_INTERVAL = 100;

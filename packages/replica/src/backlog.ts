@@ -3,8 +3,8 @@
  * the core gives them up, and they are read back from the disk, a part at a time.
  */
 import type { Entry, Index } from 'seedraft/core';
-import { logUnreadable } from '../contract/stopped.ts';
-import type { Member } from '../member.ts';
+import { logUnreadable } from './contract/stopped.ts';
+import type { Member } from './member.ts';
 
 /** Entries read at once. Their size is limited like that of messages in flight. */
 const MOST_ENTRIES = 4096;
