@@ -56,11 +56,34 @@ const PACKAGES = {
 };
 /** The one part of a pure room that is not: the store's engine over real files. */
 const LEVEL = 'packages/store/src/level/';
-/** The rooms of the simulator, from the ground up: each may use those before it. */
-const FLOORS = [
-  ...['time', 'plan', 'disk', 'properties', 'engine', 'faults', 'clients', 'raft', 'steps'],
-  ...['protocol', 'scenario', 'explore', 'run', 'shrink', 'recording'],
-];
+/**
+ * The layers of each source folder, from the bottom up: a layer imports only those before it. A name
+ * is a folder or a file. The files that no layer names are the top one.
+ */
+const LAYERS = {
+  'packages/seedraft/src': 'support server testbed chaos cli',
+  'packages/node/src':
+    'runtime net storage settings driver peers clients join node-environment.ts health',
+  'packages/store/src': 'format leveldb-reader backup rows log recovery level',
+  'packages/replica/src': 'contract sessions rows state member.ts membership snapshots clients',
+  'packages/kv/src': 'contract storage values keyspace commands',
+  'packages/programs/src': 'define.ts kernel loader shims run',
+  'sim/src': `time plan disk properties engine faults workloads clients raft steps protocol scenario
+    explore run shrink recording`,
+  'sim/src/recording': 'format explanation recorder',
+};
+
+const layerRules = Object.entries(LAYERS).flatMap(([parent, names]) => {
+  const layers = names.split(/\s+/);
+  const pathOf = (layer) => `^${parent}/${layer}(/|$)`;
+  return layers.map((layer, height) => ({
+    name: `layers-${parent}/${layer}`,
+    comment: `${parent}/${layer} may import only: ${layers.slice(0, height).join(', ') || 'itself'}`,
+    severity: 'error',
+    from: { path: pathOf(layer) },
+    to: { path: `^${parent}/`, pathNot: layers.slice(0, height + 1).map(pathOf) },
+  }));
+});
 const folder = (room) => (room === 'sim' ? 'sim/' : `packages/${room}/`);
 const rooms = Object.keys(ALLOWED);
 
@@ -96,13 +119,7 @@ export default {
         ...(PACKAGES[room] && { pathNot: PACKAGES[room].map((name) => `node_modules/${name}/`) }),
       },
     })),
-    ...FLOORS.slice(0, -1).map((room, floor) => ({
-      name: `sim-${room}`,
-      comment: `sim/src/${room} may use only what lies below it: ${FLOORS.slice(0, floor).join(', ') || 'nothing'}`,
-      severity: 'error',
-      from: { path: `^sim/src/${room}/` },
-      to: { path: `^sim/src/(${FLOORS.slice(floor + 1).join('|')})/` },
-    })),
+    ...layerRules,
     {
       name: 'types-only',
       comment: 'kv and wire know the replica by its types alone',

@@ -45,7 +45,6 @@ export {
   runLiveness,
 } from './raft/liveness.ts';
 export { formatEntries, formatMessage } from './raft/trace.ts';
-export type { About } from './recording/explanation/about.ts';
 export { causalPast } from './recording/explanation/causal-past.ts';
 export { cutRecording, type Range } from './recording/explanation/cut.ts';
 export {
@@ -55,6 +54,7 @@ export {
 } from './recording/explanation/relevant-past.ts';
 export { type Waiting, whoWaits } from './recording/explanation/waiting.ts';
 export type * from './recording/format/recording.ts';
+export type { About } from './recording/format/recording.ts';
 export { stateAt } from './recording/format/state-at.ts';
 export { thinned } from './recording/format/thinned.ts';
 export { type PackedRecording, packRecording, unpackRecording } from './recording/recorder/pack.ts';

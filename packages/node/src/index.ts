@@ -5,17 +5,18 @@
  * @module seedraft/node
  */
 
-export { type NodeMetrics, VERSION } from './health/status.ts';
+export type { NodeMetrics } from './health/status.ts';
 export { type Address, formatAddress, parseAddress } from './net/address.ts';
 export { connectionLimit, connectionLimit as places } from './net/connection-limit.ts';
 export { type ListenRefusal, listeningFailed, turnAway } from './net/frame-socket.ts';
 export { expiryOf, flawOfTls, type TlsMaterial } from './net/secure-context.ts';
 export { TlsAcceptor, TlsAcceptor as TlsDoor } from './net/tls-acceptor.ts';
-export type { RunningNode } from './node.ts';
+export type { RunningNode } from './running-node.ts';
 export type { NodeEvent } from './runtime/events.ts';
 export { type Ending, REPORT_FILE } from './runtime/fatal-error.ts';
 export type { HistogramSnapshot } from './runtime/histogram.ts';
 export { PROBLEMS, type ProblemCode } from './runtime/problems.ts';
+export { VERSION } from './runtime/version.ts';
 export { Tokens } from './settings/client-roles.ts';
 export { Credentials, type Renewal, type Security } from './settings/credentials.ts';
 export { stateLimits } from './settings/memory-limits.ts';

@@ -2,6 +2,7 @@
  * A running member in a process. This file connects the parts, each of which has its own file. A member that cannot continue stops with a report
  * and leaves its data unchanged. Stopping takes at most `limits.stop`, whatever hangs.
  */
+
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Member as ConfiguredMember, MemberId } from 'seedraft/core';
@@ -20,7 +21,7 @@ import { describeFounding } from './driver/bootstrap-progress.ts';
 import { ReplicaDriver } from './driver/driver.ts';
 import { Upkeep } from './health/monitor.ts';
 import { type ResourceWatch, watchResources } from './health/resources.ts';
-import { entriesOf, metricsOf, type NodeMetrics, statusOf, VERSION } from './health/status.ts';
+import { entriesOf, metricsOf, type NodeMetrics, statusOf } from './health/status.ts';
 import { addressesOf, factsOf } from './join/advertised-addresses.ts';
 import { becomeVoter } from './join/join.ts';
 import type { TlsMaterial } from './net/secure-context.ts';
@@ -28,50 +29,15 @@ import { joiningOf, type NodeEnvironment } from './node-environment.ts';
 import { Prover } from './peers/peer-handshake.ts';
 import { Peers } from './peers/peers.ts';
 import { predecessorOf } from './peers/succession.ts';
+import type { RunningNode } from './running-node.ts';
 import { type Ending, endingOf, writeReport } from './runtime/fatal-error.ts';
+import { VERSION } from './runtime/version.ts';
 import { stateCapacity } from './settings/memory-limits.ts';
 import { joinWishOf } from './settings/options.ts';
 import { StateMove } from './state-move.ts';
 import { LeasePromise } from './storage/lease-promise.ts';
 import { type LocalBackup, localBackup } from './storage/local-backup.ts';
 import type { OpenedStorage } from './storage/storage.ts';
-
-export interface RunningNode {
-  readonly id: MemberId;
-  readonly clusterId: string;
-  /** The addresses it listens on, `host:port`; clientAddress is '' without a client port. */
-  readonly peerAddress: string;
-  readonly clientAddress: string;
-  status(): MemberStatus;
-  /** Sends a request to this member as a client would. The answer is Unknown if the member stops before it has another one. */
-  request(request: ClientRequest): Promise<ClientReply>;
-  /**
-   * A backup of the whole state, including everything acknowledged so far. Only one at a time, also counting those of clients (OVERLOADED). It
-   * must be read to its end, or closed.
-   */
-  backup(): Promise<LocalBackup>;
-  /** Watches changes. `onLost`: changes were missed or the member stopped, and no more follow. Null if the state machine does not know this watch. */
-  watch(query: unknown, notify: Notify, onLost: () => void): (() => void) | null;
-  /**
-   * Calls `notify` with each role that this member takes, and again with its role when the members change, until the returned function is
-   * called. `notify` runs in the middle of the member's work, and must not throw.
-   */
-  onChange(notify: (role: MemberStatus['role']) => void): () => void;
-  metrics(): Promise<NodeMetrics>;
-  /** False: disconnects this member from the others until it is called with true; clients are still answered. For tests and demonstrations. */
-  takePart(isPart: boolean): void;
-  /**
-   * Takes over a plain TCP connection that was accepted elsewhere, and whose first bytes are those of a member or a client (see the frame kinds
-   * in seedraft/wire).
-   */
-  accept(from: 'peer' | 'client', socket: Socket): void;
-  /** Replaces certificates for new connections: all of them, or none if one cannot be used (throws). */
-  reloadTls(material: { readonly peers?: TlsMaterial; readonly clients?: TlsMaterial }): void;
-  /** Transfers leadership, waits for open requests, and closes; takes at most `limits.stop`. */
-  stop(): Promise<void>;
-  /** Resolves when the member has stopped, by itself or by `stop` (code STOPPED). */
-  readonly stopped: Promise<Ending>;
-}
 
 const UNKNOWN: ClientReply = { type: 'Unknown', index: 0, term: 0 };
 

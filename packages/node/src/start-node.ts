@@ -3,8 +3,9 @@
 import { flawOfNewMember } from './join/advertised-addresses.ts';
 import { clusterThere, type Joining } from './join/join.ts';
 import { openMember } from './join/open-member.ts';
-import { Member, type RunningNode } from './node.ts';
+import { Member } from './node.ts';
 import { joiningOf, NodeEnvironment } from './node-environment.ts';
+import type { RunningNode } from './running-node.ts';
 import { endingOf } from './runtime/fatal-error.ts';
 import { type NodeOptions, type Settings, settle } from './settings/options.ts';
 import type { OpenedStorage, StartCode, StorageRefusal } from './storage/storage.ts';

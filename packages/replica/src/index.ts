@@ -15,9 +15,11 @@ export {
   TICK,
 } from './contract/envelope.ts';
 export { HIGHEST_LEVEL } from './contract/levels.ts';
+export type { About, Meet, ProcessFacts } from './contract/messages.ts';
 export type * from './contract/ports.ts';
 export {
   type AskedRequest,
+  type CaptureRequest,
   type ClientRefusalCode,
   type ClientReply,
   type ClientRequest,
@@ -27,23 +29,13 @@ export {
 export type * from './contract/rows.ts';
 export { levelOfSnapshot } from './contract/snapshot-stream.ts';
 export { MachineError, MemberStopped } from './contract/stopped.ts';
-export type { FoundingStatus, Meet } from './membership/bootstrap.ts';
+export type { FoundingStatus } from './membership/bootstrap.ts';
 export { MIN_JUMP } from './membership/index-jump.ts';
-export {
-  type About,
-  aboutOldMember,
-  type KnownPeers,
-  type ProcessFacts,
-} from './membership/known-peers.ts';
+export { aboutOldMember, type KnownPeers } from './membership/known-peers.ts';
 export { Replica, type ReplicaOptions } from './replica.ts';
 export { snapshotFits } from './rows/capacity.ts';
 export { ClusterTime } from './sessions/cluster-time.ts';
 export { MAX_REMEMBERED } from './sessions/sessions.ts';
-export {
-  type BackupHeader,
-  Capture,
-  type CapturedState,
-  type CaptureRequest,
-} from './state/capture.ts';
+export { type BackupHeader, Capture, type CapturedState } from './state/capture.ts';
 export { describeCommand } from './state/describe.ts';
 export { OWN_ROWS, ReplicatedState } from './state/state.ts';

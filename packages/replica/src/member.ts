@@ -3,10 +3,10 @@
  * wants to tell the core something puts it into the inbox. Only the loop (replica.ts) executes steps, one after the other.
  */
 import type { Entry, Index, MemberId, Message, Raft, RaftConfig } from 'seedraft/core';
+import type { Meet } from './contract/messages.ts';
 import type { Store, Tracer, Transport } from './contract/ports.ts';
 import type { AskedRequest } from './contract/request.ts';
 import type { Row } from './contract/rows.ts';
-import type { Meet } from './membership/bootstrap.ts';
 import type { ReplicatedState } from './state/state.ts';
 
 /** Inputs of the loop: messages of the core, and inputs for the components around it. */

@@ -26,6 +26,7 @@ import { type ClientLimits, Clients } from './clients/clients.ts';
 import { StateLimits } from './clients/state-limits.ts';
 import { Timestamps } from './clients/timestamps.ts';
 import { HIGHEST_LEVEL } from './contract/levels.ts';
+import type { ProcessFacts } from './contract/messages.ts';
 import type {
   MemberMessage,
   RecoveredMember,
@@ -41,7 +42,7 @@ import { rowsUnreadable, stoppedBefore, writeFailed } from './contract/stopped.t
 import { type Input, Member } from './member.ts';
 import { Founding, type FoundingStatus } from './membership/bootstrap.ts';
 import { IndexJump } from './membership/index-jump.ts';
-import { KnownPeers, type ProcessFacts } from './membership/known-peers.ts';
+import { KnownPeers } from './membership/known-peers.ts';
 import { RaiseLevel } from './membership/raise-level.ts';
 import { Chores } from './periodic-tasks.ts';
 import type { Capacity } from './rows/capacity.ts';

@@ -20,6 +20,7 @@ import {
   type Welcome,
   WIRE_VERSION,
 } from 'seedraft/wire';
+import { addressOf } from '../plan/addresses.ts';
 import type { ClientOperation } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
 
@@ -188,13 +189,4 @@ export class Reception {
   #reply(submission: Submission, reply: Submitted['reply']): void {
     this.#tell({ submission, reply });
   }
-}
-
-/** Empty for 0, which stands for no member. */
-export function addressOf(member: MemberId): string {
-  return member === 0 ? '' : `n${member}:1`;
-}
-
-export function memberAt(address: string): MemberId {
-  return Number(address.slice(1, -2));
 }

@@ -23,6 +23,7 @@ import {
 import type { Engine } from '../engine/engine.ts';
 import { CLIENT_BASE } from '../engine/link.ts';
 import type { Process } from '../engine/process.ts';
+import { addressOf, memberAt } from '../plan/addresses.ts';
 import { Violation } from '../plan/observer.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
@@ -31,10 +32,8 @@ import type { Invocation } from '../workloads/history.ts';
 import { judgeCareless, malformed } from './careless.ts';
 import type { Mutable } from './client.ts';
 import {
-  addressOf,
   CLUSTER,
   type Connection,
-  memberAt,
   type Status,
   type Submission,
   type Submitted,

@@ -19,7 +19,7 @@ import {
   transact,
 } from 'seedraft/kv';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
-import { addressOf } from '../clients/connection.ts';
+import { addressOf } from '../plan/addresses.ts';
 import { Violation } from '../plan/observer.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { type HistoryVerdict, judgeHistory } from '../properties/history.ts';

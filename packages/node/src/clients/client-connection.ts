@@ -26,9 +26,9 @@ import {
   WIRE_VERSION,
 } from 'seedraft/wire';
 import type { Asker } from '../driver/driver.ts';
-import { VERSION } from '../health/status.ts';
 import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
 import type { Cancel } from '../runtime/clock.ts';
+import { VERSION } from '../runtime/version.ts';
 import { mayAsk } from '../settings/client-roles.ts';
 import type { ClientRole } from '../settings/options.ts';
 import { BackupStream } from './backup-stream.ts';

@@ -1,9 +1,8 @@
 /** Periodic work of a member: correcting addresses in the log, and reporting problems. */
 import type { MemberId } from 'seedraft/core';
-import type { Replica } from 'seedraft/replica';
+import type { ClientReply, ClientRequest, Replica } from 'seedraft/replica';
 import { doubtfulAddresses, newPlaceOf } from '../join/advertised-addresses.ts';
 import { keepCorrect, type Seen } from '../join/moved-members.ts';
-import type { RunningNode } from '../node.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { Cancel } from '../runtime/clock.ts';
@@ -20,7 +19,7 @@ export interface UpkeepContext {
   /** The address that it announces to others. */
   readonly peerAddress: string;
   readonly incarnation: string;
-  readonly request: RunningNode['request'];
+  readonly request: (request: ClientRequest) => Promise<ClientReply>;
 }
 
 export class Upkeep {

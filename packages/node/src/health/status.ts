@@ -1,4 +1,5 @@
 /** The status and the metrics of a member. */
+
 import { hexOf } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 import type { Replica, StateMachine } from 'seedraft/replica';
@@ -8,12 +9,10 @@ import { describeFounding } from '../driver/bootstrap-progress.ts';
 import type { ReplicaDriver } from '../driver/driver.ts';
 import type { SocketFigures } from '../net/frame-socket.ts';
 import type { Peers } from '../peers/peers.ts';
+import { VERSION } from '../runtime/version.ts';
 import type { Identity } from '../storage/storage.ts';
 import type { ResourceFigures } from './resources.ts';
 import { describeUpgrade } from './upgrade.ts';
-
-/** Version of the software, the same in all packages. */
-export const VERSION = '0.3.0';
 
 export function statusOf(
   identity: Identity,

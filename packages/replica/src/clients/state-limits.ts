@@ -4,8 +4,9 @@
  */
 import { type ForwardProposal, isVoterIn, type MemberId } from 'seedraft/core';
 import { commandsIn } from '../contract/envelope.ts';
+import type { StateLimit } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
-import type { KnownPeers, StateLimit } from '../membership/known-peers.ts';
+import type { KnownPeers } from '../membership/known-peers.ts';
 
 /** The limit of a silent voter holds this long, ms: through a restart, and not for a dead one. */
 const SILENCE = 5000;

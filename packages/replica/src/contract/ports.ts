@@ -13,8 +13,7 @@ import type {
   Recovered,
   SnapshotMetadata,
 } from 'seedraft/core';
-import type { Meet } from '../membership/bootstrap.ts';
-import type { About } from '../membership/known-peers.ts';
+import type { About, Meet } from './messages.ts';
 import type { ClientReply } from './request.ts';
 import type { MachineOnDisk, Row } from './rows.ts';
 

@@ -7,7 +7,6 @@ import {
   refusalSentence,
   type Term,
 } from 'seedraft/core';
-import type { CaptureRequest } from '../state/capture.ts';
 import type { ReadMode } from './ports.ts';
 
 export type ClientRequest =
@@ -102,4 +101,11 @@ export function sentence(code: ClientRefusalCode): string {
   return code in SENTENCES
     ? SENTENCES[code as keyof typeof SENTENCES]
     : refusalSentence(code as RefusalCode);
+}
+
+/** Sent by the driver of a member, never over the wire in this form. The answer is Ok with a Capture. */
+export interface CaptureRequest {
+  readonly type: 'Capture';
+  /** How recent the state must be: like a read with this mode. */
+  readonly mode: ReadMode;
 }

@@ -10,20 +10,10 @@
  * The record is the bootstrap configuration, into which the incarnations are filled one by one. The cost: a cluster begins only after each first
  * member has heard from each other one.
  */
-import { type Configuration, changedMember, type MemberId, memberOf } from 'seedraft/core';
-import type { RecoveredMember, Store, Transport } from '../contract/ports.ts';
 
-/** A message between first members. It has no term, since Raft does not use it. */
-export interface Meet {
-  readonly type: 'Meet';
-  readonly from: MemberId;
-  readonly to: MemberId;
-  readonly term: 0;
-  /** The incarnation that the sender has recorded for the receiver; '' if none. */
-  readonly held: string;
-  /** The sender wants to know which incarnation is recorded for it. */
-  readonly asks: boolean;
-}
+import { type Configuration, changedMember, type MemberId, memberOf } from 'seedraft/core';
+import type { Meet } from '../contract/messages.ts';
+import type { RecoveredMember, Store, Transport } from '../contract/ports.ts';
 
 /** Progress of a founding. */
 export interface FoundingStatus {

@@ -6,17 +6,9 @@
  */
 import { hexOf } from 'seedraft/codec';
 import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
-import type { ReadMode } from '../contract/ports.ts';
 import { SnapshotWriter } from '../contract/snapshot-stream.ts';
 import type { FrozenRows } from '../rows/frozen-rows.ts';
 import type { ReplicatedState } from './state.ts';
-
-/** Sent by the driver of a member, never over the wire in this form. The answer is Ok with a Capture. */
-export interface CaptureRequest {
-  readonly type: 'Capture';
-  /** How recent the state must be: like a read with this mode. */
-  readonly mode: ReadMode;
-}
 
 /** Metadata of a captured state. */
 export interface CapturedState {

@@ -4,10 +4,9 @@ import { decodeGroup } from '../format/group.ts';
 import { groupKey } from '../format/keys.ts';
 import { openRecord } from '../format/record.ts';
 import type { StoreEvents } from '../format/store-events.ts';
-import { floorBefore } from '../recovery/log-segment.ts';
 import type { Chain, Span } from './chain.ts';
 import type { PendingReads } from './pending-reads.ts';
-import { ReplayedLog } from './replayed-log.ts';
+import { floorBefore, ReplayedLog } from './replayed-log.ts';
 
 export class EntryReader {
   readonly #reads: PendingReads;

@@ -1,7 +1,8 @@
 /** The log with all its entries, as the groups define it. Recovery passes it to the core. */
+
 import type { Entry, Index, SnapshotMetadata } from 'seedraft/core';
 import type { Base } from '../format/base.ts';
-import type { Step } from '../format/group.ts';
+import type { Group, Step } from '../format/group.ts';
 
 export class ReplayedLog {
   /** The index before entries[0]. */
@@ -52,4 +53,16 @@ export class ReplayedLog {
     this.snapshot = snapshot;
     this.#compactTo = Math.max(this.#compactTo, compactTo);
   }
+}
+
+/** Last index before this group, or the index at which the group truncated the log. */
+export function floorBefore({ steps, lastIndex }: Group): Index {
+  for (const step of steps) {
+    if (step.kind === 'install') return step.snapshot.lastIncludedIndex;
+    if (step.kind !== 'append') continue;
+    const [first] = step.entries;
+    if (first !== undefined) return first.index - 1;
+    if (step.truncateFrom !== 0) return step.truncateFrom - 1;
+  }
+  return lastIndex;
 }

@@ -3,10 +3,11 @@
  * connect without a gap if the last entry of the lower one has the same term as the first entry of the upper one. Only the leader of that term
  * created both, in order, so the same entries precede them wherever they are found.
  */
+
 import type { Entry, Index, Term } from 'seedraft/core';
 import type { Group } from '../format/group.ts';
 import { isSameDigest } from '../format/integrity.ts';
-import { ReplayedLog } from '../log/replayed-log.ts';
+import { floorBefore, ReplayedLog } from '../log/replayed-log.ts';
 import type { Collection } from './collect.ts';
 
 export interface Stretch {
@@ -50,18 +51,6 @@ export function stretchesIn({ groups }: Pick<Collection, 'groups'>, incarnation:
   }
   end();
   return stretches;
-}
-
-/** Last index before this group, or the index at which the group truncated the log. */
-export function floorBefore({ steps, lastIndex }: Group): Index {
-  for (const step of steps) {
-    if (step.kind === 'install') return step.snapshot.lastIncludedIndex;
-    if (step.kind !== 'append') continue;
-    const [first] = step.entries;
-    if (first !== undefined) return first.index - 1;
-    if (step.truncateFrom !== 0) return step.truncateFrom - 1;
-  }
-  return lastIndex;
 }
 
 /**

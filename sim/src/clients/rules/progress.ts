@@ -6,8 +6,8 @@ import { type Backoff, type Batching, type Call, verdictOn } from 'seedraft/clie
 import { encode } from 'seedraft/codec';
 import type { MemberId } from 'seedraft/core';
 import type { ClientFrame, ReplyFrame } from 'seedraft/wire';
+import { memberAt } from '../../plan/addresses.ts';
 import { Violation } from '../../plan/observer.ts';
-import { memberAt } from '../connection.ts';
 
 /** A client ignores news of a leader that it has just failed to reach. */
 const DISTRUST = 200;

@@ -3,20 +3,8 @@
  * `7@3`, `client 2`, `session 5, sequence 8`), so this one parser reads them all. It finds client operations by their session, time or place in
  * the history.
  */
-import type { Index, Term } from 'seedraft/core';
-import type { RecordedOperation } from '../format/recording.ts';
+import type { About, RecordedOperation } from '../format/recording.ts';
 import { originsOf } from './origins.ts';
-
-export interface About {
-  /** Names: n1, n2. */
-  readonly members: readonly string[];
-  readonly terms: readonly Term[];
-  readonly indexes: readonly Index[];
-  /** Ids of client operations. */
-  readonly operations: readonly number[];
-  /** Protocols only: the values in the sentence that an operation wrote. Absent if there are none. */
-  readonly values?: readonly string[];
-}
 
 /** `operations`: all of the run. `isProtocol`: `term 3` and `index 7` in a user's sentence are not Raft's. */
 export function aboutSentence(

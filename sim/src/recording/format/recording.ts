@@ -11,7 +11,6 @@ import type { Index, Role, Term } from 'seedraft/core';
 import type { Loss } from '../../engine/link.ts';
 import type { EventKind } from '../../time/choices.ts';
 import type { Micros } from '../../time/clock.ts';
-import type { About } from '../explanation/about.ts';
 
 /** Raised when the format changes incompatibly. */
 export const RECORDING_FORMAT = 1;
@@ -319,4 +318,15 @@ export interface RecordedOperation {
   readonly member: string;
   /** The log index at which it took effect; 0: unknown or none. */
   readonly index: Index;
+}
+
+export interface About {
+  /** Names: n1, n2. */
+  readonly members: readonly string[];
+  readonly terms: readonly Term[];
+  readonly indexes: readonly Index[];
+  /** Ids of client operations. */
+  readonly operations: readonly number[];
+  /** Protocols only: the values in the sentence that an operation wrote. Absent if there are none. */
+  readonly values?: readonly string[];
 }

@@ -1,0 +1,11 @@
+/** Addresses of simulated members. */
+import type { MemberId } from 'seedraft/core';
+
+/** Empty for 0, which stands for no member. */
+export function addressOf(member: MemberId): string {
+  return member === 0 ? '' : `n${member}:1`;
+}
+
+export function memberAt(address: string): MemberId {
+  return Number(address.slice(1, -2));
+}
