@@ -1,4 +1,4 @@
-// Only what biome cannot say: typed rules, and the purity of the pure rooms. Formatting and ordinary lint are biome's.
+// Only what biome cannot say: typed rules, and the purity of the pure packages. Formatting and ordinary lint are biome's.
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import tseslint from 'typescript-eslint';
@@ -27,13 +27,22 @@ const DIALECT = [
     selector: 'MemberExpression[object.name="Number"][property.name=/_INFINITY$/]',
     message: 'Write `Infinity`.',
   },
+  {
+    selector:
+      'ObjectExpression > SpreadElement > ObjectExpression, ArrayExpression > SpreadElement > ArrayExpression',
+    message:
+      'Write the members in place: a spread hides them from the check for excess properties.',
+  },
 ];
 
-const ambient = (name, instead) => ({ name, message: `A pure room has no ${name}: ${instead}.` });
+const ambient = (name, instead) => ({
+  name,
+  message: `A pure package has no ${name}: ${instead}.`,
+});
 const property = (object, name, instead) => ({
   object,
   property: name,
-  message: `A pure room has no ${object}.${name}: ${instead}.`,
+  message: `A pure package has no ${object}.${name}: ${instead}.`,
 });
 
 export default tseslint.config(
@@ -100,8 +109,8 @@ export default tseslint.config(
       'no-restricted-syntax': [
         'error',
         ...DIALECT,
-        { selector: 'AwaitExpression', message: 'A pure room is synchronous.' },
-        { selector: ':function[async=true]', message: 'A pure room is synchronous.' },
+        { selector: 'AwaitExpression', message: 'A pure package is synchronous.' },
+        { selector: ':function[async=true]', message: 'A pure package is synchronous.' },
         {
           selector: 'ForInStatement',
           message: 'for-in order is an accident: iterate a sorted list.',

@@ -76,8 +76,19 @@ test('what a member says of itself', async () => {
   const { status } = body as { status: Record<string, unknown> };
   expect(Object.keys(status).sort()).toEqual(
     [
-      ...['id', 'leader', 'is_leader', 'state', 'up', 'commit_index', 'last_applied'],
-      ...['last_log_index', 'last_log_term', 'term', 'next_index', 'match_index', 'members'],
+      'id',
+      'leader',
+      'is_leader',
+      'state',
+      'up',
+      'commit_index',
+      'last_applied',
+      'last_log_index',
+      'last_log_term',
+      'term',
+      'next_index',
+      'match_index',
+      'members',
     ].sort(),
   );
   expect(status).toMatchObject({

@@ -151,15 +151,22 @@ test('ioredis and node-redis over sentinels, with TLS and a token', async () => 
   const [members, name, password] = [[{ host, port: Number(port) }], 'mymaster', 'let-me-in'];
   const tls = { ca: pem('ca.pem') };
   const redis = new Redis({
-    ...{ sentinels: members, name, password, sentinelPassword: password },
-    ...{ tls, sentinelTLS: tls, enableTLSForSentinelMode: true },
+    sentinels: members,
+    name,
+    password,
+    sentinelPassword: password,
+    tls,
+    sentinelTLS: tls,
+    enableTLSForSentinelMode: true,
   });
   expect(await redis.set('by', 'ioredis')).toBe('OK');
   redis.disconnect();
   const options = { password, socket: { tls: true, ...tls } } as const;
   const client = createSentinel({
-    ...{ name, sentinelRootNodes: members },
-    ...{ nodeClientOptions: options, sentinelClientOptions: options },
+    name,
+    sentinelRootNodes: members,
+    nodeClientOptions: options,
+    sentinelClientOptions: options,
   });
   await client.on('error', () => {}).connect();
   expect(await client.get('by')).toBe('ioredis');

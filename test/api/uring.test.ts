@@ -34,8 +34,14 @@ test('its acceptance suite, every step as it stands there', async () => {
 test('status has its eight fields, and no others', async () => {
   const { body } = await on(1, 'GET', '/status');
   const fields = [
-    ...['id', 'role', 'promotable', 'pass_election_timeout', 'election_elapsed'],
-    ...['randomized_election_timeout', 'term', 'last_index'],
+    'id',
+    'role',
+    'promotable',
+    'pass_election_timeout',
+    'election_elapsed',
+    'randomized_election_timeout',
+    'term',
+    'last_index',
   ];
   expect(Object.keys(body as object)).toEqual(fields);
   expect(body).toMatchObject({ role: 'Leader', promotable: true, pass_election_timeout: false });

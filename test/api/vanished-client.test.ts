@@ -33,7 +33,8 @@ test('a connection whose client vanished is closed, though nothing is sent on it
   const stdin = { contents, resolveDir: HOUSE };
   const bundle = await bundleProgram(file, { entryPoints: [], stdin });
   const { results } = await simulated([member, client], {
-    ...{ bundle, within: 24 * 3600 },
+    bundle,
+    within: 24 * 3600,
     during: (world) => world.defer(5_000_000, 15, 1, () => world.crash(world.member(2), 'dropped')),
   });
   expect(results[0]).toBeLessThan(15 * 60);

@@ -19,7 +19,8 @@ export async function benchPrograms(rate: number, rounds: number): Promise<Progr
   // Heartbeats as they are by default.
   const settings = { 'log-format': 'text' };
   const config = defineConfig({
-    ...{ programs: { store: { ...store, settings } }, client: members.client },
+    programs: { store: { ...store, settings } },
+    client: members.client,
   });
   const play = await membersWith(null);
   const workload = { clients: 3, rate, for: rate > 1 ? '60s' : '600s' } as const;

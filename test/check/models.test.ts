@@ -191,9 +191,22 @@ test('kv with expiry: a key is there before its deadline and gone from it on, by
   const cell = (value: string, deadline: number | null) => canonical({ value, deadline });
   const v = cell('v', 15);
   expect(states).toEqual([
-    ...['null', v, v, v, v, null, null, v],
-    ...[cell('w', null), cell('w', null), cell('w', 100), null, cell('w', 100)],
-    ...[cell('w', null), 'null', 'null'],
+    'null',
+    v,
+    v,
+    v,
+    v,
+    null,
+    null,
+    v,
+    cell('w', null),
+    cell('w', null),
+    cell('w', 100),
+    null,
+    cell('w', 100),
+    cell('w', null),
+    'null',
+    'null',
   ]);
   expect(refused(expiringKv() as Model, 'get', { key: 'a' })).toMatch(/lacks time/);
 });

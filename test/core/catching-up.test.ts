@@ -12,7 +12,11 @@ function sending() {
   const refusal = { rejectedIndex: 10, conflictIndex: 0, conflictTerm: 0, matchIndex: 0 };
   const seen = subject.ask({
     type: 'AppendEntriesReply',
-    ...{ success: false, ...refusal, round: 0, lastIndex: 0, promise: 0 },
+    success: false,
+    ...refusal,
+    round: 0,
+    lastIndex: 0,
+    promise: 0,
   });
   let heard = 0;
   const offsets = (of: typeof seen) =>
@@ -25,7 +29,11 @@ function sending() {
     offsets(
       subject.ask({
         type: 'InstallSnapshotReply',
-        ...{ snapshotId: 'snapshot-9', offset, installed: false, matchIndex: 0, round },
+        snapshotId: 'snapshot-9',
+        offset,
+        installed: false,
+        matchIndex: 0,
+        round,
       }),
     );
   return { subject, first: offsets(seen), stored, offsets, round: heard };

@@ -61,7 +61,13 @@ soakTest('the Indexed Job: as many shards as completions, each with results of i
   const [rule] = spec.podFailurePolicy.rules;
   const { safety, liveness, nondeterminism, inconclusive, vacuity, unfinished, usage } = EXIT;
   expect(rule.onExitCodes.values).toEqual([
-    ...[safety, liveness, nondeterminism, inconclusive, vacuity, unfinished, usage],
+    safety,
+    liveness,
+    nondeterminism,
+    inconclusive,
+    vacuity,
+    unfinished,
+    usage,
   ]);
   const [container] = pod.containers;
   const [script] = container.args as [string];

@@ -36,10 +36,20 @@ test("raftify's keys in our words, and a sentence for each that does nothing", a
   });
   const { options, unused } = raftifyConfig(
     {
-      ...{ tickInterval: 10, electionTick: 10, heartbeatTick: 3, maxSizePerMsg: 0 },
-      ...{ maxInflightMsgs: 8, checkQuorum: true, preVote: false, readOnlyOption: 'lease' },
-      ...{ maxUncommittedSize: 1024, maxCommittedSizePerReady: 1, priority: 1 },
-      ...{ snapshotInterval: 5, clusterId: 'blue', confChangeTimeout: 2000 },
+      tickInterval: 10,
+      electionTick: 10,
+      heartbeatTick: 3,
+      maxSizePerMsg: 0,
+      maxInflightMsgs: 8,
+      checkQuorum: true,
+      preVote: false,
+      readOnlyOption: 'lease',
+      maxUncommittedSize: 1024,
+      maxCommittedSizePerReady: 1,
+      priority: 1,
+      snapshotInterval: 5,
+      clusterId: 'blue',
+      confChangeTimeout: 2000,
       tls: { cert: 'c', key: 'k', ca: 'a' },
       bootstrapFromSnapshot: 'file',
       initialPeers: [
@@ -55,13 +65,22 @@ test("raftify's keys in our words, and a sentence for each that does nothing", a
     peers: [{ id: 2, address: '127.0.0.1:2' }],
     security: { peers: { kind: 'tls', cert: 'c' }, clients: { tls: { ca: 'a' } } },
     config: {
-      ...{ electionTimeoutMin: 100, heartbeatInterval: 30, maxAppendEntries: 1 },
-      ...{ maxInflightMessages: 8, preVote: false, leaseReads: true, maxUncommittedBytes: 1024 },
+      electionTimeoutMin: 100,
+      heartbeatInterval: 30,
+      maxAppendEntries: 1,
+      maxInflightMessages: 8,
+      preVote: false,
+      leaseReads: true,
+      maxUncommittedBytes: 1024,
     },
   });
   expect(unused.map((sentence) => sentence.split(':')[0])).toEqual([
-    ...['maxCommittedSizePerReady', 'priority', 'snapshotInterval', 'bootstrapFromSnapshot'],
-    ...['confChangeTimeout', 'initialPeers'],
+    'maxCommittedSizePerReady',
+    'priority',
+    'snapshotInterval',
+    'bootstrapFromSnapshot',
+    'confChangeTimeout',
+    'initialPeers',
   ]);
   const lease = raftifyConfig({ readOnlyOption: 'lease', checkQuorum: false });
   const unsafe: CreateNodeOptions = {

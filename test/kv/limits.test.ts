@@ -65,8 +65,15 @@ describe('answers', () => {
       expect(encode(machine.apply(command, at(2 + n))).length).toBeLessThan(200);
     }
     const others = [
-      ...[again({ previous: true }), again({ ifAbsent: true }), again({ ifPresent: true })],
-      ...[remove('', 'k'), get('', 'k'), ['put', '', 'k', 1, null], ['fly'], 'put', null],
+      again({ previous: true }),
+      again({ ifAbsent: true }),
+      again({ ifPresent: true }),
+      remove('', 'k'),
+      get('', 'k'),
+      ['put', '', 'k', 1, null],
+      ['fly'],
+      'put',
+      null,
     ];
     for (const command of others) expect(smallWriteBytes(command)).toBe(Infinity);
     function again(more?: Parameters<typeof put>[3]): KvCommand {

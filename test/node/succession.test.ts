@@ -5,8 +5,13 @@ import { expect, test } from 'vitest';
 import { heirsAt, predecessorOf } from '../../packages/node/src/peers/succession.ts';
 
 const member = (id: number, peerAddress: string, more: Partial<Member> = {}): Member => ({
-  ...{ id, incarnation: `i${id}`, name: `n${id}`, peerAddress, clientAddress: '' },
-  ...{ role: 'voter', priority: 0 },
+  id,
+  incarnation: `i${id}`,
+  name: `n${id}`,
+  peerAddress,
+  clientAddress: '',
+  role: 'voter',
+  priority: 0,
   ...more,
 });
 

@@ -5,8 +5,13 @@ import { factsOf } from '../../packages/node/src/join/advertised-addresses.ts';
 import { corrections } from '../../packages/node/src/join/moved-members.ts';
 
 const logged: Member = {
-  ...{ id: 1, incarnation: 'i', name: 'a', role: 'voter', priority: 0 },
-  ...{ peerAddress: '10.0.0.1:7400', clientAddress: '10.0.0.1:7401' },
+  id: 1,
+  incarnation: 'i',
+  name: 'a',
+  role: 'voter',
+  priority: 0,
+  peerAddress: '10.0.0.1:7400',
+  clientAddress: '10.0.0.1:7401',
 };
 const existing = { start: { how: 'existing' } } as const;
 

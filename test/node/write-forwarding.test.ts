@@ -9,7 +9,11 @@ const asked = (...writes: readonly (readonly [now: number, leader: number])[]) =
 
 test('after half a second of coming back in vain, and then at any time', () => {
   expect(asked([0, 1], [1, 1], [499, 1], [500, 1], [90_000, 1])).toEqual([
-    ...[false, false, false, true, true],
+    false,
+    false,
+    false,
+    true,
+    true,
   ]);
 });
 

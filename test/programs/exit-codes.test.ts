@@ -7,7 +7,11 @@ import { drive, Program, ProgramWorld } from '#programs';
 async function simulatedCode(text: string): Promise<number> {
   let code = -1;
   const host = {
-    ...{ name: 'm1', program: new Program(text), env: {}, ends: true, extras: () => ({}) },
+    name: 'm1',
+    program: new Program(text),
+    env: {},
+    ends: true,
+    extras: () => ({}),
     ended: (given) => {
       code = given;
     },

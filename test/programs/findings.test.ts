@@ -21,7 +21,8 @@ describe('a bank whose client repeats a charge', () => {
     const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
     const calm = { name: 'calm', workload: { for: '3s', clients: 1, rate: 20 } } as const;
     expect(simulate(config, calm, 1)).toMatchObject({
-      ...{ verdict: 'pass', sometimes: { 'an answer is lost': 0 } },
+      verdict: 'pass',
+      sometimes: { 'an answer is lost': 0 },
     });
     let broken: ReturnType<typeof simulate>;
     do {
@@ -108,7 +109,8 @@ soakTest('operators stop members in order, and start them at other addresses', a
     faults: [fault('3s', 'SIGTERM'), fault('5s', 'SIGHUP'), fault('6s', 'SIGTERM')],
   };
   expect(simulate(config, scenario, 1)).toMatchObject({
-    ...{ verdict: 'pass', faults: { 'own:SIGTERM': 2, 'own:SIGHUP': 1 } },
+    verdict: 'pass',
+    faults: { 'own:SIGTERM': 2, 'own:SIGHUP': 1 },
   });
   const wrong = { ...scenario, faults: [fault('3s', 'SIGTREM')] };
   expect(JSON.stringify(simulate(config, wrong, 1))).toContain('SIGTREM is not a signal');

@@ -14,7 +14,11 @@ const key = fc.constantFrom('a', 'b', 'ba', 'é', 'zz', '!x!a');
 const value = fc.string({ maxLength: 40 });
 const range = fc.record(
   {
-    ...{ gt: key, gte: key, lt: key, lte: key, reverse: fc.boolean() },
+    gt: key,
+    gte: key,
+    lt: key,
+    lte: key,
+    reverse: fc.boolean(),
     limit: fc.integer({ min: -1, max: 4 }),
   },
   { requiredKeys: [] },

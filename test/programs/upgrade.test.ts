@@ -21,7 +21,8 @@ test.skipIf(released === null)(
     expect(operations.acknowledged).toBeGreaterThan(100);
     const faults = upgrade.faults.slice(0, -1);
     expect(simulate(config, { ...upgrade, faults }, 1)).toMatchObject({
-      ...{ verdict: 'liveness', sentence: expect.stringMatching(/^levels ,?1?/) },
+      verdict: 'liveness',
+      sentence: expect.stringMatching(/^levels ,?1?/),
     });
   },
 );

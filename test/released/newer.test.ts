@@ -16,8 +16,15 @@ afterAll(() => rmSync(place, { recursive: true }));
 
 test('a backup of a cluster at a higher feature level', async () => {
   const about = {
-    ...{ clusterId: 'c', member: 1, version: '9.1.0', takenAt: 0, index: 1, term: 1 },
-    ...{ clusterTime: 0, stateDigest: '0'.repeat(16), configurationIndex: 0 },
+    clusterId: 'c',
+    member: 1,
+    version: '9.1.0',
+    takenAt: 0,
+    index: 1,
+    term: 1,
+    clusterTime: 0,
+    stateDigest: '0'.repeat(16),
+    configurationIndex: 0,
     configuration: { members: [], outgoing: null, autoLeave: false, highestId: 1 },
   };
   async function* state() {

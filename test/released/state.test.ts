@@ -134,8 +134,13 @@ test.skipIf(released === null)('the same log, the same state', () => {
         expect(bytesOf(other)).toEqual(bytes);
         const { index, term } = one;
         const about = {
-          ...{ id: 's', lastIncludedIndex: index, lastIncludedTerm: term, configuration },
-          ...{ configurationIndex: 0, size: bytes.length, checksum: crc32c(bytes) },
+          id: 's',
+          lastIncludedIndex: index,
+          lastIncludedTerm: term,
+          configuration,
+          configurationIndex: 0,
+          size: bytes.length,
+          checksum: crc32c(bytes),
         };
         const digest = one.digest();
         [one, other] = [ours(), theirs()];

@@ -48,8 +48,11 @@ class Founder {
         reply: () => {},
       },
       store: {
-        ...{ persist: () => {}, writeSnapshot: () => {}, sealSnapshot: () => {} },
-        ...{ readSnapshot: () => {}, dropSnapshot: () => {} },
+        persist: () => {},
+        writeSnapshot: () => {},
+        sealSnapshot: () => {},
+        readSnapshot: () => {},
+        dropSnapshot: () => {},
         writeBootstrap: (configuration) => {
           this.writing = configuration;
         },

@@ -112,8 +112,12 @@ test('released, or a snapshot that failed: the machine hears that nobody reads o
   expect(ended).toBe(2);
 
   const store = {
-    ...{ persist: () => {}, writeSnapshot: () => {}, sealSnapshot: () => {} },
-    ...{ readSnapshot: () => {}, dropSnapshot: () => {}, writeBootstrap: () => {} },
+    persist: () => {},
+    writeSnapshot: () => {},
+    sealSnapshot: () => {},
+    readSnapshot: () => {},
+    dropSnapshot: () => {},
+    writeBootstrap: () => {},
   };
   const policy = { everyEntries: 1, everyBytes: 1e9, keep: 0 };
   const { configuration } = cluster.replica(1).raft;

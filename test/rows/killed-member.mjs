@@ -42,7 +42,9 @@ for (;;) {
     Array.from({ length: 20 }, (_, at) =>
       node.request({
         type: 'Command',
-        ...{ sessionId: 0, sequence: 0, firstIncomplete: 0 },
+        sessionId: 0,
+        sequence: 0,
+        firstIncomplete: 0,
         command: ['add', `${value % 500}-${at}`, 1],
       }),
     ),

@@ -229,7 +229,8 @@ describe('three members, two of them with their state on disk', () => {
       onFailure: () => {},
     });
     expect(opening).toMatchObject({
-      ...{ outcome: 'refused', code: 'FORMAT_NEWER' },
+      outcome: 'refused',
+      code: 'FORMAT_NEWER',
       sentence: expect.stringMatching(/written in format 3/),
     });
     await boot(2);

@@ -246,7 +246,10 @@ describe('a scenario file', () => {
 
 describe('the judge', () => {
   const event = (process: number, type: HistoryEvent['type'], f: string, value: unknown) => ({
-    ...{ process, type, f, value },
+    process,
+    type,
+    f,
+    value,
     time: 0,
   });
   const written = [
@@ -362,8 +365,20 @@ test('a member that was told to stop and runs on is a finding, and is put to an 
 
 test('a few seconds of kills and partitions pass through every protocol, and leave what is needed to judge again', async () => {
   const { code, out, error } = await seedraft(
-    ...['chaos', '--for', '4s', '--faults', 'kill,partition', '--every', '700ms'],
-    ...['--seed', '7', '--json', '--api', CHAOS_APIS.join(','), '--clients', '12'],
+    'chaos',
+    '--for',
+    '4s',
+    '--faults',
+    'kill,partition',
+    '--every',
+    '700ms',
+    '--seed',
+    '7',
+    '--json',
+    '--api',
+    CHAOS_APIS.join(','),
+    '--clients',
+    '12',
   );
   expect([code, error]).toEqual([0, '']);
   const result = JSON.parse(out) as Record<string, unknown> & { folder: string };

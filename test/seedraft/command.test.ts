@@ -100,7 +100,15 @@ describe('fuzz', () => {
     expect(replayed.code).toBe(10);
     expect(replayed.stdout).toMatch(/replayed: hash [0-9a-f]{16} agrees over all \d+ events/);
     const json = await seedraft(
-      ...['fuzz', 'wrong.yaml', '--seeds', '1', '--workers', '1', '--json', '--out', '.'],
+      'fuzz',
+      'wrong.yaml',
+      '--seeds',
+      '1',
+      '--workers',
+      '1',
+      '--json',
+      '--out',
+      '.',
     );
     const { failures } = objectOf(json) as { failures: object[] };
     expect(failures).toMatchObject([

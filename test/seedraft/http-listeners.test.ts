@@ -50,8 +50,32 @@ async function ask(address: string, line: string): Promise<number> {
 }
 
 const piece = fc.constantFrom(
-  ...['/', '//', '\\', '.', '..', ':', '@', '?', '#', '%', '%2', '%ff', '%00', '[', ']', '*'],
-  ...['a', 'metrics', 'status', 'http://', 'http://a:b', '[::1', 'é', '\t', ' ', 'x'.repeat(9000)],
+  '/',
+  '//',
+  '\\',
+  '.',
+  '..',
+  ':',
+  '@',
+  '?',
+  '#',
+  '%',
+  '%2',
+  '%ff',
+  '%00',
+  '[',
+  ']',
+  '*',
+  'a',
+  'metrics',
+  'status',
+  'http://',
+  'http://a:b',
+  '[::1',
+  'é',
+  '\t',
+  ' ',
+  'x'.repeat(9000),
 );
 const target = fc.array(piece, { minLength: 1, maxLength: 6 }).map((pieces) => pieces.join(''));
 const method = fc.constantFrom('GET', 'GET', 'HEAD', 'POST', 'OPTIONS', 'CONNECT', 'BREW');

@@ -53,8 +53,12 @@ soakTest('moved one by one, and all at once', async () => {
   const at = (id: number, home: number, kind: number) =>
     `127.0.0.1:${base + 30 * home + 10 * (id - 1) + kind}`;
   const flagsAt = (id: number, home: number) => [
-    ...['--peer-listen', at(id, home, 0), '--client-listen', at(id, home, 1)],
-    ...['--http-listen', at(id, home, 2)],
+    '--peer-listen',
+    at(id, home, 0),
+    '--client-listen',
+    at(id, home, 1),
+    '--http-listen',
+    at(id, home, 2),
   ];
   const start = (id: number, home: number, ...more: string[]): void => {
     running[id] = new ServedMember(['--data', `${id}`, ...flagsAt(id, home), ...more], folder);
@@ -140,10 +144,25 @@ soakTest('all at once, with names: members and a client find the new addresses',
     for (const id of ids) {
       running[id] = new ServedMember(
         [
-          ...['--data', `named-${id}`, '--bootstrap', '--cluster', 'named', '--id', `${id}`],
-          ...['--members', members, '--peer-listen', from(id, host, 0)],
-          ...['--client-listen', from(id, host, 1), '--http-listen', from(id, host, 2)],
-          ...['--peer-advertise', named(id, 0), '--client-advertise', named(id, 1)],
+          '--data',
+          `named-${id}`,
+          '--bootstrap',
+          '--cluster',
+          'named',
+          '--id',
+          `${id}`,
+          '--members',
+          members,
+          '--peer-listen',
+          from(id, host, 0),
+          '--client-listen',
+          from(id, host, 1),
+          '--http-listen',
+          from(id, host, 2),
+          '--peer-advertise',
+          named(id, 0),
+          '--client-advertise',
+          named(id, 1),
         ],
         folder,
         { NODE_OPTIONS: `--import ${new URL('./names.mjs', import.meta.url)}` },

@@ -45,7 +45,10 @@ async function stop(member: LocalMember): Promise<void> {
 
 test('a member that must drop committed entries says so as an error, and names them', async () => {
   cluster = await LocalCluster.plan({
-    ...{ cluster: 'old-copy', folder: root, size: 3, ports: await memberPorts(3) },
+    cluster: 'old-copy',
+    folder: root,
+    size: 3,
+    ports: await memberPorts(3),
     // What a member had acknowledged is known to its leader alone, which must not lose its place while others start.
     flags: ['--election-timeout', '1s', '--heartbeat-interval', '60ms'],
     onLine: ({ name }, line) => {

@@ -50,12 +50,24 @@ test('a member that was added to --members of a running cluster is told how to j
   const base = await freePorts(50);
   const at = (id: number, kind: number) => `127.0.0.1:${base + 10 * id + kind}`;
   const home = (id: number) => [
-    ...['--data', `d${id}`, '--peer-listen', at(id, 0), '--client-listen', at(id, 1)],
-    ...['--http-listen', at(id, 2)],
+    '--data',
+    `d${id}`,
+    '--peer-listen',
+    at(id, 0),
+    '--client-listen',
+    at(id, 1),
+    '--http-listen',
+    at(id, 2),
   ];
   const list = (...ids: number[]) => ids.map((id) => `${id}=${at(id, 0)}/${at(id, 1)}`).join();
   const first = (cluster: string, id: number, ...ids: number[]) => [
-    ...['--bootstrap', '--cluster', cluster, '--id', `${id}`, '--members', list(...ids)],
+    '--bootstrap',
+    '--cluster',
+    cluster,
+    '--id',
+    `${id}`,
+    '--members',
+    list(...ids),
   ];
   serve(...home(1), ...first('red', 1, 1));
   await until('red has begun', () => isReady(at(1, 2)));

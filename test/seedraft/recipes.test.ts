@@ -34,10 +34,16 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 const SHELL = { SEEDRAFT_TOKEN: 'for-operators', SEEDRAFT_TLS_CA: ca, NO_COLOR: '1' };
 /** Of every member's settings. */
 const MEMBER = {
-  ...{ SEEDRAFT_PEER_CERT: certificate, SEEDRAFT_PEER_KEY: key, SEEDRAFT_PEER_CA: ca },
-  ...{ SEEDRAFT_CLIENT_CERT: certificate, SEEDRAFT_CLIENT_KEY: key, SEEDRAFT_CLIENT_CA: ca },
-  ...{ SEEDRAFT_TOKENS_FILE: tokens, SEEDRAFT_HTTP_LISTEN: 'off' },
-  ...{ SEEDRAFT_ELECTION_TIMEOUT: '300ms', SEEDRAFT_HEARTBEAT_INTERVAL: '60ms' },
+  SEEDRAFT_PEER_CERT: certificate,
+  SEEDRAFT_PEER_KEY: key,
+  SEEDRAFT_PEER_CA: ca,
+  SEEDRAFT_CLIENT_CERT: certificate,
+  SEEDRAFT_CLIENT_KEY: key,
+  SEEDRAFT_CLIENT_CA: ca,
+  SEEDRAFT_TOKENS_FILE: tokens,
+  SEEDRAFT_HTTP_LISTEN: 'off',
+  SEEDRAFT_ELECTION_TIMEOUT: '300ms',
+  SEEDRAFT_HEARTBEAT_INTERVAL: '60ms',
 };
 
 let folder: string;

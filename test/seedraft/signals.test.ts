@@ -30,8 +30,14 @@ function serve(data: string, port: number, ...flags: string[]): ServedMember {
 const file = (name: string): string => path.join(folder, name);
 const [certificate, tokens] = [file('member.pem'), file('tokens')];
 const secured = [
-  ...['--peer-cert', certificate, '--peer-key', path.join(certificates, 'member.key')],
-  ...['--peer-ca', path.join(certificates, 'ca.pem'), '--tokens-file', tokens],
+  '--peer-cert',
+  certificate,
+  '--peer-key',
+  path.join(certificates, 'member.key'),
+  '--peer-ca',
+  path.join(certificates, 'ca.pem'),
+  '--tokens-file',
+  tokens,
 ];
 
 test('signals at every moment', async () => {

@@ -16,8 +16,14 @@ import {
 
 function member(id: number, more: Partial<Member> = {}): Member {
   return {
-    ...{ id, incarnation: 'a'.repeat(32), name: `n${id}`, peerAddress: `h:${id}` },
-    ...{ clientAddress: `h:1${id}`, role: 'voter', priority: 0, ...more },
+    id,
+    incarnation: 'a'.repeat(32),
+    name: `n${id}`,
+    peerAddress: `h:${id}`,
+    clientAddress: `h:1${id}`,
+    role: 'voter',
+    priority: 0,
+    ...more,
   };
 }
 
@@ -145,16 +151,12 @@ test('an id that nobody has taken is not started; a removed member is told from 
   const leads = status(5, [...three.slice(1), reserved, member(5)], { role: 'leader' });
   const seen = see([answers(leads), answers(status(1, three)), refused('x:9')]);
   expect(seen.places.map(({ id, isStarted }) => [id, isStarted])).toEqual([
-    ...[
-      [2, true],
-      [3, true],
-      [4, false],
-      [5, true],
-    ],
-    ...[
-      [1, true],
-      [0, true],
-    ],
+    [2, true],
+    [3, true],
+    [4, false],
+    [5, true],
+    [1, true],
+    [0, true],
   ]);
   const said = advice(seen, nobody).join('\n');
   expect(said).toMatch(/n4 has an id but has never been started: .*member remove 4/);

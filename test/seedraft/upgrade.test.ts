@@ -202,8 +202,12 @@ test.each([
     'certificates',
     '0.2.0',
     [
-      ...['--peer-cert', certificate('member.pem'), '--peer-key', certificate('member.key')],
-      ...['--peer-ca', certificate('ca.pem')],
+      '--peer-cert',
+      certificate('member.pem'),
+      '--peer-key',
+      certificate('member.key'),
+      '--peer-ca',
+      certificate('ca.pem'),
     ],
   ],
 ])('members of two versions know each other by %s (%s)', async (how, version, flags) => {

@@ -164,13 +164,15 @@ describe('a played schedule', () => {
     );
     const joined = trace(
       [
-        ...[...alone, 'spawn n2', 'single add learner n2 at n1', 'persisted n1'],
-        ...[
-          'deliver n1->n2 AppendEntries#0',
-          'persisted n2',
-          'deliver n2->n1 AppendEntriesReply#0',
-        ],
-        ...['joint promote n2, remove n1 at n1', 'persisted n1'],
+        ...alone,
+        'spawn n2',
+        'single add learner n2 at n1',
+        'persisted n1',
+        'deliver n1->n2 AppendEntries#0',
+        'persisted n2',
+        'deliver n2->n1 AppendEntriesReply#0',
+        'joint promote n2, remove n1 at n1',
+        'persisted n1',
       ],
       { voters: 1 },
     );
@@ -205,16 +207,32 @@ describe('a played schedule', () => {
   });
 
   const elected = [
-    ...['clock n1 5000ms', 'clock n2 5000ms', 'clock n3 5000ms', ...ELECTION],
+    'clock n1 5000ms',
+    'clock n2 5000ms',
+    'clock n3 5000ms',
+    ...ELECTION,
     // A lease of its own, which n2's clock then leaves behind.
-    ...['tick n1', 'tick n1', 'deliver n1->n2 AppendEntries#1'],
+    'tick n1',
+    'tick n1',
+    'deliver n1->n2 AppendEntries#1',
     'deliver n2->n1 AppendEntriesReply#1',
-    ...['clock n2 20000ms', 'tick n2', 'deliver n2->n3 PreVote#0'],
-    ...['deliver n3->n2 PreVoteReply#0', 'persisted n2', 'deliver n2->n3 RequestVote#0'],
-    ...['persisted n3', 'deliver n3->n2 RequestVoteReply#0', 'c0#1 put k0 at n2', 'persisted n2'],
-    ...['persisted n2', 'deliver n2->n3 AppendEntries#0', 'persisted n3'],
+    'clock n2 20000ms',
+    'tick n2',
+    'deliver n2->n3 PreVote#0',
+    'deliver n3->n2 PreVoteReply#0',
+    'persisted n2',
+    'deliver n2->n3 RequestVote#0',
+    'persisted n3',
+    'deliver n3->n2 RequestVoteReply#0',
+    'c0#1 put k0 at n2',
+    'persisted n2',
+    'persisted n2',
+    'deliver n2->n3 AppendEntries#0',
+    'persisted n3',
     'deliver n3->n2 AppendEntriesReply#0',
-    ...['deliver n2->n3 AppendEntries#1', 'persisted n3', 'deliver n3->n2 AppendEntriesReply#1'],
+    'deliver n2->n3 AppendEntries#1',
+    'persisted n3',
+    'deliver n3->n2 AppendEntriesReply#1',
     'c1#1 lease-get k0 at n1',
   ];
 
@@ -281,10 +299,7 @@ describe('clocks that leases count on', () => {
 });
 
 test('without a step goes what it sent, and what was numbered after it moves up', () => {
-  const schedule = [
-    ...ELECTION,
-    ...['tick n1', 'tick n1', 'tick n1', 'deliver n1->n2 AppendEntries#2'],
-  ];
+  const schedule = [...ELECTION, 'tick n1', 'tick n1', 'tick n1', 'deliver n1->n2 AppendEntries#2'];
   const plan = planOf(schedule);
   const steps = schedule.map((text) => parseStep(text)!);
   const sends = sendsOf(plan, steps);

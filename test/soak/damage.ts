@@ -42,8 +42,14 @@ const MEMBERS = [1, 2, 3];
 /** Every member has acknowledged up to here at least. */
 const LAST: Index = 230;
 const SILENT = {
-  ...{ durable() {}, persisted() {}, persistFailed() {}, bootstrapWritten() {} },
-  ...{ bootstrapFailed() {}, snapshotWritten() {}, snapshotSealed() {}, snapshotRead() {} },
+  durable() {},
+  persisted() {},
+  persistFailed() {},
+  bootstrapWritten() {},
+  bootstrapFailed() {},
+  snapshotWritten() {},
+  snapshotSealed() {},
+  snapshotRead() {},
   snapshotFailed() {},
 };
 
@@ -155,7 +161,9 @@ async function remedy(directories: readonly string[], lost: readonly Index[]) {
   const forced = await forceConfiguration(own!, decide, undefined, readable);
   if (forced.outcome !== 'forced') return { missing, flaw: JSON.stringify(forced) };
   const opened = await openDirectory({
-    ...{ directory: own!, durability: 'default', events: SILENT },
+    directory: own!,
+    durability: 'default',
+    events: SILENT,
     onFailure: () => {},
   });
   if (opened.outcome !== 'open') return { missing, flaw: `not open: ${JSON.stringify(opened)}` };

@@ -226,7 +226,9 @@ test('without its witness a member goes on with all that it holds, though it may
   writeFileSync(path.join(place, 'WITNESS'), new Uint8Array(12_800));
   const events = new TestHost();
   const opening = await openDirectory({
-    ...{ directory, durability: 'default', events },
+    directory,
+    durability: 'default',
+    events,
     onFailure: () => {},
   });
   expect(opening).toMatchObject({ code: 'DIRECTORY_DAMAGED' });

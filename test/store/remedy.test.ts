@@ -6,8 +6,13 @@ import { remedyFor, remedyOfRepair } from '../../packages/store/src/level/remedy
 const cluster = (size: number) =>
   firstConfiguration(
     Array.from({ length: size }, (_, at) => ({
-      ...{ id: at + 1, incarnation: '', name: `n${at + 1}`, priority: 0, role: 'voter' as const },
-      ...{ peerAddress: `h${at + 1}:7400`, clientAddress: `h${at + 1}:7401` },
+      id: at + 1,
+      incarnation: '',
+      name: `n${at + 1}`,
+      priority: 0,
+      role: 'voter' as const,
+      peerAddress: `h${at + 1}:7400`,
+      clientAddress: `h${at + 1}:7401`,
     })),
   );
 

@@ -108,7 +108,8 @@ const untilEnd = (step: number): number[] => {
 function crcCode(): number[] {
   const words = Array.from({ length: STEP / 4 }, (_, n) => n);
   const loads = words.flatMap((n) => [
-    ...[...get(0), ...load(4 * n)],
+    ...get(0),
+    ...load(4 * n),
     ...(n === 0 ? [...get(2), XOR] : []),
     ...set(3 + n),
   ]);
@@ -125,8 +126,12 @@ function crcCode(): number[] {
 /** Function (at, end, hi, lo), equal to `Hash64.word`. */
 function foldCode(): number[] {
   const lane = (lane: number, scramble: number[], fold: number[]): number[] => [
-    ...[...scramble, ...get(lane), XOR],
-    ...[...fold, ADD, ...set(lane)],
+    ...scramble,
+    ...get(lane),
+    XOR,
+    ...fold,
+    ADD,
+    ...set(lane),
   ];
   const times = (factor: number): number[] => [...constant(factor), MULTIPLY];
   const rotated = (bits: number): number[] => [...constant(bits), ROTATE_LEFT];
@@ -174,12 +179,22 @@ function assemble(): Uint8Array {
     sized([...list([[...unsigned(locals), I32]]), ...code]),
   );
   return Uint8Array.from([
-    ...[0x00, ...ascii('asm'), 1, 0, 0, 0],
-    ...[1, ...sized(list(types))],
-    ...[3, ...sized(list(functions.map((_, n) => [n])))],
-    ...[5, ...sized(list([[0, 1]]))],
-    ...[7, ...sized(list([[...text('memory'), 2, 0], ...exported]))],
-    ...[10, ...sized(list(bodies))],
+    0x00,
+    ...ascii('asm'),
+    1,
+    0,
+    0,
+    0,
+    1,
+    ...sized(list(types)),
+    3,
+    ...sized(list(functions.map((_, n) => [n]))),
+    5,
+    ...sized(list([[0, 1]])),
+    7,
+    ...sized(list([[...text('memory'), 2, 0], ...exported])),
+    10,
+    ...sized(list(bodies)),
   ]);
 }
 

@@ -22,6 +22,10 @@ function freeFieldOf(frame: ClientFrame): number {
 }
 
 const FREE: Readonly<Record<string, number>> = {
-  ...{ Command: 5, Batch: 5, Query: 3, Watch: 2 },
-  ...{ event: 2, credit: 0 },
+  Command: 5,
+  Batch: 5,
+  Query: 3,
+  Watch: 2,
+  event: 2,
+  credit: 0,
 };

@@ -241,7 +241,10 @@ export class ByteDisk implements Disk, Engine {
     const durability = this.#durability;
     this.#thrift = new Thrift(resumption, BATCHES);
     this.#store = new MemberStore({
-      ...{ engine: this, events: this.#host, resumption, durability },
+      engine: this,
+      events: this.#host,
+      resumption,
+      durability,
       policy: BATCHES,
     });
   }

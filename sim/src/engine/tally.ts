@@ -24,7 +24,13 @@ const MARKS: Readonly<Record<Completion, number>> = { ok: 1, fail: 2, info: 3 };
 
 export class Tally {
   readonly counts: OperationCounts = {
-    ...{ invoked: 0, acknowledged: 0, reads: 0, writes: 0, failed: 0, info: 0, open: 0 },
+    invoked: 0,
+    acknowledged: 0,
+    reads: 0,
+    writes: 0,
+    failed: 0,
+    info: 0,
+    open: 0,
   };
   #position = 0;
   #processes: number;

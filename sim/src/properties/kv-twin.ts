@@ -61,8 +61,15 @@ export function withoutReasons(answer: KvResult): KvResult {
 
 /** Their answers have no items, and no run appends megabytes. */
 const NEVER_TOO_LARGE: ReadonlySet<string> = new Set([
-  ...['append', 'increment', 'persist', 'deleteMany', 'flush'],
-  ...['exists', 'count', 'describe', 'keys'],
+  'append',
+  'increment',
+  'persist',
+  'deleteMany',
+  'flush',
+  'exists',
+  'count',
+  'describe',
+  'keys',
 ]);
 
 const MISSING = { status: 'missing' } as const;

@@ -101,8 +101,15 @@ export class Rounds {
     const known = this.#offices[leader];
     if (known?.term === term) return known;
     const office: Office = {
-      ...{ term, round: 0, began: -1, first: this.#step, answered: [], hasHandedOver: false },
-      ...{ reads: new Map(), open: new Map(), ready: new Set() },
+      term,
+      round: 0,
+      began: -1,
+      first: this.#step,
+      answered: [],
+      hasHandedOver: false,
+      reads: new Map(),
+      open: new Map(),
+      ready: new Set(),
     };
     this.#offices[leader] = office;
     return office;

@@ -58,9 +58,16 @@ export class FairElections extends Rule implements Hooks {
     const now = view.clock();
     this.#electors[id] = {
       config: view.settings ?? this.ledger.world.plan.raft,
-      ...{ boundUntil: now + (core.promised ?? 0), now, heardAt: -Infinity, isAlarmed: false },
-      ...{ rank: 0, ranked: null, granted: [], isHandingOver: false },
-      ...{ deadline: view.raft!.electionDeadline, timeouts: 0 },
+      boundUntil: now + (core.promised ?? 0),
+      now,
+      heardAt: -Infinity,
+      isAlarmed: false,
+      rank: 0,
+      ranked: null,
+      granted: [],
+      isHandingOver: false,
+      deadline: view.raft!.electionDeadline,
+      timeouts: 0,
     };
     this.#rank(this.#electors[id], id, view.raft!.configuration);
   }

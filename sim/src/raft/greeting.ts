@@ -30,7 +30,9 @@ export function tryGreeting(id: MemberId, incarnation: string, boots: number): v
   const handshake: Handshake = {
     version: NEWEST_PEER_VERSION,
     clusterId: 'simulated',
-    ...{ id, incarnation, address },
+    id,
+    incarnation,
+    address,
     authentication: isSecret ? 'secret' : 'open',
     nonce: new Uint8Array(isSecret ? NONCE_BYTES : 0).fill(id),
   };
@@ -49,8 +51,13 @@ export function tryGreeting(id: MemberId, incarnation: string, boots: number): v
   arrived(whereabouts, encodeWhereabouts(whereabouts), readWhereaboutsFrame);
   const facts = { version: '1.0.0', name: `n${id}`, peerAddress: address, clientAddress: '' };
   const about: About = {
-    ...{ type: 'About', from: id, to: id, term: 0 },
-    ...{ level: HIGHEST_LEVEL, process: incarnation, ...facts },
+    type: 'About',
+    from: id,
+    to: id,
+    term: 0,
+    level: HIGHEST_LEVEL,
+    process: incarnation,
+    ...facts,
   };
   arrived(about, encodePeer(about), readPeerFrame);
 }

@@ -33,7 +33,10 @@ function recalling(recovered: RecoveredMember, promised: number): RecoveredMembe
 const BLANK = { log: null, term: 0 };
 /** So small that batches, full caches and waiting entries are frequent. */
 const ROWS = {
-  ...{ batchBytes: 3072, batchAfter: 200, mostBytes: 8192, cacheBytes: 4096 },
+  batchBytes: 3072,
+  batchAfter: 200,
+  mostBytes: 8192,
+  cacheBytes: 4096,
   pageRows: 10,
   fewestPrefetched: 1,
 };

@@ -84,7 +84,12 @@ function beginPlan(
   const switches = new Set(swarm);
   const leaves = (group: Scenario['swarm'][number]): boolean => groups.includes(group);
   return {
-    ...{ randomness, draw, mood, switches, leaves, variations },
+    randomness,
+    draw,
+    mood,
+    switches,
+    leaves,
+    variations,
     head: { version: 1, scenario: name, seed, root, swarm } as const,
     network: {
       ...(leaves('network') ? drawNetwork(draw, switches) : CALM_NETWORK),
@@ -165,7 +170,9 @@ function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms
   const drop = scenario.network.drop ?? Math.min(network.drop, MOST_DROPPED);
   return {
     ...plan,
-    ...{ bytes: false, network: { ...network, drop }, workload: { ...workload, kind: 'programs' } },
+    bytes: false,
+    network: { ...network, drop },
+    workload: { ...workload, kind: 'programs' },
     faults,
   };
 }
@@ -241,8 +248,14 @@ function ofProtocol(
   fewer: number,
 ): WorkloadPlan {
   return {
-    ...{ ...CALM_WORKLOAD, kind: 'protocol', keys, skew, timeout, retries },
-    ...{ clients: Math.ceil(clients / fewer), rate: Math.ceil(rate / fewer) },
+    ...CALM_WORKLOAD,
+    kind: 'protocol',
+    keys,
+    skew,
+    timeout,
+    retries,
+    clients: Math.ceil(clients / fewer),
+    rate: Math.ceil(rate / fewer),
   };
 }
 

@@ -25,8 +25,15 @@ const TRAPPED: readonly (readonly [owner: string, names: readonly string[]])[] =
   [
     'node:crypto',
     [
-      ...['randomUUID', 'randomBytes', 'randomInt', 'randomFill', 'randomFillSync'],
-      ...['generateKey', 'generateKeySync', 'generateKeyPair', 'generateKeyPairSync'],
+      'randomUUID',
+      'randomBytes',
+      'randomInt',
+      'randomFill',
+      'randomFillSync',
+      'generateKey',
+      'generateKeySync',
+      'generateKeyPair',
+      'generateKeyPairSync',
     ],
   ],
   ['node:os', ['uptime', 'freemem', 'loadavg', 'cpus', 'hostname', 'networkInterfaces']],

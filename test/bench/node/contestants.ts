@@ -31,8 +31,10 @@ export function ours(profile: string | null, flags: readonly string[] = []): Con
     async members(folder, electionTimeoutMs) {
       const first = await freePorts(2 * IDS.length);
       const timing = [
-        ...['--election-timeout', `${electionTimeoutMs}ms`],
-        ...['--heartbeat-interval', `${electionTimeoutMs / 10}ms`],
+        '--election-timeout',
+        `${electionTimeoutMs}ms`,
+        '--heartbeat-interval',
+        `${electionTimeoutMs / 10}ms`,
       ];
       return firstMembers(folder, first, [...timing, ...flags], profile);
     },
@@ -69,8 +71,17 @@ export function member(
     '--max-semi-space-size=4',
     ...(flags.includes('disk') ? [SMALL_HEAP] : []),
     path.join(HOUSE, 'packages/seedraft/bin/seedraft.js'),
-    ...['serve', '--peer-listen', `127.0.0.1:${port}`, '--client-listen', client],
-    ...['--http-listen', 'off', '--data', path.join(home, 'data'), '--log-level', 'warn'],
+    'serve',
+    '--peer-listen',
+    `127.0.0.1:${port}`,
+    '--client-listen',
+    client,
+    '--http-listen',
+    'off',
+    '--data',
+    path.join(home, 'data'),
+    '--log-level',
+    'warn',
     ...flags,
   );
   return new MemberProcess(client, command, home);
@@ -101,14 +112,31 @@ export function etcd(
       return IDS.map((id) => {
         const home = path.join(folder, `n${id}`);
         const args = [
-          ...['--name', `n${id}`, '--data-dir', path.join(home, 'data')],
-          ...['--listen-peer-urls', peer(id), '--initial-advertise-peer-urls', peer(id)],
-          ...['--listen-client-urls', client(id), '--advertise-client-urls', client(id)],
-          ...['--initial-cluster', all, '--initial-cluster-state', 'new'],
-          ...['--election-timeout', `${electionTimeoutMs}`],
-          ...['--heartbeat-interval', `${electionTimeoutMs / 10}`],
+          '--name',
+          `n${id}`,
+          '--data-dir',
+          path.join(home, 'data'),
+          '--listen-peer-urls',
+          peer(id),
+          '--initial-advertise-peer-urls',
+          peer(id),
+          '--listen-client-urls',
+          client(id),
+          '--advertise-client-urls',
+          client(id),
+          '--initial-cluster',
+          all,
+          '--initial-cluster-state',
+          'new',
+          '--election-timeout',
+          `${electionTimeoutMs}`,
+          '--heartbeat-interval',
+          `${electionTimeoutMs / 10}`,
           // It keeps every revision: with the default of 2 GB a long measurement would end in NOSPACE.
-          ...['--quota-backend-bytes', `${64 * 2 ** 30}`, '--log-level', 'error'],
+          '--quota-backend-bytes',
+          `${64 * 2 ** 30}`,
+          '--log-level',
+          'error',
           ...flags,
         ];
         const address = client(id).slice('http://'.length);

@@ -50,9 +50,12 @@ const WARM_UP = values.quick
     ];
 /** Otherwise it keeps every revision, and its last 100,000 entries in memory: while it is filled, that is the whole state. */
 const ETCD_COMPACTS = [
-  ...['--snapshot-count', '10000'],
-  ...['--auto-compaction-mode', 'revision'],
-  ...['--auto-compaction-retention', '10000'],
+  '--snapshot-count',
+  '10000',
+  '--auto-compaction-mode',
+  'revision',
+  '--auto-compaction-retention',
+  '10000',
 ];
 const wanted = values.only.split(',');
 const levels = LEVELS.filter((level) => values.levels.split(',').includes(`${level}`));

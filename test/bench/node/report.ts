@@ -159,7 +159,12 @@ function table(operation: Operation, rows: readonly Row[]): void {
         whole(ours.perSecond),
         etcd === null ? '' : whole(etcd.perSecond),
         ratio,
-        ...[latency(ours), latency(etcd), cores(ours), cores(etcd), memory(ours), memory(etcd)],
+        latency(ours),
+        latency(etcd),
+        cores(ours),
+        cores(etcd),
+        memory(ours),
+        memory(etcd),
       ]),
     );
     const failed = ours.failed + (etcd?.failed ?? 0);

@@ -7,12 +7,10 @@ import { leaderAsker } from '../../../packages/seedraft/src/server/serve/ask-lea
 
 const name = hostname();
 const members = [1, 2, 3].map((id) => ({
-  ...{
-    id,
-    name: `store-${id}`,
-    peerAddress: `store-${id}:7000`,
-    clientAddress: `store-${id}:7001`,
-  },
+  id,
+  name: `store-${id}`,
+  peerAddress: `store-${id}:7000`,
+  clientAddress: `store-${id}:7001`,
 }));
 const started = await startNode({
   directory: '/data',

@@ -36,8 +36,11 @@ describe('a watch', () => {
 
 describe('a client', () => {
   const duties = {
-    ...{ members: [1], silence: 500, idle: 1000 },
-    ...{ batching: { maxCommands: 64, maxBytes: 65_536 }, backoff: { initial: 10, max: 100 } },
+    members: [1],
+    silence: 500,
+    idle: 1000,
+    batching: { maxCommands: 64, maxBytes: 65_536 },
+    backoff: { initial: 10, max: 100 },
   };
   const put = (key: string) => new Call({ type: 'command', command: key, apart: key }, 0, () => {});
 

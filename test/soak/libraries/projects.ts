@@ -86,8 +86,11 @@ export const PROJECTS: readonly Project[] = [
   {
     name: 'NestJS',
     packages: [
-      ...['@nestjs/core@12.7.0', '@nestjs/common@12.7.2', '@nestjs/platform-express@12.6.3'],
-      ...['reflect-metadata@0.2.2', 'rxjs@7.8.2'],
+      '@nestjs/core@12.7.0',
+      '@nestjs/common@12.7.2',
+      '@nestjs/platform-express@12.6.3',
+      'reflect-metadata@0.2.2',
+      'rxjs@7.8.2',
     ],
     // As its own build leaves decorators.
     server: `

@@ -116,5 +116,9 @@ function failed({ code, sentence, isDefinite }: Reason): HttpAnswer {
 
 /** Refusals that do not depend on the leader. */
 const UNDOABLE: ReadonlySet<string> = new Set([
-  ...['UNKNOWN_MEMBER', 'NOT_VOTER', 'INVALID_CHANGE', 'NOT_JOINT', 'BAD_REQUEST'],
+  'UNKNOWN_MEMBER',
+  'NOT_VOTER',
+  'INVALID_CHANGE',
+  'NOT_JOINT',
+  'BAD_REQUEST',
 ]);

@@ -195,8 +195,15 @@ export function settle(options: NodeOptions): Settings | readonly string[] {
   const { maxHeapBytes } = fallback;
   const { maxOpenRequests = 65_536, raiseLevelAfter = Infinity } = options;
   return {
-    ...{ raft, snapshot, limits, credentials, maxStateBytes, maxHeapBytes, maxOpenRequests },
-    ...{ raiseLevelAfter, stateCacheBytes },
+    raft,
+    snapshot,
+    limits,
+    credentials,
+    maxStateBytes,
+    maxHeapBytes,
+    maxOpenRequests,
+    raiseLevelAfter,
+    stateCacheBytes,
   };
 }
 

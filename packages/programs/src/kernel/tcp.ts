@@ -527,7 +527,9 @@ export class TcpStack {
   #refuse(to: number, { connection, place }: Segment): void {
     const nothing = { port: 0, place: 0, bytes: null, expected: place, window: 0 };
     this.send(to, {
-      ...{ type: 'Segment', connection: otherEnd(connection), kind: 'reset' },
+      type: 'Segment',
+      connection: otherEnd(connection),
+      kind: 'reset',
       ...nothing,
     });
   }

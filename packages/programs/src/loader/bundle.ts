@@ -74,7 +74,8 @@ const OWN_FUNCTIONS: Plugin = {
   name: 'functions of the machine',
   setup(build) {
     build.onResolve({ filter: /^seedraft\/programs$/ }, () => ({
-      ...{ path: 'seedraft/programs', namespace: 'machine' },
+      path: 'seedraft/programs',
+      namespace: 'machine',
     }));
     build.onLoad({ filter: /.*/, namespace: 'machine' }, () => ({
       contents: 'export const { operation, expose } = SEEDRAFT;',
@@ -90,7 +91,8 @@ export async function bundleService(
 ): Promise<string> {
   const contents = `import * as client from ${JSON.stringify(file)}; SEEDRAFT.began(client);`;
   return await bundleProgram(file, {
-    ...{ plugins: [OWN_FUNCTIONS, ...plugins], minifyWhitespace: true },
+    plugins: [OWN_FUNCTIONS, ...plugins],
+    minifyWhitespace: true,
     absWorkingDir: path.dirname(file),
     ...(isClient && { entryPoints: [], stdin: { contents, resolveDir: path.dirname(file) } }),
   });
@@ -126,7 +128,9 @@ export async function bundleProgram(
     plugins: [
       ...plugins,
       ...(starting.length === 0 ? [sharing(external, shared)] : []),
-      ...[provided(external), OPTIONAL, threads(given, starting)],
+      provided(external),
+      OPTIONAL,
+      threads(given, starting),
     ],
     ...options,
     define: { 'import.meta.url': '"file:///program.js"', ...options.define },

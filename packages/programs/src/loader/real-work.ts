@@ -7,10 +7,27 @@ import { placeOfCaller } from './source-lines.ts';
 
 /** Node's names for what waits outside of the process's own code. */
 const REAL: ReadonlySet<string> = new Set([
-  ...['Timeout', 'FSREQCALLBACK', 'FSREQPROMISE', 'FILEHANDLE', 'FSEVENTWRAP', 'STATWATCHER'],
-  ...['GETADDRINFOREQWRAP', 'GETNAMEINFOREQWRAP', 'QUERYWRAP', 'TCPWRAP', 'TCPSERVERWRAP'],
-  ...['TCPCONNECTWRAP', 'PIPEWRAP', 'PIPECONNECTWRAP', 'UDPWRAP', 'UDPSENDWRAP', 'TTYWRAP'],
-  ...['PROCESSWRAP', 'SIGNALWRAP', 'WORKER', 'MESSAGEPORT'],
+  'Timeout',
+  'FSREQCALLBACK',
+  'FSREQPROMISE',
+  'FILEHANDLE',
+  'FSEVENTWRAP',
+  'STATWATCHER',
+  'GETADDRINFOREQWRAP',
+  'GETNAMEINFOREQWRAP',
+  'QUERYWRAP',
+  'TCPWRAP',
+  'TCPSERVERWRAP',
+  'TCPCONNECTWRAP',
+  'PIPEWRAP',
+  'PIPECONNECTWRAP',
+  'UDPWRAP',
+  'UDPSENDWRAP',
+  'TTYWRAP',
+  'PROCESSWRAP',
+  'SIGNALWRAP',
+  'WORKER',
+  'MESSAGEPORT',
 ]);
 
 let isWatching = true;

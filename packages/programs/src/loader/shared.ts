@@ -9,8 +9,18 @@ import { GLOBAL_NAMES, Program } from './program.ts';
 type Values = Readonly<Record<string, unknown>>;
 
 const PACKAGES = [
-  ...['core', 'codec', 'wire', 'replica', 'kv', 'kv/lock', 'store', 'store/level', 'node'],
-  ...['node/address', 'client', 'client/engine'],
+  'core',
+  'codec',
+  'wire',
+  'replica',
+  'kv',
+  'kv/lock',
+  'store',
+  'store/level',
+  'node',
+  'node/address',
+  'client',
+  'client/engine',
 ];
 /** Needs an interpreter that is too large for programs without it. */
 const WITH_LUA = ['api', 'api/protocols'];
@@ -91,7 +101,8 @@ export function sharing(
         contents: `module.exports = require('all')['${path}'];`,
       }));
       build.onResolve({ filter: /^all$/, namespace: 'shared' }, ({ path }) => ({
-        ...{ path, namespace: 'shared' },
+        path,
+        namespace: 'shared',
       }));
       build.onLoad({ filter: /^all$/, namespace: 'shared' }, async () => {
         const text = await bundle({ stdin, entryPoints: [], define: GLOBALS });

@@ -29,7 +29,9 @@ export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
         : { file: MEMBER, env: {}, member: { cluster: name, names, definition: one } };
     const { before, files } = one;
     return names.map((machine) => ({
-      ...{ name: machine, files, ...both },
+      name: machine,
+      files,
+      ...both,
       ...(before !== undefined && { before }),
     }));
   });
@@ -38,7 +40,9 @@ export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
 /** The machines of its clients. */
 export function clientMachines({ client }: ProgramsConfig, count: number): readonly Machine[] {
   return Array.from({ length: count }, (_, place) => ({
-    ...{ name: `client-${place + 1}`, file: client, env: {} },
+    name: `client-${place + 1}`,
+    file: client,
+    env: {},
   }));
 }
 
@@ -48,7 +52,14 @@ const EARLIER: Readonly<Record<string, string>> = {
   program: "program('../shims/server.js', { before: '../earlier/server.js' })",
 };
 const KNOWN = [
-  ...['programs', 'client', 'always', 'eventually', 'sometimes', 'settles', 'model', 'scenarios'],
+  'programs',
+  'client',
+  'always',
+  'eventually',
+  'sometimes',
+  'settles',
+  'model',
+  'scenarios',
 ];
 
 /** Describes the error in a configuration's shape, with a remedy; null: none. */

@@ -71,10 +71,18 @@ function invocationOf(
   now: number,
 ): Mutable<Invocation> {
   return {
-    ...{ id, client, process: 0, f: name, readOnly: false, invokedAt: now, invoked: id },
+    id,
+    client,
+    process: 0,
+    f: name,
+    readOnly: false,
+    invokedAt: now,
+    invoked: id,
     // Values are recognised in messages by the names of their fields.
     input: typeof input === 'object' ? input : { input },
-    ...{ returned: Infinity, outcome: 'open', output: undefined },
+    returned: Infinity,
+    outcome: 'open',
+    output: undefined,
   };
 }
 
@@ -222,7 +230,8 @@ function wordsOf({ kind, bytes, port }: Segment, request: Words | undefined): Wo
   if (code === undefined) return { type: 'data', detail: preview(text), text };
   const asked = request === undefined ? '' : ` for ${request.type} ${request.detail}`;
   return {
-    ...{ type: code, detail: `${reason}${asked}${body === '' ? '' : `: ${body}`}` },
+    type: code,
+    detail: `${reason}${asked}${body === '' ? '' : `: ${body}`}`,
     text: `${request?.text ?? ''} ${text}`,
   };
 }

@@ -36,7 +36,9 @@ export class SeenRun implements Seen {
 
   get log(): Seen['log'] {
     return this.#world.printed.map(({ at, host, line }) => ({
-      ...{ at: at / 1000, program: host, line },
+      at: at / 1000,
+      program: host,
+      line,
     }));
   }
 
@@ -71,16 +73,15 @@ export class SeenRun implements Seen {
     }
     const id = this.operations.length + 1;
     const operation: Mutable<SeenOperation> = {
-      ...{
-        id,
-        client,
-        name,
-        input: plain(name, input),
-        outcome: 'open',
-        output: null,
-        error: null,
-      },
-      ...{ began: this.#world.now / 1000, ended: null },
+      id,
+      client,
+      name,
+      input: plain(name, input),
+      outcome: 'open',
+      output: null,
+      error: null,
+      began: this.#world.now / 1000,
+      ended: null,
     };
     this.operations.push(operation);
     this.#places.set(id, { invoked: this.#next(), returned: Infinity });
@@ -113,8 +114,11 @@ export class SeenRun implements Seen {
   history(): Operation[] {
     const effective = this.operations.filter((operation) => !this.#withoutEffect.has(operation));
     return effective.map(({ id, client, name, input, output, outcome }) => ({
-      ...{ process: Number(client.replace(/\D+/g, '')), f: name, input },
-      ...{ output: outcome === 'ok' ? output : undefined, ...this.#places.get(id)! },
+      process: Number(client.replace(/\D+/g, '')),
+      f: name,
+      input,
+      output: outcome === 'ok' ? output : undefined,
+      ...this.#places.get(id)!,
     }));
   }
 

@@ -75,7 +75,8 @@ export class ProgramsSystem implements System {
       // TCP finds what is damaged.
       plan: { ...plan, bytes: false },
       hosts: all.map((machine) => ({
-        ...{ name: machine.name, program: programs.get(machine.file)! },
+        name: machine.name,
+        program: programs.get(machine.file)!,
         ...(machine.before !== undefined && { before: programs.get(machine.before)! }),
         ...(machine.files && { files: new InstalledFiles(machine.files, copies) }),
         env: machine.env,
@@ -229,7 +230,8 @@ export class ProgramsSystem implements System {
     return {
       faults: Object.fromEntries(this.#nemesis.counts),
       rules: {
-        ...{ ...this.#always.counts, ...this.#eventually.counts },
+        ...this.#always.counts,
+        ...this.#eventually.counts,
         ...(this.#config.model !== undefined && { LIN: this.#judged }),
       },
       messages: {},

@@ -18,8 +18,12 @@ const WRITE_BUFFER_BYTES = 4 << 20;
 const PAGE_BYTES = 16 << 10;
 
 const SUPPORTED = {
-  ...{ encodings: { view: true }, has: true, getSync: true, explicitSnapshots: true },
-  ...{ createIfMissing: true, errorIfExists: true },
+  encodings: { view: true },
+  has: true,
+  getSync: true,
+  explicitSnapshots: true,
+  createIfMissing: true,
+  errorIfExists: true,
 };
 
 interface Options {

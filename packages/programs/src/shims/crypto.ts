@@ -171,12 +171,17 @@ export function cryptoOf(host: Chance) {
 
   return {
     ...own,
-    ...{ randomUUID, webcrypto, subtle: webcrypto.subtle, getRandomValues: randomFill },
-    ...{ randomFillSync: randomFill, generateKeyPairSync, generateKeyPair, generateKeySync },
+    randomUUID,
+    webcrypto,
+    subtle: webcrypto.subtle,
+    getRandomValues: randomFill,
+    randomFillSync: randomFill,
+    generateKeyPairSync,
+    generateKeyPair,
+    generateKeySync,
     randomBytes: withCallback(randomBytes),
     randomInt: withCallback(randomInt),
     randomFill: withCallback(randomFill as Call),
     generateKey: withCallback(generateKeySync as Call),
-    webcrypto,
   };
 }

@@ -92,8 +92,10 @@ export function dnsOf(host: NetHost, absent: object): Readonly<Record<string, un
     };
   }
   const settings = {
-    ...{ getServers: () => ['10.0.0.0'], setServers: () => {} },
-    ...{ getDefaultResultOrder: () => 'verbatim', setDefaultResultOrder: () => {} },
+    getServers: () => ['10.0.0.0'],
+    setServers: () => {},
+    getDefaultResultOrder: () => 'verbatim',
+    setDefaultResultOrder: () => {},
   };
   const resolverOf = (answers: object) =>
     class Resolver {
@@ -102,7 +104,10 @@ export function dnsOf(host: NetHost, absent: object): Readonly<Record<string, un
       }
     };
   return {
-    ...{ ...absent, ...callbacks, ...settings, Resolver: resolverOf(callbacks) },
+    ...absent,
+    ...callbacks,
+    ...settings,
+    Resolver: resolverOf(callbacks),
     promises: { ...promises, ...settings, Resolver: resolverOf(promises) },
   };
 }

@@ -2,8 +2,16 @@
 import { Program } from '../loader/program.ts';
 
 const NAMES = [
-  ...['fetch', 'Headers', 'Request', 'Response', 'FormData', 'WebSocket', 'EventSource'],
-  ...['MessageEvent', 'CloseEvent', 'ErrorEvent'],
+  'fetch',
+  'Headers',
+  'Request',
+  'Response',
+  'FormData',
+  'WebSocket',
+  'EventSource',
+  'MessageEvent',
+  'CloseEvent',
+  'ErrorEvent',
 ].filter((name) => name in globalThis);
 
 /** The implementation of these names does not see them. */

@@ -274,14 +274,16 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
       (callbacks[name] as unknown as Record<symbol, Call>)[promisify.custom]!;
     const close = on('close');
     return {
-      ...{ fd, close, [Symbol.asyncDispose ?? Symbol.for('nodejs.asyncDispose')]: close },
-      ...{ readFile: on('readFile'), writeFile: on('writeFile'), appendFile: on('writeFile') },
-      ...{
-        sync: on('fsync'),
-        datasync: on('fdatasync'),
-        truncate: on('ftruncate'),
-        stat: on('fstat'),
-      },
+      fd,
+      close,
+      [Symbol.asyncDispose ?? Symbol.for('nodejs.asyncDispose')]: close,
+      readFile: on('readFile'),
+      writeFile: on('writeFile'),
+      appendFile: on('writeFile'),
+      sync: on('fsync'),
+      datasync: on('fdatasync'),
+      truncate: on('ftruncate'),
+      stat: on('fstat'),
       read: (...args: never[]) => withBuffer('read')(...([fd, ...args] as never[])),
       write: (...args: never[]) => withBuffer('write')(...([fd, ...args] as never[])),
       createReadStream: (options?: Options) =>
@@ -295,7 +297,11 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
   const open = async (...args: unknown[]) => handleOf((await promises.open!(...args)) as number);
   const { constants } = realFs;
   return {
-    ...{ ...absent, ...sync, ...callbacks, ...streams, constants },
+    ...absent,
+    ...sync,
+    ...callbacks,
+    ...streams,
+    constants,
     promises: { ...(absent as { promises: object }).promises, ...promises, open, constants },
   };
 }

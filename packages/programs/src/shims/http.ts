@@ -44,7 +44,9 @@ const NodeRequest = realHttp.ClientRequest as unknown as new (
 ) => realHttp.ClientRequest;
 
 const WITH_REQUEST: ReadonlySet<unknown> = new Set([
-  ...['request', 'checkContinue', 'checkExpectation'],
+  'request',
+  'checkContinue',
+  'checkExpectation',
 ]);
 const WITHOUT_HTTP: ReadonlySet<unknown> = new Set(['upgrade', 'connect']);
 
@@ -215,7 +217,9 @@ export function httpOf(
   return {
     ...real,
     ...(tls === undefined && { ServerResponse, ClientRequest }),
-    ...{ Server, Agent, request },
+    Server,
+    Agent,
+    request,
     createServer: (...args: unknown[]) => new Server(...args),
     get: (...args: unknown[]) => request(...args).end(),
     get globalAgent() {

@@ -23,8 +23,16 @@ export function netOf(host: NetHost): Readonly<Record<string, unknown>> {
   };
   const { isIP, isIPv4, isIPv6, BlockList, SocketAddress } = realNet;
   return {
-    ...{ isIP, isIPv4, isIPv6, BlockList, SocketAddress },
-    ...{ Socket, Stream: Socket, Server, connect, createConnection: connect },
+    isIP,
+    isIPv4,
+    isIPv6,
+    BlockList,
+    SocketAddress,
+    Socket,
+    Stream: Socket,
+    Server,
+    connect,
+    createConnection: connect,
     createServer: (...args: unknown[]) => new Server(...args),
   };
 }

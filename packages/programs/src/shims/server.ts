@@ -55,7 +55,8 @@ export class SimulatedServer extends EventEmitter {
     }
     const listening = { get: () => this.listening, configurable: true };
     return Object.defineProperties(speaker, {
-      ...{ listening, address: { value: () => this.address(), configurable: true } },
+      listening,
+      address: { value: () => this.address(), configurable: true },
     });
   }
 

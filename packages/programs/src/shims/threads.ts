@@ -128,7 +128,11 @@ export function threadsOf(host: EnvironmentHost, own: OwnThread | null, launch: 
       const { name, address, files, tcp } = host;
       const closers = this.#closers;
       return {
-        ...{ name, address, files, env, handles: new Set() },
+        name,
+        address,
+        files,
+        env,
+        handles: new Set(),
         timers: new Timers(() => host.micros()),
         addThread: (thread) => host.addThread(thread),
         endThread: (thread) => host.endThread(thread),
@@ -183,7 +187,11 @@ export function threadsOf(host: EnvironmentHost, own: OwnThread | null, launch: 
     }
   }
   return {
-    ...{ Worker, isMainThread: own === null, threadId: 0, parentPort: null, workerData: null },
+    Worker,
+    isMainThread: own === null,
+    threadId: 0,
+    parentPort: null,
+    workerData: null,
     ...own,
   };
 }

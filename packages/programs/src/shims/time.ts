@@ -26,7 +26,8 @@ export function dateOf(host: NetHost): DateConstructor {
   // Dates that Node's own modules create are of the real class.
   const isDate = (value: unknown): boolean => value instanceof RealDate;
   return Object.defineProperties(HostDate, {
-    ...{ name: { value: 'Date' }, prototype: { value: prototype } },
+    name: { value: 'Date' },
+    prototype: { value: prototype },
     [Symbol.hasInstance]: { value: isDate },
     now: { value: now, configurable: true, writable: true },
   }) as unknown as DateConstructor;
@@ -67,7 +68,9 @@ export function perfHooksOf(host: NetHost) {
     );
   };
   const performance = {
-    ...{ now, timeOrigin: EPOCH_MS, markResourceTiming: () => {} },
+    now,
+    timeOrigin: EPOCH_MS,
+    markResourceTiming: () => {},
     mark: (name: string, { startTime = now(), detail = null }: Measuring = {}) =>
       add({ name, entryType: 'mark', startTime, duration: 0, detail }),
     measure: (name: string, from?: string | Measuring, to?: string) => {
@@ -81,7 +84,8 @@ export function perfHooksOf(host: NetHost) {
       const ends = duration === undefined ? timeOf(end, now()) : startTime + duration;
       return add({ name, entryType: 'measure', startTime, duration: ends - startTime, detail });
     },
-    ...{ clearMarks: clear('mark'), clearMeasures: clear('measure') },
+    clearMarks: clear('mark'),
+    clearMeasures: clear('measure'),
     getEntries: () => [...entries],
     getEntriesByName: (name: string) => entries.filter((entry) => entry.name === name),
     getEntriesByType: (type: string) => entries.filter((entry) => entry.entryType === type),
@@ -171,8 +175,12 @@ export function timersOf({ timers }: NetHost, promises: ReturnType<typeof promis
   Object.defineProperty(setTimeout, promisify.custom, { value: promises.setTimeout });
   Object.defineProperty(setImmediate, promisify.custom, { value: promises.setImmediate });
   return {
-    ...{ setTimeout, setInterval, setImmediate },
-    ...{ clearTimeout: clear, clearInterval: clear, clearImmediate: clear },
+    setTimeout,
+    setInterval,
+    setImmediate,
+    clearTimeout: clear,
+    clearInterval: clear,
+    clearImmediate: clear,
   };
 }
 

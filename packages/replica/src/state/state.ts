@@ -267,8 +267,12 @@ export class ReplicatedState {
     const { index, term, configuration, configurationIndex } = this;
     const at = { lastIncludedIndex: index, lastIncludedTerm: term };
     return {
-      ...{ id: `${index}-${term}${OWN_ROWS}`, ...at, configuration, configurationIndex },
-      ...{ size: 0, checksum: 0 },
+      id: `${index}-${term}${OWN_ROWS}`,
+      ...at,
+      configuration,
+      configurationIndex,
+      size: 0,
+      checksum: 0,
     };
   }
 

@@ -82,7 +82,11 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     const recorder = new HistoryRecorder();
     const operator = new Operator(cluster, over.signal, tell);
     const workload = new Workload({
-      ...{ plan, recorder, apis, stores, signal: asking.signal },
+      plan,
+      recorder,
+      apis,
+      stores,
+      signal: asking.signal,
       endpoints: (api) => cluster.endpointsOf(api),
     });
     const nemesis = new Nemesis(new ChaosWorld({ plan, cluster, operator, workload, tell }), tell);

@@ -50,8 +50,10 @@ export interface BatchPolicy {
 }
 
 const DEFAULTS: BatchPolicy = {
-  ...{ groupBytes: 1 << 20, chunkBytes: MAX_CHUNK_BYTES },
-  ...{ deletes: 512, reclaimedChunks: 64 },
+  groupBytes: 1 << 20,
+  chunkBytes: MAX_CHUNK_BYTES,
+  deletes: 512,
+  reclaimedChunks: 64,
 };
 /** Fewest deleted neighbours that are reported to the engine: under load, a group or chunk may have a megabyte. */
 const MIN_RECLAIMED = 4;

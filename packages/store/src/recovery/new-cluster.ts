@@ -90,7 +90,11 @@ export function forcing(id: MemberId, { member, missing }: Salvaged): Forcing | 
   if (own === null) return null;
   const { name, peerAddress, clientAddress, priority } = own;
   const alone: Member = {
-    ...{ id, incarnation, name, peerAddress, clientAddress },
+    id,
+    incarnation,
+    name,
+    peerAddress,
+    clientAddress,
     role: 'voter',
     priority,
   };
@@ -139,7 +143,11 @@ export function layOutForced(
 ): FreshDirectory {
   const { snapshot, configuration } = member.core;
   return layOut({
-    ...{ incarnation: member.incarnation, configuration, hardState, snapshot, entries },
+    incarnation: member.incarnation,
+    configuration,
+    hardState,
+    snapshot,
+    entries,
     floor: entries[0]!.index - 1,
     // No other member could send the missing entries.
     repairUntil: 0,

@@ -157,8 +157,17 @@ class Recovery {
     const { snapshot, floor, entries } = log;
     const chunkRecords = this.#recordsOf(snapshot);
     const state = {
-      ...{ incarnation, configuration, hardState, snapshot, floor, entries, repairUntil },
-      ...{ firstSeq, previous, chunkRecords, chunks },
+      incarnation,
+      configuration,
+      hardState,
+      snapshot,
+      floor,
+      entries,
+      repairUntil,
+      firstSeq,
+      previous,
+      chunkRecords,
+      chunks,
     };
     const isDamaged = this.#found.defects.some((defect) => defect.kind === 'damage');
     if (isDamaged) return this.#rewritten(state, []);

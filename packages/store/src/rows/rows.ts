@@ -215,8 +215,13 @@ type SavedRows = NonNullable<RecoveredMember['rows']>;
 function encodeSaved(incarnation: string, saved: SavedRows['saved']): Uint8Array {
   const { snapshot, clusterTime, level, digest, dropped } = saved;
   const body = [
-    ...[incarnation, shape.snapshotTuple(snapshot), clusterTime, level],
-    ...[digest.hi >>> 0, digest.lo >>> 0, dropped.map(bytesOf)],
+    incarnation,
+    shape.snapshotTuple(snapshot),
+    clusterTime,
+    level,
+    digest.hi >>> 0,
+    digest.lo >>> 0,
+    dropped.map(bytesOf),
   ];
   return encodeRecord(HEAD_KEY, body, FORMAT_VERSION);
 }

@@ -34,8 +34,11 @@ export interface ContentsPolicy {
 }
 
 export const DEFAULTS: ContentsPolicy = {
-  ...{ shortest: 128, spare: 64 << 20 },
-  ...{ rows: 4096, movedBytes: 4 << 20, pageBytes: 256 << 10 },
+  shortest: 128,
+  spare: 64 << 20,
+  rows: 4096,
+  movedBytes: 4 << 20,
+  pageBytes: 256 << 10,
 };
 
 /** The names of the state machine's rows lie between these. */

@@ -78,7 +78,14 @@ const RETIMED = WRITTEN - 1;
 const OF_ALL: ReadonlySet<string> = new Set(['keys', 'count']);
 const OF_MANY: ReadonlySet<string> = new Set(['deleteMany', 'getMany', 'exists']);
 const OF_ONE: ReadonlySet<string> = new Set([
-  ...['put', 'delete', 'increment', 'append', 'expire', 'persist', 'get', 'describe'],
+  'put',
+  'delete',
+  'increment',
+  'append',
+  'expire',
+  'persist',
+  'get',
+  'describe',
 ]);
 
 export class ScriptState {

@@ -35,7 +35,8 @@ const MOVING = MEMBERS.at(-1);
 export default defineConfig({
   programs: {
     store: cluster({
-      ...{ members: MEMBERS.length, api },
+      members: MEMBERS.length,
+      api,
       settings: ({ machine, start, pick }) => ({
         'election-timeout': pick(['300ms', '500ms', '1s']),
         'heartbeat-interval': '50ms',

@@ -35,7 +35,15 @@ const MOST_DIALS = 60;
 /** Of the whole state, bytes. */
 export const STATE_LIMIT = 256 * 1024;
 export const PAGES = [
-  ...['/healthz', '/readyz', '/metrics', '/status', '/cluster', '/', '//', '/%', '*'],
+  '/healthz',
+  '/readyz',
+  '/metrics',
+  '/status',
+  '/cluster',
+  '/',
+  '//',
+  '/%',
+  '*',
 ];
 
 /** Each throws an error that says what is missing. */

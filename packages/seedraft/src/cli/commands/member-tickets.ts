@@ -69,9 +69,19 @@ async function ticket(client: Client, address: string, flags: TicketFlags) {
   });
   const id = given.reservedId;
   const line = commandLine(
-    ...['serve', '--join', given.leaderAddr, '--id', `${id}`, '--learner'],
-    ...['--peer-listen', address, '--client-listen', clients, ...figuresAbove([address, clients])],
-    ...['--data', `data-n${id}`],
+    'serve',
+    '--join',
+    given.leaderAddr,
+    '--id',
+    `${id}`,
+    '--learner',
+    '--peer-listen',
+    address,
+    '--client-listen',
+    clients,
+    ...figuresAbove([address, clients]),
+    '--data',
+    `data-n${id}`,
   );
   const next = commandLine('member', 'join', `${id}`);
   return {

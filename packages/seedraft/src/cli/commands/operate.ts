@@ -97,9 +97,20 @@ function add(flags: { readonly peer: string; readonly client: string; readonly n
     const { name = `n${id}` } = flags;
     const { leaderAddress } = await client.status();
     const line = commandLine(
-      ...['serve', '--join', leaderAddress, '--id', `${id}`, '--name', name],
-      ...['--peer-listen', peerAddress, '--client-listen', clientAddress],
-      ...[...figuresAbove([peerAddress, clientAddress]), '--data', `data-${name}`],
+      'serve',
+      '--join',
+      leaderAddress,
+      '--id',
+      `${id}`,
+      '--name',
+      name,
+      '--peer-listen',
+      peerAddress,
+      '--client-listen',
+      clientAddress,
+      ...figuresAbove([peerAddress, clientAddress]),
+      '--data',
+      `data-${name}`,
     );
     return {
       text: `member ${id} is recorded. Start it with:\n  ${line}`,

@@ -56,8 +56,18 @@ async function status(client: Client, flags: ReachFlags) {
 }
 
 const HEAD = [
-  ...['id', 'name', 'role', 'vote', 'term', 'log', 'commit', 'applied', 'behind', 'state'],
-  ...['version', 'address'],
+  'id',
+  'name',
+  'role',
+  'vote',
+  'term',
+  'log',
+  'commit',
+  'applied',
+  'behind',
+  'state',
+  'version',
+  'address',
 ];
 
 function row({ leader }: Seen) {
@@ -95,7 +105,10 @@ function asJson({ clusterId, leader, places, voters, answering, hasMajority }: S
       it !== null
         ? { address, vote: voteOf(member, it), ...it }
         : {
-            ...{ address, id, name: member?.name ?? null, vote: voteOf(member, null) },
+            address,
+            id,
+            name: member?.name ?? null,
+            vote: voteOf(member, null),
             unreachable: isStarted ? why : 'It was not started yet.',
           },
     ),

@@ -116,9 +116,16 @@ export class LocalCluster {
   /** Flags for every start, without those of the first one. */
   #lasting(member: LocalMember): string[] {
     return [
-      ...['--data', member.data, '--name', member.name],
-      ...['--peer-listen', member.peer, '--client-listen', member.client],
-      ...['--http-listen', member.http],
+      '--data',
+      member.data,
+      '--name',
+      member.name,
+      '--peer-listen',
+      member.peer,
+      '--client-listen',
+      member.client,
+      '--http-listen',
+      member.http,
       ...Object.entries(member.apis).flatMap(([name, at]) => ['--api', `${name}=${at}`]),
       ...(member.advertised === member.peer ? [] : ['--peer-advertise', member.advertised]),
       ...this.#options.flags,

@@ -152,7 +152,8 @@ export class Bucket {
     const options = abortedBy(signal);
     const object = { Bucket: this.name, Key: key };
     const begin = new sdk.CreateMultipartUploadCommand({
-      ...{ ...object, Metadata: { ...metadata } },
+      ...object,
+      Metadata: { ...metadata },
       ...this.#encryption,
     });
     const { UploadId } = await this.#tried(key, () => this.#client.send(begin, options));

@@ -9,9 +9,21 @@ import type { MemberStatus } from 'seedraft/wire';
 
 /** Codes of errors on the client's side: the leader could not be reached, or did not answer in time. */
 const LOCAL: ReadonlySet<string> = new Set([
-  ...['TIMEOUT', 'ABORTED', 'CLOSED', 'QUEUE_FULL', 'CONNECTION_LOST', 'UNKNOWN_OUTCOME'],
-  ...['BAD_REPLY', 'WRONG_CLUSTER', 'VERSION', 'BAD_COMMAND', 'BAD_VALUE'],
-  ...['WRONG_PORT', 'TLS_REQUIRED', 'TLS_UNSUPPORTED', 'CERTIFICATE_REFUSED'],
+  'TIMEOUT',
+  'ABORTED',
+  'CLOSED',
+  'QUEUE_FULL',
+  'CONNECTION_LOST',
+  'UNKNOWN_OUTCOME',
+  'BAD_REPLY',
+  'WRONG_CLUSTER',
+  'VERSION',
+  'BAD_COMMAND',
+  'BAD_VALUE',
+  'WRONG_PORT',
+  'TLS_REQUIRED',
+  'TLS_UNSUPPORTED',
+  'CERTIFICATE_REFUSED',
 ]);
 
 export function leaderAsker(

@@ -4,7 +4,8 @@ import { notify, type Work } from './work.ts';
 
 const { ending, ...given } = workerData as Work & Record<'port' | 'ending', MessagePort>;
 const thread = new Worker(new URL('./thread.js', import.meta.url), {
-  ...{ workerData: given, transferList: [given.port] },
+  workerData: given,
+  transferList: [given.port],
 });
 thread.on('error', (error: NodeJS.ErrnoException) => {
   const remedy =

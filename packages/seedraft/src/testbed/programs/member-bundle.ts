@@ -63,9 +63,12 @@ export async function bundleMember(
     process.argv.push('serve');
     await import(${JSON.stringify(main)});`;
   return await bundleProgram(main, {
-    ...{ entryPoints: [], stdin: { contents, resolveDir: path.dirname(main) } },
-    ...{ external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'], ...options },
-    ...{ minifyWhitespace: true, plugins: [...plugins, SHOWN, alone(main)] },
+    entryPoints: [],
+    stdin: { contents, resolveDir: path.dirname(main) },
+    external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
+    ...options,
+    minifyWhitespace: true,
+    plugins: [...plugins, SHOWN, alone(main)],
   });
 }
 

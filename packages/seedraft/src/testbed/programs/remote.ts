@@ -66,7 +66,8 @@ function startThread(bundle: Work['bundle']): (wanted: Wanted) => Answer {
   const signal = new Int32Array(new SharedArrayBuffer(4));
   const workerData = { bundle, signal, port: work.port2, ending: end.port2 };
   const thread = new Worker(new URL('./guard.js', import.meta.url), {
-    ...{ workerData, transferList: [work.port2, end.port2] },
+    workerData,
+    transferList: [work.port2, end.port2],
   });
   for (const one of [thread, work.port1, end.port1]) one.unref();
   return (wanted) => {
