@@ -1,5 +1,5 @@
 /** A guest books a seat at one office, and looks at it at another. */
-import { operation, type Visit } from 'seedraft/programs';
+import { type ClientIteration, operation } from 'seedraft/programs';
 
 async function ask(method: string, path: string): Promise<unknown> {
   const signal = AbortSignal.timeout(3000);
@@ -8,7 +8,7 @@ async function ask(method: string, path: string): Promise<unknown> {
   return await answer.json();
 }
 
-export default async function visit({ client, visit }: Visit): Promise<void> {
+export default async function visit({ client, visit }: ClientIteration): Promise<void> {
   const seat = String(visit);
   await operation('book', seat, () => ask('POST', `${seat}?guest=guest-${client}`));
   await operation('look', seat, () => ask('GET', seat));

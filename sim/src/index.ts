@@ -6,6 +6,10 @@
 
 export { createByteDisk } from './disk/byte.ts';
 export type * from './disk/disk.ts';
+export {
+  /** @deprecated Use `DISK_FAULT_MESSAGES`. */
+  DISK_FAULT_MESSAGES as DISK_FAULT_SENTENCES,
+} from './disk/disk.ts';
 export { createObjectDisk } from './disk/object.ts';
 export type * from './engine/fault.ts';
 export { type Flight, LINK_TYPES } from './engine/link.ts';
@@ -30,13 +34,24 @@ export { classesOf, FAULT_CLASSES, FAULTS, faultNamed, KNOB_CLASSES } from './fa
 export { currentVoters, resolve as resolveTarget } from './faults/target.ts';
 export * from './plan/observer.ts';
 export type * from './plan/plan.ts';
-export { type HistoryVerdict, judgeHistory, LINEARIZABILITY } from './properties/history.ts';
+export {
+  assertHistory,
+  /** @deprecated Use `assertHistory`. */
+  assertHistory as judgeHistory,
+  type HistoryVerdict,
+  LINEARIZABILITY,
+} from './properties/history.ts';
 export { RULES } from './properties/index.ts';
 export type { Rule, RuleDefinition } from './properties/rule.ts';
 export { MESSAGE_TYPES, Rulebook, type RulebookOptions } from './properties/rulebook.ts';
 export { unhandledError } from './properties/s22-bounds.ts';
 export { SOMETIMES, type SometimesPoint } from './properties/sometimes.ts';
-export { isProtocol, protocolFlaw } from './protocol/contract.ts';
+export {
+  isProtocol,
+  validateProtocol,
+  /** @deprecated Use `validateProtocol`. */
+  validateProtocol as protocolFlaw,
+} from './protocol/contract.ts';
 export * from './protocol/protocol.ts';
 export {
   LIVENESS_RULES,

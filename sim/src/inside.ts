@@ -1,13 +1,19 @@
 /** For other folders of this repository that run a system of their own in the simulator. Not exported by the package. */
 
-export { Hindrance, resolveCrash } from './disk/disk-faults.ts';
+export { resolveCrash, TransientFault } from './disk/disk-faults.ts';
 export { SimulatedFiles } from './disk/files.ts';
 export { type LevelFiles, SimulatedLevel } from './disk/leveldb.ts';
 export { Engine } from './engine/engine.ts';
 export { Injector } from './engine/injector.ts';
 export { Process } from './engine/process.ts';
 export { rangeOf } from './engine/result.ts';
-export { type Ending, endingOf, inconclusive, OwnMistake, PASS } from './engine/stop-reason.ts';
+export {
+  inconclusive,
+  OwnMistake,
+  outcomeOfError,
+  PASS,
+  type RunOutcome,
+} from './engine/stop-reason.ts';
 export type { Phase, System, Wait } from './engine/system.ts';
 export type { Wire } from './engine/wire.ts';
 export { largestDrift } from './plan/settings.ts';

@@ -1,7 +1,7 @@
 /** Three real members, each of which speaks one protocol on a port of its own. */
 import {
   type ApiOptions,
-  MemberDoor,
+  MemberGateway,
   type OpenedApi,
   openApi,
   type ProtocolName,
@@ -21,7 +21,7 @@ const RAFT = {
 export interface ApiMember {
   readonly id: number;
   readonly node: RunningNode;
-  readonly door: MemberDoor;
+  readonly door: MemberGateway;
   readonly api: OpenedApi;
   readonly host: string;
   readonly port: number;
@@ -52,7 +52,7 @@ export class ApiCluster {
       await NodeCluster.start(count, { ...overrides, raft: { ...RAFT, ...raft } }),
     );
     for (const node of cluster.nodes.running()) {
-      const door = new MemberDoor(node, {
+      const door = new MemberGateway(node, {
         askLeader: async (request) => (await cluster.nodes.leader()).request(request),
       });
       const listen = { host: '127.0.0.1', port: 0 };
@@ -83,7 +83,7 @@ export class ApiCluster {
   }
 
   /** Until this member knows where all of them speak it. */
-  async announced(protocol: ProtocolName, door: MemberDoor): Promise<void> {
+  async announced(protocol: ProtocolName, door: MemberGateway): Promise<void> {
     const query = ['scan', '$api', `${protocol}/`, 100, null];
     await this.nodes.until('all addresses', async () => {
       const reply = await door.ask({ type: 'Query', mode: 'stale', query });

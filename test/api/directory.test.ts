@@ -5,7 +5,7 @@
 import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
 import type { KvValue } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
-import { DoorDouble, member } from './gateway-double.ts';
+import { GatewayDouble, member } from './gateway-double.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './launcher.ts';
 
@@ -17,7 +17,7 @@ afterEach(() => api.stop());
 async function following(protocol: ProtocolName, announced: KvValue, incarnation = 'two') {
   const ticket = member(3, '', { name: '', clientAddress: '', role: 'learner' });
   const members = [member(1, 'one'), member(2, incarnation), ticket];
-  const door = new DoorDouble((request) => {
+  const door = new GatewayDouble((request) => {
     const [verb] = (request.type === 'Query' ? request.query : []) as readonly string[];
     const item = { key: `${protocol}/2`, value: announced };
     const scanned = { status: 'scanned', items: [item], more: false };

@@ -1,5 +1,5 @@
 /** A door whose member is what the test says it is: for answers that no real cluster gives whenever it is asked to. */
-import type { Door, DoorRequest } from 'seedraft/api';
+import type { Gateway, GatewayRequest } from 'seedraft/api';
 import type { Member } from 'seedraft/core';
 import type { ClientReply } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
@@ -17,22 +17,22 @@ export function member(id: number, incarnation: string, known: Partial<Member> =
   };
 }
 
-export class DoorDouble implements Door {
-  readonly asked: DoorRequest[] = [];
+export class GatewayDouble implements Gateway {
+  readonly asked: GatewayRequest[] = [];
   /** Replies to everything. */
-  reply: (request: DoorRequest) => ClientReply;
+  reply: (request: GatewayRequest) => ClientReply;
   members: readonly Member[];
   leader = 1;
   problems: NonNullable<MemberStatus['problems']> = [];
   onLost: () => void = () => {};
   notifyRole: (role: MemberStatus['role']) => void = () => {};
 
-  constructor(reply: (request: DoorRequest) => ClientReply, members: readonly Member[]) {
+  constructor(reply: (request: GatewayRequest) => ClientReply, members: readonly Member[]) {
     this.reply = reply;
     this.members = members;
   }
 
-  ask(request: DoorRequest): Promise<ClientReply> {
+  ask(request: GatewayRequest): Promise<ClientReply> {
     this.asked.push(request);
     return Promise.resolve(this.reply(request));
   }

@@ -1,5 +1,5 @@
 /** The door: what is asked at any member is done once or not at all while leaders come and go, and every ask ends in time. */
-import { MemberDoor } from 'seedraft/api';
+import { MemberGateway } from 'seedraft/api';
 import { get, increment, type KvResult, put } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -16,7 +16,7 @@ afterAll(() => cluster.stop());
 test('a write is never applied twice, and every Ok was, while leaders are handed over and stopped', async () => {
   const first = await cluster.leader();
   const bystander = cluster.running().find(({ id }) => id !== first.id)!;
-  const doors = [new MemberDoor(bystander), new MemberDoor(bystander)];
+  const doors = [new MemberGateway(bystander), new MemberGateway(bystander)];
   const replies: ClientReply[] = [];
   let isOver = false;
   onTestFinished(() => {
@@ -59,7 +59,7 @@ test('a write is never applied twice, and every Ok was, while leaders are handed
 test('who wrote at a follower reads it there at once', async () => {
   const leader = await cluster.leader();
   const follower = cluster.running().find(({ id }) => id !== leader.id)!;
-  const door = new MemberDoor(follower);
+  const door = new MemberGateway(follower);
   for (let n = 0; n < 20; n += 1) {
     await door.ask({ type: 'Command', command: put('', 'own', n) });
     const reply = await door.ask({ type: 'Query', mode: 'stale', query: get('', 'own') });
@@ -68,7 +68,7 @@ test('who wrote at a follower reads it there at once', async () => {
 });
 
 test('a batch is one entry with a result each; too many at once are refused at once', async () => {
-  const door = new MemberDoor(await cluster.leader(), { maxOpen: 1 });
+  const door = new MemberGateway(await cluster.leader(), { maxOpen: 1 });
   const commands = [put('', 'a', 1), get('', 'a')];
   const open = door.ask({ type: 'Batch', commands });
   expect(await door.ask({ type: 'Command', command: put('', 'b', 1) })).toMatchObject({
@@ -83,7 +83,7 @@ test('a batch is one entry with a result each; too many at once are refused at o
 
 test('writes of one turn are one entry, each with its own result, and none harms another', async () => {
   const leader = await cluster.leader();
-  const door = new MemberDoor(cluster.running().find(({ id }) => id !== leader.id)!);
+  const door = new MemberGateway(cluster.running().find(({ id }) => id !== leader.id)!);
   await door.ask({ type: 'Command', command: put('shared', 'text', 'no number') });
   const wished = [
     { type: 'Command', command: put('shared', 'a', 1) },
@@ -114,7 +114,7 @@ test('writes of one turn are one entry, each with its own result, and none harms
 
 test('with a leader cut off from everybody a write ends as unknown or refused, within the bound', async () => {
   const leader = await cluster.leader();
-  const door = new MemberDoor(leader, { within: 1500, leaderless: 300 });
+  const door = new MemberGateway(leader, { within: 1500, leaderless: 300 });
   await door.ask({ type: 'Command', command: put('', 'k', 1) });
   const others = cluster.running().filter(({ id }) => id !== leader.id);
   await Promise.all(others.map((node) => node.stop()));

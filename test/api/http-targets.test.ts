@@ -2,13 +2,13 @@
 import { connect } from 'node:net';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { DoorDouble, member } from './gateway-double.ts';
+import { GatewayDouble, member } from './gateway-double.ts';
 
 let api: OpenedApi;
 
 beforeAll(async () => {
   const reply = { type: 'Ok', index: 1, value: { status: 'missing' } } as const;
-  const door = new DoorDouble(() => reply, [member(1, 'a')]);
+  const door = new GatewayDouble(() => reply, [member(1, 'a')]);
   api = await openApi({ protocol: 'distraft', listen: { host: '127.0.0.1', port: 0 }, door });
 });
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { bundleProgram } from '#programs';
 import type * as http from '../../packages/api/src/http.ts';
 import type * as listener from '../../packages/api/src/listener.ts';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { type Load, simulated } from '../programs/simulated.ts';
 
 /** Carries out each request after a second, and returns the bodies when it is asked for them. */
@@ -58,12 +58,10 @@ async function client(load: Load): Promise<readonly string[]> {
 }
 
 test('a request whose end arrives after the refusal is not carried out', async () => {
-  const files = ['http.ts', 'listener.ts'].map((name) =>
-    path.join(HOUSE, 'packages/api/src', name),
-  );
+  const files = ['http.ts', 'listener.ts'].map((name) => path.join(ROOT, 'packages/api/src', name));
   const imports = files.map((file, at) => `import * as own${at} from ${JSON.stringify(file)};`);
   const contents = `${imports.join('')} globalThis.OWN = { ...own0, ...own1 };`;
-  const stdin = { contents, resolveDir: HOUSE };
+  const stdin = { contents, resolveDir: ROOT };
   const bundle = await bundleProgram(files[0]!, { entryPoints: [], stdin });
   const { results } = await simulated<readonly string[]>([member, client], { bundle, within: 600 });
   expect(results).toEqual([['whole'], ['200', '408', 'none']]);

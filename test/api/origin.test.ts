@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { DoorDouble, member } from './gateway-double.ts';
+import { GatewayDouble, member } from './gateway-double.ts';
 import { raw } from './http-client.ts';
 
 const PAGE = 'http://localhost:3000';
-const door = new DoorDouble(
+const door = new GatewayDouble(
   () => ({ type: 'Ok', index: 1, value: { status: 'ok', previous: null } }),
   [member(1, 'a')],
 );

@@ -4,7 +4,7 @@ import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
 import type { ClientReply } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { DoorDouble, member } from './gateway-double.ts';
+import { GatewayDouble, member } from './gateway-double.ts';
 import { ask } from './http-client.ts';
 import { exchange } from './launcher.ts';
 import { RedisPeer } from './redis-peer.ts';
@@ -15,8 +15,8 @@ const REFUSED: ClientReply = { type: 'Refused', code: 'NO_LEADER', leader: 0 };
 let api: OpenedApi;
 afterEach(() => api.stop());
 
-async function at(protocol: ProtocolName, reply: ClientReply): Promise<DoorDouble> {
-  const door = new DoorDouble(() => reply, [member(1, 'one')]);
+async function at(protocol: ProtocolName, reply: ClientReply): Promise<GatewayDouble> {
+  const door = new GatewayDouble(() => reply, [member(1, 'one')]);
   const listen = { host: '127.0.0.1', port: 0 };
   api = await openApi({ protocol, door, listen, isClientAddress: true });
   return door;

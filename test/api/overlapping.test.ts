@@ -5,25 +5,25 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { connect } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type DoorRequest, type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
+import { type GatewayRequest, type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
 import type { ClientReply } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { DoorDouble, member } from './gateway-double.ts';
+import { GatewayDouble, member } from './gateway-double.ts';
 import { encoded } from './redis-peer.ts';
 
 const COMMIT_TURNS = 6;
 
-class SlowDoor extends DoorDouble {
+class SlowGateway extends GatewayDouble {
   constructor() {
     const item = { key: 'k', value: 'v', revision: 1, expires: null };
     const stored = { status: 'stored', revision: 1, previous: item };
-    const valueFor = (request: DoorRequest): unknown =>
+    const valueFor = (request: GatewayRequest): unknown =>
       request.type === 'Batch' ? request.commands.map(() => stored) : stored;
     super((request) => ({ type: 'Ok', index: 1, value: valueFor(request) }), [member(1, 'a')]);
   }
 
-  override async ask(request: DoorRequest): Promise<ClientReply> {
+  override async ask(request: GatewayRequest): Promise<ClientReply> {
     for (let turn = 0; turn < COMMIT_TURNS; turn += 1) await nextTurn();
     return super.ask(request);
   }
@@ -82,7 +82,7 @@ afterEach(() => api.stop(0));
 
 test.each(LINES)('%s', async (_, protocol, open, request, answer) => {
   const listen = { host: '127.0.0.1', port: 0 };
-  api = await openApi({ protocol, listen, door: new SlowDoor() });
+  api = await openApi({ protocol, listen, door: new SlowGateway() });
   let heard = '';
   const line = await open(Number(api.address.split(':')[1]), (text) => {
     heard += text;
@@ -101,7 +101,7 @@ test.each(LINES)(
   '%s, in pieces that arrive at once',
   async (_, protocol, open, request, answer) => {
     const listen = { host: '127.0.0.1', port: 0 };
-    api = await openApi({ protocol, listen, door: new SlowDoor() });
+    api = await openApi({ protocol, listen, door: new SlowGateway() });
     const port = Number(api.address.split(':')[1]);
     // A socket that was paused delivers its chunks like this, without a microtask between them.
     let cut = 0;

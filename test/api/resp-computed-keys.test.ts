@@ -3,7 +3,7 @@
  * show, and a script that must run once per key ends at a limit, on SCRIPT KILL or with its client.
  */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { Optimist } from '../../packages/api/src/resp/scripts/optimist.ts';
+import { OptimisticTransaction } from '../../packages/api/src/resp/scripts/optimist.ts';
 import { ScriptState } from '../../packages/api/src/resp/scripts/script-state.ts';
 import { TimeLimit } from '../../packages/api/src/resp/scripts/time-limit.ts';
 import { ApiCluster } from './api-cluster.ts';
@@ -29,7 +29,7 @@ afterAll(async () => {
 const { carryOut } = ScriptState.prototype;
 beforeEach(async () => {
   // Scripts seem to begin in an hour, so that a busy machine does not meet their time limit.
-  shiftClock(Optimist.prototype, 'carryOut', HOUR);
+  shiftClock(OptimisticTransaction.prototype, 'carryOut', HOUR);
   await peer.ask('FLUSHALL');
   commands = 0;
   onCommand = () => {};

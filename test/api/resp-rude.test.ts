@@ -2,14 +2,14 @@
 import { connect } from 'node:net';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { DoorDouble, member } from './gateway-double.ts';
+import { GatewayDouble, member } from './gateway-double.ts';
 
-let door: DoorDouble;
+let door: GatewayDouble;
 let api: OpenedApi;
 
 beforeEach(async () => {
   const ok = { type: 'Ok', index: 1, value: { status: 'stored', revision: 1 } } as const;
-  door = new DoorDouble(() => ok, [member(1, 'a')]);
+  door = new GatewayDouble(() => ok, [member(1, 'a')]);
   api = await openApi({ protocol: 'redis', listen: { host: '127.0.0.1', port: 0 }, door });
 });
 

@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { MemberDoor, type OpenedApi, openApi } from 'seedraft/api';
+import { MemberGateway, type OpenedApi, openApi } from 'seedraft/api';
 import { connect, openBackup } from 'seedraft/client';
 import { KvMachine } from 'seedraft/kv';
 import { type FirstMember, type RunningNode, startNode } from 'seedraft/node';
@@ -88,7 +88,7 @@ async function start({ id, peerAddress, clientAddress }: FirstMember): Promise<R
   });
   if (!started.ok) throw new Error(started.sentence);
   const { node } = started;
-  const door = new MemberDoor(node);
+  const door = new MemberGateway(node);
   const distraft = await openApi({ protocol: 'distraft', door, listen });
   return { node, distraft, raftnode: await openApi({ protocol: 'raftnode', door, listen }) };
 }

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { bundleProgram } from '#programs';
 import type * as listener from '../../packages/api/src/listener.ts';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { type Load, simulated } from '../programs/simulated.ts';
 
 /** Ends when its one connection has, s. */
@@ -28,9 +28,9 @@ async function client(load: Load): Promise<number> {
 }
 
 test('a connection whose client vanished is closed, though nothing is sent on it', async () => {
-  const file = path.join(HOUSE, 'packages/api/src/listener.ts');
+  const file = path.join(ROOT, 'packages/api/src/listener.ts');
   const contents = `import * as own from ${JSON.stringify(file)}; globalThis.OWN = own;`;
-  const stdin = { contents, resolveDir: HOUSE };
+  const stdin = { contents, resolveDir: ROOT };
   const bundle = await bundleProgram(file, { entryPoints: [], stdin });
   const { results } = await simulated([member, client], {
     bundle,

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { type Client, connect } from 'seedraft/client';
 
-export interface ClientFigures {
+export interface ClientMetrics {
   readonly callers: number;
   readonly operation: 'put' | 'put in groups' | 'get';
   readonly perSecond: number;
@@ -19,9 +19,9 @@ const VALUE = 'v'.repeat(256);
 
 export async function benchClient(
   callers: number,
-  operation: ClientFigures['operation'],
+  operation: ClientMetrics['operation'],
   milliseconds: number,
-): Promise<ClientFigures> {
+): Promise<ClientMetrics> {
   const server = fork(fileURLToPath(new URL('./client-server.js', import.meta.url)));
   try {
     const [address] = (await once(server, 'message')) as [string];
@@ -38,9 +38,9 @@ export async function benchClient(
 async function measure(
   client: Client,
   callers: number,
-  operation: ClientFigures['operation'],
+  operation: ClientMetrics['operation'],
   milliseconds: number,
-): Promise<ClientFigures> {
+): Promise<ClientMetrics> {
   const kv = client.kv();
   let answered = 0;
   let isOver = false;

@@ -3,7 +3,7 @@ import { OurCluster } from './ours.ts';
 import { PeerCluster } from './peer.ts';
 import { interleave, perSecond } from './rounds.ts';
 
-export interface CoreFigures {
+export interface CoreResults {
   readonly batch: number;
   readonly ours: number;
   readonly peer: number;
@@ -42,7 +42,7 @@ function contestant<Command>(
     });
 }
 
-export function benchCore(batch: number, rounds: number): CoreFigures {
+export function benchCore(batch: number, rounds: number): CoreResults {
   const ours = new OurCluster();
   const peer = new PeerCluster();
   const result = interleave(rounds, {

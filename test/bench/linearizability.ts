@@ -5,7 +5,7 @@
 import { checkLinearizability, type HistoryEvent, pairHistory, register } from 'seedraft/check';
 import { expandSeed, Randomness } from 'seedraft/sim';
 
-export interface CheckFigures {
+export interface CheckResults {
   readonly operations: number;
   readonly seconds: number;
   readonly steps: number;
@@ -51,7 +51,7 @@ export function makeHistory(operations: number, clients: number, seed: string): 
   return events;
 }
 
-export function benchCheck(operations = 50_000, clients = 10): CheckFigures {
+export function benchCheck(operations = 50_000, clients = 10): CheckResults {
   const paired = pairHistory(makeHistory(operations, clients, 'bench'));
   if (!paired.ok) throw new Error(paired.errors[0]!.sentence);
   const began = performance.now();

@@ -3,7 +3,7 @@ import { defineConfig } from 'seedraft/programs';
 import members from '#members/config';
 import { membersWith } from '../mutants/members.ts';
 
-export interface ProgramsFigures {
+export interface ProgramsResults {
   readonly simulatedSecondsPerSecond: number;
   readonly eventsPerSecond: number;
   readonly operations: number;
@@ -13,7 +13,7 @@ export interface ProgramsFigures {
 const WARM_UP = 8;
 
 /** `rate`: operations a second. */
-export async function benchPrograms(rate: number, rounds: number): Promise<ProgramsFigures> {
+export async function benchPrograms(rate: number, rounds: number): Promise<ProgramsResults> {
   const { store } = members.programs;
   if (store?.kind !== 'cluster') throw new Error('members are no cluster');
   // Heartbeats as they are by default.

@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseScenario } from 'seedraft';
 import { type Plan, run, scenarioToPlan } from 'seedraft/sim';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { bareLoop } from './bare-loop.ts';
 import { interleaveSteady, perCpuSecond, type Steady } from './rounds.ts';
 
 /** One core, all rules on, warm. `objects` and `bytes`: members over either kind of disk and network. */
-export interface SimulatorFigures {
+export interface SimulatorResults {
   /** Rounds until no contestant got faster any more. */
   readonly warmUp: number;
   /** Swarm seeds as the seed has them, some of either kind, in their median rounds. */
@@ -82,8 +82,8 @@ function runAll(contestant: Batch): number {
   return events;
 }
 
-export function benchSimulator(rounds: number, seeds: number): SimulatorFigures {
-  const swarmText = readFileSync(path.join(HOUSE, 'scenarios/swarm.yaml'), 'utf8');
+export function benchSimulator(rounds: number, seeds: number): SimulatorResults {
+  const swarmText = readFileSync(path.join(ROOT, 'scenarios/swarm.yaml'), 'utf8');
   const names = Array.from({ length: seeds }, (_, n) => `bench-${n}`);
   const swarm = plans(swarmText, names);
   const calm = (text: string, bytes: boolean): Batch =>

@@ -14,7 +14,7 @@ import type { StoreEvents } from 'seedraft/store';
 import { createDirectory, type OpenDirectory, openDirectory } from 'seedraft/store/level';
 import { interleaveAsync, median } from './rounds.ts';
 
-export interface StoreFigures {
+export interface StoreMetrics {
   readonly inFlight: number;
   readonly groupsPerSecond: number;
   readonly entriesPerSecond: number;
@@ -184,7 +184,7 @@ export async function benchStore(
   inFlight: number,
   rounds: number,
   milliseconds: number,
-): Promise<StoreFigures> {
+): Promise<StoreMetrics> {
   const root = mkdtempSync(path.join(tmpdir(), 'seedraft-bench-'));
   let next = 1;
   const fresh = (): string => path.join(root, `${next++}`);

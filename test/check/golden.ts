@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { HistoryFormat } from 'seedraft/check';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 
 export interface Golden {
   readonly name: string;
@@ -17,7 +17,7 @@ export interface Golden {
 }
 
 // From the sources: compiled programs read them too.
-const folder = path.join(HOUSE, 'test/check/golden');
+const folder = path.join(ROOT, 'test/check/golden');
 
 export function readGoldens(): Golden[] {
   return readdirSync(folder)

@@ -5,8 +5,8 @@
 
 import fc from 'fast-check';
 import {
+  checkClaimedOrder,
   checkLinearizability,
-  checkWitness,
   describe as describeOperation,
   kv,
   type Model,
@@ -39,13 +39,13 @@ test('the true order is accepted: reads after the write at their index, before t
     operation('read', 2, [4, 7], 5),
     operation('read', 1, [5, 6], 4),
   ];
-  expect(checkWitness(history, model)).toEqual({ verdict: 'ok', operations: 5 });
+  expect(checkClaimedOrder(history, model)).toEqual({ verdict: 'ok', operations: 5 });
 });
 
 test('against real time: what returned first must be claimed first', () => {
   const early = operation('write', 1, [0, 1], 9);
   const late = operation('write', 2, [2, 3], 8);
-  expect(checkWitness([early, late], model)).toMatchObject({
+  expect(checkClaimedOrder([early, late], model)).toMatchObject({
     verdict: 'illegal',
     rule: 'real-time',
     first: late,
@@ -56,13 +56,16 @@ test('against real time: what returned first must be claimed first', () => {
 test('a read that returned before the write it claims to follow was invoked is against real time', () => {
   const write = operation('write', 1, [2, 3], 5);
   const read = operation('read', 1, [0, 1], 5);
-  expect(checkWitness([write, read], model)).toMatchObject({ rule: 'real-time', first: write });
+  expect(checkClaimedOrder([write, read], model)).toMatchObject({
+    rule: 'real-time',
+    first: write,
+  });
 });
 
 test('a stale read is impossible in the state it claims, and the writer of that state is named', () => {
   const write = operation('write', 1, [0, 1], 5);
   const read = operation('read', null, [2, 3], 6);
-  expect(checkWitness([write, read], model)).toMatchObject({
+  expect(checkClaimedOrder([write, read], model)).toMatchObject({
     verdict: 'illegal',
     rule: 'output',
     first: write,
@@ -76,14 +79,14 @@ test('a stale read is impossible in the state it claims, and the writer of that 
 
 test('a large state does not bury the sentence', () => {
   const write = operation('write', 'x'.repeat(10_000), [0, 1], 5);
-  const verdict = checkWitness([write, operation('read', null, [2, 3], 6)], model);
+  const verdict = checkClaimedOrder([write, operation('read', null, [2, 3], 6)], model);
   expect(verdict.state).toHaveLength(10_002);
   expect(verdict.sentence).toMatch(/ is impossible in state "x{99} … x{196}" \(left by /);
 });
 
 test('two writes at one index', () => {
   const pair = [operation('write', 1, [0, 1], 5), operation('write', 1, [2, 3], 5)];
-  expect(checkWitness(pair, model)).toMatchObject({
+  expect(checkClaimedOrder(pair, model)).toMatchObject({
     rule: 'index',
     first: pair[0],
     second: pair[1],
@@ -92,21 +95,21 @@ test('two writes at one index', () => {
 
 describe('not decided, and never a pass', () => {
   test('when a completed operation claims nothing', () => {
-    expect(checkWitness([operation('write', 1, [0, 1], null)], model).verdict).toBe('unknown');
+    expect(checkClaimedOrder([operation('write', 1, [0, 1], null)], model).verdict).toBe('unknown');
   });
 
   test('when an operation of unknown fate could explain the mismatch; invoked later it could not', () => {
     const read = operation('read', 1, [2, 3], 5);
     const before = operation('write', 1, [0, Infinity], null);
     const after = operation('write', 1, [4, Infinity], null);
-    expect(checkWitness([before, read], model).verdict).toBe('unknown');
-    expect(checkWitness([read, after], model).verdict).toBe('illegal');
+    expect(checkClaimedOrder([before, read], model).verdict).toBe('unknown');
+    expect(checkClaimedOrder([read, after], model).verdict).toBe('illegal');
   });
 });
 
 test('an unfinished operation that claims a place took effect there', () => {
   const history = [operation('write', 1, [0, Infinity], 3), operation('read', 1, [5, 6], 3)];
-  expect(checkWitness(history, model).verdict).toBe('ok');
+  expect(checkClaimedOrder(history, model).verdict).toBe('ok');
 });
 
 test('ok implies that the black-box search says ok, whatever is claimed', () => {
@@ -122,7 +125,7 @@ test('ok implies that the black-box search says ok, whatever is claimed', () => 
         const witness = { index: indexes[at]!, read: one.f === 'get' };
         return one.returned === Infinity ? one : { ...one, witness };
       });
-      if (checkWitness(claims, store).verdict !== 'ok') return;
+      if (checkClaimedOrder(claims, store).verdict !== 'ok') return;
       passed += 1;
       expect(checkLinearizability(claims, store).verdict).toBe('ok');
     }),

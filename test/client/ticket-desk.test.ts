@@ -4,7 +4,7 @@
  */
 
 import fc from 'fast-check';
-import { join, Patience, requestId, SeedraftError, type TicketDesk } from 'seedraft/client';
+import { Deadline, join, requestId, SeedraftError, type TicketDesk } from 'seedraft/client';
 import { type Configuration, firstConfiguration } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -104,8 +104,8 @@ test('an id is told for one address only, and what is told stays', async () => {
       const cluster = new ModelCluster((most) => (choices.next().value as number) % most);
       const tell = async ({ address, after, lostDisk }: Wish) => {
         await new Promise((resolve) => setTimeout(resolve, after));
-        const patience = new Patience({}, 60_000);
-        const ticket = await requestId(cluster, `m${address}:1`, { lostDisk }, patience);
+        const deadline = new Deadline({}, 60_000);
+        const ticket = await requestId(cluster, `m${address}:1`, { lostDisk }, deadline);
         if (lostDisk) cluster.bind(ticket.reservedId);
         return ticket;
       };
@@ -160,10 +160,10 @@ test('an uncommitted member of another address at the next id leads to no second
   const lost: View = { configuration: at('m2:1'), configurationIndex: 2, commitIndex: 1 };
   const views = [lost, committed(at('m1:1'))];
   const asked = told(...views);
-  const asking = requestId(asked.desk, 'm1:1', {}, new Patience({}, 9000));
+  const asking = requestId(asked.desk, 'm1:1', {}, new Deadline({}, 9000));
   const added = told(...views);
   const m1 = { peerAddress: 'm1:1', clientAddress: 'm1:2' };
-  const adding = addMember(added.desk, m1, new Patience({}, 9000));
+  const adding = addMember(added.desk, m1, new Deadline({}, 9000));
   const refusal = expect(adding).rejects.toMatchObject({ code: 'ADDRESS_IN_USE' });
   await vi.runAllTimersAsync();
   expect(await asking).toMatchObject({ reservedId: 2, raftAddr: 'm1:1' });
@@ -179,7 +179,7 @@ test('who joined waits until the joint configuration is left, unless it is to st
     [true, 1],
   ] as const) {
     const cluster = told(...[joint, joint, after].map(committed));
-    const joining = join(cluster.desk, [{ reservedId: 1 }], { stayJoint }, new Patience({}, 9000));
+    const joining = join(cluster.desk, [{ reservedId: 1 }], { stayJoint }, new Deadline({}, 9000));
     await vi.runAllTimersAsync();
     await joining;
     expect(cluster.seen.looks).toBe(looks);
@@ -188,7 +188,7 @@ test('who joined waits until the joint configuration is left, unless it is to st
 
 test('an id that the leader does not know is refused at the first look', async () => {
   const cluster = told(committed(firstConfiguration([{ ...founder, ...places }])));
-  const joining = join(cluster.desk, [{ reservedId: 77 }], {}, new Patience({}, 9000));
+  const joining = join(cluster.desk, [{ reservedId: 77 }], {}, new Deadline({}, 9000));
   await expect(joining).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER', outcome: 'not applied' });
   expect(cluster.seen.looks).toBe(1);
 });

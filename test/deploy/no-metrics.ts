@@ -1,7 +1,7 @@
 /** Figures of a member that has done nothing. */
 import type { NodeMetrics } from 'seedraft/node';
 import type { MemberStatus } from 'seedraft/wire';
-import type { BackupFigures } from '../../packages/seedraft/src/server/serve/backup-schedule.ts';
+import type { BackupMetrics } from '../../packages/seedraft/src/server/serve/backup-schedule.ts';
 
 const NO_TIMES = { boundsMilliseconds: [1], counts: [0, 0], count: 0, sumMilliseconds: 0 };
 const NO_BYTES = { bytesReceived: 0, bytesSent: 0, framesReceived: 0, framesSent: 0, writes: 0 };
@@ -64,7 +64,7 @@ export const NO_STATUS = {
   configuration: { members: MEMBERS, outgoing: null },
 } as unknown as MemberStatus;
 
-export const NO_BACKUPS: BackupFigures = {
+export const NO_BACKUPS: BackupMetrics = {
   lastSuccess: 0,
   url: '',
   bytes: 0,

@@ -5,12 +5,12 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 
 const everything = entriesBelow('');
 const pages = everything.filter((entry) => entry.endsWith('.md'));
 const { scripts } = JSON.parse(read('package.json'));
-const PACKAGES = readdirSync(path.join(HOUSE, 'packages')).join('|');
+const PACKAGES = readdirSync(path.join(ROOT, 'packages')).join('|');
 const PATH = new RegExp(`^(packages|sim|test|examples|docs|deploy|(${PACKAGES})/src)/[\\w./-]+$`);
 
 const FILE = /^[\w./-]+(\.(tsx?|mjs|css|html)|\/)$/;
@@ -32,7 +32,7 @@ describe.each(pages)('%s', (page) => {
   test('paths', () => {
     const paths = codeIn(prose).filter((code) => PATH.test(code));
     const isMissing = (at) =>
-      ![at, `packages/${at}`].some((one) => existsSync(path.join(HOUSE, one)));
+      ![at, `packages/${at}`].some((one) => existsSync(path.join(ROOT, one)));
     expect(paths.filter(isMissing)).toEqual([]);
   });
   test.runIf(path.basename(page) === 'README.md' && page !== 'README.md')('files', () => {
@@ -44,7 +44,7 @@ describe.each(pages)('%s', (page) => {
       .filter((code) => FILE.test(code));
     const below = everything.filter((entry) => entry.startsWith(`${path.dirname(page)}/`));
     const isMissing = (file) =>
-      !existsSync(path.join(HOUSE, path.dirname(page), file)) &&
+      !existsSync(path.join(ROOT, path.dirname(page), file)) &&
       !below.some((entry) => `/${entry}`.endsWith(`/${file}`));
     expect(files.filter(isMissing)).toEqual([]);
   });
@@ -54,7 +54,7 @@ test('pages that code names', () => {
   const named = everything
     .filter((entry) => /\.(tsx?|mjs)$/.test(entry))
     .flatMap((file) => read(file).match(/\b(docs|deploy|packages|sim|test)\/[\w/-]*\.md\b/g) ?? []);
-  expect([...new Set(named)].filter((page) => !existsSync(path.join(HOUSE, page)))).toEqual([]);
+  expect([...new Set(named)].filter((page) => !existsSync(path.join(ROOT, page)))).toEqual([]);
 });
 
 test('a link to a heading that is not there is noticed', () => {
@@ -65,7 +65,7 @@ test('a link to a heading that is not there is noticed', () => {
 
 /** Files, and folders with a slash behind them. */
 function entriesBelow(folder) {
-  return readdirSync(path.join(HOUSE, folder), { withFileTypes: true }).flatMap((entry) => {
+  return readdirSync(path.join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
     const at = path.posix.join(folder, entry.name);
     if (!entry.isDirectory()) return [at];
     return /^(\..*|node_modules|dist|runs)$/.test(entry.name)
@@ -75,7 +75,7 @@ function entriesBelow(folder) {
 }
 
 function read(file) {
-  return readFileSync(path.join(HOUSE, file), 'utf8');
+  return readFileSync(path.join(ROOT, file), 'utf8');
 }
 
 function codeIn(text) {
@@ -91,7 +91,7 @@ function alternatives(code) {
 function isThere(page, link) {
   const [file, heading] = link.split('#');
   const target = file === '' ? page : path.join(path.dirname(page), file);
-  if (!existsSync(path.join(HOUSE, target))) return false;
+  if (!existsSync(path.join(ROOT, target))) return false;
   return heading === undefined || headingsOf(target).includes(heading);
 }
 

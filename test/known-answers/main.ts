@@ -17,11 +17,11 @@ import {
   type ScenarioInput,
   scenarioToPlan,
 } from 'seedraft/sim';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { echo, hasty } from '../sim/counter-protocol.ts';
 import { ELECTION, type Played, SCHEDULES } from './schedules.ts';
 
-const FILE = path.join(HOUSE, 'test/known-answers/answers.json');
+const FILE = path.join(ROOT, 'test/known-answers/answers.json');
 const SCENARIOS = ['swarm', 'paper/figure-8', 'disks/torn-tails', 'membership/joint-leader-crash'];
 const SEEDS = ['1', '2', '3', 'a longer seed, with ünïcode', '4294967296'];
 
@@ -69,7 +69,7 @@ function answers(): Answers {
   const result: Answers = { stream: {}, plans: {}, runs: {} };
   for (const seed of SEEDS) result.stream[seed] = streamAnswer(seed);
   for (const name of SCENARIOS) {
-    const file = path.join(HOUSE, 'scenarios', `${name}.yaml`);
+    const file = path.join(ROOT, 'scenarios', `${name}.yaml`);
     const loaded = parseScenario(readFileSync(file, 'utf8'));
     if (!loaded.ok) throw new Error(`${file}: ${loaded.problems[0]?.message}`);
     for (const seed of SEEDS) {

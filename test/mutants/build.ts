@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { build, type Plugin } from 'esbuild';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
-import { HOUSE } from './root.ts';
+import { ROOT } from './root.ts';
 
 /** The patched files, by path. A bug in the core and one in a rule may be planted together. */
 function patchedFiles(mutants: readonly Planted[]): Map<string, string> {
   const patched = new Map<string, string>();
   for (const mutant of mutants) {
     for (const file of new Set(patchesOf(mutant).map((patch) => patch.file))) {
-      const place = path.join(HOUSE, file);
+      const place = path.join(ROOT, file);
       const text = patched.get(place) ?? readFileSync(place, 'utf8');
       patched.set(place, applyMutant(mutant, file, text));
     }
@@ -38,7 +38,7 @@ export async function buildWith(
 ): Promise<void> {
   const patched = patchedFiles(mutants);
   await build({
-    entryPoints: [path.join(HOUSE, entry)],
+    entryPoints: [path.join(ROOT, entry)],
     outfile,
     bundle: true,
     format: 'esm',

@@ -15,7 +15,7 @@ import { Ground, place, seedRange } from './ground.ts';
 import type { Planted } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
 import { BLINDINGS, type Blinding } from './planted/rules.ts';
-import { HOUSE } from './root.ts';
+import { ROOT } from './root.ts';
 
 /** What became of a bug in a judge. */
 export interface Sentence {
@@ -28,7 +28,7 @@ export interface Sentence {
 }
 
 /** What judges histories (test/check/court.ts), maybe with a bug in it. */
-type Court = typeof Check & Pick<typeof Sim, 'judgeHistory'>;
+type Court = typeof Check & Pick<typeof Sim, 'assertHistory'>;
 
 interface Claim {
   readonly story: string;
@@ -84,7 +84,7 @@ function agreesOn(judges: Court, golden: Golden): boolean {
 }
 
 function readClaims(): [name: string, claim: Claim][] {
-  const folder = path.join(HOUSE, 'test/check/claims');
+  const folder = path.join(ROOT, 'test/check/claims');
   const names = readdirSync(folder).sort();
   return names.map((name) => {
     const claim = JSON.parse(readFileSync(path.join(folder, name), 'utf8')) as Claim;
@@ -96,7 +96,7 @@ function verdictOn(judges: Court, { history, maxSteps }: Claim): string {
   const operations = history.map((operation) => ({ ...operation }));
   try {
     const options = { blackBox: false, ...(maxSteps !== undefined && { maxSteps }) };
-    return judges.judgeHistory(operations, options).outcome;
+    return judges.assertHistory(operations, options).outcome;
   } catch (thrown) {
     return (thrown as { rule?: string }).rule ?? 'error';
   }

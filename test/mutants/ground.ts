@@ -16,11 +16,11 @@ import type {
   Task,
 } from './hunt.ts';
 import type { Planted } from './mutant.ts';
-import { HOUSE } from './root.ts';
+import { ROOT } from './root.ts';
 
 /** A shipped scenario under these seeds. */
 export function place(scenario: string, seeds: readonly string[]): Place {
-  const file = path.join(HOUSE, 'scenarios', `${scenario}.yaml`);
+  const file = path.join(ROOT, 'scenarios', `${scenario}.yaml`);
   return { scenario, text: readFileSync(file, 'utf8'), seeds };
 }
 

@@ -14,7 +14,7 @@ import { inLanes } from './lanes.ts';
 import { applyMutant, type Mutant, type Planted, patchesOf, reversed } from './mutant.ts';
 import { MUTANTS, SMOKE } from './mutants.ts';
 import { PROGRAMS } from './planted/programs.ts';
-import { HOUSE } from './root.ts';
+import { ROOT } from './root.ts';
 import { jsonOf, lineOf, lineOfChecker, saveTable } from './table.ts';
 import { MEMBER_IDS, PROGRAM_IDS, tryAmongMembers, tryProgram } from './workshop.ts';
 
@@ -54,7 +54,7 @@ function patch(mutant: Planted, what: string): number {
   let texts: string[];
   try {
     texts = files.map((file) =>
-      applyMutant(mutant, file, readFileSync(path.join(HOUSE, file), 'utf8')),
+      applyMutant(mutant, file, readFileSync(path.join(ROOT, file), 'utf8')),
     );
   } catch (error) {
     fail(
@@ -62,7 +62,7 @@ function patch(mutant: Planted, what: string): number {
     );
   }
   for (const [at, file] of files.entries()) {
-    writeFileSync(path.join(HOUSE, file), texts[at]!);
+    writeFileSync(path.join(ROOT, file), texts[at]!);
   }
   console.log(`${mutant.id} (${mutant.title}) ${what} ${files.join(', ')}. Now: npm run build`);
   return 0;

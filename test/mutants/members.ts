@@ -9,7 +9,7 @@ import members from '#members/config';
 import { bundleService, drive, MEMBER, machinesOf, Program, ProgramsSystem } from '#programs';
 import { Run } from '#simulator';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
-import { HOUSE } from './root.ts';
+import { ROOT } from './root.ts';
 
 const SOURCE = 'packages/seedraft/src/chaos/simulated';
 
@@ -28,9 +28,9 @@ export type PlayMembers = (
 /** One run at a time: programs take the process's own globals. */
 export async function membersWith(bug: Planted | null): Promise<PlayMembers> {
   const plugins = [sourceWith(bug)];
-  const client = path.join(HOUSE, SOURCE, 'client.ts');
+  const client = path.join(ROOT, SOURCE, 'client.ts');
   const texts = {
-    [MEMBER]: await bundleMember({ plugins }, path.join(HOUSE, 'packages/seedraft/src/main.ts')),
+    [MEMBER]: await bundleMember({ plugins }, path.join(ROOT, 'packages/seedraft/src/main.ts')),
     [members.client]: await bundleService(client, true, plugins),
   };
   const programs = new Map(
@@ -60,7 +60,7 @@ function sourceWith(bug: Planted | null): Plugin {
     setup: (build) => {
       build.initialOptions.conditions = ['@seedraft/source'];
       for (const file of files) {
-        const place = path.join(HOUSE, file);
+        const place = path.join(ROOT, file);
         const contents = applyMutant(bug!, file, readFileSync(place, 'utf8'));
         build.onLoad({ filter: /\.ts$/ }, ({ path: asked }) =>
           asked === place ? { contents, loader: 'ts' } : undefined,

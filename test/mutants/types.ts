@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import ts from 'typescript';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
-import { HOUSE } from './root.ts';
+import { ROOT } from './root.ts';
 
 const filesOf = (planted: Planted): string[] => [
-  ...new Set(patchesOf(planted).map(({ file }) => path.join(HOUSE, file))),
+  ...new Set(patchesOf(planted).map(({ file }) => path.join(ROOT, file))),
 ];
 
 export class TypeChecker {
@@ -27,7 +27,7 @@ export class TypeChecker {
     this.#patched.clear();
     for (const bug of planted) {
       for (const file of filesOf(bug)) {
-        const inHouse = path.relative(HOUSE, file).replaceAll(path.sep, '/');
+        const inHouse = path.relative(ROOT, file).replaceAll(path.sep, '/');
         const text = applyMutant(bug, inHouse, readFileSync(file, 'utf8'));
         this.#patched.set(file, { text, version: String(++this.#versions) });
       }
@@ -42,10 +42,10 @@ export class TypeChecker {
 
   #host(leniency: ts.CompilerOptions): ts.LanguageServiceHost {
     const { sys } = ts;
-    const text = readFileSync(path.join(HOUSE, 'tsconfig.json'), 'utf8');
+    const text = readFileSync(path.join(ROOT, 'tsconfig.json'), 'utf8');
     const { compilerOptions } = JSON.parse(text) as { compilerOptions: object };
     const alone = { ...compilerOptions, composite: false, noEmit: true };
-    const { options } = ts.convertCompilerOptionsFromJson(alone, HOUSE);
+    const { options } = ts.convertCompilerOptionsFromJson(alone, ROOT);
     const textOf = (file: string): string | undefined =>
       this.#patched.get(file)?.text ?? sys.readFile(file);
     return {
@@ -56,7 +56,7 @@ export class TypeChecker {
         const found = textOf(file);
         return found === undefined ? undefined : ts.ScriptSnapshot.fromString(found);
       },
-      getCurrentDirectory: () => HOUSE,
+      getCurrentDirectory: () => ROOT,
       getDefaultLibFileName: (given) => ts.getDefaultLibFilePath(given),
       fileExists: sys.fileExists,
       readFile: sys.readFile,

@@ -11,12 +11,12 @@ import type { Sentence } from './checkers.ts';
 import type { MembersFinding, MembersHunt } from './members-hunt.ts';
 import { applyMutant, type ProgramMutant, patchesOf } from './mutant.ts';
 import { PROGRAMS } from './planted/programs.ts';
-import { HOUSE } from './root.ts';
+import { ROOT } from './root.ts';
 
 /** What a copy can do without, or has its own of. */
 const LEFT_OUT = new Set(['.git', 'node_modules', 'runs']);
 /** Longer than any of these tests takes with the bug in it. */
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 
 export const PROGRAM_IDS: readonly string[] = PROGRAMS.map(({ id }) => id);
 /** Those that `seedraft fuzz members` can find. */
@@ -63,15 +63,15 @@ async function trial(
 }
 
 function copyHouse(copy: string): void {
-  for (const name of readdirSync(HOUSE)) {
+  for (const name of readdirSync(ROOT)) {
     if (!LEFT_OUT.has(name))
-      cpSync(path.join(HOUSE, name), path.join(copy, name), {
+      cpSync(path.join(ROOT, name), path.join(copy, name), {
         recursive: true,
         preserveTimestamps: true,
       });
   }
   // The house's own name is a link that leads into whichever copy it stands in; other packages are the same for every copy.
-  const modules = path.join(HOUSE, 'node_modules');
+  const modules = path.join(ROOT, 'node_modules');
   mkdirSync(path.join(copy, 'node_modules'));
   for (const name of readdirSync(modules)) {
     const [from, to] = [path.join(modules, name), path.join(copy, 'node_modules', name)];
@@ -100,7 +100,7 @@ async function failedTest({ id, test }: ProgramMutant, copy: string): Promise<st
   const vitest = path.join(copy, 'node_modules/vitest/vitest.mjs');
   const words = ['run', '-c', '.config/vitest.config.ts', test.file, '-t', asPattern(test.name)];
   const report = ['--reporter=json', `--outputFile=${output}`];
-  const said = await outputOf(copy, [vitest, ...words, ...report], PATIENCE_MS);
+  const said = await outputOf(copy, [vitest, ...words, ...report], TIMEOUT_MS);
   const results = reportIn(output).testResults.flatMap((file) => file.assertionResults);
   const found = results.find(({ title }) => title === test.name);
   if (found?.status === 'failed') return test.name;

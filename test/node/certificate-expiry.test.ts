@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expiryOf } from 'seedraft/node';
 import { expect, test } from 'vitest';
-import { endingCertificate } from '../../packages/node/src/health/certificate-expiry.ts';
+import { expiringCertificate } from '../../packages/node/src/health/certificate-expiry.ts';
 
 const pem = (name: string): string =>
   readFileSync(new URL(`./certificates/${name}`, import.meta.url), 'utf8');
@@ -10,11 +10,11 @@ const tls = { cert: pem('member.pem'), key: pem('member.key'), ca: pem('ca.pem')
 
 test('in time, and as long as it lasts', () => {
   const { soon, end } = expiryOf(tls)!;
-  const told = (now: number) => endingCertificate({ peerTls: tls, clientTls: null }, now);
+  const told = (now: number) => expiringCertificate({ peerTls: tls, clientTls: null }, now);
   expect(told(soon.getTime() - 1)).toBe(null);
   expect(told(soon.getTime())).toMatch(
     /^the certificate for members expires on \d{4}-.*: renew it/,
   );
   expect(told(end.getTime())).toMatch(/^the certificate for members expired on/);
-  expect(endingCertificate({ peerTls: null, clientTls: null })).toBe(null);
+  expect(expiringCertificate({ peerTls: null, clientTls: null })).toBe(null);
 });

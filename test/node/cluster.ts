@@ -12,7 +12,7 @@ import {
   startNode,
 } from 'seedraft/node';
 import type { ClientReply } from 'seedraft/replica';
-import { flawOfPort } from '../../packages/seedraft/src/server/local-cluster/taken-ports.ts';
+import { probePort } from '../../packages/seedraft/src/server/local-cluster/taken-ports.ts';
 import { freePort } from './free-ports.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
@@ -106,7 +106,7 @@ export class NodeCluster {
   async #takers(id: number): Promise<string> {
     const { peerListen, clientListen } = this.options(id);
     const flaws = [peerListen, clientListen].map(async (at) => {
-      const flaw = at === null ? null : await flawOfPort(at.host, at.port);
+      const flaw = at === null ? null : await probePort(at.host, at.port);
       return flaw === null ? '' : ` ${at?.port} ${flaw}.`;
     });
     return (await Promise.all(flaws)).join('');

@@ -9,9 +9,9 @@ import { connect as connectTls, createServer as createTlsServer, type TLSSocket 
 import {
   Credentials,
   expiryOf,
-  flawOfTls,
   type RunningNode,
   type TlsMaterial,
+  validateTls,
 } from 'seedraft/node';
 import { encodeClient, WIRE_VERSION } from 'seedraft/wire';
 import { afterEach, expect, test } from 'vitest';
@@ -130,12 +130,14 @@ test('whoever comes without TLS, or with a foreign certificate, is told so', asy
 
 test('each part of a material is checked, and its end is told', () => {
   const whole = certificate('member');
-  expect(flawOfTls(whole)).toBeNull();
-  expect(flawOfTls({ ...whole, key: pem('renewed.key') })).toMatchObject({ part: 'key' });
+  expect(validateTls(whole)).toBeNull();
+  expect(validateTls({ ...whole, key: pem('renewed.key') })).toMatchObject({ part: 'key' });
   for (const part of ['cert', 'key', 'ca'] as const) {
     const text = String(whole[part]);
     for (const broken of ['', 'garbage', text.slice(0, text.length / 2), text.slice(40)]) {
-      expect(flawOfTls({ ...whole, [part]: broken }), `${part}: ${broken}`).toMatchObject({ part });
+      expect(validateTls({ ...whole, [part]: broken }), `${part}: ${broken}`).toMatchObject({
+        part,
+      });
     }
   }
   const { end, soon } = expiryOf(whole)!;

@@ -6,11 +6,11 @@ import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type RunningNode, startNode, type TlsMaterial } from 'seedraft/node';
 import {
+  encodeAddressUpdate,
   encodeHandshake,
   encodePeer,
   encodeProof,
   encodeRefusal,
-  encodeWhereabouts,
   FRAME_KIND,
   FrameDecoder,
   type Handshake,
@@ -413,7 +413,7 @@ describe('bad connections', () => {
       await raw.next();
       return raw;
     };
-    const sign = encodeWhereabouts({ asks: false, moved: [] });
+    const sign = encodeAddressUpdate({ asks: false, moved: [] });
     const first = await connected('01'.repeat(16));
     const second = await connected('02'.repeat(16));
     first.send(sign);

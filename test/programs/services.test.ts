@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { newDatabase } from './postgres.ts';
 import { type Played, play } from './services.ts';
 
@@ -100,7 +100,7 @@ describe('PostgreSQL, and the pg driver', () => {
 describe('an HTTPS server', () => {
   const files = { server: 'secure-server.ts', client: 'secure-client.ts' };
   const read = (name: string) =>
-    readFileSync(path.join(HOUSE, 'test/node/certificates', name), 'utf8');
+    readFileSync(path.join(ROOT, 'test/node/certificates', name), 'utf8');
   const given = { cert: read('member.pem'), key: read('member.key'), ca: read('ca.pem') };
 
   test('is believed by its issuer and its name', async () => {

@@ -2,7 +2,7 @@
 import path from 'node:path';
 import { defineScenario, scenarioToPlan } from 'seedraft/sim';
 import { bundleProgram, drive, Program, ProgramWorld } from '#programs';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 
 const scenario = defineScenario({ name: 'services', workload: { kind: 'none', for: '1s' } });
 const compiled = new Map<string, Promise<Program>>();
@@ -10,7 +10,7 @@ const compiled = new Map<string, Promise<Program>>();
 function program(file: string): Promise<Program> {
   const known = compiled.get(file);
   if (known !== undefined) return known;
-  const made = bundleProgram(path.join(HOUSE, 'test/programs/services', file), {
+  const made = bundleProgram(path.join(ROOT, 'test/programs/services', file), {
     conditions: ['@seedraft/source'],
   }).then((text) => new Program(text, ['GIVEN']));
   compiled.set(file, made);

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { firstConfiguration } from 'seedraft/core';
 import type { Meet, MemberMessage, RecoveredMember } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
-import { Founding } from '../../packages/replica/src/membership/bootstrap.ts';
+import { Bootstrap } from '../../packages/replica/src/membership/bootstrap.ts';
 import { incarnationOf, TestCluster } from './cluster.ts';
 
 const SPACING = 10;
@@ -17,7 +17,7 @@ class Founder {
   readonly id: number;
   incarnation: string;
   disk: RecoveredMember['core']['configuration'];
-  founding!: Founding;
+  founding!: Bootstrap;
   writing: RecoveredMember['core']['configuration'] | null = null;
   readonly #send: (message: Meet, incarnation: string) => void;
 
@@ -42,7 +42,7 @@ class Founder {
       incarnation: this.incarnation,
     };
     const { incarnation } = this;
-    this.founding = new Founding(this.id, recovered, SPACING, 0, {
+    this.founding = new Bootstrap(this.id, recovered, SPACING, 0, {
       transport: {
         send: (message: MemberMessage) => this.#send(message as Meet, incarnation),
         reply: () => {},

@@ -1,7 +1,7 @@
 /** Exactly one reply per request, each outcome mapped, the limits, and sessions end to end through the log. */
 
 import { expire, type KvCommand, KvMachine, put, remove, transact } from 'seedraft/kv';
-import { MachineError, MemberStopped, sentence } from 'seedraft/replica';
+import { MachineError, MemberStopped, refusalMessage } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
 import { TestCluster } from './cluster.ts';
 
@@ -220,7 +220,7 @@ describe('commands', () => {
 
   test('every code has a sentence', () => {
     for (const code of ['OVERLOADED', 'STALE_SEQUENCE', 'NOT_LEADER', 'NO_SPACE'] as const) {
-      expect(sentence(code).length).toBeGreaterThan(20);
+      expect(refusalMessage(code).length).toBeGreaterThan(20);
     }
   });
 });

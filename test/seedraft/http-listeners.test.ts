@@ -8,7 +8,10 @@ import fc from 'fast-check';
 import { Credentials, formatAddress, type RunningNode } from 'seedraft/node';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Apis, openApis } from '../../packages/seedraft/src/server/serve/apis.ts';
-import { type HttpDoor, openHttpDoor } from '../../packages/seedraft/src/server/serve/http.ts';
+import {
+  type HttpListener,
+  openHttpListener,
+} from '../../packages/seedraft/src/server/serve/http.ts';
 import { WatchedMember } from '../../packages/seedraft/src/server/serve/watched-member.ts';
 import { NodeCluster } from '../node/cluster.ts';
 
@@ -16,7 +19,7 @@ const HTTP_PROTOCOLS = ['distraft', 'uring', 'raftify'] as const;
 const LOOPBACK = { host: '127.0.0.1', port: 0 };
 let cluster: NodeCluster;
 let apis: Apis;
-let door: HttpDoor;
+let door: HttpListener;
 
 beforeAll(async () => {
   cluster = await NodeCluster.start(1);
@@ -27,7 +30,7 @@ beforeAll(async () => {
   apis = await openApis(node, { wishes, credentials, ...flags });
   const watched = new WatchedMember();
   watched.begin(node);
-  door = await openHttpDoor(LOOPBACK, watched);
+  door = await openHttpListener(LOOPBACK, watched);
 });
 afterAll(async () => {
   await door.close();

@@ -11,7 +11,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
-import { openHttpDoor } from '../../packages/seedraft/src/server/serve/http.ts';
+import { openHttpListener } from '../../packages/seedraft/src/server/serve/http.ts';
 import { RawClient } from '../node/raw.ts';
 
 const BIN = fileURLToPath(new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url));
@@ -113,7 +113,7 @@ test('a first member whose others are not there yet says whom it waits for', asy
 const NOBODY = { node: () => null, starting: () => 'starting', backups: () => null };
 
 test('a member whose thread is busy is alive to those who ask, and not ready', async () => {
-  const door = await openHttpDoor({ host: '127.0.0.1', port: 0 }, NOBODY);
+  const door = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
   // This thread, which is the member's, waits here until the other process has its answer.
   const ask = (path: string): string => {
     const asking = `fetch('http://${door.address}/${path}').then((r) => r.text()).then(console.log)`;
@@ -127,17 +127,17 @@ test('a member whose thread is busy is alive to those who ask, and not ready', a
 });
 
 test('a path that is not served gets 404, and a port that is taken is said', async () => {
-  const door = await openHttpDoor({ host: '127.0.0.1', port: 0 }, NOBODY);
+  const door = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
   for (const path of ['//', '/\\', '//a:b', '/%', `/${'x'.repeat(9000)}`]) {
     expect(await get(`http://${door.address}${path}`)).toEqual([404, expect.any(String)]);
   }
   const port = Number(door.address.split(':')[1]);
-  await expect(openHttpDoor({ host: '127.0.0.1', port }, NOBODY)).rejects.toThrow(/EADDRINUSE/);
+  await expect(openHttpListener({ host: '127.0.0.1', port }, NOBODY)).rejects.toThrow(/EADDRINUSE/);
   await door.close();
 });
 
 test('connections that ask for nothing keep nobody out who asks whether the member lives', async () => {
-  const door = await openHttpDoor({ host: '127.0.0.1', port: 0 }, NOBODY);
+  const door = await openHttpListener({ host: '127.0.0.1', port: 0 }, NOBODY);
   const [host, port] = door.address.split(':');
   const idle = Array.from({ length: 300 }, () => {
     const socket = connect(Number(port), host).on('error', () => {});

@@ -12,7 +12,7 @@ import { until } from '../tools/until.ts';
 
 export const CREDENTIALS = { accessKeyId: 'AKIATESTTESTTESTTEST', secretAccessKey: 'kept-secret' };
 const REGION = 'eu-test-1';
-const LEAST_PART_BYTES = 5 << 20;
+const MIN_PART_BYTES = 5 << 20;
 
 export interface StoredObject {
   readonly bytes: Buffer;
@@ -259,7 +259,7 @@ export class S3Server {
     if (listed.some(({ number }, at) => number <= (listed[at - 1]?.number ?? 0))) {
       throw new Refusal(400, 'InvalidPartOrder');
     }
-    if (chosen.slice(0, -1).some((bytes) => bytes.length < LEAST_PART_BYTES)) {
+    if (chosen.slice(0, -1).some((bytes) => bytes.length < MIN_PART_BYTES)) {
       throw new Refusal(400, 'EntityTooSmall');
     }
     const bytes = Buffer.concat(chosen);

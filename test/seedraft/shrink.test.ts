@@ -27,7 +27,7 @@ import { knobEdits, timingEdits } from '../../sim/src/shrink/edits.ts';
 import { buildWith } from '../mutants/build.ts';
 import type * as Lab from '../mutants/lab.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-shrink-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -40,7 +40,7 @@ async function labWith(id: string): Promise<typeof Lab> {
   return (await import(pathToFileURL(file).href)) as typeof Lab;
 }
 
-const swarmText = readFileSync(path.join(HOUSE, 'scenarios/swarm.yaml'), 'utf8');
+const swarmText = readFileSync(path.join(ROOT, 'scenarios/swarm.yaml'), 'utf8');
 function swarm(seed: string): Plan {
   const read = parseScenario(swarmText);
   if (!read.ok) throw new Error('swarm.yaml');

@@ -12,8 +12,8 @@ import type { CampaignResult } from '../../packages/seedraft/src/testbed/campaig
 import { CampaignTally } from '../../packages/seedraft/src/testbed/campaign/tally.ts';
 import type { UnitVerdict } from '../../packages/seedraft/src/testbed/campaign/unit.ts';
 import {
+  checkVacuity,
   expectedFrom,
-  judgeVacuity,
   leavesAllToTheSeed,
   RARE_RUNS,
 } from '../../packages/seedraft/src/testbed/campaign/vacuity.ts';
@@ -90,7 +90,7 @@ describe('vacuity', () => {
     const pinned = defineScenario({ name: 'p', swarm: 'all', workload: { clients: 2 } });
     expect(leavesAllToTheSeed(pinned)).toBe(false);
     expect(leavesAllToTheSeed(story)).toBe(false);
-    expect(judgeVacuity(0, 1, enough.tally, EVERYTHING)).toEqual({
+    expect(checkVacuity(0, 1, enough.tally, EVERYTHING)).toEqual({
       runs: 0,
       judged: false,
       gaps: [],
@@ -99,16 +99,16 @@ describe('vacuity', () => {
 
   test('is judged after enough runs, and says each gap', () => {
     const few = resultOf({ verdicts: many(2 * VACUITY_RUNS - 2, 'pass') });
-    const half = judgeVacuity(1, 2, few.tally, EVERYTHING);
+    const half = checkVacuity(1, 2, few.tally, EVERYTHING);
     expect(half).toMatchObject({ runs: VACUITY_RUNS - 1, judged: false });
-    const { judged, gaps } = judgeVacuity(1, 1, enough.tally, EVERYTHING);
+    const { judged, gaps } = checkVacuity(1, 1, enough.tally, EVERYTHING);
     expect(judged).toBe(true);
     expect(gaps).toContain('no member ever handled a message of type TimeoutNow');
   });
 
   test("demands a cluster's faults only of so many runs that chance misses none", () => {
     const gapsOf = (units: number) =>
-      judgeVacuity(1, 1, { ...enough.tally, units }, EVERYTHING).gaps;
+      checkVacuity(1, 1, { ...enough.tally, units }, EVERYTHING).gaps;
     expect(gapsOf(RARE_RUNS - 1).join()).not.toContain('the fault');
     expect(gapsOf(RARE_RUNS)).toContain('the fault wipe never occurred');
     expect(gapsOf(RARE_RUNS)).not.toContain('the fault crash never occurred');

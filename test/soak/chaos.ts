@@ -6,7 +6,7 @@
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { Report } from './report.ts';
 
 const { values: flags } = parseArgs({
@@ -17,7 +17,7 @@ const { values: flags } = parseArgs({
   },
 });
 const goal = Number(flags.kills);
-const command = path.join(HOUSE, 'packages/seedraft/bin/seedraft.js');
+const command = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
 const report = new Report('chaos', flags.json);
 
 /** Of what one run says of itself. */
@@ -31,7 +31,7 @@ const FIGURES = [
 ] as const;
 type Figures = { [F in (typeof FIGURES)[number]]: number };
 
-const noFigures = (): Figures => ({
+const emptyMetrics = (): Figures => ({
   kills: 0,
   elections: 0,
   operations: 0,
@@ -55,7 +55,7 @@ function run(total: Figures, seed: string, ...rest: string[]): void {
     ...rest,
   ];
   const { status, stdout } = spawnSync(process.execPath, args, {
-    cwd: HOUSE,
+    cwd: ROOT,
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -73,14 +73,14 @@ const lineOf = ({ kills, elections, ok, acknowledgedWrites, lostWrites }: Figure
 
 const totals: Record<string, Figures> = {};
 for (const members of ['3', '5']) {
-  const total = noFigures();
+  const total = emptyMetrics();
   // Oftener, and a majority is down most of the time: nothing is written that could be lost.
   const kills = ['-n', members, '--faults', 'kill', '--every', '1200ms'];
   for (let n = 1; total.kills < goal; n += 1) run(total, `soak/${members}/${n}`, ...kills);
   totals[`${members} members, kills`] = total;
 }
 for (const members of ['3', '5']) {
-  const total = noFigures();
+  const total = emptyMetrics();
   run(total, `soak/all/${members}`, '-n', members);
   totals[`${members} members, everything`] = total;
 }

@@ -9,12 +9,12 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ProtocolName } from 'seedraft/api';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { freePort } from '../node/free-ports.ts';
 import { until } from '../tools/until.ts';
-import type { MemberFigures, MemberOptions } from './node-member.ts';
+import type { MemberMetrics, MemberOptions } from './node-member.ts';
 
-const PROGRAM = path.join(HOUSE, 'test/dist/soak/node-member.js');
+const PROGRAM = path.join(ROOT, 'test/dist/soak/node-member.js');
 const HOST = '127.0.0.1';
 
 export interface ClusterOptions {
@@ -118,7 +118,7 @@ export class Member {
   #errors = '';
   /** In order of asking, which is that of the answers. */
   readonly #asked: {
-    resolve(figures: MemberFigures): void;
+    resolve(figures: MemberMetrics): void;
     reject(error: Error): void;
   }[] = [];
 
@@ -156,7 +156,7 @@ export class Member {
     child.stderr!.on('data', (chunk) => {
       this.#errors += String(chunk);
     });
-    child.on('message', (figures) => this.#asked.shift()?.resolve(figures as MemberFigures));
+    child.on('message', (figures) => this.#asked.shift()?.resolve(figures as MemberMetrics));
     child.on('exit', () => {
       for (const { reject } of this.#asked.splice(0)) reject(new Error(this.#gone()));
     });
@@ -166,7 +166,7 @@ export class Member {
     throw new Error(`member ${this.id} does not run: ${this.#errors}`);
   }
 
-  figures(): Promise<MemberFigures> {
+  figures(): Promise<MemberMetrics> {
     const child = this.#child;
     if (child === null || !this.isRunning) return Promise.reject(new Error(this.#gone()));
     return new Promise((resolve, reject) => {

@@ -7,7 +7,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { coverageOf, PACKAGES, type Reached, reachedIn } from './lines/reached.ts';
 
 const COMMAND = 'packages/seedraft/bin/seedraft.js';
@@ -15,7 +15,7 @@ const PRELOAD = new URL('./lines/preload.js', import.meta.url).href;
 
 const { values } = parseArgs({
   options: {
-    checkout: { type: 'string', default: HOUSE },
+    checkout: { type: 'string', default: ROOT },
     swarm: { type: 'string', default: '60' },
     members: { type: 'string', default: '4' },
     workers: { type: 'string', default: '1' },

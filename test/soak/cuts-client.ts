@@ -20,7 +20,7 @@ export interface Told {
 const WRITERS = 8;
 const PAUSE_MS = 20;
 const LOOK_MS = 100;
-const MOST_WRITES = 1_000_000;
+const MAX_WRITES = 1_000_000;
 
 const endpoints = process.argv.slice(2);
 const client = await connect({ endpoints, timeouts: { connect: 60_000 } });
@@ -37,7 +37,7 @@ function tell(news: Partial<Told>): void {
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function write(): Promise<void> {
-  while (!isOver && written < MOST_WRITES) {
+  while (!isOver && written < MAX_WRITES) {
     const number = ++written;
     const began = Date.now();
     try {

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import type { Told } from './cuts-client.ts';
 import { Hosts, whyNoHosts } from './hosts.ts';
 import { Report } from './report.ts';
@@ -67,7 +67,7 @@ const hosts = new Hosts(CLIENT);
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-cuts-'));
 process.once('exit', () => rmSync(root, { recursive: true, force: true }));
 
-const command = path.join(HOUSE, 'packages/seedraft/bin/seedraft.js');
+const command = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
 const at = (id: number, port: number): string => `${hosts.address(id)}:${port}`;
 const list = MEMBERS.map((id) => `${id}=${at(id, 7400)}/${at(id, 7401)}`).join(',');
 for (const id of MEMBERS) {
@@ -82,7 +82,7 @@ class Client {
   readonly #waiting = new Set<() => void>();
   last: Told = { leader: 0, followers: 0, acknowledged: 0, newest: 0, lost: 0, isOver: false };
   readonly #child = hosts.spawn(CLIENT, [
-    path.join(HOUSE, 'test/dist/soak/cuts-client.js'),
+    path.join(ROOT, 'test/dist/soak/cuts-client.js'),
     ...MEMBERS.map((id) => at(id, 7401)),
   ]);
 

@@ -42,7 +42,7 @@ const VALUE_BYTES = 400;
 const CLIENTS = 16;
 const LONGEST_WRITE_MS = 300;
 const LONGEST_START_MS = 5000;
-const MOST_MEGABYTES = 400;
+const MAX_MEGABYTES = 400;
 /** How long is written before anybody joins, ms. */
 const ALONE_MS = 20_000;
 const ALONE = 'no member joins';
@@ -247,7 +247,7 @@ async function main(folder: string): Promise<number> {
     if (ms > LONGEST_START_MS) wrong.push(`${what}: a start took ${ms} ms`);
   }
   const megabytes = Math.round(members.megabytes);
-  if (megabytes > MOST_MEGABYTES) wrong.push(`a member had ${megabytes} MB of its own`);
+  if (megabytes > MAX_MEGABYTES) wrong.push(`a member had ${megabytes} MB of its own`);
   const line =
     `${KEYS} keys: joined in ${(joined / 1000).toFixed(0)} s, the longest write meanwhile ${longest['a member joins']} ms, ` +
     `the longest start ${Math.max(...Object.values(starts))} ms, at most ${megabytes} MB`;

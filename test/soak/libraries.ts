@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { PROJECTS, type Project } from './libraries/projects.ts';
 
 const CALM = { name: 'calm', workload: { for: '5s', clients: 2, rate: 10 } } as const;
@@ -22,7 +22,7 @@ async function flawOf(
   write('package.json', '{ "type": "module", "private": true }');
   const install = ['install', '--no-audit', '--no-fund', '--loglevel=error', ...packages];
   execFileSync('npm', install, { cwd: folder, stdio: ['ignore', 'ignore', 'inherit'] });
-  symlinkSync(HOUSE, path.join(folder, 'node_modules/seedraft'));
+  symlinkSync(ROOT, path.join(folder, 'node_modules/seedraft'));
   const [setup, answer] = client;
   write(
     'client.js',

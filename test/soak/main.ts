@@ -6,24 +6,24 @@
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 
 const asked = process.argv[2] ?? '10000';
 const seeds = /^\d+$/.test(asked) ? asked : '10000';
-const command = path.join(HOUSE, 'packages/seedraft/bin/seedraft.js');
-const flips = path.join(HOUSE, 'test/dist/soak/flips.js');
-const damage = path.join(HOUSE, 'test/dist/soak/damage.js');
-const chaos = path.join(HOUSE, 'test/dist/soak/chaos.js');
-const cuts = path.join(HOUSE, 'test/dist/soak/cuts.js');
-const frames = path.join(HOUSE, 'test/dist/soak/frames.js');
-const snapshotGap = path.join(HOUSE, 'test/dist/soak/snapshot-gap.js');
-const join = path.join(HOUSE, 'test/dist/soak/join.js');
-const endurance = path.join(HOUSE, 'test/dist/soak/endurance.js');
-const protocols = path.join(HOUSE, 'test/dist/soak/protocols.js');
-const libraries = path.join(HOUSE, 'test/dist/soak/libraries.js');
-const coverage = path.join(HOUSE, 'test/dist/soak/coverage.js');
-const vitest = path.join(HOUSE, 'node_modules/vitest/vitest.mjs');
-const mutants = path.join(HOUSE, 'test/dist/mutants/main.js');
+const command = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
+const flips = path.join(ROOT, 'test/dist/soak/flips.js');
+const damage = path.join(ROOT, 'test/dist/soak/damage.js');
+const chaos = path.join(ROOT, 'test/dist/soak/chaos.js');
+const cuts = path.join(ROOT, 'test/dist/soak/cuts.js');
+const frames = path.join(ROOT, 'test/dist/soak/frames.js');
+const snapshotGap = path.join(ROOT, 'test/dist/soak/snapshot-gap.js');
+const join = path.join(ROOT, 'test/dist/soak/join.js');
+const endurance = path.join(ROOT, 'test/dist/soak/endurance.js');
+const protocols = path.join(ROOT, 'test/dist/soak/protocols.js');
+const libraries = path.join(ROOT, 'test/dist/soak/libraries.js');
+const coverage = path.join(ROOT, 'test/dist/soak/coverage.js');
+const vitest = path.join(ROOT, 'node_modules/vitest/vitest.mjs');
+const mutants = path.join(ROOT, 'test/dist/mutants/main.js');
 
 const exampleProof = (name: string) => {
   const config = `examples/${name}/seedraft.config.ts`;
@@ -77,7 +77,7 @@ if (only.length === 0 && asked !== seeds) {
 for (const [name, title, ...parts] of only.length > 0 ? only : proofs) {
   const args = [...parts, ...(name === asked ? process.argv.slice(3) : [])];
   console.error(`\n=== ${title}: node ${args.join(' ')}`);
-  const { status } = spawnSync(process.execPath, args, { stdio: 'inherit', cwd: HOUSE, env });
+  const { status } = spawnSync(process.execPath, args, { stdio: 'inherit', cwd: ROOT, env });
   if (status !== 0) {
     console.error(`${title}: exit code ${status}`);
     process.exit(status ?? 70);

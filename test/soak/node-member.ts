@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
-import { type ApiLimits, MemberDoor, openApi, type ProtocolName } from 'seedraft/api';
+import { type ApiLimits, MemberGateway, openApi, type ProtocolName } from 'seedraft/api';
 import { type NodeEvent, type NodeMetrics, type NodeOptions, startNode } from 'seedraft/node';
 import type { MemberStatus } from 'seedraft/wire';
 import { CountingMachine } from './counting-machine.ts';
@@ -16,7 +16,7 @@ export type MemberOptions = Omit<NodeOptions, 'machine' | 'log' | 'storage'> & {
 };
 
 /** The answer to any message. */
-export interface MemberFigures {
+export interface MemberMetrics {
   readonly status: MemberStatus;
   readonly metrics: NodeMetrics;
   /** How often each event happened, by its name and what tells it from others of that name. */
@@ -43,7 +43,7 @@ if (!started.ok) {
   process.exit(1);
 }
 const { node } = started;
-const door = new MemberDoor(node);
+const door = new MemberGateway(node);
 for (const [protocol, port] of Object.entries(apis)) {
   const listen = { host: '127.0.0.1', port };
   const limits = apiLimits ?? {};
@@ -56,7 +56,7 @@ process.on('message', () => {
   void node.metrics().then((metrics) => {
     const { writes } = machine;
     const figures = { status: node.status(), metrics, events, writes, sockets: openSockets() };
-    process.send?.(figures satisfies MemberFigures);
+    process.send?.(figures satisfies MemberMetrics);
   });
 });
 console.log('running');

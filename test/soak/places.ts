@@ -6,8 +6,8 @@ import {
   readLog,
   SLOT_BYTES,
   SLOT_OFFSETS,
+  TAIL_MARKER_FILE,
   Version,
-  WITNESS_FILE,
 } from 'seedraft/store';
 
 export interface Place {
@@ -41,7 +41,7 @@ export function placesIn(
     else if (name.startsWith('MANIFEST')) add('MANIFEST', file, 0, bytes.length);
     else if (name.startsWith('contents')) add('contents', file, 0, bytes.length);
     else if (name === 'IDENTITY') add('IDENTITY', file, 0, 128);
-    else if (name === WITNESS_FILE) {
+    else if (name === TAIL_MARKER_FILE) {
       for (const slot of SLOT_OFFSETS.flat()) add('WITNESS', file, slot, slot + SLOT_BYTES / 4);
     } else if (name.endsWith('.log')) {
       const { records } = readLog(bytes);

@@ -8,7 +8,7 @@ import type { Scan, Verdict } from 'seedraft/store';
 import {
   createDirectory,
   encodeRecord,
-  encodeWitness,
+  encodeTailMarker,
   FORMAT_VERSION,
   isIntact,
   MemberStore,
@@ -179,7 +179,7 @@ describe('verdicts', () => {
   });
 
   it('another directory’s witness beside this database is damage', () => {
-    const witness = encodeWitness({
+    const witness = encodeTailMarker({
       incarnation: 'f'.repeat(32),
       seq: 5,
       hash: { hi: 1, lo: 2 },

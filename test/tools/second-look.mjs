@@ -7,13 +7,13 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const MOST_FILES = 3;
+const MAX_FILES = 3;
 const house = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Empty if vitest did not come to run tests. A file is reported as failed also if no test of it is. */
 const report = readFileSync(process.argv[2], 'utf8') || '{"testResults":[]}';
 const failed = JSON.parse(report).testResults.filter(({ status }) => status === 'failed');
-if (failed.length === 0 || failed.length > MOST_FILES) {
+if (failed.length === 0 || failed.length > MAX_FILES) {
   console.error(`Tests failed in ${failed.length} files: none is run again.`);
   process.exit(1);
 }

@@ -6,21 +6,24 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pageOf } from '../../packages/seedraft/src/server/serve/cluster-report.ts';
-import { type HttpDoor, openHttpDoor } from '../../packages/seedraft/src/server/serve/http.ts';
+import {
+  type HttpListener,
+  openHttpListener,
+} from '../../packages/seedraft/src/server/serve/http.ts';
 import { eventWriter } from '../../packages/seedraft/src/server/serve/log.ts';
 import { WatchedMember } from '../../packages/seedraft/src/server/serve/watched-member.ts';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { NodeCluster } from '../node/cluster.ts';
 import { findChromium, silentPages } from './browser.ts';
 
 const executablePath = findChromium();
 const ANY_PORT = { host: '127.0.0.1', port: 0 };
-let door: HttpDoor;
+let door: HttpListener;
 let watched: WatchedMember;
 
 beforeAll(async () => {
   watched = new WatchedMember();
-  door = await openHttpDoor(ANY_PORT, watched);
+  door = await openHttpListener(ANY_PORT, watched);
 });
 afterAll(() => door.close());
 
@@ -39,7 +42,7 @@ test('a browser gets a page of tens of kB, and curl the same as text', async () 
     expect(await asked(accept)).toEqual([200, 'text/plain']);
   }
   expect(await (await fetch(home())).text()).toMatch(/^starting: opening its data directory/);
-  const { size } = statSync(path.join(HOUSE, 'packages/seedraft/dist/member.html'));
+  const { size } = statSync(path.join(ROOT, 'packages/seedraft/dist/member.html'));
   expect(size).toBeLessThan(40_000);
 });
 

@@ -18,7 +18,7 @@ import {
 } from '../../packages/seedraft/src/testbed/report/page.ts';
 import { buildWith } from '../mutants/build.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
-import { HOUSE } from '../mutants/root.ts';
+import { ROOT } from '../mutants/root.ts';
 import { findChromium, silentPages } from './browser.ts';
 import type * as Lab from './lab.ts';
 
@@ -46,7 +46,7 @@ async function failingRuns(): Promise<readonly ReportedRun[]> {
   );
   const lab = (await import(pathToFileURL(file).href)) as typeof Lab;
   const read = parseScenario(
-    readFileSync(path.join(HOUSE, 'scenarios/paper/figure-8.yaml'), 'utf8'),
+    readFileSync(path.join(ROOT, 'scenarios/paper/figure-8.yaml'), 'utf8'),
   );
   if (!read.ok) throw new Error('figure-8.yaml');
   const plan = lab.scenarioToPlan(read.scenario, '1');

@@ -8,30 +8,30 @@ import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import type { MemberMessage } from 'seedraft/replica';
 import {
+  type AddressUpdate,
   backupHeaderTuple,
   type ClientFrame,
   decodeFrame,
   decodePeer,
+  encodeAddressUpdate,
   encodeClient,
   encodeFrame,
   encodeHandshake,
   encodePeer,
   encodeProof,
   encodeRefusal,
-  encodeWhereabouts,
   FRAME_KIND,
   type Frame,
   type Handshake,
   type PeerRefusal,
   proofInput,
+  readAddressUpdateFrame,
   readBackupEnd,
   readBackupHeader,
   readClientFrame,
   readHandshakeFrame,
   readProofFrame,
   readRefusalFrame,
-  readWhereaboutsFrame,
-  type Whereabouts,
 } from 'seedraft/wire';
 import { describe, expect, test } from 'vitest';
 import { clientFrame } from './messages.ts';
@@ -117,8 +117,8 @@ describe('the vectors in docs/wire-protocol.md', () => {
         return { encoded: encodeProof(value as Uint8Array), read: readProofFrame(frame) };
       case 'whereabouts':
         return {
-          encoded: encodeWhereabouts(value as Whereabouts),
-          read: readWhereaboutsFrame(frame),
+          encoded: encodeAddressUpdate(value as AddressUpdate),
+          read: readAddressUpdateFrame(frame),
         };
       case 'refusal':
         return { encoded: encodeRefusal(value as PeerRefusal), read: readRefusalFrame(frame) };

@@ -6,30 +6,30 @@
  * client may be sent.
  */
 import { get, type KvResult, type KvValue, put, scan } from 'seedraft/kv';
-import type { Door } from './gateway.ts';
+import type { Gateway } from './gateway.ts';
 import { DIRECTORY_NAMESPACE } from './namespace.ts';
 
 const RETRY_MS = 200;
 /** Most members that are read; clusters are small. */
-const MOST_MEMBERS = 256;
+const MAX_MEMBERS = 256;
 
 /** The member that announces: one data directory in one cluster. */
 type Announcement = readonly [clusterId: string, incarnation: string, address: string];
 
 export class Directory {
-  readonly #door: Door;
+  readonly #gateway: Gateway;
   readonly #protocol: string;
   #isOver = false;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(door: Door, protocol: string) {
-    this.#door = door;
+  constructor(gateway: Gateway, protocol: string) {
+    this.#gateway = gateway;
     this.#protocol = protocol;
   }
 
   /** Repeats the announcement until the cluster has stored it, or `stop` is called. */
   async announce(address: string): Promise<void> {
-    const { clusterId, id, incarnation, configuration } = this.#door.status();
+    const { clusterId, id, incarnation, configuration } = this.#gateway.status();
     // A joining member has no id yet.
     const isMember = configuration.members.some((member) => member.id === id);
     const announcement = [clusterId, incarnation, address] as const;
@@ -42,12 +42,12 @@ export class Directory {
 
   async #write(key: string, announcement: Announcement): Promise<boolean> {
     const query = get(DIRECTORY_NAMESPACE, key);
-    const known = await this.#door.ask({ type: 'Query', mode: 'linearizable', query });
+    const known = await this.#gateway.ask({ type: 'Query', mode: 'linearizable', query });
     if (known.type !== 'Ok') return false;
     const found = known.value as KvResult;
     if (found.status === 'found' && isSame(found.item.value, announcement)) return true;
     const command = put(DIRECTORY_NAMESPACE, key, [...announcement]);
-    const reply = await this.#door.ask({ type: 'Command', command });
+    const reply = await this.#gateway.ask({ type: 'Command', command });
     return reply.type === 'Ok';
   }
 
@@ -59,13 +59,13 @@ export class Directory {
   /** Addresses by member id, for members of the configuration as known to this member. */
   async addresses(): Promise<ReadonlyMap<number, string>> {
     const prefix = `${this.#protocol}/`;
-    const query = scan(DIRECTORY_NAMESPACE, prefix, MOST_MEMBERS);
-    const reply = await this.#door.ask({ type: 'Query', mode: 'stale', query });
+    const query = scan(DIRECTORY_NAMESPACE, prefix, MAX_MEMBERS);
+    const reply = await this.#gateway.ask({ type: 'Query', mode: 'stale', query });
     const found = new Map<number, string>();
     if (reply.type !== 'Ok') return found;
     const result = reply.value as KvResult;
     if (result.status !== 'scanned') return found;
-    const { clusterId, configuration } = this.#door.status();
+    const { clusterId, configuration } = this.#gateway.status();
     const members = new Map(configuration.members.map((member) => [member.id, member]));
     for (const { key, value } of result.items) {
       const id = Number(key.slice(prefix.length));

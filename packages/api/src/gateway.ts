@@ -7,7 +7,7 @@ import type { ClientReply, ClientRequest } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 
 /** A ClientRequest without a session, which this interface manages itself. */
-export type DoorRequest =
+export type GatewayRequest =
   | { readonly type: 'Command'; readonly command: unknown }
   /** Commands in one entry: in order, with nothing in between. `Ok.value` is the list of results. */
   | { readonly type: 'Batch'; readonly commands: readonly unknown[] }
@@ -16,8 +16,8 @@ export type DoorRequest =
       { type: 'Query' | 'ChangeMembership' | 'TransferLeadership' | 'Snapshot' }
     >;
 
-export interface Door {
-  ask(request: DoorRequest): Promise<ClientReply>;
+export interface Gateway {
+  ask(request: GatewayRequest): Promise<ClientReply>;
   /**
    * Reports each change that `query` selects, in order, as this member applies it, until the returned function is called. `onLost`: changes were
    * missed, and no more follow. Null: the state machine does not know this watch. `notify` is called while an entry is applied, and must not
@@ -38,16 +38,16 @@ export interface Door {
 }
 
 /** The functions of a member that are needed here; a RunningNode has them. */
-export interface DoorHost extends Pick<Door, 'watch' | 'status' | 'onChange'> {
+export interface GatewayHost extends Pick<Gateway, 'watch' | 'status' | 'onChange'> {
   request(request: ClientRequest): Promise<ClientReply>;
 }
 
-export interface DoorOptions extends Partial<DoorLimits> {
+export interface GatewayOptions extends Partial<GatewayLimits> {
   /** Sends changes of membership and transfers to the leader, since members do not forward them. Default: these work only on the leader. */
   readonly askLeader?: (request: ClientRequest, within: number) => Promise<ClientReply>;
 }
 
-export interface DoorLimits {
+export interface GatewayLimits {
   /** Time limit from request to reply, ms. */
   readonly within: number;
   /** How long a request waits while no leader is known, ms. */
@@ -56,7 +56,7 @@ export interface DoorLimits {
   readonly maxOpen: number;
 }
 
-export const defaultDoorLimits: DoorLimits = Object.freeze({
+export const defaultGatewayLimits: GatewayLimits = Object.freeze({
   within: 5000,
   leaderless: 2000,
   maxOpen: 8192,

@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
 /** Requests of one connection that may wait before reading stops. */
-const MOST_WAITING = 64;
+const MAX_WAITING = 64;
 
 interface Queue {
   /** Resolves when the latest request is complete. */
@@ -30,10 +30,10 @@ export class HttpTurns {
       isOver = resolve;
     });
     queue.waiting += 1;
-    if (queue.waiting === MOST_WAITING) socket.pause();
+    if (queue.waiting === MAX_WAITING) socket.pause();
     await before;
     queue.waiting -= 1;
-    if (socket.isPaused() && queue.waiting < MOST_WAITING / 2) socket.resume();
+    if (socket.isPaused() && queue.waiting < MAX_WAITING / 2) socket.resume();
     if (!socket.writable) isOver();
     else {
       response.once('close', isOver);

@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Duplex } from 'node:stream';
 import { HttpTurns } from './http-turns.ts';
 import type { Dialect } from './listener.ts';
-import { corsHeaders, flawOfOrigin, isPreflight } from './origin.ts';
+import { corsHeaders, isPreflight, validateOrigin } from './origin.ts';
 import type { Access, ApiContext } from './protocol.ts';
 
 export interface HttpRequest {
@@ -139,7 +139,7 @@ export class HttpDialect implements Dialect {
     if (!gate.admit(request.socket.remoteAddress ?? '')) {
       return this.#overloaded();
     }
-    const foreign = flawOfOrigin(request.headers, origins);
+    const foreign = validateOrigin(request.headers, origins);
     if (foreign !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', foreign);
     if (isPreflight(request.method ?? '', request.headers)) return { status: 204, body: '' };
     const body = await bodyOf(request, limits.maxRequestBytes);
@@ -209,7 +209,7 @@ export class HttpDialect implements Dialect {
       return this.#service.error(400, 'NO_UPGRADE', 'This port does not support WebSocket.');
     }
     if (!this.#context.gate.admit(request.socket.remoteAddress ?? '')) return this.#overloaded();
-    const foreign = flawOfOrigin(request.headers, this.#context.origins);
+    const foreign = validateOrigin(request.headers, this.#context.origins);
     if (foreign !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', foreign);
     return this.#service.upgrade(request, socket, head, this.#accessOf(request));
   }

@@ -4,10 +4,30 @@
  *
  * @module seedraft/api
  */
-export type { Door, DoorHost, DoorLimits, DoorOptions, DoorRequest } from './gateway.ts';
+export type {
+  Gateway,
+  /** @deprecated Use `Gateway`. */
+  Gateway as Door,
+  GatewayHost,
+  /** @deprecated Use `GatewayHost`. */
+  GatewayHost as DoorHost,
+  GatewayLimits,
+  /** @deprecated Use `GatewayLimits`. */
+  GatewayLimits as DoorLimits,
+  GatewayOptions,
+  /** @deprecated Use `GatewayOptions`. */
+  GatewayOptions as DoorOptions,
+  GatewayRequest,
+  /** @deprecated Use `GatewayRequest`. */
+  GatewayRequest as DoorRequest,
+} from './gateway.ts';
 export { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
 export type { ApiAddress, Dialect, OpenGate } from './listener.ts';
-export { MemberDoor } from './member-gateway.ts';
+export {
+  MemberGateway,
+  /** @deprecated Use `MemberGateway`. */
+  MemberGateway as MemberDoor,
+} from './member-gateway.ts';
 export {
   type ApiOptions,
   type OpenedApi,

@@ -8,12 +8,12 @@ import { Session, verdictOn } from 'seedraft/client/engine';
 import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import {
-  type Door,
-  type DoorHost,
-  type DoorLimits,
-  type DoorOptions,
-  type DoorRequest,
-  defaultDoorLimits,
+  defaultGatewayLimits,
+  type Gateway,
+  type GatewayHost,
+  type GatewayLimits,
+  type GatewayOptions,
+  type GatewayRequest,
 } from './gateway.ts';
 import { SharedEntries, type Write } from './shared-entry.ts';
 
@@ -33,13 +33,13 @@ const FIRST_PAUSE_MS = 10;
 const LONGEST_PAUSE_MS = 100;
 
 /** The time limit of one request. */
-class Patience {
+class Deadline {
   readonly until: number;
   readonly #leaderless: number;
   #leaderlessSince = Infinity;
   #pause = FIRST_PAUSE_MS;
 
-  constructor({ within, leaderless }: DoorLimits) {
+  constructor({ within, leaderless }: GatewayLimits) {
     this.until = performance.now() + within;
     this.#leaderless = leaderless;
   }
@@ -58,19 +58,19 @@ class Patience {
   }
 }
 
-export class MemberDoor implements Door {
-  readonly #host: DoorHost;
-  readonly #limits: DoorLimits;
-  readonly #leaderAsk: DoorOptions['askLeader'];
-  readonly #entries = new SharedEntries((write) => this.#write(write, new Patience(this.#limits)));
+export class MemberGateway implements Gateway {
+  readonly #host: GatewayHost;
+  readonly #limits: GatewayLimits;
+  readonly #leaderAsk: GatewayOptions['askLeader'];
+  readonly #entries = new SharedEntries((write) => this.#write(write, new Deadline(this.#limits)));
   #session: Session | null = null;
   #opening: Promise<Session | ClientReply> | null = null;
   #open = 0;
 
-  constructor(host: DoorHost, { askLeader, ...limits }: DoorOptions = {}) {
+  constructor(host: GatewayHost, { askLeader, ...limits }: GatewayOptions = {}) {
     this.#host = host;
     this.#leaderAsk = askLeader;
-    this.#limits = { ...defaultDoorLimits, ...limits };
+    this.#limits = { ...defaultGatewayLimits, ...limits };
   }
 
   status(): MemberStatus {
@@ -89,11 +89,11 @@ export class MemberDoor implements Door {
     return this.#host.onChange(notify);
   }
 
-  async ask(request: DoorRequest): Promise<ClientReply> {
+  async ask(request: GatewayRequest): Promise<ClientReply> {
     if (this.#open >= this.#limits.maxOpen) return this.#refused('OVERLOADED');
     this.#open += 1;
     try {
-      const patience = new Patience(this.#limits);
+      const patience = new Deadline(this.#limits);
       switch (request.type) {
         case 'Command':
         case 'Batch':
@@ -112,7 +112,7 @@ export class MemberDoor implements Door {
   /** Repeats a request after refusals, but never after an Unknown. */
   async #repeat(
     request: ClientRequest,
-    patience: Patience,
+    patience: Deadline,
     send: (request: ClientRequest) => Promise<ClientReply>,
   ): Promise<ClientReply> {
     const isRead = request.type === 'Query';
@@ -123,7 +123,7 @@ export class MemberDoor implements Door {
     }
   }
 
-  async #write(request: Write, patience: Patience): Promise<ClientReply> {
+  async #write(request: Write, patience: Deadline): Promise<ClientReply> {
     let doubt: ClientReply | null = null;
     let session: Session | null = null;
     let sequence = 0;
@@ -161,7 +161,7 @@ export class MemberDoor implements Door {
     request: Write,
     session: Session,
     sequence: number,
-    patience: Patience,
+    patience: Deadline,
   ): Promise<ClientReply> {
     const { id: sessionId, firstIncomplete } = session;
     const asked: ClientRequest = { ...request, sessionId, sequence, firstIncomplete };
@@ -171,7 +171,7 @@ export class MemberDoor implements Door {
   }
 
   /** All requests that need a session share one attempt to open it. */
-  async #sessionBy(patience: Patience): Promise<Session | ClientReply> {
+  async #sessionBy(patience: Deadline): Promise<Session | ClientReply> {
     const session = this.#session;
     // One that may expire soon is not used: a command that is begun in it could lose its result.
     const isFresh = session !== null && performance.now() - session.usedAt <= SESSION_TIMEOUT / 3;
@@ -195,7 +195,7 @@ export class MemberDoor implements Door {
     }
   }
 
-  #askLeader(request: ClientRequest, patience: Patience): Promise<ClientReply> {
+  #askLeader(request: ClientRequest, patience: Deadline): Promise<ClientReply> {
     const { id, leader } = this.#host.status();
     if (leader === id || leader === 0 || this.#leaderAsk === undefined) {
       return this.#host.request(request);
@@ -205,7 +205,7 @@ export class MemberDoor implements Door {
 
   /** The reply, or after the time limit an answer without it. `isHarmless`: the request has no effect, whatever happens to it. */
   async #within<T>(
-    patience: Patience,
+    patience: Deadline,
     isHarmless: boolean,
     work: Promise<T>,
   ): Promise<T | ClientReply> {

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 import { Directory } from './directory.ts';
-import type { Door } from './gateway.ts';
+import type { Gateway } from './gateway.ts';
 import { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
 import { type ApiAddress, formatAddress, listen, type OpenGate } from './listener.ts';
 import type { Access, ApiContext, Membership, TestingControls } from './protocol.ts';
@@ -12,7 +12,7 @@ import { type NativeAccept, sniffing } from './sniff.ts';
 export interface ApiOptions {
   readonly protocol: ProtocolName;
   readonly listen: ApiAddress;
-  readonly door: Door;
+  readonly door: Gateway;
   /** The host that is announced to others, if it differs from the one listened on. */
   readonly advertiseHost?: string;
   /** All members serve this protocol at their client address from the configuration, so it need not be announced. */
@@ -43,12 +43,12 @@ const STOP_WITHIN_MS = 2000;
 
 /** Rejects if the port is in use. */
 export async function openApi(options: ApiOptions): Promise<OpenedApi> {
-  const { protocol, door } = options;
+  const { protocol, door: gateway } = options;
   const limits = { ...defaultApiLimits, ...options.limits };
-  const directory = new Directory(door, protocol);
+  const directory = new Directory(gateway, protocol);
   let own = '';
   const context: ApiContext = {
-    door,
+    door: gateway,
     limits,
     gate: new RateGate(limits.requestsPerSecond),
     access: options.access ?? (() => 'admin'),
@@ -56,8 +56,8 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
     ownAddress: () => own,
     addresses: async () =>
       options.isClientAddress === true
-        ? clientAddresses(door)
-        : new Map(await directory.addresses()).set(door.status().id, own),
+        ? clientAddresses(gateway)
+        : new Map(await directory.addresses()).set(gateway.status().id, own),
     membership: options.membership ?? null,
     testing: options.testing ?? null,
     answers: options.answers ?? 'head',
@@ -78,8 +78,8 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
   };
 }
 
-function clientAddresses(door: Door): ReadonlyMap<number, string> {
-  const { members } = door.status().configuration;
+function clientAddresses(gateway: Gateway): ReadonlyMap<number, string> {
+  const { members } = gateway.status().configuration;
   // A reserved id has no address until its member joins.
   const known = members.filter(({ clientAddress }) => clientAddress !== '');
   return new Map(known.map(({ id, clientAddress }) => [id, clientAddress]));

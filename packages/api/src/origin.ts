@@ -10,7 +10,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 export const ANY_ORIGIN = '*';
 
 /** The text of a refusal, with a remedy. Null: the request comes from no page, a page of this port, or a listed one. */
-export function flawOfOrigin(
+export function validateOrigin(
   { origin, host }: IncomingHttpHeaders,
   allowed: readonly string[],
 ): string | null {

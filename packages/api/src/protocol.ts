@@ -1,5 +1,5 @@
 /** The interface of protocols: the context that each one gets, and the functions that it implements. */
-import type { Door } from './gateway.ts';
+import type { Gateway } from './gateway.ts';
 import type { ApiLimits, RateGate } from './limits.ts';
 import type { Dialect } from './listener.ts';
 import type { Reason } from './reason.ts';
@@ -8,7 +8,7 @@ import type { Reason } from './reason.ts';
 export type Access = 'none' | 'read' | 'write' | 'admin';
 
 export interface ApiContext {
-  readonly door: Door;
+  readonly door: Gateway;
   readonly limits: ApiLimits;
   readonly gate: RateGate;
   /** Rights of a client with this token ('': none). */

@@ -1,6 +1,6 @@
 /** Describes why a request was not carried out, for all protocols: a code for programs and a sentence for people. */
 import type { KvRefused } from 'seedraft/kv';
-import { type ClientReply, sentence } from 'seedraft/replica';
+import { type ClientReply, refusalMessage } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 
 export interface Reason {
@@ -29,7 +29,7 @@ export function reasonOf(
     const said = `${obstacle[0]!.toUpperCase()}${obstacle.slice(1)}`;
     return { code, sentence: /[.?!)]$/.test(said) ? said : `${said}.`, isDefinite: true };
   }
-  return { code, sentence: reply.reason ?? sentence(code), isDefinite: true };
+  return { code, sentence: reply.reason ?? refusalMessage(code), isDefinite: true };
 }
 
 const LEADERLESS: ReadonlySet<string> = new Set(['NO_LEADER', 'NOT_LEADER', 'NOT_READY']);

@@ -6,14 +6,14 @@
  */
 import { smallWriteBytes } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
-import type { DoorRequest } from './gateway.ts';
+import type { GatewayRequest } from './gateway.ts';
 
-export type Write = Extract<DoorRequest, { type: 'Command' | 'Batch' }>;
+export type Write = Extract<GatewayRequest, { type: 'Command' | 'Batch' }>;
 
-const MOST_COMMANDS = 1024;
-const MOST_BYTES = 256 * 1024;
+const MAX_COMMANDS = 1024;
+const MAX_BYTES = 256 * 1024;
 /** Larger commands get an entry of their own. */
-const MOST_COMMAND_BYTES = 4096;
+const MAX_COMMAND_BYTES = 4096;
 
 /** Refusals that concern the request and not the cluster, and may be caused by a single write. */
 const OF_THE_REQUEST: ReadonlySet<string> = new Set([
@@ -42,8 +42,8 @@ export class SharedEntries {
   ask(write: Write): Promise<ClientReply> {
     const commands = commandsOf(write);
     const bytes = bytesOf(commands);
-    if (bytes > MOST_BYTES) return this.#carryOut(write);
-    if (this.#bytes + bytes > MOST_BYTES || this.#commands + commands.length > MOST_COMMANDS) {
+    if (bytes > MAX_BYTES) return this.#carryOut(write);
+    if (this.#bytes + bytes > MAX_BYTES || this.#commands + commands.length > MAX_COMMANDS) {
       this.#send();
     }
     return new Promise((resolve) => {
@@ -101,7 +101,7 @@ function bytesOf(commands: readonly unknown[]): number {
   let sum = 0;
   for (const command of commands) {
     const bytes = smallWriteBytes(command);
-    sum += bytes > MOST_COMMAND_BYTES ? Infinity : bytes;
+    sum += bytes > MAX_COMMAND_BYTES ? Infinity : bytes;
   }
   return sum;
 }

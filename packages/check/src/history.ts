@@ -13,7 +13,7 @@ export type Phase = 'invoke' | 'ok' | 'fail' | 'info';
  * The place the system itself claims for an operation: a log index, and whether the operation is a read
  * *at* that index (after the write there, before the next) or the write itself.
  */
-export interface Witness {
+export interface ClaimedOrder {
   readonly index: number;
   readonly read: boolean;
 }
@@ -32,7 +32,7 @@ export interface HistoryEvent {
   readonly key?: unknown;
   readonly time: number;
   /** On a completion, where the system says it took effect; absent if it does not say. */
-  readonly witness?: Witness;
+  readonly witness?: ClaimedOrder;
 }
 
 /** One operation, paired. `returned` is Infinity when its end was never learned (crashed, `info`, or still open). */
@@ -50,7 +50,7 @@ export interface Operation {
   /** The lines of its events in the file that they were read from; null: its end was never learned. */
   readonly lines?: readonly [invoked: number, returned: number | null];
   /** The order the system itself claims, if it does: used by the witness check only. */
-  readonly witness?: Witness;
+  readonly witness?: ClaimedOrder;
 }
 
 /**

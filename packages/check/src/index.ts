@@ -5,13 +5,15 @@
  */
 export { canonical } from './canonical.ts';
 export type {
+  ClaimedOrder,
+  /** @deprecated Use `ClaimedOrder`. */
+  ClaimedOrder as Witness,
   HistoryEvent,
   Linearized,
   Model,
   Operation,
   Phase,
   Verdict,
-  Witness,
 } from './history.ts';
 export { hasKeys, joinKeys, mayHaveKeys, splitKeys } from './keys.ts';
 export {
@@ -20,7 +22,16 @@ export {
   checkLinearizability,
   partitionOf,
 } from './linearizability.ts';
-export { checkWitness, type WitnessVerdict } from './linearization-order.ts';
+export type {
+  /** @deprecated Use `ClaimedOrderVerdict`. */
+  ClaimedOrderVerdict as WitnessVerdict,
+} from './linearization-order.ts';
+export {
+  type ClaimedOrderVerdict,
+  checkClaimedOrder,
+  /** @deprecated Use `checkClaimedOrder`. */
+  checkClaimedOrder as checkWitness,
+} from './linearization-order.ts';
 export { beginningBy } from './models/beginnings.ts';
 export { counter } from './models/counter.ts';
 export {

@@ -6,11 +6,11 @@
  * `ok` is a linearization found, so it implies the black-box `ok`. `illegal` says that the claim is false:
  * the history may still be linearizable in another order, but then the system misreports what it did.
  */
-import type { Model, Operation, Witness } from './history.ts';
+import type { ClaimedOrder, Model, Operation } from './history.ts';
 import { partitionOf, refusal } from './linearizability.ts';
 import { brief, describe } from './verdict.ts';
 
-export type WitnessVerdict =
+export type ClaimedOrderVerdict =
   | { readonly verdict: 'ok'; readonly operations: number }
   | {
       readonly verdict: 'illegal';
@@ -29,10 +29,13 @@ export type WitnessVerdict =
     }
   | { readonly verdict: 'unknown'; readonly reason: string };
 
-type Claimed = Operation & { readonly witness: Witness };
+type Claimed = Operation & { readonly witness: ClaimedOrder };
 
 /** Judges operations by the order they claim. Those that never returned and claim nothing are taken not to have happened. */
-export function checkWitness<S>(operations: readonly Operation[], model: Model<S>): WitnessVerdict {
+export function checkClaimedOrder<S>(
+  operations: readonly Operation[],
+  model: Model<S>,
+): ClaimedOrderVerdict {
   const refused = refusal(operations, model as Model);
   if (refused !== null) return { verdict: 'unknown', reason: refused };
   const claimed = operations.filter(isClaimed).sort(byClaim);
@@ -61,7 +64,7 @@ function byClaim(a: Claimed, b: Claimed): number {
   );
 }
 
-function sharedIndex<S>(claimed: readonly Claimed[], model: Model<S>): WitnessVerdict | null {
+function sharedIndex<S>(claimed: readonly Claimed[], model: Model<S>): ClaimedOrderVerdict | null {
   for (let at = 1; at < claimed.length; at += 1) {
     const first = claimed[at - 1]!;
     const second = claimed[at]!;
@@ -73,7 +76,10 @@ function sharedIndex<S>(claimed: readonly Claimed[], model: Model<S>): WitnessVe
   return null;
 }
 
-function againstRealTime<S>(claimed: readonly Claimed[], model: Model<S>): WitnessVerdict | null {
+function againstRealTime<S>(
+  claimed: readonly Claimed[],
+  model: Model<S>,
+): ClaimedOrderVerdict | null {
   let latest: Claimed | null = null;
   for (const operation of claimed) {
     if (latest !== null && operation.returned < latest.invoked) {
@@ -98,7 +104,7 @@ function againstModel<S>(
   claimed: readonly Claimed[],
   silent: readonly Operation[],
   model: Model<S>,
-): WitnessVerdict | null {
+): ClaimedOrderVerdict | null {
   const partitions = new Map<string | null, { state: S; writer: Claimed | null }>();
   for (const operation of claimed) {
     const name = partitionOf(operation, model);
@@ -121,7 +127,11 @@ function againstModel<S>(
 }
 
 /** An operation of unknown fate that claims nothing could explain what was seen. */
-function undecided<S>(operation: Operation, other: Operation, model: Model<S>): WitnessVerdict {
+function undecided<S>(
+  operation: Operation,
+  other: Operation,
+  model: Model<S>,
+): ClaimedOrderVerdict {
   const reason =
     `${named(model, operation)} does not fit its claimed place, but ${named(model, other)} ` +
     'never returned and claims none: it may have come between';
@@ -133,7 +143,7 @@ function impossible<S>(
   first: Claimed | null,
   state: string,
   model: Model<S>,
-): WitnessVerdict {
+): ClaimedOrderVerdict {
   const since = first === null ? 'the initial state' : `left by ${named(model, first)}`;
   const sentence = `${named(model, second)} at ${place(second)} is impossible in state ${brief(state)} (${since})`;
   return { verdict: 'illegal', rule: 'output', first, second, state, sentence };

@@ -10,9 +10,9 @@ import {
   type ClientFrame,
   type EventFrame,
   encodeClient,
-  type Flaw,
   type Frame,
   FrameDecoder,
+  type FrameError,
   type Goodbye,
   readBackupEnd,
   readBackupHeader,
@@ -155,7 +155,7 @@ async function* chunksFrom(
 /** Only reads from the socket while a caller waits for the next frame. Without credits, and without the news that members send at any time. */
 async function* framesFrom(socket: Socket, address: string): AsyncGenerator<ClientFrame, never> {
   const decoder = new FrameDecoder();
-  const flawed = ({ reason }: Flaw, came: Frame | Flaw): SeedraftError => {
+  const flawed = ({ reason }: FrameError, came: Frame | FrameError): SeedraftError => {
     const rejection = wrongPort(address, came);
     return failure(rejection?.code ?? 'BAD_REPLY', rejection?.reason ?? reason);
   };

@@ -15,10 +15,10 @@ import { Kv } from './kv.ts';
 import type { Lock } from './lock.ts';
 import {
   addMember,
+  Deadline,
   type JoinOptions,
   join,
   type NewMember,
-  Patience,
   type ReserveOptions,
   requestId,
   type Ticket,
@@ -165,7 +165,7 @@ export class Members {
    * there.
    */
   requestId(peerAddress: string, options: ReserveOptions = {}): Promise<Ticket> {
-    const patience = new Patience(options, this.#driver.timeout);
+    const patience = new Deadline(options, this.#driver.timeout);
     return requestId(this.#desk(options), peerAddress, options, patience);
   }
 
@@ -174,7 +174,7 @@ export class Members {
    * after the timeout.
    */
   join(tickets: readonly Pick<Ticket, 'reservedId'>[], options: JoinOptions = {}): Promise<void> {
-    const patience = new Patience(options, this.#driver.timeout);
+    const patience = new Deadline(options, this.#driver.timeout);
     return join(this.#desk(options), tickets, options, patience);
   }
 
@@ -188,7 +188,7 @@ export class Members {
    * meanwhile: ask again.
    */
   add(member: NewMember, options: CallOptions = {}): Promise<MemberId> {
-    return addMember(this.#desk(options), member, new Patience(options, this.#driver.timeout));
+    return addMember(this.#desk(options), member, new Deadline(options, this.#driver.timeout));
   }
 
   /** Makes a learner that has caught up a voter; LAGGING if it has not. */

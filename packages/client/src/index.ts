@@ -25,10 +25,12 @@ export type {
 export type { Lock } from './lock.ts';
 export type { TlsOptions } from './socket.ts';
 export {
+  Deadline,
+  /** @deprecated Use `Deadline`. */
+  Deadline as Patience,
   type JoinOptions,
   join,
   type NewMember,
-  Patience,
   type ReserveOptions,
   requestId,
   type Ticket,

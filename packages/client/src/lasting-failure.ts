@@ -19,11 +19,11 @@ export function lastingFailure(address: string, error: NodeJS.ErrnoException): R
     const reason = `${address} does not speak TLS; leave the CA out (--tls-ca), or check the port`;
     return { code: 'TLS_UNSUPPORTED', reason };
   }
-  const flaw = flawOfCertificate(code, message);
+  const flaw = describeCertificateError(code, message);
   return flaw === null ? null : { code: 'CERTIFICATE_REFUSED', reason: `${address}: ${flaw}` };
 }
 
-function flawOfCertificate(code: string, message: string): string | null {
+function describeCertificateError(code: string, message: string): string | null {
   if (UNTRUSTED.has(code)) {
     return 'its certificate is not signed by the CA that was given (--tls-ca)';
   }

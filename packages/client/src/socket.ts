@@ -5,9 +5,9 @@ import net from 'node:net';
 import tls from 'node:tls';
 import {
   type ClientFrame,
-  type Flaw,
   type Frame,
   FrameDecoder,
+  type FrameError,
   readClientFrame,
 } from 'seedraft/wire';
 import type { DrivenPort, PortEvents } from './driver.ts';
@@ -127,7 +127,12 @@ export class Sockets implements DrivenPort {
     if (flaw !== null) this.#refuse(connection, link, flaw, flaw);
   }
 
-  #refuse(connection: number, link: Link, { code, reason }: Flaw, came: Frame | Flaw): void {
+  #refuse(
+    connection: number,
+    link: Link,
+    { code, reason }: FrameError,
+    came: Frame | FrameError,
+  ): void {
     this.hangUp(connection);
     const rejection = link.isMembers ? null : wrongPort(link.address, came);
     this.#events.closed(connection, `${code}: ${reason}`, rejection);

@@ -50,7 +50,7 @@ export async function requestId(
   desk: TicketDesk,
   peerAddress: string,
   { name, lostDisk = false }: ReserveOptions,
-  patience: Patience,
+  patience: Deadline,
 ): Promise<Ticket> {
   refuseFlawed({ peerAddress, ...(name !== undefined && { name }) });
   return await patience.until(async (within) => {
@@ -91,7 +91,7 @@ export interface NewMember {
 export async function addMember(
   desk: TicketDesk,
   added: NewMember,
-  patience: Patience,
+  patience: Deadline,
 ): Promise<MemberId> {
   refuseFlawed(added);
   const configuration = await patience.until(async (within) => {
@@ -112,7 +112,7 @@ export async function join(
   desk: TicketDesk,
   tickets: readonly Pick<Ticket, 'reservedId'>[],
   { stayJoint = false }: JoinOptions,
-  patience: Patience,
+  patience: Deadline,
 ): Promise<void> {
   const ids = tickets.map(({ reservedId }) => reservedId);
   await patience.until(async (within): Promise<true | undefined> => {
@@ -260,7 +260,7 @@ const PAUSE_MS = 50;
 const LAST_CALL_MS = 1000;
 
 /** The time limit of one operation, including all attempts and pauses. */
-export class Patience {
+export class Deadline {
   readonly #until: number;
   readonly #signal: AbortSignal | undefined;
 

@@ -269,7 +269,7 @@ interface Order {
 
 /** Number of slots (a power of two), of keys per list and of units per list: this bounds the memory for remembered orders. */
 const SLOTS = 32;
-const MOST_KEYS = 16;
+const MAX_KEYS = 16;
 const LONGEST_KEY = 32;
 const orders: (Order | null)[] = Array.from({ length: SLOTS }, () => null);
 
@@ -283,7 +283,7 @@ function inOrder(keys: string[]): readonly string[] {
   for (let i = 1; i < count && isSorted; i += 1) isSorted = compareKeys(keys[i - 1]!, keys[i]!) < 0;
   // JavaScript lists integer-like keys first and the others in order of insertion, so the hash needs a sorted list.
   const sorted = isSorted ? keys : [...keys].sort(compareKeys);
-  if (count <= MOST_KEYS && keys.every((key) => key.length <= LONGEST_KEY)) {
+  if (count <= MAX_KEYS && keys.every((key) => key.length <= LONGEST_KEY)) {
     orders[slot] = { given: keys, sorted };
   }
   return sorted;

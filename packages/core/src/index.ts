@@ -21,5 +21,9 @@ export {
 } from './options.ts';
 export { quorumSize } from './quorum.ts';
 export { Raft } from './raft.ts';
-export { refusalSentence } from './refusal.ts';
+export {
+  refusalMessage,
+  /** @deprecated Use `refusalMessage`. */
+  refusalMessage as refusalSentence,
+} from './refusal.ts';
 export type { FollowerStatus, Status } from './status.ts';

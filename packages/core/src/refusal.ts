@@ -1,5 +1,5 @@
 /** A sentence for each refusal that tells people what to do. */
-const SENTENCES = {
+const MESSAGES = {
   NOT_LEADER: 'This member does not lead; send the request to the leader named in the reply.',
   NO_LEADER: 'No leader is known at the moment; retry after an election timeout.',
   NOT_READY: 'This member is repairing its log or waiting for its disk; retry later or elsewhere.',
@@ -25,10 +25,10 @@ const SENTENCES = {
   STOPPED: 'This member stopped after a failed write; restart it and let it recover.',
 } as const;
 
-/** Reason of a refusal; `refusalSentence` names the remedy for each. */
-export type RefusalCode = keyof typeof SENTENCES;
+/** Reason of a refusal; `refusalMessage` names the remedy for each. */
+export type RefusalCode = keyof typeof MESSAGES;
 
 /** A complete sentence with a full stop that names the remedy. */
-export function refusalSentence(code: RefusalCode): string {
-  return SENTENCES[code];
+export function refusalMessage(code: RefusalCode): string {
+  return MESSAGES[code];
 }

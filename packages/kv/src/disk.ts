@@ -1,6 +1,6 @@
 /** The key-value machine's state on disk: what it reads in order, and its snapshots. */
 import type { MachineOnDisk, Row, RowRange, Rows } from 'seedraft/replica';
-import { commandFlaw } from './commands/shape.ts';
+import { validateCommand } from './commands/shape.ts';
 import type { KvCommand, KvTransact } from './contract/command.ts';
 import type { Keyspace } from './keyspace/keyspace.ts';
 import { DiskEncoder, encodedAfter } from './storage/disk-encoder.ts';
@@ -35,13 +35,13 @@ export class KvOnDisk implements MachineOnDisk {
   ranges(operation: unknown, time: number): readonly RowRange[] {
     if (operation === undefined) return this.#table.rangesDue(time);
     if (!Array.isArray(operation) || !READING.has(operation[0])) return [];
-    if (commandFlaw(operation) !== null) return [];
+    if (validateCommand(operation) !== null) return [];
     const command = operation as unknown as KvCommand;
     return command[0] === 'transact' ? this.#rangesOfSteps(command[2]) : this.#rangesOf(command);
   }
 
   keys(operation: unknown): readonly string[] {
-    if (commandFlaw(operation) !== null) return [];
+    if (validateCommand(operation) !== null) return [];
     const command = operation as KvCommand;
     if (command[0] !== 'transact') return this.#rowsOf(command);
     const guarded = command[1].flatMap(([name, key]) => this.#table.rowsOfKey(name, key));

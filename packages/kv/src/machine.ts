@@ -10,7 +10,7 @@ import { Answers, MAX_ANSWER_BYTES } from './commands/answers.ts';
 import { neverGrows } from './commands/growth.ts';
 import { answer } from './commands/reads.ts';
 import { changeRing, sizeRing } from './commands/rings.ts';
-import { commandFlaw, isWatch, queryFlaw } from './commands/shape.ts';
+import { isWatch, validateCommand, validateQuery } from './commands/shape.ts';
 import * as sketches from './commands/sketches.ts';
 import * as writes from './commands/writes.ts';
 import type { KvCommand, KvQuery, KvTransact } from './contract/command.ts';
@@ -48,7 +48,7 @@ export class KvMachine implements StateMachine {
 
   /** Applies a KvCommand, and returns a KvResult for any input, also a malformed one. */
   apply(command: unknown, context: ApplyContext): KvResult {
-    const flaw = commandFlaw(command);
+    const flaw = validateCommand(command);
     if (flaw !== null) return flaw;
     const answers = this.#answers.forEntry(context.index);
     return this.#carryOut(command as KvCommand, { keys: this.#keys, answers, context });
@@ -56,7 +56,7 @@ export class KvMachine implements StateMachine {
 
   /** Answers a KvQuery, and returns a KvResult for any input. `time`: cluster time, to compute the time until an expiry. */
   query(query: unknown, { time }: { readonly time: number } = { time: 0 }): KvResult {
-    const flaw = queryFlaw(query);
+    const flaw = validateQuery(query);
     if (flaw !== null) return flaw;
     const reading = { keys: this.#keys, answers: this.#answers.forQuery(), time };
     return orRefused(() => answer(query as KvQuery, reading));

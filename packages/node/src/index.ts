@@ -9,23 +9,41 @@ export type { NodeMetrics } from './health/status.ts';
 export { type Address, formatAddress, parseAddress } from './net/address.ts';
 export { connectionLimit, connectionLimit as places } from './net/connection-limit.ts';
 export { type ListenRefusal, listeningFailed, turnAway } from './net/frame-socket.ts';
-export { expiryOf, flawOfTls, type TlsMaterial } from './net/secure-context.ts';
-export { TlsAcceptor, TlsAcceptor as TlsDoor } from './net/tls-acceptor.ts';
+export {
+  expiryOf,
+  type TlsMaterial,
+  validateTls,
+  /** @deprecated Use `validateTls`. */
+  validateTls as flawOfTls,
+} from './net/secure-context.ts';
+export {
+  TlsAcceptor,
+  /** @deprecated Use `TlsAcceptor`. */
+  TlsAcceptor as TlsDoor,
+} from './net/tls-acceptor.ts';
 export type { RunningNode } from './running-node.ts';
 export type { NodeEvent } from './runtime/events.ts';
-export { type Ending, REPORT_FILE } from './runtime/fatal-error.ts';
+export type {
+  /** @deprecated Use `StopReason`. */
+  StopReason as Ending,
+} from './runtime/fatal-error.ts';
+export { REPORT_FILE, type StopReason } from './runtime/fatal-error.ts';
 export type { HistogramSnapshot } from './runtime/histogram.ts';
 export { PROBLEMS, type ProblemCode } from './runtime/problems.ts';
 export { VERSION } from './runtime/version.ts';
 export { Tokens } from './settings/client-roles.ts';
 export { Credentials, type Renewal, type Security } from './settings/credentials.ts';
 export { stateLimits } from './settings/memory-limits.ts';
+export type {
+  /** @deprecated Use `JoinRequest`. */
+  JoinRequest as JoinWish,
+} from './settings/options.ts';
 export {
   type ClientRole,
   type ClientSecurity,
   defaultLimits,
   type FirstMember,
-  type JoinWish,
+  type JoinRequest,
   type NodeLimits,
   type NodeOptions,
   type PeerSecurity,

@@ -10,13 +10,18 @@ import { askMember } from './join/ask-member.ts';
 import type { Joining } from './join/join.ts';
 import { formatAddress } from './net/address.ts';
 import { connectionLimit } from './net/connection-limit.ts';
-import { type Listener, listen, type SocketFigures, turnAway } from './net/frame-socket.ts';
+import { type Listener, listen, type SocketMetrics, turnAway } from './net/frame-socket.ts';
 import type { TlsAcceptorOptions } from './net/tls-acceptor.ts';
 import { HostClock } from './runtime/clock.ts';
 import { type EventLog, eventLog } from './runtime/events.ts';
 import { Problems } from './runtime/problems.ts';
 import { Turn } from './runtime/turn.ts';
-import { type JoinWish, joinWishOf, type NodeOptions, type Settings } from './settings/options.ts';
+import {
+  type JoinRequest,
+  joinRequestOf,
+  type NodeOptions,
+  type Settings,
+} from './settings/options.ts';
 import { levelStorage } from './storage/level-storage.ts';
 import type { Storage, StorageRefusal } from './storage/storage.ts';
 
@@ -25,7 +30,7 @@ const CLIENT_GOODBYE = encodeClient({ type: 'goodbye', code: 'TLS_REQUIRED', rea
 const peerGoodbye = (sentence: string): Uint8Array =>
   encodeRefusal({ code: 'UNAUTHENTICATED', sentence });
 
-function noFigures(): SocketFigures {
+function emptyMetrics(): SocketMetrics {
   return { bytesReceived: 0, bytesSent: 0, framesReceived: 0, framesSent: 0, writes: 0 };
 }
 
@@ -37,8 +42,8 @@ export class NodeEnvironment {
   readonly storage: Storage;
   readonly machine: StateMachine;
   readonly inbox = new StoreInbox();
-  readonly peerSockets = noFigures();
-  readonly clientSockets = noFigures();
+  readonly peerSockets = emptyMetrics();
+  readonly clientSockets = emptyMetrics();
   /** Set once the member runs. */
   driver: ReplicaDriver | null = null;
   readonly turn = new Turn(
@@ -76,7 +81,7 @@ export class NodeEnvironment {
     return options.advertise?.client ?? (listened === null ? '' : formatAddress(listened));
   }
 
-  socketContext(figures: SocketFigures) {
+  socketContext(figures: SocketMetrics) {
     return { turn: this.turn, clock: this.clock, figures };
   }
 
@@ -157,26 +162,26 @@ const ASK_WITHIN_MS = 5000;
 export function joiningOf(environment: NodeEnvironment): Joining {
   const { options, settings, clock, log, storage } = environment;
   const { start } = options;
-  const wish: Partial<JoinWish> = joinWishOf(start) ?? {};
+  const requested: Partial<JoinRequest> = joinRequestOf(start) ?? {};
   const { credentials } = settings;
-  const socketContext = environment.socketContext(noFigures());
+  const socketContext = environment.socketContext(emptyMetrics());
   return {
     storage,
-    endpoints: wish.endpoints ?? [],
-    name: wish.name ?? '',
-    ticket: wish.id ?? 0,
+    endpoints: requested.endpoints ?? [],
+    name: requested.name ?? '',
+    ticket: requested.id ?? 0,
     peerAddress: environment.peerAddress,
     clientAddress: environment.clientAddress,
     clock,
     log,
-    within: wish.within ?? Infinity,
+    within: requested.within ?? Infinity,
     signal: options.signal,
     ask: (address, clusterId, request) =>
       askMember(
         {
           address,
           clusterId,
-          token: wish.token ?? credentials.adminToken,
+          token: requested.token ?? credentials.adminToken,
           tls: credentials.clientTls,
           socketContext,
           within: ASK_WITHIN_MS,

@@ -12,14 +12,14 @@ import {
   type ClientRefusalCode,
   type ClientReply,
   type ClientRequest,
-  sentence as refusalSentence,
+  refusalMessage,
   type StateMachine,
 } from 'seedraft/replica';
 import type { MemberStatus, PeerRefusal } from 'seedraft/wire';
 import { ClientConnections, type Notify } from './clients/clients.ts';
-import { describeFounding } from './driver/bootstrap-progress.ts';
+import { describeBootstrap } from './driver/bootstrap-progress.ts';
 import { ReplicaDriver } from './driver/driver.ts';
-import { Upkeep } from './health/monitor.ts';
+import { Monitor } from './health/monitor.ts';
 import { type ResourceWatch, watchResources } from './health/resources.ts';
 import { entriesOf, metricsOf, type NodeMetrics, statusOf } from './health/status.ts';
 import { addressesOf, factsOf } from './join/advertised-addresses.ts';
@@ -30,10 +30,10 @@ import { Prover } from './peers/peer-handshake.ts';
 import { Peers } from './peers/peers.ts';
 import { predecessorOf } from './peers/succession.ts';
 import type { RunningNode } from './running-node.ts';
-import { type Ending, endingOf, writeReport } from './runtime/fatal-error.ts';
+import { type StopReason, stopReasonOf, writeReport } from './runtime/fatal-error.ts';
 import { VERSION } from './runtime/version.ts';
 import { stateCapacity } from './settings/memory-limits.ts';
-import { joinWishOf } from './settings/options.ts';
+import { joinRequestOf } from './settings/options.ts';
 import { StateMove } from './state-move.ts';
 import { LeasePromise } from './storage/lease-promise.ts';
 import { type LocalBackup, localBackup } from './storage/local-backup.ts';
@@ -44,7 +44,7 @@ const UNKNOWN: ClientReply = { type: 'Unknown', index: 0, term: 0 };
 export class Member implements RunningNode {
   readonly id: MemberId;
   readonly clusterId: string;
-  readonly stopped: Promise<Ending>;
+  readonly stopped: Promise<StopReason>;
   readonly #environment: NodeEnvironment;
   readonly #storage: OpenedStorage;
   readonly #machine: StateMachine;
@@ -53,7 +53,7 @@ export class Member implements RunningNode {
   readonly #clients: ClientConnections;
   readonly #resources: ResourceWatch;
   readonly #promise: LeasePromise;
-  readonly #upkeep: Upkeep;
+  readonly #monitor: Monitor;
   readonly #move: StateMove;
   /** Resolves when a snapshot, or the state from disk, was first loaded into memory. */
   readonly loaded: Promise<void>;
@@ -63,7 +63,7 @@ export class Member implements RunningNode {
   readonly #changeListeners = new Set<(role: MemberStatus['role']) => void>();
   /** Authenticated members that have refused this one permanently. */
   readonly #refusedBy = new Map<MemberId, PeerRefusal>();
-  #resolveStopped: (ending: Ending) => void = () => {};
+  #resolveStopped: (ending: StopReason) => void = () => {};
   #stopping: Promise<void> | null = null;
   #onAlone: () => void = () => {};
   #isOver = false;
@@ -104,7 +104,7 @@ export class Member implements RunningNode {
       environment.problems.watch('DAMAGED', () => this.#damaged());
       environment.problems.watch('FOUNDING', () => this.#founding());
       this.#resources = watchResources(environment, this.#machine, () => this.#driver);
-      this.#upkeep = new Upkeep({
+      this.#monitor = new Monitor({
         environment,
         replica: this.#driver.replica,
         peers: this.#peers,
@@ -132,7 +132,7 @@ export class Member implements RunningNode {
   #abandon(): void {
     this.#isOver = true;
     this.#driver?.stop();
-    this.#upkeep?.stop();
+    this.#monitor?.stop();
     this.#move?.stop();
     this.#peers?.stop();
     this.#promise.stop();
@@ -244,7 +244,7 @@ export class Member implements RunningNode {
       inbox,
       log: (event) => {
         log(event);
-        if (event.type === 'Raft') this.#upkeep.heard(event.event);
+        if (event.type === 'Raft') this.#monitor.heard(event.event);
       },
       wake: () => turn.request(),
       host: {
@@ -259,14 +259,14 @@ export class Member implements RunningNode {
         onRole: (role) => this.#tellChange(role),
         onLeader: () => this.#clients.tellNews(),
         onRestored: () => this.#resolveLoaded(),
-        onDeath: (thrown) => this.fail(endingOf(thrown), thrown),
+        onDeath: (thrown) => this.fail(stopReasonOf(thrown), thrown),
       },
     });
   }
 
   #becomeVoter(): void {
-    const wish = joinWishOf(this.#environment.options.start);
-    if (wish === null || wish.promote === false) return;
+    const request = joinRequestOf(this.#environment.options.start);
+    if (request === null || request.promote === false) return;
     const { raft } = this.#driver.replica;
     const promotion = becomeVoter(joiningOf(this.#environment), {
       id: this.id,
@@ -279,7 +279,7 @@ export class Member implements RunningNode {
       leaderAddress: () => this.#driver.clientAddressOf(raft.leader),
       isStopped: () => this.#isOver || this.#stopping !== null,
     });
-    promotion.catch((thrown: unknown) => this.fail(endingOf(thrown), thrown));
+    promotion.catch((thrown: unknown) => this.fail(stopReasonOf(thrown), thrown));
   }
 
   // -------------------------------------------------------------------------------------------------------------------- status
@@ -392,7 +392,7 @@ export class Member implements RunningNode {
 
   #founding(): string | null {
     const { founding, raft } = this.#driver.replica;
-    return describeFounding(founding, raft.configuration);
+    return describeBootstrap(founding, raft.configuration);
   }
 
   // --------------------------------------------------------------------------------------------------------------------- end
@@ -419,7 +419,7 @@ export class Member implements RunningNode {
   }
 
   /** Stops at once with a report, and does not touch the data. */
-  fail(ending: Ending, thrown: unknown): void {
+  fail(ending: StopReason, thrown: unknown): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#driver.stop();
@@ -481,7 +481,7 @@ export class Member implements RunningNode {
   }
 
   #closeSockets(code: string, reason: string): void {
-    this.#upkeep.stop();
+    this.#monitor.stop();
     this.#move.stop();
     this.#environment.close();
     this.#promise.stop();
@@ -513,7 +513,7 @@ export class Member implements RunningNode {
     }
   }
 
-  #report({ code, sentence }: Ending, thrown: unknown): Record<string, unknown> {
+  #report({ code, sentence }: StopReason, thrown: unknown): Record<string, unknown> {
     const stack = thrown instanceof Error ? thrown.stack : undefined;
     return {
       code,
@@ -533,7 +533,7 @@ function wholeBytes(limit: number): number {
 }
 
 function refusedBackup(code: ClientRefusalCode): LocalBackup {
-  return { ok: false, code, sentence: refusalSentence(code) };
+  return { ok: false, code, sentence: refusalMessage(code) };
 }
 
 /** Four random words for each boot, recorded in the Started event. */

@@ -6,7 +6,7 @@ import type { MemberStatus } from 'seedraft/wire';
 import type { Notify } from './clients/clients.ts';
 import type { NodeMetrics } from './health/status.ts';
 import type { TlsMaterial } from './net/secure-context.ts';
-import type { Ending } from './runtime/fatal-error.ts';
+import type { StopReason } from './runtime/fatal-error.ts';
 import type { LocalBackup } from './storage/local-backup.ts';
 
 export interface RunningNode {
@@ -43,5 +43,5 @@ export interface RunningNode {
   /** Transfers leadership, waits for open requests, and closes; takes at most `limits.stop`. */
   stop(): Promise<void>;
   /** Resolves when the member has stopped, by itself or by `stop` (code STOPPED). */
-  readonly stopped: Promise<Ending>;
+  readonly stopped: Promise<StopReason>;
 }

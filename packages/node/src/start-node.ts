@@ -1,12 +1,12 @@
 /** Starts a member from its options, or returns a refusal. After a refusal nothing stays open or locked. */
 
-import { flawOfNewMember } from './join/advertised-addresses.ts';
+import { validateNewMember } from './join/advertised-addresses.ts';
 import { clusterThere, type Joining } from './join/join.ts';
 import { openMember } from './join/open-member.ts';
 import { Member } from './node.ts';
 import { joiningOf, NodeEnvironment } from './node-environment.ts';
 import type { RunningNode } from './running-node.ts';
-import { endingOf } from './runtime/fatal-error.ts';
+import { stopReasonOf } from './runtime/fatal-error.ts';
 import { type NodeOptions, type Settings, settle } from './settings/options.ts';
 import type { OpenedStorage, StartCode, StorageRefusal } from './storage/storage.ts';
 
@@ -26,7 +26,7 @@ export async function startNode(options: NodeOptions): Promise<Starting> {
       ? { ok: true, node: starting.node as RunningNode }
       : { ok: false, code: failure.code, sentence: failure.sentence };
   } catch (thrown) {
-    const { code, sentence } = endingOf(thrown);
+    const { code, sentence } = stopReasonOf(thrown);
     // Codes of failed writes cannot occur, because nothing is written before the member runs.
     return { ok: false, code: code as StartCode, sentence };
   }
@@ -86,7 +86,7 @@ class StartingNode {
     const { directory, start } = options;
     return openMember({
       directory,
-      flaw: flawOfNewMember(options),
+      flaw: validateNewMember(options),
       start,
       storage,
       inbox,

@@ -169,7 +169,7 @@ export function defineConfig(config: ProgramsConfig): ProgramsConfig {
 }
 
 /** Given to a client's visit. */
-export interface Visit {
+export interface ClientIteration {
   /** The client's number, from 1. */
   readonly client: number;
   /** The number of its visits, from 1. */
@@ -200,3 +200,6 @@ export async function operation<T>(
 
 /** Shows a value of a service to the rules. Does nothing outside of a simulation. */
 export function expose(_name: string, _value: unknown): void {}
+
+/** @deprecated Use `ClientIteration`. */
+export type Visit = ClientIteration;

@@ -3,7 +3,7 @@ export { Program } from './loader/program.ts';
 export { drive } from './run/drive.ts';
 export { Host, type HostOptions } from './run/host.ts';
 export type { Copies } from './run/installed-files.ts';
-export { MEMBER, machinesOf, programsFlaw } from './run/machines.ts';
+export { MEMBER, machinesOf, validatePrograms } from './run/machines.ts';
 export { ProgramNemesis } from './run/nemesis.ts';
 export { ProgramRecorder } from './run/recorder.ts';
 export { type LoadedPrograms, ProgramsSystem } from './run/system.ts';

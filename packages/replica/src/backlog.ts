@@ -7,7 +7,7 @@ import { logUnreadable } from './contract/stopped.ts';
 import type { Member } from './member.ts';
 
 /** Entries read at once. Their size is limited like that of messages in flight. */
-const MOST_ENTRIES = 4096;
+const MAX_ENTRIES = 4096;
 
 export class Backlog {
   readonly #member: Member;
@@ -65,6 +65,6 @@ export class Backlog {
     if (this.#asked !== 0) return;
     this.#asked = from;
     const { store, config } = this.#member;
-    store.readEntries!(from, MOST_ENTRIES, config.maxInflightBytes);
+    store.readEntries!(from, MAX_ENTRIES, config.maxInflightBytes);
   }
 }

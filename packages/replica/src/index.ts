@@ -24,12 +24,18 @@ export {
   type ClientReply,
   type ClientRequest,
   type RaiseLevelRequest,
-  sentence,
+  refusalMessage,
+  /** @deprecated Use `refusalMessage`. */
+  refusalMessage as sentence,
 } from './contract/request.ts';
 export type * from './contract/rows.ts';
 export { levelOfSnapshot } from './contract/snapshot-stream.ts';
 export { MachineError, MemberStopped } from './contract/stopped.ts';
-export type { FoundingStatus } from './membership/bootstrap.ts';
+export type {
+  BootstrapStatus,
+  /** @deprecated Use `BootstrapStatus`. */
+  BootstrapStatus as FoundingStatus,
+} from './membership/bootstrap.ts';
 export { MIN_JUMP } from './membership/index-jump.ts';
 export { aboutOldMember, type KnownPeers } from './membership/known-peers.ts';
 export { Replica, type ReplicaOptions } from './replica.ts';

@@ -10,7 +10,7 @@ import type { Row } from './contract/rows.ts';
 import type { ReplicatedState } from './state/state.ts';
 
 /** Inputs of the loop: messages of the core, and inputs for the components around it. */
-export type Input = Message | RequestInput | SnapshotInput | RowsInput | FoundingInput;
+export type Input = Message | RequestInput | SnapshotInput | RowsInput | BootstrapInput;
 
 interface RequestInput {
   readonly type: 'Request';
@@ -19,7 +19,7 @@ interface RequestInput {
 }
 
 /** Inputs of the founding, before the core may hear anything. */
-export type FoundingInput =
+export type BootstrapInput =
   | {
       readonly type: 'Met';
       readonly at: number;

@@ -4,7 +4,7 @@
  */
 
 import type { Member } from './member.ts';
-import type { Founding } from './membership/bootstrap.ts';
+import type { Bootstrap } from './membership/bootstrap.ts';
 import { Incarnations } from './membership/incarnations.ts';
 import type { IndexJump } from './membership/index-jump.ts';
 import type { RaiseLevel } from './membership/raise-level.ts';
@@ -12,7 +12,7 @@ import { TickEntries } from './sessions/tick-entries.ts';
 import type { Snapshots } from './snapshots/snapshots.ts';
 import { Writes } from './writes.ts';
 
-export class Chores {
+export class PeriodicTasks {
   readonly #member: Member;
   readonly #snapshots: Snapshots;
   readonly writes: Writes;
@@ -25,7 +25,7 @@ export class Chores {
   constructor(
     member: Member,
     snapshots: Snapshots,
-    founding: Founding,
+    founding: Bootstrap,
     incarnation: string,
     raiseLevel: RaiseLevel,
     jump: IndexJump,

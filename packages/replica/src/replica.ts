@@ -40,11 +40,11 @@ import type { AskedRequest, ClientRequest } from './contract/request.ts';
 import type { Row } from './contract/rows.ts';
 import { rowsUnreadable, stoppedBefore, writeFailed } from './contract/stopped.ts';
 import { type Input, Member } from './member.ts';
-import { Founding, type FoundingStatus } from './membership/bootstrap.ts';
+import { Bootstrap, type BootstrapStatus } from './membership/bootstrap.ts';
 import { IndexJump } from './membership/index-jump.ts';
 import { KnownPeers } from './membership/known-peers.ts';
 import { RaiseLevel } from './membership/raise-level.ts';
-import { Chores } from './periodic-tasks.ts';
+import { PeriodicTasks } from './periodic-tasks.ts';
 import type { Capacity } from './rows/capacity.ts';
 import { type RowsPolicy, StateOnDisk } from './rows/state-on-disk.ts';
 import { ClusterTime } from './sessions/cluster-time.ts';
@@ -94,8 +94,8 @@ export class Replica {
   readonly #state: ReplicatedState;
   readonly #clients: Clients;
   readonly #snapshots: Snapshots;
-  readonly #founding: Founding;
-  readonly #chores: Chores;
+  readonly #founding: Bootstrap;
+  readonly #chores: PeriodicTasks;
   readonly #raiseLevel: RaiseLevel;
   readonly #timestamps: Timestamps;
   readonly #limits: StateLimits;
@@ -154,9 +154,9 @@ export class Replica {
       this.#limits,
       this.#jump,
     );
-    this.#founding = new Founding(id, recovered, config.heartbeatInterval, at, this.#member);
+    this.#founding = new Bootstrap(id, recovered, config.heartbeatInterval, at, this.#member);
     const { incarnation } = recovered;
-    this.#chores = new Chores(
+    this.#chores = new PeriodicTasks(
       this.#member,
       this.#snapshots,
       this.#founding,
@@ -197,7 +197,7 @@ export class Replica {
   }
 
   /** Not null while this first member must not make any promise (founding.ts). */
-  get founding(): FoundingStatus | null {
+  get founding(): BootstrapStatus | null {
     return this.#founding.status;
   }
 
@@ -444,7 +444,7 @@ export class Replica {
     for (let i = 0; i < replies.length; i += 1) this.#onReply(replies[i]!);
     if (commits.length > 0) this.#commit(commits);
     if (events.length > 0) this.#onEvents(events);
-    if (this.raft.leader === 0) this.#clients.forsake();
+    if (this.raft.leader === 0) this.#clients.failUncommittedRequests();
     if (this.#state.isBootstrapDoubted && this.#isUnchanged) this.#trustBootstrap();
   }
 

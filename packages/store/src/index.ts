@@ -1,5 +1,9 @@
 export type { BackupAbout } from './backup/backup.ts';
-export { BackupCheck, type BackupFlaw, type CheckedBackup } from './backup/backup-check.ts';
+export type {
+  /** @deprecated Use `BackupError`. */
+  BackupError as BackupFlaw,
+} from './backup/backup-check.ts';
+export { BackupCheck, type BackupError, type CheckedBackup } from './backup/backup-check.ts';
 export { encodeChunk, MAX_CHUNK_BYTES } from './format/chunk.ts';
 export type * from './format/engine.ts';
 export { describeDefect } from './format/engine.ts';
@@ -10,13 +14,21 @@ export { encodeRecord, FORMAT_VERSION } from './format/record.ts';
 export { relay } from './format/relay.ts';
 export type { StoreEvents } from './format/store-events.ts';
 export {
-  encodeWitness,
-  openWitness,
+  encodeTailMarker,
+  /** @deprecated Use `encodeTailMarker`. */
+  encodeTailMarker as encodeWitness,
+  openTailMarker,
+  /** @deprecated Use `openTailMarker`. */
+  openTailMarker as openWitness,
   SLOT_BYTES,
   SLOT_OFFSETS,
   type Slot,
-  WITNESS_BYTES,
-  WITNESS_FILE,
+  TAIL_MARKER_BYTES,
+  /** @deprecated Use `TAIL_MARKER_BYTES`. */
+  TAIL_MARKER_BYTES as WITNESS_BYTES,
+  TAIL_MARKER_FILE,
+  /** @deprecated Use `TAIL_MARKER_FILE`. */
+  TAIL_MARKER_FILE as WITNESS_FILE,
 } from './format/tail-marker.ts';
 export { rowsInForce, withRows } from './format/without-bytes.ts';
 export { type Directory, readWhole } from './leveldb-reader/directory.ts';

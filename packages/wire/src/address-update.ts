@@ -7,22 +7,22 @@ import { encodeAfter } from 'seedraft/codec';
 import type { MemberId } from 'seedraft/core';
 import * as field from './field.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
-import { type Flaw, flaw } from './validation.ts';
+import { type FrameError, flaw } from './validation.ts';
 
-export interface Whereabouts {
+export interface AddressUpdate {
   /** The receiver answers with a message that does not ask. */
   readonly asks: boolean;
   readonly moved: readonly { readonly id: MemberId; readonly address: string }[];
 }
 
-export function encodeWhereabouts({ asks, moved }: Whereabouts): Uint8Array {
+export function encodeAddressUpdate({ asks, moved }: AddressUpdate): Uint8Array {
   const tuple = [asks, moved.map(({ id, address }) => [id, address])];
   return sealFrame(FRAME_KIND.whereabouts, encodeAfter(HEADER_BYTES, tuple));
 }
 
-export function readWhereaboutsFrame(
+export function readAddressUpdateFrame(
   frame: Frame,
-): { readonly ok: true; readonly message: Whereabouts } | Flaw {
+): { readonly ok: true; readonly message: AddressUpdate } | FrameError {
   if (frame.kind !== FRAME_KIND.whereabouts) return flaw('WRONG_KIND', 'these are no whereabouts');
   return field.readMessage(frame.payload, (value) => {
     const [asks, moved] = field.tuple(value, 2, 'whereabouts');

@@ -2,7 +2,7 @@
 import type { BackupHeader } from 'seedraft/replica';
 import * as field from './field.ts';
 import * as shape from './shapes.ts';
-import type { Flaw } from './validation.ts';
+import type { FrameError } from './validation.ts';
 
 /** The value of the Ok that ends a backup. */
 export interface BackupEnd {
@@ -10,7 +10,7 @@ export interface BackupEnd {
   readonly checksum: number;
 }
 
-type Read<M> = { readonly ok: true; readonly message: M } | Flaw;
+type Read<M> = { readonly ok: true; readonly message: M } | FrameError;
 
 /** The value of a backup's first event. */
 export function backupHeaderTuple(header: BackupHeader): unknown[] {

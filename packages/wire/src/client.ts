@@ -17,7 +17,7 @@ import type {
 import * as field from './field.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
-import { type Flaw, flaw } from './validation.ts';
+import { type FrameError, flaw } from './validation.ts';
 
 /** Client to member, the first frame. An empty `clusterId` accepts any cluster; an empty `token` means none. */
 export interface Hello {
@@ -161,7 +161,7 @@ export function encodeClient(message: ClientFrame): Uint8Array {
 /** Decodes a frame from a FrameDecoder. Never throws. */
 export function readClientFrame(
   frame: Frame,
-): { readonly ok: true; readonly message: ClientFrame } | Flaw {
+): { readonly ok: true; readonly message: ClientFrame } | FrameError {
   const read = READERS[frame.kind];
   if (read === undefined) return flaw('WRONG_KIND', `kind ${frame.kind} is no client message`);
   // A member encodes the parts of a request that it keeps again, so views are safe. A client may keep its answer, which must not keep the whole

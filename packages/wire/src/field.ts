@@ -3,7 +3,7 @@
  * converts to a flaw. Throwing keeps the readers of messages simple.
  */
 import { type Decoded, decode, decodeShared } from 'seedraft/codec';
-import { type Flaw, flaw } from './validation.ts';
+import { type FrameError, flaw } from './validation.ts';
 
 class BadField extends Error {}
 
@@ -17,7 +17,7 @@ export function readMessage<M>(
   payload: Uint8Array,
   read: (value: unknown) => M,
   from = 0,
-): { readonly ok: true; readonly message: M } | Flaw {
+): { readonly ok: true; readonly message: M } | FrameError {
   return judge(decode(payload, from), read);
 }
 
@@ -25,20 +25,22 @@ export function readMessage<M>(
 export function readShared<M>(
   payload: Uint8Array,
   read: (value: unknown) => M,
-): { readonly ok: true; readonly message: M } | Flaw {
+): { readonly ok: true; readonly message: M } | FrameError {
   return judge(decodeShared(payload), read);
 }
 
 function judge<M>(
   decoded: Decoded,
   read: (value: unknown) => M,
-): { readonly ok: true; readonly message: M } | Flaw {
+): { readonly ok: true; readonly message: M } | FrameError {
   if (!decoded.ok) return flaw('BAD_PAYLOAD', `${decoded.code}: ${decoded.reason}`);
   return readValue(() => read(decoded.value));
 }
 
 /** Reads a value that is already decoded, or returns a flaw. */
-export function readValue<M>(read: () => M): { readonly ok: true; readonly message: M } | Flaw {
+export function readValue<M>(
+  read: () => M,
+): { readonly ok: true; readonly message: M } | FrameError {
   try {
     return { ok: true, message: read() };
   } catch (thrown) {

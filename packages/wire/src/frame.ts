@@ -8,7 +8,7 @@
  */
 import { allocate, allocateOffHeap, copyBytes, copyInto, crc32c } from 'seedraft/codec';
 import { foreignProtocol } from './foreign.ts';
-import { type Flaw, flaw } from './validation.ts';
+import { type FrameError, flaw } from './validation.ts';
 
 export const MAGIC = 0x5d;
 /** The version of frames and of every payload in them. */
@@ -65,16 +65,19 @@ export function encodeFrame(kind: number, payload: Uint8Array): Uint8Array {
 }
 
 /** Decodes exactly one frame: for datagrams, files and the simulator. Streams use FrameDecoder. */
-export function decodeFrame(bytes: Uint8Array, maxPayload = MAX_PAYLOAD_BYTES): Frame | Flaw {
-  return frameFlaw(bytes, maxPayload) ?? openFrame(bytes, 0, bytes.length);
+export function decodeFrame(bytes: Uint8Array, maxPayload = MAX_PAYLOAD_BYTES): Frame | FrameError {
+  return validateFrame(bytes, maxPayload) ?? openFrame(bytes, 0, bytes.length);
 }
 
 /**
  * The reason why `bytes` are not exactly one intact frame, or null. If null, its kind is kindOf(bytes), and its payload begins at HEADER_BYTES.
  * For readers that copy the parts that they keep.
  */
-export function frameFlaw(bytes: Uint8Array, maxPayload = MAX_PAYLOAD_BYTES): Flaw | null {
-  const bad = headerFlaw(bytes, 0, bytes.length, maxPayload);
+export function validateFrame(
+  bytes: Uint8Array,
+  maxPayload = MAX_PAYLOAD_BYTES,
+): FrameError | null {
+  const bad = validateHeader(bytes, 0, bytes.length, maxPayload);
   if (bad !== null) return bad;
   const end = HEADER_BYTES + readUint32(bytes, 4);
   if (bytes.length < end) return flaw('TRUNCATED', `${end - bytes.length} bytes are missing`);
@@ -90,7 +93,7 @@ export class FrameDecoder {
   /** Bytes [0, #length) of an unfinished frame. The buffer grows with the bytes received, not with the length in a header. */
   #held: Uint8Array = EMPTY;
   #length = 0;
-  #flaw: Flaw | null = null;
+  #flaw: FrameError | null = null;
 
   constructor(maxPayload = MAX_PAYLOAD_BYTES) {
     this.#maxPayload = maxPayload;
@@ -102,14 +105,14 @@ export class FrameDecoder {
   }
 
   /** Returns the frames that `chunk` completed, in order, and the flaw that ended the stream, if any. `chunk` may be reused afterwards. */
-  push(chunk: Uint8Array): { readonly frames: readonly Frame[]; readonly flaw: Flaw | null } {
+  push(chunk: Uint8Array): { readonly frames: readonly Frame[]; readonly flaw: FrameError | null } {
     const frames: Frame[] = [];
     if (this.#flaw !== null) return { frames, flaw: this.#flaw };
     let bytes = chunk;
     if (this.#length > 0) bytes = this.#append(chunk);
     let from = 0;
     while (from < bytes.length) {
-      this.#flaw = headerFlaw(bytes, from, bytes.length, this.#maxPayload);
+      this.#flaw = validateHeader(bytes, from, bytes.length, this.#maxPayload);
       if (this.#flaw?.code === 'TRUNCATED') this.#flaw = null;
       if (this.#flaw !== null || bytes.length - from < HEADER_BYTES) break;
       const end = from + HEADER_BYTES + readUint32(bytes, from + 4);
@@ -150,7 +153,12 @@ export class FrameDecoder {
 const EMPTY = new Uint8Array(0);
 
 /** The flaw in the header at `from`, as far as it has arrived; TRUNCATED if there is none so far. */
-function headerFlaw(bytes: Uint8Array, from: number, to: number, maxPayload: number): Flaw | null {
+function validateHeader(
+  bytes: Uint8Array,
+  from: number,
+  to: number,
+  maxPayload: number,
+): FrameError | null {
   const available = to - from;
   if (available >= 1 && bytes[from] !== MAGIC) {
     const found = flaw('BAD_MAGIC', `a frame begins with ${MAGIC}, not with ${bytes[from]}`);
@@ -174,7 +182,7 @@ function headerFlaw(bytes: Uint8Array, from: number, to: number, maxPayload: num
 }
 
 /** The only check for damage in transit: every frame of both protocols passes through it. */
-function damage(bytes: Uint8Array, from: number, to: number): Flaw | null {
+function damage(bytes: Uint8Array, from: number, to: number): FrameError | null {
   if (readUint32(bytes, from + 8) !== checksum(bytes, from, to)) {
     return flaw('BAD_CHECKSUM', 'the frame was damaged on the way');
   }

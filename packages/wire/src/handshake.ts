@@ -10,7 +10,7 @@ import type { MemberId } from 'seedraft/core';
 import * as field from './field.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
-import { type Flaw, flaw } from './validation.ts';
+import { type FrameError, flaw } from './validation.ts';
 
 /** Versions of the peer protocol. Version 2 adds About, and `promise` in AppendEntriesReply. Frames and the client protocol use WIRE_VERSION. */
 export const OLDEST_PEER_VERSION = 1;
@@ -73,7 +73,7 @@ export function encodeHandshake(handshake: Handshake): Uint8Array {
 /** Accepts any version of the peer protocol: the caller may want to send a refusal before it closes. */
 export function readHandshakeFrame(
   frame: Frame,
-): { readonly ok: true; readonly message: Handshake } | Flaw {
+): { readonly ok: true; readonly message: Handshake } | FrameError {
   if (frame.kind !== FRAME_KIND.handshake) {
     return flaw('WRONG_KIND', 'the first frame between members must be a handshake');
   }
@@ -125,7 +125,7 @@ export function encodeProof(mac: Uint8Array): Uint8Array {
 
 export function readProofFrame(
   frame: Frame,
-): { readonly ok: true; readonly message: Uint8Array } | Flaw {
+): { readonly ok: true; readonly message: Uint8Array } | FrameError {
   if (frame.kind !== FRAME_KIND.proof) {
     return flaw('WRONG_KIND', 'a proof of the cluster secret must follow the handshakes');
   }
@@ -142,7 +142,7 @@ export function encodeRefusal({ code, sentence }: PeerRefusal): Uint8Array {
 
 export function readRefusalFrame(
   frame: Frame,
-): { readonly ok: true; readonly message: PeerRefusal } | Flaw {
+): { readonly ok: true; readonly message: PeerRefusal } | FrameError {
   if (frame.kind !== FRAME_KIND.refusal) return flaw('WRONG_KIND', 'this is no refusal');
   return field.readMessage(frame.payload, (value) => {
     const t = field.tuple(value, 2, 'refusal');

@@ -1,4 +1,14 @@
+export type {
+  /** @deprecated Use `AddressUpdate`. */
+  AddressUpdate as Whereabouts,
+} from './address-update.ts';
 export * from './address-update.ts';
+export {
+  /** @deprecated Use `encodeAddressUpdate`. */
+  encodeAddressUpdate as encodeWhereabouts,
+  /** @deprecated Use `readAddressUpdateFrame`. */
+  readAddressUpdateFrame as readWhereaboutsFrame,
+} from './address-update.ts';
 export * from './backup.ts';
 export * from './client.ts';
 export { timerDelay } from './delay.ts';
@@ -25,4 +35,11 @@ export {
   type MemberStatus,
   type Problem,
 } from './status.ts';
-export type { Flaw, FlawCode } from './validation.ts';
+export type {
+  FrameError,
+  /** @deprecated Use `FrameError`. */
+  FrameError as Flaw,
+  FrameErrorCode,
+  /** @deprecated Use `FrameErrorCode`. */
+  FrameErrorCode as FlawCode,
+} from './validation.ts';

@@ -18,15 +18,15 @@ import * as field from './field.ts';
 import {
   FRAME_KIND,
   type Frame,
-  frameFlaw,
   HEADER_BYTES,
   kindOf,
   MAX_PAYLOAD_BYTES,
   sealFrame,
+  validateFrame,
 } from './frame.ts';
 import { NEWEST_PEER_VERSION } from './handshake.ts';
 import * as shape from './shapes.ts';
-import { type Flaw, flaw } from './validation.ts';
+import { type FrameError, flaw } from './validation.ts';
 
 /** The position in this list + 1 is the number of the type in frames: only ever append. */
 export const PEER_TYPES = [
@@ -56,7 +56,7 @@ const NUMBER = Object.fromEntries(PEER_TYPES.map((type, i) => [type, i + 1])) as
 export const ONE_BYTE_IDS = 24;
 export const TO_OFFSET = HEADER_BYTES + 3;
 
-export type PeerDecoded = { readonly ok: true; readonly message: MemberMessage } | Flaw;
+export type PeerDecoded = { readonly ok: true; readonly message: MemberMessage } | FrameError;
 
 /** Encodes a message as a whole frame. An InstallSnapshot must already contain its bytes. `version`: that of the connection, from its handshakes. */
 export function encodePeer(message: MemberMessage, version = NEWEST_PEER_VERSION): Uint8Array {
@@ -70,7 +70,7 @@ export function decodePeer(
   maxPayload = MAX_PAYLOAD_BYTES,
   version = NEWEST_PEER_VERSION,
 ): PeerDecoded {
-  const bad = frameFlaw(bytes, maxPayload);
+  const bad = validateFrame(bytes, maxPayload);
   if (bad !== null) return bad;
   if (kindOf(bytes) !== FRAME_KIND.peer) return wrongKind(kindOf(bytes));
   return field.readMessage(bytes, version === 1 ? readOldPeer : readPeer, HEADER_BYTES);
@@ -85,7 +85,7 @@ export function readPeerFrame(
   return field.readShared(payload, version === 1 ? readOldPeer : readPeer);
 }
 
-function wrongKind(kind: number): Flaw {
+function wrongKind(kind: number): FrameError {
   return flaw('WRONG_KIND', `kind ${kind} is no peer message`);
 }
 

@@ -5,7 +5,7 @@
  * is allocated. BAD_CHECKSUM: damaged in transit. TRUNCATED, TRAILING: not exactly one frame. WRONG_KIND: an intact frame of an unexpected kind.
  * BAD_PAYLOAD: intact bytes that are not CBOR of our data model. BAD_MESSAGE: a field out of its range.
  */
-export type FlawCode =
+export type FrameErrorCode =
   | 'BAD_MAGIC'
   | 'BAD_VERSION'
   | 'BAD_HEADER'
@@ -17,15 +17,15 @@ export type FlawCode =
   | 'BAD_PAYLOAD'
   | 'BAD_MESSAGE';
 
-export interface Flaw {
+export interface FrameError {
   readonly ok: false;
-  readonly code: FlawCode;
+  readonly code: FrameErrorCode;
   /** For people. */
   readonly reason: string;
   /** With BAD_MAGIC: the protocol that the bytes seem to belong to, if recognised. */
   readonly protocol?: string;
 }
 
-export function flaw(code: FlawCode, reason: string): Flaw {
+export function flaw(code: FrameErrorCode, reason: string): FrameError {
   return { ok: false, code, reason };
 }

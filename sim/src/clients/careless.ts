@@ -28,7 +28,7 @@ const FIELDS = {
   Batch: [...IN_A_SESSION, { commands: 'none' }, { commands: [undefined] }],
 } as const;
 
-export function judgeCareless(
+export function checkCareless(
   { request }: Pick<Submission, 'request'>,
   reply: { readonly type: string },
 ): void {

@@ -6,8 +6,8 @@
 import { isFinal, type Outcome } from 'seedraft/client/engine';
 import { tryEncode } from 'seedraft/codec';
 import type { MemberId } from 'seedraft/core';
-import { sentence } from 'seedraft/replica';
-import type { ClientsDoor, Engine } from '../engine/engine.ts';
+import { refusalMessage } from 'seedraft/replica';
+import type { ClientHandlers, Engine } from '../engine/engine.ts';
 import { CLIENT_BASE, type Loss } from '../engine/link.ts';
 import type { Process } from '../engine/process.ts';
 import { OwnMistake } from '../engine/stop-reason.ts';
@@ -48,7 +48,7 @@ interface Nature {
   readonly isSticky: boolean;
 }
 
-export class Clients extends Invocations implements ClientsDoor {
+export class Clients extends Invocations implements ClientHandlers {
   readonly #world: Engine<Process>;
   readonly #clients: Client[] = [];
   readonly #pace: Pace;
@@ -184,7 +184,7 @@ export class Clients extends Invocations implements ClientsDoor {
   }
 
   /** `changes`: what each entry has changed, by its index. */
-  judgeWatches(changes: ChangesByIndex): void {
+  checkWatches(changes: ChangesByIndex): void {
     this.#watches.judge(changes);
   }
 
@@ -267,15 +267,15 @@ export class Clients extends Invocations implements ClientsDoor {
     if (code === 'BAD_REQUEST' || code === 'MACHINE_ERROR') {
       const asked = `a client's ${operation.f} ${JSON.stringify(operation.input)} was refused`;
       const isOwn = this.#world.plan.workload.kind === 'own';
-      throw isOwn ? new OwnMistake(`${asked}: ${sentence(code)}`) : new Error(asked);
+      throw isOwn ? new OwnMistake(`${asked}: ${refusalMessage(code)}`) : new Error(asked);
     }
-    if (code === 'ENTRY_TOO_LARGE' && outcome.outcome === 'not applied') this.#judgeSize(operation);
+    if (code === 'ENTRY_TOO_LARGE' && outcome.outcome === 'not applied') this.#checkSize(operation);
     if (client.core !== null) this.#ask(client, operation);
     else this.#complete(client, outcome.outcome === 'unknown' ? 'info' : 'fail', 0, undefined);
   }
 
   /** A small command may have shared its request with a large one, but must not share its fate. */
-  #judgeSize({ id, input }: Invocation): void {
+  #checkSize({ id, input }: Invocation): void {
     const encoded = tryEncode(input);
     const bytes = encoded.ok ? encoded.bytes.length : Infinity;
     const { raft, workload } = this.#world.plan;

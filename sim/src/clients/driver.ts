@@ -29,7 +29,7 @@ import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
 import type { Invocation } from '../workloads/history.ts';
-import { judgeCareless, malformed } from './careless.ts';
+import { checkCareless, malformed } from './careless.ts';
 import type { Mutable } from './client.ts';
 import {
   CLUSTER,
@@ -39,8 +39,8 @@ import {
   type Submitted,
 } from './connection.ts';
 import { passed } from './passage.ts';
-import { Conduct } from './rules/limits.ts';
-import { Diligence } from './rules/progress.ts';
+import { ClientLimitRules } from './rules/limits.ts';
+import { ClientProgressRules } from './rules/progress.ts';
 
 /** A driver's timers have negative tokens: 0 minus the connection that was lost, or this one. */
 const TURN = -0x7fff_ffff;
@@ -87,8 +87,8 @@ export class ClientDriver implements Port {
   readonly #world: Engine<Process>;
   readonly #client: number;
   readonly #manner: Manner;
-  readonly #conduct: Conduct;
-  readonly #diligence: Diligence;
+  readonly #limitRules: ClientLimitRules;
+  readonly #progressRules: ClientProgressRules;
   readonly #choice: Stream;
   readonly #carelessness: Stream | null;
   readonly #impatience: Stream | null;
@@ -122,8 +122,12 @@ export class ClientDriver implements Port {
       maxCommands: draw.pick('commands in a batch', [1, 2, 64, 64]),
       maxBytes: draw.pick('bytes of a batch', [100, 65_536]),
     };
-    this.#conduct = new Conduct(client, { ...manner, window, batching });
-    this.#diligence = new Diligence(client, { ...manner, batching, backoff: BACKOFF });
+    this.#limitRules = new ClientLimitRules(client, { ...manner, window, batching });
+    this.#progressRules = new ClientProgressRules(client, {
+      ...manner,
+      batching,
+      backoff: BACKOFF,
+    });
     const isCareless = draw.chance('careless', 250_000);
     this.#carelessness = isCareless ? world.randomness.stream('client.malformed', client) : null;
     const isImpatient = draw.chance('impatient', 250_000);
@@ -171,12 +175,12 @@ export class ClientDriver implements Port {
       if (!outcome.ok) {
         this.#givenUp.set(call.unit, [...(this.#givenUp.get(call.unit) ?? []), asked]);
       }
-      this.#conduct.settles(operation, ask, outcome);
+      this.#limitRules.settles(operation, ask, outcome);
       onSettled(outcome);
     });
     const asked: Asked = { call, operation, attempts: 0 };
     this.#asked.add(asked);
-    if (this.#connections.size === 0) this.#conduct.searches(this.#world.now);
+    if (this.#connections.size === 0) this.#limitRules.searches(this.#world.now);
     this.#engine.ask(this.#now, call);
   }
 
@@ -236,13 +240,13 @@ export class ClientDriver implements Port {
   answered({ submission, reply: sent }: Submitted): void {
     const reply = this.#manner.isSticky ? withoutOthers(sent, submission) : sent;
     const { connection, request, requestId, isDoubled } = submission;
-    if (submission.isMalformed) judgeCareless(submission, reply);
+    if (submission.isMalformed) checkCareless(submission, reply);
     if (connection === null || connection.isBroken) return;
     const { id } = connection;
     if (this.#connections.get(id) !== connection) return;
     if (reply.type === 'reset') this.#onClosed(id, 'the member reset it');
     else if (reply.type === 'welcome') {
-      this.#conduct.welcomed(this.#world.now);
+      this.#limitRules.welcomed(this.#world.now);
       this.#receive(id, reply);
     } else if (reply.type === 'cluster' || reply.type === 'goodbye') this.#receive(id, reply);
     else if (reply.type === 'event' || request.type === 'Watch') {
@@ -252,16 +256,16 @@ export class ClientDriver implements Port {
       connection.open -= 1;
       if (request.type === 'Status' && reply.type === 'Ok' && submission.operation === null) {
         const { members } = (reply.value as Status).configuration;
-        this.#diligence.learns(members.map(({ clientAddress }) => clientAddress));
+        this.#progressRules.learns(members.map(({ clientAddress }) => clientAddress));
       }
       const known = reply.type === 'Refused' && isDoubled ? IN_DOUBT : reply;
       // The refusal of a member that the client has left for its silence does not count.
       const isAwaited = known.type === 'Refused' && this.#carriedBy(id, requestId).length > 0;
       const operation = isAwaited ? submission.operation : null;
-      this.#conduct.answered(this.#world.now, request.type, operation, known);
+      this.#limitRules.answered(this.#world.now, request.type, operation, known);
       const isLost = known.type === 'Refused' && known.code === 'SESSION_EXPIRED';
       if (isLost && isAwaited && 'sequence' in request) {
-        this.#conduct.loses(request.sessionId);
+        this.#limitRules.loses(request.sessionId);
       }
       this.#receive(id, replyFrame(requestId, known));
     }
@@ -270,7 +274,7 @@ export class ClientDriver implements Port {
 
   #receive(id: number, frame: ClientFrame): void {
     const { bytes } = this.#world.plan;
-    this.#diligence.hears(this.#now, id, frame);
+    this.#progressRules.hears(this.#now, id, frame);
     this.#engine.received(this.#now, id, bytes ? passed(frame) : frame);
   }
 
@@ -280,7 +284,7 @@ export class ClientDriver implements Port {
 
   #onClosed(id: number, reason: string): void {
     this.#connections.delete(id);
-    this.#diligence.loses(this.#now, id);
+    this.#progressRules.loses(this.#now, id);
     this.#engine.closed(this.#now, id, reason);
   }
 
@@ -288,8 +292,8 @@ export class ClientDriver implements Port {
   turn(): void {
     const at = this.#now;
     // When the network is healed, which closes clients, a frame may overtake an earlier one.
-    const diligence = this.#isClosing ? null : this.#diligence;
-    diligence?.beginsTurn(at);
+    const progressRules = this.#isClosing ? null : this.#progressRules;
+    progressRules?.beginsTurn(at);
     if (this.#impatience?.chance(IMPATIENT) === true) this.#abortOne();
     do {
       this.#isAsking = false;
@@ -304,7 +308,7 @@ export class ClientDriver implements Port {
       this.#dialed = [];
       for (const id of dialed) this.#engine.opened(id);
     }
-    diligence?.endsTurn(at, this.#waiting());
+    progressRules?.endsTurn(at, this.#waiting());
     this.#due = Math.max(this.#engine.deadline(at), at + 1) * 1000;
     this.#setTimer();
   }
@@ -337,7 +341,7 @@ export class ClientDriver implements Port {
   dial(id: number, address: string): void {
     const member = memberAt(address);
     this.#connections.set(id, { id, member, ...NEW });
-    this.#diligence.dials(this.#now, id, member);
+    this.#progressRules.dials(this.#now, id, member);
     this.#dialed.push(id);
   }
 
@@ -354,15 +358,15 @@ export class ClientDriver implements Port {
 
   #deliver(id: number, frame: ClientFrame): void {
     const connection = this.#connections.get(id)!;
-    this.#diligence.sends(this.#now, id, frame);
+    this.#progressRules.sends(this.#now, id, frame);
     if (frame.type === 'hello' || frame.type === 'cancel') this.#submit(connection, 0, frame, null);
     else if (frame.type === 'request') {
       const { requestId, request } = frame;
       const first = this.#note(connection, requestId, request);
-      this.#conduct.asks(this.#world.now, connection, request, first?.operation ?? null);
+      this.#limitRules.asks(this.#world.now, connection, request, first?.operation ?? null);
       if (request.type === 'CloseSession') {
         const open = [...this.#asked].map(({ operation }) => operation);
-        this.#conduct.closes(request.sessionId, open);
+        this.#limitRules.closes(request.sessionId, open);
       }
       this.#submit(connection, requestId, request as Submission['request'], first);
     }
@@ -372,7 +376,7 @@ export class ClientDriver implements Port {
     const connection = this.#connections.get(id);
     if (connection !== undefined) connection.isBroken = true;
     this.#connections.delete(id);
-    this.#diligence.loses(this.#now, id);
+    this.#progressRules.loses(this.#now, id);
   }
 
   /** Notes how the operations of a request are sent, and returns the first one; null: the request is the engine's own. */
@@ -394,10 +398,10 @@ export class ClientDriver implements Port {
       operation.trailing = unit!.calls.length - 1 - unit!.calls.indexOf(asked.call);
     }
     if (first !== null) {
-      this.#conduct.groups(first.call.unit!.calls);
+      this.#limitRules.groups(first.call.unit!.calls);
       if (first.attempts === 1) {
         const next = this.#waiting().find(({ unit }) => unit === null);
-        this.#diligence.groups(first.call.unit!.calls, next);
+        this.#progressRules.groups(first.call.unit!.calls, next);
       }
       this.#forgetLeftOut(first.call.unit);
     }

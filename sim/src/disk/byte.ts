@@ -24,23 +24,23 @@ import {
   SLOT_OFFSETS,
   type Slot,
   scanLevelDirectory,
+  TAIL_MARKER_BYTES,
+  TAIL_MARKER_FILE,
   type Verdict,
-  WITNESS_BYTES,
-  WITNESS_FILE,
 } from 'seedraft/store';
 import type { RowStep } from '../plan/observer.ts';
 import { type DiskFault, Violation } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
-import { Hindrance, resolveCrash } from './disk-faults.ts';
+import { resolveCrash, TransientFault } from './disk-faults.ts';
 import { SimulatedFiles } from './files.ts';
 import { flipBit } from './flip-bit.ts';
 import { SimulatedLevel } from './leveldb.ts';
 import { SimulatedRows } from './rows.ts';
-import { Thrift } from './store-efficiency-rules.ts';
+import { StoreEfficiencyRules } from './store-efficiency-rules.ts';
 import { StoreParts } from './store-parts.ts';
 
 /** Delay after which an unsynced change of the witness file is synced, as in the production engine. */
-const WITNESS_DELAY = 100_000;
+const TAIL_MARKER_DELAY = 100_000;
 
 /**
  * Sizes of LevelDB's write buffer. The real one has 4 MiB, which no run fills. With small ones LevelDB switches logs, writes tables and merges
@@ -57,7 +57,7 @@ const STRATA: readonly ((name: string) => boolean)[] = [
   (name) => name.endsWith('.ldb'),
   (name) => name.startsWith('MANIFEST'),
   (name) => name === CURRENT_FILE,
-  (name) => name === WITNESS_FILE,
+  (name) => name === TAIL_MARKER_FILE,
 ];
 
 export function createByteDisk(options: DiskOptions): Disk {
@@ -67,7 +67,7 @@ export function createByteDisk(options: DiskOptions): Disk {
 export class ByteDisk implements Disk, Engine {
   readonly #options: DiskOptions;
   readonly #host: DiskHost;
-  readonly #hindrance: Hindrance;
+  readonly #transientFault: TransientFault;
   /** For tests that inspect or damage bytes directly. */
   readonly files: SimulatedFiles;
   readonly #writeBuffer: number;
@@ -76,7 +76,7 @@ export class ByteDisk implements Disk, Engine {
   readonly #parts: StoreParts;
   #level: SimulatedLevel | null = null;
   #store: MemberStore | null = null;
-  #thrift!: Thrift;
+  #efficiencyRules!: StoreEfficiencyRules;
   /** A write has failed, and none has succeeded since: that keeps the store from deleting. */
   #isTroubled = false;
   /** A bit will flip in the next entry with data. */
@@ -95,12 +95,12 @@ export class ByteDisk implements Disk, Engine {
     const { host, knobs, bootstrap, incarnation } = options;
     this.#options = options;
     this.#host = host;
-    this.#hindrance = new Hindrance(host, knobs);
+    this.#transientFault = new TransientFault(host, knobs);
     this.files = new SimulatedFiles((purpose) => host.draw(purpose));
     this.#writeBuffer = WRITE_BUFFERS[host.draw('disk/write-buffer') % WRITE_BUFFERS.length]!;
     this.#durability = host.draw('disk/durability') % 2 === 0 ? 'default' : 'paranoid';
     this.#rows = options.hasRows
-      ? new SimulatedRows(options, this.#hindrance, this.#writeBuffer)
+      ? new SimulatedRows(options, this.#transientFault, this.#writeBuffer)
       : null;
     this.#parts = new StoreParts(host, this.files, this.#rows, this.#writeBuffer);
     this.#format(createDirectory(bootstrap, incarnation));
@@ -139,12 +139,12 @@ export class ByteDisk implements Disk, Engine {
   }
 
   writeSnapshot(id: string, offset: number, bytes: Uint8Array): void {
-    this.#thrift.begins(id);
+    this.#efficiencyRules.begins(id);
     this.#running.writeSnapshot(id, offset, bytes);
   }
 
   sealSnapshot(metadata: SnapshotMetadata, compactTo: number, storedFrom?: number): void {
-    this.#thrift.seals(metadata.id, Math.min(compactTo, (storedFrom ?? Infinity) - 1));
+    this.#efficiencyRules.seals(metadata.id, Math.min(compactTo, (storedFrom ?? Infinity) - 1));
     this.#running.sealSnapshot(metadata, compactTo, storedFrom);
   }
 
@@ -157,13 +157,13 @@ export class ByteDisk implements Disk, Engine {
   }
 
   dropSnapshot(id: string): void {
-    this.#thrift.drops(id);
+    this.#efficiencyRules.drops(id);
     this.#running.dropSnapshot(id);
-    this.#judgeAtRest();
+    this.#checkAtRest();
   }
 
-  #judgeAtRest(): void {
-    if (!this.#isTroubled && !this.pending) this.#thrift.judgeSnapshots();
+  #checkAtRest(): void {
+    if (!this.#isTroubled && !this.pending) this.#efficiencyRules.checkSnapshots();
   }
 
   writeBootstrap(configuration: Configuration): void {
@@ -180,9 +180,9 @@ export class ByteDisk implements Disk, Engine {
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void {
     const fate = resolveCrash(how, this.#host, this.#options.knobs);
     const isWitnessKept = this.#tainted || fate === 'kept';
-    this.#exposed = !isWitnessKept && this.files.hasDirty(WITNESS_FILE);
-    this.files.crash((name) => (name === WITNESS_FILE && isWitnessKept ? 'kept' : fate));
-    this.#hindrance.crash();
+    this.#exposed = !isWitnessKept && this.files.hasDirty(TAIL_MARKER_FILE);
+    this.files.crash((name) => (name === TAIL_MARKER_FILE && isWitnessKept ? 'kept' : fate));
+    this.#transientFault.crash();
     this.#rows?.crash(fate);
     this.#store = null;
     this.#level = null;
@@ -218,7 +218,7 @@ export class ByteDisk implements Disk, Engine {
     if (verdict.witness !== null) {
       const { slot, bytes } = verdict.witness;
       this.#writeSlot(slot, bytes);
-      this.files.fsync(WITNESS_FILE);
+      this.files.fsync(TAIL_MARKER_FILE);
     }
     this.#level = SimulatedLevel.open(this.files, this.#writeBuffer);
   }
@@ -229,17 +229,17 @@ export class ByteDisk implements Disk, Engine {
     const read = puts.map(({ key, value }) => ({ key, value }));
     this.files.clear();
     this.#level = SimulatedLevel.create(this.files, this.#writeBuffer, read);
-    const bytes = new Uint8Array(WITNESS_BYTES);
+    const bytes = new Uint8Array(TAIL_MARKER_BYTES);
     for (const offset of SLOT_OFFSETS.flat()) bytes.set(witness, offset);
-    this.files.create(WITNESS_FILE);
-    this.files.append(WITNESS_FILE, bytes);
-    this.files.fsync(WITNESS_FILE);
+    this.files.create(TAIL_MARKER_FILE);
+    this.files.append(TAIL_MARKER_FILE, bytes);
+    this.files.fsync(TAIL_MARKER_FILE);
     this.files.syncNames();
   }
 
   #serve(resumption: Resumption): void {
     const durability = this.#durability;
-    this.#thrift = new Thrift(resumption, BATCHES);
+    this.#efficiencyRules = new StoreEfficiencyRules(resumption, BATCHES);
     this.#store = new MemberStore({
       engine: this,
       events: this.#host,
@@ -252,7 +252,7 @@ export class ByteDisk implements Disk, Engine {
   // ------------------------------------------------------------------------------------------------------------ faults
 
   heal(latency: number): void {
-    this.#hindrance.heal(latency);
+    this.#transientFault.heal(latency);
   }
 
   copy(): () => void {
@@ -291,7 +291,7 @@ export class ByteDisk implements Disk, Engine {
       case 'short-read':
         return this.files.armShortRead();
       default:
-        return this.#hindrance.inject(fault);
+        return this.#transientFault.inject(fault);
     }
   }
 
@@ -338,17 +338,17 @@ export class ByteDisk implements Disk, Engine {
   // ------------------------------------------------------------------------------------------------- calls of the storage engine
 
   write(token: number, batch: Batch): void {
-    const failure = this.#hindrance.takeWriteFailure();
+    const failure = this.#transientFault.takeWriteFailure();
     this.#isTroubled = failure !== null;
     if (failure === null) this.#live.append(batch);
     else if (failure === 'EIO') this.#live.appendPartly(batch);
-    const delay = this.#hindrance.writeDelay();
+    const delay = this.#transientFault.writeDelay();
     if (failure !== null) {
       this.#later(delay, () => this.#running.writeFailed(token, failure));
       return;
     }
-    this.#later(delay + this.#hindrance.fsyncDelay(), () => {
-      if (this.#hindrance.takeFsyncFailure()) {
+    this.#later(delay + this.#transientFault.fsyncDelay(), () => {
+      if (this.#transientFault.takeFsyncFailure()) {
         this.#isTroubled = true;
         this.#live.failSyncLog();
         this.#running.writeFailed(token, 'FSYNC_FAILED');
@@ -356,10 +356,10 @@ export class ByteDisk implements Disk, Engine {
         this.#live.syncLog();
         // The log file may be new.
         this.files.syncNames();
-        this.#thrift.wrote(batch);
+        this.#efficiencyRules.wrote(batch);
         this.#running.written(token);
-        this.#thrift.judgeLog();
-        this.#judgeAtRest();
+        this.#efficiencyRules.checkLog();
+        this.#checkAtRest();
         this.#work();
       }
     });
@@ -372,25 +372,28 @@ export class ByteDisk implements Disk, Engine {
       this.#running.witnessWritten(token);
       return;
     }
-    this.#thrift.syncsWitness(bytes, this.#isAskedToSync || this.#durability === 'paranoid');
-    this.#later(this.#hindrance.fsyncDelay(), () => {
-      if (this.#hindrance.takeFsyncFailure()) {
+    this.#efficiencyRules.syncsWitness(
+      bytes,
+      this.#isAskedToSync || this.#durability === 'paranoid',
+    );
+    this.#later(this.#transientFault.fsyncDelay(), () => {
+      if (this.#transientFault.takeFsyncFailure()) {
         this.#isTroubled = true;
-        this.files.failFsync(WITNESS_FILE);
+        this.files.failFsync(TAIL_MARKER_FILE);
         this.#running.witnessFailed(token, 'FSYNC_FAILED');
       } else {
-        this.files.fsync(WITNESS_FILE);
+        this.files.fsync(TAIL_MARKER_FILE);
         this.#running.witnessWritten(token);
       }
     });
   }
 
   #writeSlot(slot: Slot, bytes: Uint8Array): void {
-    for (const offset of SLOT_OFFSETS[slot]) this.files.write(WITNESS_FILE, offset, bytes);
+    for (const offset of SLOT_OFFSETS[slot]) this.files.write(TAIL_MARKER_FILE, offset, bytes);
   }
 
   read(token: number, key: string): void {
-    this.#later(this.#hindrance.readDelay(), () => {
+    this.#later(this.#transientFault.readDelay(), () => {
       const value = this.#live.read(key);
       if (value === 'EIO') this.#running.readFailed(token, 'EIO');
       else this.#running.valueRead(token, value);
@@ -399,7 +402,7 @@ export class ByteDisk implements Disk, Engine {
 
   /** The simulated LevelDB frees space in its own time, but what is still needed must not be compacted again and again. */
   reclaim(first: string, last: string): void {
-    this.#thrift.reclaims(first, last);
+    this.#efficiencyRules.reclaims(first, last);
     const [kept] = this.#live.keys(first, last);
     if (kept === undefined) return;
     throw new Violation(
@@ -417,9 +420,9 @@ export class ByteDisk implements Disk, Engine {
   #work(): void {
     if (this.#isWorking || !this.#live.hasWork) return;
     this.#isWorking = true;
-    this.#later(this.#hindrance.writeDelay() + this.#hindrance.fsyncDelay(), () => {
+    this.#later(this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay(), () => {
       this.#isWorking = false;
-      if (!this.#hindrance.isFull) this.#live.work();
+      if (!this.#transientFault.isFull) this.#live.work();
       this.#work();
     });
   }
@@ -427,7 +430,7 @@ export class ByteDisk implements Disk, Engine {
   #flushSoon(): void {
     if (this.#isFlushing) return;
     this.#isFlushing = true;
-    this.#host.after(WITNESS_DELAY, () => {
+    this.#host.after(TAIL_MARKER_DELAY, () => {
       this.#isFlushing = false;
       this.#isAskedToSync = true;
       if (!this.#running.flush()) this.#flushSoon();
@@ -437,7 +440,7 @@ export class ByteDisk implements Disk, Engine {
 
   #later(delay: number, action: () => void): void {
     const act = (): void => {
-      if (!this.#hindrance.holds(act)) action();
+      if (!this.#transientFault.holds(act)) action();
     };
     this.#host.after(delay, act);
   }

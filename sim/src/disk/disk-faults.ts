@@ -11,7 +11,7 @@ import type { DiskHost } from './disk.ts';
 
 type Host = Pick<DiskHost, 'after' | 'draw'>;
 
-export class Hindrance {
+export class TransientFault {
   readonly #host: Host;
   readonly #knobs: DiskKnobs;
   #factor = 1;

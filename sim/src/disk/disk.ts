@@ -18,7 +18,7 @@ export interface DiskHost extends StoreEvents {
 }
 
 /** Descriptions for people, for a disk of member `name`. */
-export const DISK_FAULT_SENTENCES = {
+export const DISK_FAULT_MESSAGES = {
   'bit-rot': (name: string) => `a bit flips on the disk of ${name}`,
   'record-rot': (name: string) =>
     `a bit flips in a record of ${name}, and LevelDB gives it new checksums`,

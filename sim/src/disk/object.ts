@@ -18,7 +18,7 @@ import type { RowStore } from 'seedraft/replica';
 import { assertStore, rowsInForce, withRows } from 'seedraft/store';
 import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
-import { Hindrance, resolveCrash } from './disk-faults.ts';
+import { resolveCrash, TransientFault } from './disk-faults.ts';
 import { SimulatedRows } from './rows.ts';
 
 type Operation =
@@ -45,7 +45,7 @@ export function createObjectDisk(options: DiskOptions): Disk {
 class ObjectDisk implements Disk {
   readonly #options: DiskOptions;
   readonly #host: DiskHost;
-  readonly #hindrance: Hindrance;
+  readonly #transientFault: TransientFault;
 
   // Durable state.
   #bootstrap: Configuration;
@@ -75,8 +75,8 @@ class ObjectDisk implements Disk {
     const { core } = options.bootstrap;
     this.#options = options;
     this.#host = options.host;
-    this.#hindrance = new Hindrance(options.host, options.knobs);
-    this.#rows = options.hasRows ? new SimulatedRows(options, this.#hindrance, null) : null;
+    this.#transientFault = new TransientFault(options.host, options.knobs);
+    this.#rows = options.hasRows ? new SimulatedRows(options, this.#transientFault, null) : null;
     this.#bootstrap = core.configuration;
     this.#hardState = core.hardState;
     this.#snapshot = core.snapshot;
@@ -98,7 +98,7 @@ class ObjectDisk implements Disk {
   }
 
   get willFailRead(): boolean {
-    return this.#hindrance.willFailRead;
+    return this.#transientFault.willFailRead;
   }
 
   get tainted(): boolean {
@@ -152,8 +152,8 @@ class ObjectDisk implements Disk {
 
   readSnapshot(id: string, offset: number, length: number): void {
     const read = (): void => {
-      if (this.#hindrance.holds(read)) return;
-      const failed = this.#hindrance.takeReadFailure();
+      if (this.#transientFault.holds(read)) return;
+      const failed = this.#transientFault.takeReadFailure();
       const snapshot = this.#snapshots.get(id);
       if (failed || snapshot === undefined) {
         this.#host.snapshotFailed(id, failed ? 'EIO' : 'UNKNOWN_SNAPSHOT');
@@ -162,16 +162,16 @@ class ObjectDisk implements Disk {
       const end = Math.min(offset + length, snapshot.size);
       this.#host.snapshotRead(id, offset, snapshot.bytes.subarray(Math.min(offset, end), end));
     };
-    this.#host.after(this.#hindrance.readDelay(), read);
+    this.#host.after(this.#transientFault.readDelay(), read);
   }
 
   readEntries(from: Index): void {
     const read = (): void => {
-      if (this.#hindrance.holds(read)) return;
-      const isThere = !this.#hindrance.takeReadFailure() && from > this.#floor;
+      if (this.#transientFault.holds(read)) return;
+      const isThere = !this.#transientFault.takeReadFailure() && from > this.#floor;
       this.#host.entriesRead?.(from, isThere ? this.#entries.slice(from - this.#floor - 1) : []);
     };
-    this.#host.after(this.#hindrance.readDelay(), read);
+    this.#host.after(this.#transientFault.readDelay(), read);
   }
 
   dropSnapshot(id: string): void {
@@ -185,11 +185,11 @@ class ObjectDisk implements Disk {
   }
 
   heal(latency: number): void {
-    this.#hindrance.heal(latency);
+    this.#transientFault.heal(latency);
   }
 
   inject(fault: DiskFault): boolean {
-    return this.#hindrance.inject(fault);
+    return this.#transientFault.inject(fault);
   }
 
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void {
@@ -201,7 +201,7 @@ class ObjectDisk implements Disk {
     this.#dropped = [];
     this.#broken = null;
     this.#refusedFrom = 0;
-    this.#hindrance.crash();
+    this.#transientFault.crash();
     this.#rows?.crash(fate);
   }
 
@@ -233,19 +233,19 @@ class ObjectDisk implements Disk {
     const empty = this.#flight;
     this.#flight = this.#queue;
     this.#queue = empty;
-    const delay = this.#hindrance.writeDelay() + this.#hindrance.fsyncDelay();
+    const delay = this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay();
     this.#host.after(delay, this.#onGroupEnd);
   }
 
   #endGroup(): void {
-    if (this.#hindrance.holds(this.#onGroupEnd)) return;
-    const failure = this.#hindrance.takeWriteFailure();
+    if (this.#transientFault.holds(this.#onGroupEnd)) return;
+    const failure = this.#transientFault.takeWriteFailure();
     if (failure !== null) {
       // Nothing of it was written, so it must not survive a crash.
       const refused = this.#flight;
       this.#flight = [];
       this.#fail(refused, failure);
-    } else if (this.#hindrance.takeFsyncFailure()) {
+    } else if (this.#transientFault.takeFsyncFailure()) {
       // Written, but not synced: the crash decides whether it survives, so it stays in progress.
       this.#fail(this.#flight, 'FSYNC_FAILED');
     } else {

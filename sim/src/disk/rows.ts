@@ -21,7 +21,7 @@ import {
 import type { RowStep, StorePart } from '../plan/observer.ts';
 import { ContentTable } from './contents.ts';
 import type { DiskHost, DiskOptions } from './disk.ts';
-import type { Hindrance } from './disk-faults.ts';
+import type { TransientFault } from './disk-faults.ts';
 import { SimulatedFiles } from './files.ts';
 import { SimulatedLevel } from './leveldb.ts';
 import { broken } from './store-efficiency-rules.ts';
@@ -150,7 +150,7 @@ const CONTENTS = { shortest: 12, spare: 500, rows: 20, movedBytes: 300, pageByte
 
 export class SimulatedRows implements RowEngine {
   readonly #host: DiskHost;
-  readonly #hindrance: Hindrance;
+  readonly #transientFault: TransientFault;
   readonly #incarnation: string;
   readonly #table: Table;
   #contents = new ContentTable();
@@ -164,11 +164,11 @@ export class SimulatedRows implements RowEngine {
   /** `writeBuffer`: size of LevelDB's; null: the disk stores objects. */
   constructor(
     { host, incarnation }: DiskOptions,
-    hindrance: Hindrance,
+    transientFault: TransientFault,
     writeBuffer: number | null,
   ) {
     this.#host = host;
-    this.#hindrance = hindrance;
+    this.#transientFault = transientFault;
     this.#incarnation = incarnation;
     this.#table = writeBuffer === null ? new ObjectTable() : new LevelTable(host, writeBuffer);
   }
@@ -273,13 +273,13 @@ export class SimulatedRows implements RowEngine {
   /** The values are those at the call, so writes may overtake them. */
   getMany(keys: readonly string[], done: (values: readonly (Uint8Array | null)[]) => void): void {
     const values = keys.map((key) => this.get(key));
-    this.#later(this.#hindrance.readDelay(), () => done(values));
+    this.#later(this.#transientFault.readDelay(), () => done(values));
   }
 
   write(batch: Batch, done: Done): void {
-    const failure = this.#hindrance.takeWriteFailure();
+    const failure = this.#transientFault.takeWriteFailure();
     if (failure !== null) {
-      this.#later(this.#hindrance.writeDelay(), () => done(failure));
+      this.#later(this.#transientFault.writeDelay(), () => done(failure));
       return;
     }
     this.step = this.#stepOf(batch);
@@ -288,7 +288,7 @@ export class SimulatedRows implements RowEngine {
       throw broken('S25', `frees the space of contents, which take ${this.#contents.end} bytes`);
     }
     const settle = this.#table.write(batch);
-    this.#later(this.#hindrance.writeDelay() + this.#hindrance.fsyncDelay(), () => {
+    this.#later(this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay(), () => {
       settle();
       this.#finish(done);
       this.#work();
@@ -296,14 +296,14 @@ export class SimulatedRows implements RowEngine {
   }
 
   append(place: number, contents: Uint8Array, done: Done): void {
-    const failure = this.#hindrance.takeWriteFailure();
+    const failure = this.#transientFault.takeWriteFailure();
     if (failure !== null) {
-      this.#later(this.#hindrance.writeDelay(), () => done(failure));
+      this.#later(this.#transientFault.writeDelay(), () => done(failure));
       return;
     }
     this.step = 'contents-pending';
     const settle = this.#contents.append(place, contents);
-    this.#later(this.#hindrance.writeDelay() + this.#hindrance.fsyncDelay(), () => {
+    this.#later(this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay(), () => {
       settle();
       this.#finish(done);
     });
@@ -321,7 +321,7 @@ export class SimulatedRows implements RowEngine {
     if (places.length > 1 && bytes > CONTENTS.pageBytes) {
       throw broken('S22', `reads ${bytes} bytes of contents at once, above ${CONTENTS.pageBytes}`);
     }
-    this.#later(this.#hindrance.readDelay(), () =>
+    this.#later(this.#transientFault.readDelay(), () =>
       done(places.map((place) => this.#contents.at(place))),
     );
   }
@@ -333,7 +333,7 @@ export class SimulatedRows implements RowEngine {
   clear(done: Done): void {
     this.#empty();
     this.step = 'rows-clearing';
-    this.#later(this.#hindrance.fsyncDelay(), () => this.#finish(done));
+    this.#later(this.#transientFault.fsyncDelay(), () => this.#finish(done));
   }
 
   #stepOf({ puts }: Batch): RowStep {
@@ -353,7 +353,7 @@ export class SimulatedRows implements RowEngine {
     most: number,
     done: (page: Page | null) => void,
   ): void {
-    this.#later(this.#hindrance.readDelay(), () => {
+    this.#later(this.#transientFault.readDelay(), () => {
       const rows = view === 0 ? this.#all(from, before) : this.#views.get(view);
       done(rows === undefined ? null : this.#page(rows, from, before, most));
     });
@@ -392,15 +392,15 @@ export class SimulatedRows implements RowEngine {
   #work(): void {
     if (this.#isWorking) return;
     this.#isWorking = true;
-    this.#later(this.#hindrance.writeDelay() + this.#hindrance.fsyncDelay(), () => {
+    this.#later(this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay(), () => {
       this.#isWorking = false;
-      if (!this.#hindrance.isFull && this.#table.work()) this.#work();
+      if (!this.#transientFault.isFull && this.#table.work()) this.#work();
     });
   }
 
   #later(delay: number, action: () => void): void {
     const act = (): void => {
-      if (!this.#hindrance.holds(act)) action();
+      if (!this.#transientFault.holds(act)) action();
     };
     this.#host.after(delay, act);
   }

@@ -6,7 +6,7 @@ import type { HardState, Index } from 'seedraft/core';
 import {
   type Batch,
   type BatchPolicy,
-  openWitness,
+  openTailMarker,
   parseKey,
   type Resumption,
 } from 'seedraft/store';
@@ -14,9 +14,9 @@ import { Violation } from '../plan/observer.ts';
 
 /** Deleted groups of one batch that are worth a word to the engine, and the batches without deletions after which it must have come. */
 const RECLAIMED = 4;
-const PATIENCE = 2;
+const TIMEOUT = 2;
 
-export class Thrift {
+export class StoreEfficiencyRules {
   readonly #chain: Resumption['chain'];
   readonly #policy: BatchPolicy;
   #synced: HardState;
@@ -63,7 +63,7 @@ export class Thrift {
     for (const { key } of puts) if (key.startsWith('chunk/')) this.#noteChunk(key);
     if (groups >= RECLAIMED) this.#unreported = 0;
     else if (deletes.length === 0 && this.#unreported >= 0) this.#unreported += 1;
-    if (this.#unreported > PATIENCE)
+    if (this.#unreported > TIMEOUT)
       throw broken('S22', 'does not free the space of deleted groups');
   }
 
@@ -74,7 +74,7 @@ export class Thrift {
   }
 
   /** The store has heard that a batch is durable. */
-  judgeLog(): void {
+  checkLog(): void {
     const chain = this.#chain;
     if (chain.base.firstSeq < this.#firstNeeded) {
       throw broken('S22', `keeps group ${chain.base.firstSeq}, which a snapshot has replaced`);
@@ -86,7 +86,7 @@ export class Thrift {
   }
 
   /** The store has nothing more to write. A few deletions may wait for the next batch. */
-  judgeSnapshots(): void {
+  checkSnapshots(): void {
     let left = 0;
     for (const id of this.#dropped) {
       const chunks = this.#chunks.get(id)?.size ?? 0;
@@ -99,7 +99,7 @@ export class Thrift {
 
   /** `isAsked`: by the durability of the disk, or because the last change is some time ago. */
   syncsWitness(bytes: Uint8Array, isAsked: boolean): void {
-    const opened = openWitness(bytes);
+    const opened = openTailMarker(bytes);
     if (opened.status !== 'intact') throw broken('S22', 'writes a witness that cannot be read');
     const { term, votedFor } = this.#synced;
     const next = opened.witness.hardState;

@@ -1,13 +1,13 @@
 /** The stores of a disk of bytes, each by itself: copied, set back or deleted between two boots. */
-import { parseKey, scanLevelDirectory, WITNESS_FILE } from 'seedraft/store';
+import { parseKey, scanLevelDirectory, TAIL_MARKER_FILE } from 'seedraft/store';
 import type { StorePart } from '../plan/observer.ts';
 import type { DiskHost } from './disk.ts';
 import type { SimulatedFiles } from './files.ts';
 import { SimulatedLevel } from './leveldb.ts';
 import type { SimulatedRows } from './rows.ts';
 
-const isWitness = (name: string): boolean => name === WITNESS_FILE;
-const isLog = (name: string): boolean => name !== WITNESS_FILE;
+const isWitness = (name: string): boolean => name === TAIL_MARKER_FILE;
+const isLog = (name: string): boolean => name !== TAIL_MARKER_FILE;
 
 export class StoreParts {
   readonly #host: DiskHost;

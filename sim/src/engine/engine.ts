@@ -41,7 +41,7 @@ export class LimitReached extends Error {
 }
 
 /** The functions of clients that the engine calls. */
-export interface ClientsDoor {
+export interface ClientHandlers {
   /** A client's timer has expired; one with an outdated token is ignored. */
   wake(client: number, token: number): void;
   /** A reply of a process has arrived. */
@@ -78,7 +78,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   readonly network: Network;
   readonly choices: ChoiceLog;
   observers = new Observers([]);
-  clients: ClientsDoor | null = null;
+  clients: ClientHandlers | null = null;
   /** The process whose code is running. Errors are attributed to it. */
   acting: P | null = null;
   /** Above 0 while simulator code runs within a process's step; errors are then attributed to the simulator. */

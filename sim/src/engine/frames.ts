@@ -3,7 +3,7 @@
  * clients receive only what came out of it, and the rules of this file hold: what arrives is what was sent, and what no correct program sends is refused.
  */
 import { allocate, copyBytes, decodeOrThrow, encodeAfter } from 'seedraft/codec';
-import { type Flaw, type Frame, FrameDecoder, HEADER_BYTES, sealFrame } from 'seedraft/wire';
+import { type Frame, FrameDecoder, type FrameError, HEADER_BYTES, sealFrame } from 'seedraft/wire';
 import { Violation } from '../plan/observer.ts';
 
 /** Larger frames are sent once, since summing them takes time. */
@@ -17,7 +17,7 @@ const UNKNOWN = 64;
  * The frame that a receiver reads from these bytes, whose limit is as large as the frame. Small frames are sent twice: one piece of the stream then has the
  * end of the first and the beginning of the second.
  */
-export function fromStream(bytes: Uint8Array): Frame | Flaw {
+export function fromStream(bytes: Uint8Array): Frame | FrameError {
   const decoder = new FrameDecoder(Math.max(0, bytes.length - HEADER_BYTES));
   const cut = bytes.length === 0 ? 0 : (bytes[CHECKSUM_AT] ?? 1) % bytes.length;
   const beginning = copyBytes(bytes, 0, cut);
@@ -42,7 +42,7 @@ function joined(one: Uint8Array, other: Uint8Array): Uint8Array {
 }
 
 /** What a receiver reads from a frame. */
-export type Read<M> = { readonly ok: true; readonly message: M } | Flaw;
+export type Read<M> = { readonly ok: true; readonly message: M } | FrameError;
 
 /** A message after its way through a stream. It must be the same, and the receiver must refuse a similar frame that nobody may send. `free`: see misspoken. */
 export function arrived<M>(

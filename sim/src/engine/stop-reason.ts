@@ -8,20 +8,20 @@ import type { Plan } from '../plan/plan.ts';
 import { LimitReached } from './engine.ts';
 import type { RunVerdict } from './result.ts';
 
-export interface Ending {
+export interface RunOutcome {
   readonly verdict: RunVerdict;
   readonly rule: string | null;
   readonly sentence: string | null;
   readonly reason: string | null;
 }
 
-export const PASS: Ending = { verdict: 'pass', rule: null, sentence: null, reason: null };
+export const PASS: RunOutcome = { verdict: 'pass', rule: null, sentence: null, reason: null };
 
 /** `isLiveness` tells whether a rule is a liveness rule. */
-export function endingOf(
+export function outcomeOfError(
   thrown: unknown,
   isLiveness: (rule: string) => boolean = () => false,
-): Ending {
+): RunOutcome {
   if (thrown instanceof Violation) {
     const verdict = isLiveness(thrown.rule) ? 'liveness' : 'violation';
     return { verdict, rule: thrown.rule, sentence: thrown.message, reason: null };
@@ -32,16 +32,16 @@ export function endingOf(
   return { verdict: 'error', rule: null, sentence: null, reason };
 }
 
-export function mistake(reason: string): Ending {
+export function mistake(reason: string): RunOutcome {
   return { verdict: 'mistake', rule: null, sentence: null, reason };
 }
 
-export function inconclusive(reason: string): Ending {
+export function inconclusive(reason: string): RunOutcome {
   return { verdict: 'inconclusive', rule: null, sentence: null, reason };
 }
 
 /** A plan may document a known-bad configuration, for which the expected violation counts as passed. */
-export function expected(plan: Plan, ending: Ending): Ending {
+export function expected(plan: Plan, ending: RunOutcome): RunOutcome {
   if (plan.expect === 'pass') return ending;
   const { violation } = plan.expect;
   if (ending.rule === violation) return { ...PASS, sentence: `as expected: ${ending.sentence}` };

@@ -6,7 +6,7 @@ import type { Observers } from '../plan/observers.ts';
 import type { ChoiceLog } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { RunResult } from './result.ts';
-import type { Ending } from './stop-reason.ts';
+import type { RunOutcome } from './stop-reason.ts';
 import type { OperationCounts } from './tally.ts';
 
 /** Ends when `isMet` holds (called after each event), or at `until`. */
@@ -47,11 +47,11 @@ export interface System {
    */
   advance(wait: Wait): boolean | null;
   /** Ends all faults, and checks that the system recovers as it promises. */
-  heal(): Phase<Ending>;
+  heal(): Phase<RunOutcome>;
   /** Checks the results that clients received. */
-  judge(): Ending;
+  judge(): RunOutcome;
   /** Converts an error thrown by an event, a rule or a judge to an ending. */
-  endingOf(thrown: unknown): Ending;
+  outcomeOfError(thrown: unknown): RunOutcome;
   /** The definition of a broken rule, if it is the user's own. */
   definitionOf?(rule: string | null): string | undefined;
   /** Whether settings of this class have an effect on this system. */

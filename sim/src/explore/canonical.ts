@@ -8,7 +8,7 @@
 import type { Configuration, MemberId, PeerMessage, Role } from 'seedraft/core';
 import type { Hashes } from './hash.ts';
 import { encodeConfiguration, type Logs } from './logs.ts';
-import { hashText, type Letters } from './messages.ts';
+import { hashText, type MessageTable } from './messages.ts';
 import { type Renaming, rename } from './renaming.ts';
 
 type Fields = Record<string, unknown>;
@@ -116,9 +116,9 @@ export function setBack(state: unknown): unknown {
 /** The relevant part of a reset state as numbers, for each renaming of the members. */
 export class Canonical {
   readonly #logs: Logs;
-  readonly #letters: Letters;
+  readonly #letters: MessageTable;
 
-  constructor(logs: Logs, letters: Letters) {
+  constructor(logs: Logs, letters: MessageTable) {
     this.#logs = logs;
     this.#letters = letters;
   }

@@ -9,10 +9,10 @@ import type { Histories, History } from './history.ts';
 import { commonPrefix, contains, type LogNode, upTo } from './logs.ts';
 import {
   configurationOf,
-  type Flaw,
+  type Finding,
   isAcknowledgement,
-  type Judge,
   type MemberState,
+  type Report,
   type Result,
 } from './member-state.ts';
 
@@ -28,11 +28,11 @@ export interface ClusterStep {
 type Holds = (id: MemberId) => boolean;
 
 /** Checks every rule in order, then returns the new history. */
-export function judgeCluster(
+export function checkCluster(
   step: ClusterStep,
   history: History,
   histories: Histories,
-  judge: Judge,
+  judge: Report,
 ): History {
   const { before, after, result } = step;
   let next = history;
@@ -101,7 +101,7 @@ function committedStays({ before, after }: ClusterStep, history: History): strin
 }
 
 /** S1; and S15 if members without a vote explain the missing quorum. */
-function electedOnce(step: ClusterStep, history: History): Flaw {
+function electedOnce(step: ClusterStep, history: History): Finding {
   const { before, after, bootstrap } = step;
   const { term } = after;
   const who = `n${after.id} became leader of term ${term}`;
@@ -160,7 +160,7 @@ function commitsWhatIsCommitted(
 }
 
 /** S6, and S15 as above. A step that commits may also append the next configuration; the previous one counts. */
-function durableOnQuorum(step: ClusterStep, entry: LogNode): Flaw {
+function durableOnQuorum(step: ClusterStep, entry: LogNode): Finding {
   const { after, members, result, bootstrap } = step;
   const holds: Holds = (id) => {
     const member = members[id - 1];
@@ -181,7 +181,7 @@ function countsStrangers(
   configuration: Configuration,
   holds: Holds,
   what: string,
-): Flaw {
+): Finding {
   const voters = votersEver(configuration);
   const incoming = incomingVoters(configuration);
   const strangers = members.map(({ id }) => id).filter((id) => !voters.includes(id) && holds(id));

@@ -8,7 +8,7 @@ import type { ScheduleStep } from '../steps/step.ts';
 import type { Exploration, Found } from './exploration.ts';
 import { formatLog } from './logs.ts';
 import type { Input, MemberState, Result } from './member-state.ts';
-import type { Letter } from './messages.ts';
+import type { InFlight } from './messages.ts';
 import type { Move } from './moves.ts';
 
 export interface Line {
@@ -45,14 +45,14 @@ class Post {
   readonly #sent = new Map<string, number>();
   readonly #ordinals = new Map<number, number[]>();
 
-  send({ number, message }: Letter): void {
+  send({ number, message }: InFlight): void {
     const link = `${message.from} ${message.to} ${message.type}`;
     const ordinal = this.#sent.get(link) ?? 0;
     this.#sent.set(link, ordinal + 1);
     this.#ordinals.set(number, [...(this.#ordinals.get(number) ?? []), ordinal]);
   }
 
-  ordinalOf({ number }: Letter, remains: boolean): number {
+  ordinalOf({ number }: InFlight, remains: boolean): number {
     const ordinals = this.#ordinals.get(number) ?? [];
     if (!remains) this.#ordinals.set(number, ordinals.slice(1));
     return ordinals[0] ?? 0;
@@ -80,7 +80,7 @@ function inputOf(move: Move, proposed: { count: number }): Input {
 
 const name = (id: MemberId): string => `n${id}`;
 
-function stepsOf(move: Move, letter: Letter | undefined, post: Post): ScheduleStep[] {
+function stepsOf(move: Move, letter: InFlight | undefined, post: Post): ScheduleStep[] {
   const member = name(move.member);
   switch (move.kind) {
     case 'deliver':
@@ -108,7 +108,7 @@ function happenedIn(
   move: Move,
   before: MemberState,
   { next, effects, becameLeader, sent }: Result,
-  letters: readonly Letter[],
+  letters: readonly InFlight[],
 ): string[] {
   const happened: string[] = [];
   if (move.kind === 'deliver' || move.kind === 'duplicate') {

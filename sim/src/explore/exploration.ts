@@ -6,14 +6,14 @@
 import { type Configuration, firstConfiguration } from 'seedraft/core';
 import type { Violation } from '../plan/observer.ts';
 import type { Bounds } from './bounds.ts';
-import { judgeCluster } from './cluster-rules.ts';
+import { checkCluster } from './cluster-rules.ts';
 import { Frontier } from './frontier.ts';
 import { type Hashes, scramble } from './hash.ts';
 import { Histories, type History } from './history.ts';
 import { Logs } from './logs.ts';
 import { MemberStates, memberNamed } from './member.ts';
-import { type Input, judgeInto, type MemberState, type Result } from './member-state.ts';
-import { Letters } from './messages.ts';
+import { checkInto, type Input, type MemberState, type Result } from './member-state.ts';
+import { MessageTable } from './messages.ts';
 import {
   type Chance,
   decodeMove,
@@ -76,7 +76,7 @@ const ROOT = 0xffffffff;
 export class Exploration {
   readonly bounds: Bounds;
   readonly bootstrap: Configuration;
-  readonly letters: Letters;
+  readonly letters: MessageTable;
   readonly members: MemberStates;
   readonly histories: Histories;
   readonly #options: ExplorationOptions;
@@ -115,7 +115,7 @@ export class Exploration {
     const voters = Array.from({ length: bounds.voters }, (_, i) => memberNamed(i + 1));
     this.bootstrap = firstConfiguration(voters);
     const logs = new Logs(renamings);
-    this.letters = new Letters(renamings, logs);
+    this.letters = new MessageTable(renamings, logs);
     this.members = new MemberStates(bounds, this.bootstrap, renamings, logs, this.letters);
     this.histories = new Histories(renamings, logs);
     this.#moves = new Moves(bounds, this.members, this.letters);
@@ -219,9 +219,9 @@ export class Exploration {
     let history = this.#history;
     if (after !== before || result.sent.length > 0) {
       const { bootstrap, histories } = this;
-      const judge = judgeInto((violation) => this.#report(violation, code));
+      const judge = checkInto((violation) => this.#report(violation, code));
       const step = { before, after, result, members: this.#now, bootstrap };
-      history = judgeCluster(step, history, histories, judge);
+      history = checkCluster(step, history, histories, judge);
     }
     let least = this.bounds.terms + 1;
     for (const member of this.#now) least = Math.min(least, leastElection(member));

@@ -9,15 +9,15 @@ import { commonPrefix, type LogNode, upTo } from './logs.ts';
 import {
   configurationOf,
   type Doing,
-  type Flaw,
+  type Finding,
   isAcknowledgement,
-  type Judge,
   type MemberState,
+  type Report,
   type Write,
 } from './member-state.ts';
 
 /** In the order of the rulebook: persist, transition, commit, receive, send, step. */
-export function judgeStep(doing: Doing, judge: Judge): void {
+export function checkStep(doing: Doing, judge: Report): void {
   const { persist } = doing.effects;
   if (persist !== null) {
     judge('S2', leaderAppendsOnly(doing, persist));
@@ -38,7 +38,7 @@ export function judgeStep(doing: Doing, judge: Judge): void {
 }
 
 /** S10 for the disk: no term decreases, and no vote changes within a term. */
-export function flawOfWrite(member: MemberState, write: Write): string | null {
+export function checkWrite(member: MemberState, write: Write): string | null {
   const { disk, id } = member;
   if (write.term < disk.term) {
     return `n${id} wrote term ${write.term} over term ${disk.term} on its disk`;
@@ -82,7 +82,7 @@ function configurationsOverlap(doing: Doing, persist: Persist): string | null {
   let configuration = configurationOf(doing.before.log, doing.bootstrap);
   for (const entry of persist.entries) {
     if (entry.configuration === null) continue;
-    const flaw = flawOfConfiguration(doing, entry, index, configuration, entry.configuration);
+    const flaw = checkConfiguration(doing, entry, index, configuration, entry.configuration);
     if (flaw !== null) return flaw;
     ({ index } = entry);
     ({ configuration } = entry);
@@ -90,7 +90,7 @@ function configurationsOverlap(doing: Doing, persist: Persist): string | null {
   return null;
 }
 
-function flawOfConfiguration(
+function checkConfiguration(
   { raft, before, log }: Doing,
   entry: Entry,
   previousIndex: number,
@@ -191,7 +191,7 @@ function neverOverstates({ before, log }: Doing, rpc: PeerMessage): string | nul
   return `n${before.id} asks for votes with a log ending at ${lastLogIndex}@${lastLogTerm}, but its log ends at ${at(log)}`;
 }
 
-function indexesInOrder({ before, raft, effects, log }: Doing): Flaw {
+function indexesInOrder({ before, raft, effects, log }: Doing): Finding {
   const { commitIndex, lastApplied } = raft;
   const who = `n${before.id} has`;
   if (commitIndex < before.commit)

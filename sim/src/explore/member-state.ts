@@ -95,10 +95,10 @@ export function isAcknowledgement(
 }
 
 /** Says how a rule is broken; or a violation of another rule than the one that was asked, which comes first. */
-export type Flaw = string | Violation | null;
-export type Judge = (rule: string, flaw: Flaw) => void;
+export type Finding = string | Violation | null;
+export type Report = (rule: string, flaw: Finding) => void;
 
-export function judgeInto(report: (violation: Violation) => void): Judge {
+export function checkInto(report: (violation: Violation) => void): Report {
   return (rule, flaw) => {
     if (flaw !== null) report(typeof flaw === 'string' ? new Violation(rule, flaw) : flaw);
   };

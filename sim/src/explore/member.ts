@@ -23,19 +23,19 @@ import type { Bounds } from './bounds.ts';
 import { Canonical, setBack, TIMES } from './canonical.ts';
 import { hashesOf } from './hash.ts';
 import { entriesOf, type LogNode, type Logs, upTo } from './logs.ts';
-import { flawOfWrite, judgeStep } from './member-rules.ts';
+import { checkStep, checkWrite } from './member-rules.ts';
 import {
+  checkInto,
   configurationOf,
   type Disk,
   type Doing,
   type Input,
   isAcknowledgement,
-  judgeInto,
   type MemberState,
   type Result,
   type Write,
 } from './member-state.ts';
-import type { Letters } from './messages.ts';
+import type { MessageTable } from './messages.ts';
 import { type Renaming, rename } from './renaming.ts';
 
 type Draft = Omit<MemberState, 'number' | 'hashes' | 'results'>;
@@ -48,7 +48,7 @@ export class MemberStates {
   readonly #config: RaftConfig;
   readonly #renamings: readonly Renaming[];
   readonly #logs: Logs;
-  readonly #letters: Letters;
+  readonly #letters: MessageTable;
   readonly #canonical: Canonical;
   readonly #known = new Map<string, MemberState>();
   readonly #voters: number;
@@ -60,7 +60,7 @@ export class MemberStates {
     bootstrap: Configuration,
     renamings: readonly Renaming[],
     logs: Logs,
-    letters: Letters,
+    letters: MessageTable,
   ) {
     this.bootstrap = bootstrap;
     this.#voters = bounds.voters;
@@ -89,12 +89,12 @@ export class MemberStates {
   #step(member: MemberState, input: Input): Result {
     if (input.type === 'crash') return this.#crash(member, input.kept);
     const violations: Violation[] = [];
-    const judge = judgeInto((violation) => violations.push(violation));
+    const judge = checkInto((violation) => violations.push(violation));
     let { disk, pending } = member;
     const message = this.#messageOf(member, input);
     if (input.type === 'persisted') {
       const write = pending[0]!;
-      judge('S10', flawOfWrite(member, write));
+      judge('S10', checkWrite(member, write));
       disk = { term: write.term, vote: write.vote, log: write.log };
       pending = pending.slice(1);
     }
@@ -117,7 +117,7 @@ export class MemberStates {
       violations.push(violationOf(member.id, error));
       return this.#stopped(member, violations);
     }
-    for (const doing of done) judgeStep(doing, judge);
+    for (const doing of done) checkStep(doing, judge);
     return this.#finish(member, message, { disk, pending, raft, done, violations });
   }
 
@@ -181,11 +181,11 @@ export class MemberStates {
   /** A crash with a restart: other members cannot distinguish a stopped member from a slow one. */
   #crash(member: MemberState, kept: number): Result {
     const violations: Violation[] = [];
-    const judge = judgeInto((violation) => violations.push(violation));
+    const judge = checkInto((violation) => violations.push(violation));
     let disk = member.disk;
     for (const write of member.pending.slice(0, kept)) {
       const before = { ...member, disk };
-      judge('S10', flawOfWrite(before, write));
+      judge('S10', checkWrite(before, write));
       disk = { term: write.term, vote: write.vote, log: write.log };
     }
     const acked = member.ackedTerm < disk.term ? [0, 0] : [member.ackedTerm, member.ackedIndex];

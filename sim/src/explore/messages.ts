@@ -7,7 +7,7 @@ import { type Hashes, hashesOf } from './hash.ts';
 import type { LogNode, Logs } from './logs.ts';
 import { type Renaming, rename } from './renaming.ts';
 
-export interface Letter {
+export interface InFlight {
   readonly number: number;
   readonly message: PeerMessage;
   readonly to: MemberId;
@@ -25,23 +25,23 @@ const TYPES: readonly PeerMessage['type'][] = [
   'TimeoutNowReply',
 ];
 
-export class Letters {
-  readonly all: Letter[] = [];
+export class MessageTable {
+  readonly all: InFlight[] = [];
   readonly #renamings: readonly Renaming[];
   readonly #logs: Logs;
-  readonly #known = new Map<string, Letter>();
+  readonly #known = new Map<string, InFlight>();
 
   constructor(renamings: readonly Renaming[], logs: Logs) {
     this.#renamings = renamings;
     this.#logs = logs;
   }
 
-  of(message: PeerMessage): Letter {
+  of(message: PeerMessage): InFlight {
     const words = this.#encode(message);
     const key = words.join();
     const known = this.#known.get(key);
     if (known !== undefined) return known;
-    const letter: Letter = {
+    const letter: InFlight = {
       number: this.all.length,
       message,
       to: message.to,

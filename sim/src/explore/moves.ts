@@ -6,7 +6,7 @@ import type { MemberId, Term } from 'seedraft/core';
 import type { Bounds } from './bounds.ts';
 import type { MemberStates } from './member.ts';
 import { configurationOf, type Input, type MemberState } from './member-state.ts';
-import type { Letters } from './messages.ts';
+import type { MessageTable } from './messages.ts';
 
 const KINDS = [
   'deliver',
@@ -62,9 +62,9 @@ type Offer = (
 export class Moves {
   readonly #bounds: Bounds;
   readonly #members: MemberStates;
-  readonly #letters: Letters;
+  readonly #letters: MessageTable;
 
-  constructor(bounds: Bounds, members: MemberStates, letters: Letters) {
+  constructor(bounds: Bounds, members: MemberStates, letters: MessageTable) {
     this.#bounds = bounds;
     this.#members = members;
     this.#letters = letters;

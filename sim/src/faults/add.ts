@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { defineFault } from './define.ts';
-import { MOST_VOTERS, memberOf, newMember } from './operator.ts';
+import { MAX_VOTERS, memberOf, newMember } from './operator.ts';
 import { currentVoters, newcomer } from './target.ts';
 
 export const add = defineFault({
@@ -25,7 +25,7 @@ export const add = defineFault({
     return { with: 'new', role, ...priority } as const;
   },
   inject(world: RaftFaultWorld, parameters) {
-    if (parameters.with === 'new' && currentVoters(world).length >= MOST_VOTERS) return null;
+    if (parameters.with === 'new' && currentVoters(world).length >= MAX_VOTERS) return null;
     const member = newMember(world, parameters.with);
     const { role, priority = 0 } = parameters;
     const added = { ...memberOf(member, role), priority };

@@ -6,7 +6,7 @@ import type { MemberChange } from 'seedraft/core';
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { defineFault } from './define.ts';
-import { FEWEST_VOTERS, keepsQuorum, memberOf, newMember } from './operator.ts';
+import { keepsQuorum, MIN_VOTERS, memberOf, newMember } from './operator.ts';
 import { currentVoters } from './target.ts';
 
 export const concurrentChanges = defineFault({
@@ -22,7 +22,7 @@ export const concurrentChanges = defineFault({
   },
   inject(world: RaftFaultWorld, parameters, draw) {
     const voters = draw.shuffle('voters', currentVoters(world));
-    if (world.leader() === null || voters.length < FEWEST_VOTERS) return null;
+    if (world.leader() === null || voters.length < MIN_VOTERS) return null;
     const told: string[] = [];
     const removals: MemberChange[] = [];
     for (let ordinal = 0; ordinal < parameters.count; ordinal += 1) {

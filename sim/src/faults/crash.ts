@@ -10,7 +10,7 @@ import type { MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
 import { defineFault } from './define.ts';
-import { DRAWN_SITES, isAtSite, SITE_SENTENCES, SITES, type Site } from './sites.ts';
+import { DRAWN_SITES, isAtSite, SITE_MESSAGES, SITES, type Site } from './sites.ts';
 import { names, resolve, target } from './target.ts';
 
 const DISKS = ['kept', 'dropped', 'torn'] as const;
@@ -94,11 +94,11 @@ function crashAtSite(world: FaultWorld, parameters: FaultParameters, site: Site,
   world.when(atSite, parameters.within, () => {
     if (victim === null) return;
     lose(world, victim, parameters);
-    const sentence = `${victim.name} crashes while ${SITE_SENTENCES[site]}${aftermath(parameters)}`;
+    const sentence = `${victim.name} crashes while ${SITE_MESSAGES[site]}${aftermath(parameters)}`;
     world.report('crash', sentence, [...classesOf(parameters), `crash:${site}`]);
   });
   return {
-    sentence: `${chosen === null ? WHOEVER[word] : names(chosen)} will crash when ${SITE_SENTENCES[site]}`,
+    sentence: `${chosen === null ? WHOEVER[word] : names(chosen)} will crash when ${SITE_MESSAGES[site]}`,
     heal: () => {
       if (victim !== null) restartIfDown(world, victim);
     },

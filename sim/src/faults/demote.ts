@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { defineFault } from './define.ts';
-import { FEWEST_VOTERS, keepsQuorum } from './operator.ts';
+import { keepsQuorum, MIN_VOTERS } from './operator.ts';
 import { currentVoters, resolveOne, target } from './target.ts';
 
 export const demote = defineFault({
@@ -20,7 +20,7 @@ export const demote = defineFault({
   inject(world: RaftFaultWorld, parameters, draw) {
     const member = resolveOne(world, parameters.target, draw);
     const named = parameters.target.startsWith('n');
-    if (member === null || (!named && currentVoters(world).length <= FEWEST_VOTERS)) return null;
+    if (member === null || (!named && currentVoters(world).length <= MIN_VOTERS)) return null;
     const changes = [{ type: 'demote', id: member.id }] as const;
     if (!named && !keepsQuorum(world, changes)) return null;
     world.changeMembership(changes, 'single');

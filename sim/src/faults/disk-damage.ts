@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { DISK_FAULT_SENTENCES } from '../disk/disk.ts';
+import { DISK_FAULT_MESSAGES } from '../disk/disk.ts';
 import type { Fault, FaultWorld, Injected } from '../engine/fault.ts';
 import type { DiskFault, MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
@@ -24,7 +24,7 @@ const damageSchema = z.strictObject({
 
 /** Defines a fault that damages stored bytes; it may take up to `settle` to occur. */
 export function damageFault(
-  name: keyof typeof DISK_FAULT_SENTENCES,
+  name: keyof typeof DISK_FAULT_MESSAGES,
   summary: string,
   settle = 0,
 ): Fault {
@@ -50,12 +50,12 @@ export function injectDamage(
   world: FaultWorld,
   draw: Draw,
   parameters: z.output<typeof damageSchema>,
-  kind: keyof typeof DISK_FAULT_SENTENCES,
+  kind: keyof typeof DISK_FAULT_MESSAGES,
 ): Injected | null {
   const victim = firstHit(world, draw, parameters.target, { kind });
   if (victim === null) return null;
   const { restart, settle } = parameters;
-  const damage = DISK_FAULT_SENTENCES[kind](victim.name);
+  const damage = DISK_FAULT_MESSAGES[kind](victim.name);
   if (restart === undefined) return { sentence: damage };
   const crash = (): void => {
     if (isRunning(victim)) world.crash(victim.id, 'kept');

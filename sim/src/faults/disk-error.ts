@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { DISK_FAULT_SENTENCES } from '../disk/disk.ts';
+import { DISK_FAULT_MESSAGES } from '../disk/disk.ts';
 import type { FaultWorld, Injected } from '../engine/fault.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
@@ -37,7 +37,7 @@ export const diskError = defineFault({
   inject(world, parameters, draw) {
     if (parameters.operation === 'read') return injectReadError(world, draw, parameters);
     return injectStop(world, draw, parameters, { kind: 'write-error' }, ({ name }) => ({
-      sentence: DISK_FAULT_SENTENCES['write-error'](name),
+      sentence: DISK_FAULT_MESSAGES['write-error'](name),
       classes: ['disk-error:write'],
     }));
   },

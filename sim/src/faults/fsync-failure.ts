@@ -4,7 +4,7 @@
  * nothing of the failed group was acknowledged, and everything before it is durable.
  */
 import { z } from 'zod';
-import { DISK_FAULT_SENTENCES } from '../disk/disk.ts';
+import { DISK_FAULT_MESSAGES } from '../disk/disk.ts';
 import { duration } from '../time/units.ts';
 import { defineFault } from './define.ts';
 import { injectStop } from './disk-damage.ts';
@@ -31,7 +31,7 @@ export const fsyncFailure = defineFault({
   inject(world, parameters, draw) {
     return injectStop(world, draw, parameters, { kind: 'fsync-failure' }, (victim) => {
       const { power } = parameters;
-      const sentence = DISK_FAULT_SENTENCES['fsync-failure'](victim.name);
+      const sentence = DISK_FAULT_MESSAGES['fsync-failure'](victim.name);
       if (power === undefined) return { sentence };
       world.after(power, () => {
         if (victim.status === 'up' && world.permits(victim.id)) world.crash(victim.id, 'drawn');

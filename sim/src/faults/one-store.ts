@@ -14,7 +14,7 @@ import { memberFault } from './define.ts';
 /** Snapshots and the files of LevelDB are never changed in place, so they have no older version. */
 const AGING = ['log', 'witness', 'state', 'rows', 'contents'] as const;
 /** Longest wait until the member runs, and its disk may be damaged. */
-const PATIENCE: Micros = 5_000_000;
+const TIMEOUT: Micros = 5_000_000;
 const TARGETS = ['leader', 'follower', 'random'];
 
 export const oldStore = memberFault({
@@ -43,7 +43,7 @@ export const oldStore = memberFault({
   hit(world: RaftFaultWorld, member, { store, age, restart, compact, times }) {
     const whenPossible = (action: () => void): void => {
       if (canStrike(world, member)) action();
-      else world.when(() => canStrike(world, member), PATIENCE, action);
+      else world.when(() => canStrike(world, member), TIMEOUT, action);
     };
     const copy = (left: number): void => {
       if (!world.disk(member.id, { kind: 'copy-store', store })) return;

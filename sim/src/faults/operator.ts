@@ -10,9 +10,9 @@ import type { Micros } from '../time/clock.ts';
 import { currentMembers } from './target.ts';
 
 /** More voters make runs slow, and do not reveal more. */
-export const MOST_VOTERS = 7;
+export const MAX_VOTERS = 7;
 /** Fewer voters tolerate no failure at all, so random removals stop here. */
-export const FEWEST_VOTERS = 3;
+export const MIN_VOTERS = 3;
 
 /** The member as a configuration entry, bound to the incarnation of its data directory. */
 export function memberOf(view: MemberView, role: 'voter' | 'learner'): Member {

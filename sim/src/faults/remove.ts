@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { defineFault } from './define.ts';
-import { FEWEST_VOTERS, keepsQuorum } from './operator.ts';
+import { keepsQuorum, MIN_VOTERS } from './operator.ts';
 import { currentVoters, resolveOne, target } from './target.ts';
 
 export const remove = defineFault({
@@ -22,7 +22,7 @@ export const remove = defineFault({
   inject(world: RaftFaultWorld, parameters, draw) {
     const member = resolveOne(world, parameters.target, draw);
     const named = parameters.target.startsWith('n');
-    if (member === null || (!named && currentVoters(world).length <= FEWEST_VOTERS)) return null;
+    if (member === null || (!named && currentVoters(world).length <= MIN_VOTERS)) return null;
     const role = member === world.leader() ? 'leader' : 'follower';
     const changes = [{ type: 'remove', id: member.id }] as const;
     if (!named && !keepsQuorum(world, changes)) return null;

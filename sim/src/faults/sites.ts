@@ -17,7 +17,7 @@ export const SITES = [...DRAWN_SITES, ...ROW_STEPS] as const;
 export type Site = (typeof SITES)[number];
 
 /** Describes the situation for people. */
-export const SITE_SENTENCES: Readonly<Record<Site, string>> = {
+export const SITE_MESSAGES: Readonly<Record<Site, string>> = {
   'persist-pending': 'a write of it is under way',
   candidate: 'it asks for votes',
   elected: 'it leads and nothing of its term is committed yet',

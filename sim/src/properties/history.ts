@@ -6,8 +6,8 @@
  * history is `inconclusive`, and never passes.
  */
 import {
+  checkClaimedOrder,
   checkLinearizability,
-  checkWitness,
   explain,
   kv,
   type Model,
@@ -53,12 +53,12 @@ export interface HistoryOptions {
 const MAX_STEPS = 2_000_000;
 
 /** Checks the history of a whole run (see ../history.ts). Throws a Violation of `LIN`. */
-export function judgeHistory(
+export function assertHistory(
   operations: readonly Operation[],
   options: HistoryOptions,
 ): HistoryVerdict {
   const model = options.model ?? (kv() as Model);
-  const claimed = checkWitness(operations, model);
+  const claimed = checkClaimedOrder(operations, model);
   if (claimed.verdict === 'illegal') {
     throw new Violation('LIN', `the order that the log claims is impossible: ${claimed.sentence}`);
   }

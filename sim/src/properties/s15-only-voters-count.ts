@@ -62,7 +62,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
   }
 
   onReceive(step: Step, message: PeerMessage): void {
-    this.#judgeSender(step, message);
+    this.#checkSender(step, message);
     if (this.#forged.size === 0) return;
     const key = promise(message);
     if (key === null || !this.#forged.has(key)) return;
@@ -72,7 +72,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
     );
   }
 
-  #judgeSender({ shadow, effects }: Step, { type, from, term }: PeerMessage): void {
+  #checkSender({ shadow, effects }: Step, { type, from, term }: PeerMessage): void {
     const { configuration } = shadow.configurations.latest!;
     if (memberOf(configuration, from) !== undefined) return;
     // The step may have appended the next configuration.

@@ -93,12 +93,12 @@ export class LinearizableReads extends Rule implements Hooks {
 
   onSend(step: Step, message: PeerMessage): void {
     const { id } = step.shadow;
-    if (message.type === 'AppendEntriesReply') this.#judgeEcho(step.shadow, message);
+    if (message.type === 'AppendEntriesReply') this.#checkEcho(step.shadow, message);
     if (message.type === 'AppendEntries') this.#rounds.sent(id, message.term, message.round);
     else if (message.type === 'TimeoutNow') this.#rounds.handedOver(id, message.term);
     else if (message.type === 'ReadIndexReply') {
       const read = `${message.to}:${message.id}`;
-      if (message.refusal === null) this.#judgeRounds(step, read);
+      if (message.refusal === null) this.#checkRounds(step, read);
       if (step.role === 'leader') this.#ended.push(read);
     } else if (message.type === 'AppendEntriesReply' && this.#hasLeases && message.promise > 0) {
       const heard = this.#heard[id];
@@ -110,7 +110,7 @@ export class LinearizableReads extends Rule implements Hooks {
   }
 
   /** A leader counts its rounds anew after a restart, so the number of an older term may be one that is yet to come. */
-  #judgeEcho({ id, name }: MemberShadow, { term, round, to }: AppendEntriesReply): void {
+  #checkEcho({ id, name }: MemberShadow, { term, round, to }: AppendEntriesReply): void {
     const got = this.#got[id];
     if (round === 0 || (got?.term === term && round <= got.round)) return;
     throw this.violation(
@@ -140,13 +140,13 @@ export class LinearizableReads extends Rule implements Hooks {
     for (const { type, id, result } of effects.replies) {
       if (type !== 'ReadReply') continue;
       this.#ended.push(`${id}`);
-      if (result.outcome === 'ready' && !this.#isLeased(step, id)) this.#judgeRounds(step, `${id}`);
+      if (result.outcome === 'ready' && !this.#isLeased(step, id)) this.#checkRounds(step, `${id}`);
     }
     while (this.#ended.length > 0) rounds.ended(shadow.id, term, this.#ended.pop()!);
     if (isAlone && step.role === 'leader' && rounds.waitsIdly(shadow.id, term, read)) {
       throw this.violation(`${shadow.name} begins no round in term ${term} for a read that waits`);
     }
-    if (this.#isAnswerNews && step.role === 'leader') this.#judgeDelay(step);
+    if (this.#isAnswerNews && step.role === 'leader') this.#checkDelay(step);
   }
 
   /** Whether the read may be answered as it arrives. Where true time says nothing about leases, the member is believed. */
@@ -162,7 +162,7 @@ export class LinearizableReads extends Rule implements Hooks {
     );
   }
 
-  #judgeDelay({ shadow, term, effects }: Step): void {
+  #checkDelay({ shadow, term, effects }: Step): void {
     const read = this.#rounds.oldest(shadow.id, term);
     // The answer may have been counted in the configuration before the one that this step appends.
     if (read === undefined || effects.persist !== null) return;
@@ -173,7 +173,7 @@ export class LinearizableReads extends Rule implements Hooks {
     );
   }
 
-  #judgeRounds({ shadow, term, effects }: Step, read: string): void {
+  #checkRounds({ shadow, term, effects }: Step, read: string): void {
     const confirms = this.#rounds.confirming(shadow.id, term, read);
     if (confirms === null) return;
     const { configuration } = shadow.configurations.latest!;

@@ -100,7 +100,7 @@ export class Bounds extends Rule implements Hooks {
 
   onStep(step: Step): void {
     const { shadow, raft, message } = step;
-    this.#judgeGrowth(step);
+    this.#checkGrowth(step);
     if (message.type !== 'Receive' || raft.heldMessages <= HELD_BY_CHANCE) return;
     const most = HELD_FOR_A_PEER * this.ledger.memberCount * (shadow.pending.length + 1);
     if (raft.heldMessages <= HELD_BY_CHANCE + most) return;
@@ -110,7 +110,7 @@ export class Bounds extends Rule implements Hooks {
   }
 
   /** Only a leader can refuse entries, so every member must ask for a snapshot when half of its memory for the log is used. */
-  #judgeGrowth({ shadow, message, effects }: Step): void {
+  #checkGrowth({ shadow, message, effects }: Step): void {
     const { persist, events } = effects;
     if (message.type === 'Compact' || persist?.snapshot) this.#grown[shadow.id] = 0;
     let grown = this.#grown[shadow.id]!;
@@ -157,7 +157,7 @@ export class Bounds extends Rule implements Hooks {
     const match = holds ? message.conflictIndex : message.matchIndex;
     window.match = Math.max(window.match, match);
     if (window.snapshot > 0 && match >= window.snapshot) {
-      this.#judgeEnd(step, message.from, window);
+      this.#checkEnd(step, message.from, window);
     }
   }
 
@@ -174,7 +174,7 @@ export class Bounds extends Rule implements Hooks {
     }
   }
 
-  #judgeEnd(
+  #checkEnd(
     { shadow, raft, role, effects }: Step,
     from: MemberId,
     { snapshot, match }: Window,

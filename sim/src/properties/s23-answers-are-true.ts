@@ -65,7 +65,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     if (message.type === 'ChangeMembership') {
       const next = entries.find(({ kind }) => kind === 'configuration')?.configuration;
       // After a refusal the leader may append a configuration for a reason of its own.
-      if (next && !isRefused(step)) this.#judgeAcceptedChange(step, message, next);
+      if (next && !isRefused(step)) this.#checkAcceptedChange(step, message, next);
     }
     if (message.type !== 'Receive' || message.rpc.type !== 'ForwardProposal') return;
     const { from, id } = message.rpc;
@@ -83,7 +83,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
   }
 
   onSend(step: Step, message: PeerMessage): void {
-    if (message.type === 'TimeoutNowReply') this.#judgeRefusal(step, message);
+    if (message.type === 'TimeoutNowReply') this.#checkRefusal(step, message);
     if (message.type !== 'ForwardProposalReply' || message.outcome.outcome !== 'rejected') return;
     this.checks += 1;
     const { shadow } = step;
@@ -96,7 +96,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
   }
 
   /** The former leader goes on without writes until it hears of a refusal, and tries no other member. */
-  #judgeRefusal({ shadow, raft, message, member, term }: Step, { to, reason }: TimeoutNowReply) {
+  #checkRefusal({ shadow, raft, message, member, term }: Step, { to, reason }: TimeoutNowReply) {
     // One that waited for a write was true when it was decided.
     if (message.type !== 'Receive' || message.rpc.type !== 'TimeoutNow') return;
     const holds: Partial<Record<RefusalCode, boolean>> = {
@@ -111,7 +111,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     );
   }
 
-  #judgeRefusedChange({ shadow, raft, effects }: Step, change: ChangeMembership, code: string) {
+  #checkRefusedChange({ shadow, raft, effects }: Step, change: ChangeMembership, code: string) {
     if (code !== 'INVALID_CHANGE' && code !== 'UNKNOWN_MEMBER') return;
     // A configuration that was appended in this step is not the one to which the change would have applied.
     if (effects.persist !== null || rolesAfter(raft.configuration, change) === null) return;
@@ -120,7 +120,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     );
   }
 
-  #judgeAcceptedChange({ shadow }: Step, change: ChangeMembership, next: Configuration): void {
+  #checkAcceptedChange({ shadow }: Step, change: ChangeMembership, next: Configuration): void {
     const before = shadow.configurations.latest?.configuration;
     if (before === undefined || change.changes.length === 0) return;
     const roles = rolesAfter(before, change);
@@ -131,7 +131,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     }
     const staying = next.members.filter(({ role }) => role !== 'leaving');
     if (staying.length === roles.size && staying.every(({ id, role }) => roles.get(id) === role)) {
-      for (const member of staying) this.#judgeFields(shadow, member, before, change);
+      for (const member of staying) this.#checkFields(shadow, member, before, change);
       return;
     }
     throw this.violation(
@@ -140,7 +140,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
   }
 
   /** A member has the fields that were asked for, or else those that it had. */
-  #judgeFields(shadow: MemberShadow, has: Member, before: Configuration, change: ChangeMembership) {
+  #checkFields(shadow: MemberShadow, has: Member, before: Configuration, change: ChangeMembership) {
     const named = change.changes.flatMap((one) => ('member' in one ? [one.member] : []));
     const asked = [...before.members, ...named].findLast(({ id }) => id === has.id)!;
     const field = FIELDS.find((name) => has[name] !== asked[name]);
@@ -150,7 +150,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     );
   }
 
-  #judgeRefusedTransfer({ shadow, raft, role }: Step, target: MemberId, code: string): void {
+  #checkRefusedTransfer({ shadow, raft, role }: Step, target: MemberId, code: string): void {
     if (target !== 0 || code !== 'LAGGING' || role !== 'leader') return;
     const { configuration, followers } = raft.status();
     const voters = incomingVoters(configuration);
@@ -166,7 +166,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     const { replies } = step.effects;
     if (message.type === 'Read') this.#readsOf(raft).set(message.id, message.at);
     for (let i = 0; i < replies.length; i += 1) this.#judge(step, replies[i]!);
-    if (message.type === 'Tick') this.#judgePatience(step, message.at);
+    if (message.type === 'Tick') this.#checkPatience(step, message.at);
   }
 
   #readsOf(raft: Raft): Map<number, number> {
@@ -178,7 +178,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     return reads;
   }
 
-  #judgePatience({ shadow, raft }: Step, now: number): void {
+  #checkPatience({ shadow, raft }: Step, now: number): void {
     for (const [id, askedAt] of this.#reads.get(raft) ?? []) {
       if (now - askedAt <= this.#patience) return;
       throw this.violation(
@@ -190,18 +190,18 @@ export class AnswersAreTrue extends Rule implements Hooks {
   #judge(step: Step, { type, id, result }: Reply): void {
     const { message } = step;
     if (message.type === 'ChangeMembership' && id === message.id && result.outcome === 'rejected') {
-      this.#judgeRefusedChange(step, message, result.code);
+      this.#checkRefusedChange(step, message, result.code);
     }
     if (
       message.type === 'TransferLeadership' &&
       id === message.id &&
       result.outcome === 'rejected'
     ) {
-      this.#judgeRefusedTransfer(step, message.target, result.code);
+      this.#checkRefusedTransfer(step, message.target, result.code);
     }
     if (type === 'ReadReply') this.#reads.get(step.raft)?.delete(id);
     else if (type === 'TransferReply' && result.outcome === 'transferred') {
-      this.#judgeTransfer(step, result.to);
+      this.#checkTransfer(step, result.to);
     } else if (type === 'ProposalReply' && result.outcome === 'committed') {
       const entry = this.ledger.find(result.index, result.term)?.entry;
       if (entry?.kind !== 'configuration') return;
@@ -214,7 +214,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     }
   }
 
-  #judgeTransfer({ shadow, term, role }: Step, to: number): void {
+  #checkTransfer({ shadow, term, role }: Step, to: number): void {
     this.checks += 1;
     const isItself = to === shadow.id && role === 'leader';
     if (isItself || this.ledger.leaders.get(term)?.leader === to) return;

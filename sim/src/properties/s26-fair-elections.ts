@@ -41,7 +41,7 @@ interface Elector {
 }
 
 /** A member waits one shortest timeout longer for each voter that is preferred to it, up to so many. */
-const MOST_RANKS = 4;
+const MAX_RANKS = 4;
 
 export class FairElections extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
@@ -79,22 +79,22 @@ export class FairElections extends Rule implements Hooks {
     if (raft.configuration !== elector.ranked) this.#rank(elector, shadow.id, raft.configuration);
     if (elector.now >= elector.deadline) elector.timeouts += 1;
     if (message.type === 'Receive') this.#received(step, elector, message.rpc);
-    else if (message.type === 'PeerDown') this.#judgeAlarm(step, elector, message.id);
+    else if (message.type === 'PeerDown') this.#checkAlarm(step, elector, message.id);
     // After a refusal an earlier transfer may go on.
     else if (message.type === 'TransferLeadership') elector.isHandingOver ||= !isRefused(step);
-    if (elector.isHandingOver) this.#judgeTransfer(step, elector);
-    if (step.role === 'candidate' && step.term !== shadow.term) this.#judgeCampaign(step, elector);
+    if (elector.isHandingOver) this.#checkTransfer(step, elector);
+    if (step.role === 'candidate' && step.term !== shadow.term) this.#checkCampaign(step, elector);
     elector.deadline = raft.electionDeadline;
     const { events } = step.effects;
     for (let i = 0; i < events.length; i += 1) {
       if (events[i]!.type !== 'BecameRole') continue;
       elector.granted = [];
-      if (message.type === 'Tick' && step.role !== 'follower') this.#judgeRight(step);
+      if (message.type === 'Tick' && step.role !== 'follower') this.#checkRight(step);
     }
   }
 
   /** A voter of any configuration that may be the committed one may be needed (dissertation 4.2.2). */
-  #judgeRight({ shadow, raft }: Step): void {
+  #checkRight({ shadow, raft }: Step): void {
     if (raft.repairUntil > 0) {
       throw this.violation(`${shadow.name} starts an election, although its log must be repaired`);
     }
@@ -109,27 +109,27 @@ export class FairElections extends Rule implements Hooks {
     const preferred = configuration.members.filter(
       ({ role, priority }) => role === 'voter' && priority > own,
     );
-    elector.rank = Math.max(elector.rank, Math.min(preferred.length, MOST_RANKS));
+    elector.rank = Math.max(elector.rank, Math.min(preferred.length, MAX_RANKS));
     elector.ranked = configuration;
   }
 
   #received(step: Step, elector: Elector, rpc: PeerMessage): void {
     const { role, term } = step.shadow;
     if (rpc.type === 'AppendEntries' || rpc.type === 'InstallSnapshot') {
-      if (rpc.term === step.term && rpc.from === step.raft.leader) this.#judgeTimer(step, elector);
+      if (rpc.term === step.term && rpc.from === step.raft.leader) this.#checkTimer(step, elector);
     } else if (rpc.type === 'RequestVote' || rpc.type === 'PreVote') {
-      if (rpc.term < term) this.#judgeLateRequest(step, elector, rpc);
-      this.#judgeRequest(step, elector, rpc);
+      if (rpc.term < term) this.#checkLateRequest(step, elector, rpc);
+      this.#checkRequest(step, elector, rpc);
     } else if (rpc.type === 'RequestVoteReply' || rpc.type === 'PreVoteReply') {
       const isAwaited =
         rpc.type === 'PreVoteReply'
           ? role === 'pre-candidate' && rpc.term === term + 1
           : role === 'candidate' && rpc.term === term;
-      if (rpc.voteGranted && isAwaited) this.#judgeGrant(step, elector, rpc.from);
+      if (rpc.voteGranted && isAwaited) this.#checkGrant(step, elector, rpc.from);
     }
   }
 
-  #judgeTimer({ shadow, raft }: Step, elector: Elector): void {
+  #checkTimer({ shadow, raft }: Step, elector: Elector): void {
     const { now, rank, boundUntil, config } = elector;
     elector.heardAt = now;
     elector.isAlarmed = false;
@@ -144,7 +144,7 @@ export class FairElections extends Rule implements Hooks {
   }
 
   /** With PreVote and without leases, a follower that is told that its leader is gone waits for two heartbeats at most. */
-  #judgeAlarm({ shadow, raft, role }: Step, elector: Elector, gone: MemberId): void {
+  #checkAlarm({ shadow, raft, role }: Step, elector: Elector, gone: MemberId): void {
     const { now, boundUntil, config } = elector;
     const isHeeded = config.preVote && !config.leaseReads && now >= boundUntil;
     if (!isHeeded || role === 'leader' || gone !== raft.leader) return;
@@ -156,7 +156,7 @@ export class FairElections extends Rule implements Hooks {
     );
   }
 
-  #judgeTransfer({ shadow, raft, effects }: Step, elector: Elector): void {
+  #checkTransfer({ shadow, raft, effects }: Step, elector: Elector): void {
     const { transferringTo, followers, lastIndex } = raft.status();
     const successor = followers.find(({ id }) => id === transferringTo);
     if (successor === undefined || effects.messages.some(({ type }) => type === 'TimeoutNow')) {
@@ -168,7 +168,7 @@ export class FairElections extends Rule implements Hooks {
     }
   }
 
-  #judgeGrant(step: Step, elector: Elector, from: MemberId): void {
+  #checkGrant(step: Step, elector: Elector, from: MemberId): void {
     elector.granted.push(from);
     const { shadow, role } = step;
     if (role !== shadow.role || !hasQuorum(step, elector)) return;
@@ -177,10 +177,10 @@ export class FairElections extends Rule implements Hooks {
     );
   }
 
-  #judgeCampaign(step: Step, elector: Elector): void {
+  #checkCampaign(step: Step, elector: Elector): void {
     const { shadow, message, term } = step;
     if (message.type === 'Receive' && message.rpc.type === 'TimeoutNow') {
-      this.#judgeRight(step);
+      this.#checkRight(step);
       return;
     }
     const campaigns = `${shadow.name} campaigns in term ${term}`;
@@ -194,7 +194,7 @@ export class FairElections extends Rule implements Hooks {
   }
 
   /** Only after several elections in vain does a member give way to a candidate of an older term. */
-  #judgeLateRequest(
+  #checkLateRequest(
     { shadow, raft, effects }: Step,
     elector: Elector,
     rpc: RequestVote | PreVote,
@@ -208,7 +208,7 @@ export class FairElections extends Rule implements Hooks {
     );
   }
 
-  #judgeRequest(step: Step, elector: Elector, rpc: RequestVote | PreVote): void {
+  #checkRequest(step: Step, elector: Elector, rpc: RequestVote | PreVote): void {
     this.checks += 1;
     const isGranted = answerTo(step, rpc);
     if (isGranted === null) return;

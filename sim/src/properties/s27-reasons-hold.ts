@@ -41,18 +41,18 @@ export class ReasonsHold extends Rule implements Hooks {
   onStep(step: Step): void {
     const { message, effects } = step;
     const { events, replies, persist } = effects;
-    for (let i = 0; i < events.length; i += 1) this.#judgeEvent(step, events[i]!);
+    for (let i = 0; i < events.length; i += 1) this.#checkEvent(step, events[i]!);
     if (persist !== null && persist.truncateFrom > 0 && persist.snapshot === null) {
-      this.#judgeTruncation(step, persist.truncateFrom);
+      this.#checkTruncation(step, persist.truncateFrom);
     }
     if (replies.length === 0 || (message.type === 'Receive' && RELAYED.has(message.rpc.type)))
       return;
     for (const reply of replies) {
-      if (reply.result.outcome === 'rejected') this.#judgeRefusal(step, reply, reply.result);
+      if (reply.result.outcome === 'rejected') this.#checkRefusal(step, reply, reply.result);
     }
   }
 
-  #judgeRefusal(step: Step, reply: Reply, { code }: Refused): void {
+  #checkRefusal(step: Step, reply: Reply, { code }: Refused): void {
     this.checks += 1;
     if (this.#holds(step, reply, code)) return;
     const { shadow, role, term, raft } = step;
@@ -96,7 +96,7 @@ export class ReasonsHold extends Rule implements Hooks {
     }
   }
 
-  #judgeTruncation({ shadow, effects }: Step, from: Index): void {
+  #checkTruncation({ shadow, effects }: Step, from: Index): void {
     if (effects.events.some((event) => event.type === 'Truncated' && event.fromIndex === from))
       return;
     throw this.violation(
@@ -104,7 +104,7 @@ export class ReasonsHold extends Rule implements Hooks {
     );
   }
 
-  #judgeEvent({ shadow }: Step, event: Event): void {
+  #checkEvent({ shadow }: Step, event: Event): void {
     if (event.type === 'BecameRole') this.#isHigh[shadow.id] = false;
     if (event.type !== 'HighWater' && event.type !== 'LowWater') return;
     const isHigh = event.type === 'HighWater';

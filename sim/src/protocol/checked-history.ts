@@ -1,6 +1,6 @@
 /** Judges the history of a user's system by the user's model. */
 import { checkLinearizability, explain, type Model, type Operation } from 'seedraft/check';
-import { type Ending, inconclusive, PASS } from '../engine/stop-reason.ts';
+import { inconclusive, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import { Violation } from '../plan/observer.ts';
 import { usersOwn } from '../workloads/own-system.ts';
 
@@ -8,7 +8,7 @@ import { usersOwn } from '../workloads/own-system.ts';
 const SEARCH_STEPS = 500_000;
 
 /** Throws a Violation of LIN if no order of the operations is legal. */
-export function judgedBy(model: Model, history: readonly Operation[]): Ending {
+export function judgedBy(model: Model, history: readonly Operation[]): RunOutcome {
   return usersOwn(`the model ${model.name}`, () => {
     const verdict = checkLinearizability(history, model, { maxSteps: SEARCH_STEPS });
     if (verdict.verdict === 'illegal') throw new Violation('LIN', explain(verdict, model));

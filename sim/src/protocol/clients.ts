@@ -7,7 +7,7 @@
 import type { Operation } from 'seedraft/check';
 import type { Mutable } from '../clients/client.ts';
 import { Pace } from '../clients/pace.ts';
-import type { ClientsDoor } from '../engine/engine.ts';
+import type { ClientHandlers } from '../engine/engine.ts';
 import { CLIENT_BASE } from '../engine/link.ts';
 import { OwnMistake } from '../engine/stop-reason.ts';
 import { type Completion, markOf, type OperationCounts, Tally } from '../engine/tally.ts';
@@ -44,7 +44,7 @@ interface Client {
   process: number;
 }
 
-export class ProtocolClients implements ClientsDoor {
+export class ProtocolClients implements ClientHandlers {
   readonly #world: ProtocolWorld;
   readonly #clients: Client[] = [];
   readonly #operations: Mutable<Invocation>[] = [];

@@ -23,7 +23,7 @@ export class BrokenContract extends Error {
 }
 
 /** Describes the error in a protocol's definition; null: none. */
-export function protocolFlaw(value: unknown): string | null {
+export function validateProtocol(value: unknown): string | null {
   if (typeof value !== 'object' || value === null)
     return 'protocol must be what defineProtocol({ ... }) returns';
   const { name, messages, member, workload, members, rules } = value as Partial<Protocol>;
@@ -31,7 +31,7 @@ export function protocolFlaw(value: unknown): string | null {
   if (!Array.isArray(messages) || messages.some((type) => typeof type !== 'string')) {
     return `messages of ${name} must list the type of every message: messages: ['Write', 'Ack']`;
   }
-  if (messages.length > MOST_TYPES) return `messages of ${name}: at most ${MOST_TYPES} types`;
+  if (messages.length > MAX_TYPES) return `messages of ${name}: at most ${MAX_TYPES} types`;
   if (new Set([...messages, ...CLIENT_TYPES]).size < messages.length + CLIENT_TYPES.length) {
     return `messages of ${name}: each type once, and none of them ${CLIENT_TYPES.join(' or ')}`;
   }
@@ -42,8 +42,8 @@ export function protocolFlaw(value: unknown): string | null {
     return `workload of ${name} must be a function that creates a client: workload: (client) => ({ next: (draw) => ... })`;
   }
   const [fewest, most] = sizesOf(value as Protocol);
-  if (!(fewest >= 1 && most >= fewest && most <= MOST_MEMBERS)) {
-    return `members of ${name} must be a number or [fewest, most], from 1 to ${MOST_MEMBERS}, not ${JSON.stringify(members)}`;
+  if (!(fewest >= 1 && most >= fewest && most <= MAX_MEMBERS)) {
+    return `members of ${name} must be a number or [fewest, most], from 1 to ${MAX_MEMBERS}, not ${JSON.stringify(members)}`;
   }
   for (const key of ['recovers', 'settles'] as const) {
     const time = (value as Protocol)[key];
@@ -60,8 +60,8 @@ export function protocolFlaw(value: unknown): string | null {
 
 const CLIENT_TYPES = ['ClientRequest', 'ClientReply'] as const;
 /** The key of a message in flight has six bits for its type. */
-const MOST_TYPES = 60;
-const MOST_MEMBERS = 15;
+const MAX_TYPES = 60;
+const MAX_MEMBERS = 15;
 
 /** The smallest and largest number of members. */
 export function sizesOf({

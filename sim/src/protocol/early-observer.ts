@@ -12,7 +12,7 @@ export interface Invocation extends ProtocolOutcome {
   readonly returned: number;
 }
 
-export interface ProtocolWitness {
+export interface ProtocolObserver {
   /** A member has taken a step whose effects have not been executed yet. */
   onStep(member: string, input: ProtocolInput, effects: ProtocolEffects): void;
   onInvoke(operation: Invocation): void;

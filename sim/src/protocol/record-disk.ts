@@ -6,7 +6,7 @@
  */
 
 import { decodeOrThrow, encode } from 'seedraft/codec';
-import { Hindrance, resolveCrash } from '../disk/disk-faults.ts';
+import { resolveCrash, TransientFault } from '../disk/disk-faults.ts';
 import type { CrashFate, DiskFault } from '../plan/observer.ts';
 import type { DiskKnobs } from '../plan/plan.ts';
 import { frozen } from '../workloads/own-system.ts';
@@ -31,7 +31,7 @@ interface Write {
 export class RecordDisk {
   readonly #host: RecordDiskHost;
   readonly #knobs: DiskKnobs;
-  readonly #hindrance: Hindrance;
+  readonly #transientFault: TransientFault;
   readonly #durable = new Map<string, Uint8Array>();
   readonly #damaged = new Set<string>();
   #queue: Write[] = [];
@@ -44,7 +44,7 @@ export class RecordDisk {
   constructor(host: RecordDiskHost, knobs: DiskKnobs) {
     this.#host = host;
     this.#knobs = knobs;
-    this.#hindrance = new Hindrance(host, knobs);
+    this.#transientFault = new TransientFault(host, knobs);
   }
 
   /** Whether a write is in progress. */
@@ -92,7 +92,7 @@ export class RecordDisk {
     this.#flight = [];
     this.#queue = [];
     this.#isBroken = false;
-    this.#hindrance.crash();
+    this.#transientFault.crash();
   }
 
   clear(): void {
@@ -102,12 +102,12 @@ export class RecordDisk {
   }
 
   heal(latency: number): void {
-    this.#hindrance.heal(latency);
+    this.#transientFault.heal(latency);
   }
 
   /** False if there is nothing that the fault can affect. */
   inject(fault: DiskFault): boolean {
-    return fault.kind === 'bit-rot' ? this.#rot() : this.#hindrance.inject(fault);
+    return fault.kind === 'bit-rot' ? this.#rot() : this.#transientFault.inject(fault);
   }
 
   #rot(): boolean {
@@ -124,14 +124,14 @@ export class RecordDisk {
   #startGroup(): void {
     this.#flight = this.#queue;
     this.#queue = [];
-    const delay = this.#hindrance.writeDelay() + this.#hindrance.fsyncDelay();
+    const delay = this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay();
     this.#host.after(delay, this.#onGroupEnd);
   }
 
   #endGroup(): void {
-    if (this.#hindrance.holds(this.#onGroupEnd)) return;
-    const refused = this.#hindrance.takeWriteFailure();
-    if (refused !== null || this.#hindrance.takeFsyncFailure()) {
+    if (this.#transientFault.holds(this.#onGroupEnd)) return;
+    const refused = this.#transientFault.takeWriteFailure();
+    if (refused !== null || this.#transientFault.takeFsyncFailure()) {
       // Refused writes were not executed, so no crash may keep them; writes that were not synced may be kept or lost.
       if (refused !== null) this.#flight = [];
       this.#isBroken = true;

@@ -1,14 +1,14 @@
 /** A user's protocol as a system for a run. */
 
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
-import { type Ending, endingOf, OwnMistake, PASS } from '../engine/stop-reason.ts';
+import { OwnMistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { type Observer, Violation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { usersOwn } from '../workloads/own-system.ts';
 import { judgedBy } from './checked-history.ts';
 import { ProtocolClients } from './clients.ts';
-import { protocolFlaw, sizesOf } from './contract.ts';
+import { sizesOf, validateProtocol } from './contract.ts';
 import { classesFor, ProtocolNemesis } from './nemesis.ts';
 import { type Protocol, RECOVERS } from './protocol.ts';
 import { ProtocolTrace } from './trace.ts';
@@ -50,13 +50,13 @@ export class ProtocolSystem implements System {
   start(witnesses: readonly Observer[], observers: readonly Observer[]): void {
     const trace = this.trace === null ? [] : [this.trace.observer];
     const isSettled = this.#protocol.settles === undefined || this.world.plan.liveness;
-    const rules: Observer = isSettled ? { onEnd: () => this.#judgeEnd() } : {};
+    const rules: Observer = isSettled ? { onEnd: () => this.#checkEnd() } : {};
     this.world.start([...trace, ...witnesses, rules, ...observers]);
     this.#nemesis.schedule();
     this.clients.start();
   }
 
-  #judgeEnd(): void {
+  #checkEnd(): void {
     try {
       this.world.rules.end();
     } catch (thrown) {
@@ -69,7 +69,7 @@ export class ProtocolSystem implements System {
     return this.world.advance(wait);
   }
 
-  *heal(): Phase<Ending> {
+  *heal(): Phase<RunOutcome> {
     const { world } = this;
     const { recovers, settles } = this.#protocol;
     const { clients, rate } = world.plan.workload;
@@ -98,7 +98,7 @@ export class ProtocolSystem implements System {
     this.#recovered += 1;
   }
 
-  judge(): Ending {
+  judge(): RunOutcome {
     const { model, history } = this.#protocol;
     const seen = this.clients.history();
     usersOwn('history', () => history?.(seen));
@@ -107,8 +107,8 @@ export class ProtocolSystem implements System {
     return judgedBy(model, seen);
   }
 
-  endingOf(thrown: unknown): Ending {
-    return endingOf(thrown, (rule) => rule === RECOVERS);
+  outcomeOfError(thrown: unknown): RunOutcome {
+    return outcomeOfError(thrown, (rule) => rule === RECOVERS);
   }
 
   definitionOf(broken: string | null): string | undefined {
@@ -146,7 +146,7 @@ function fitting({ members: { length } }: Plan, protocol: Protocol | null): Prot
       "the plan is about a protocol of the user's own (kind: protocol), and none was given",
     );
   }
-  const flaw = protocolFlaw(protocol);
+  const flaw = validateProtocol(protocol);
   if (flaw !== null) throw new OwnMistake(flaw);
   const [fewest, most] = sizesOf(protocol);
   if (length >= fewest && length <= most) return protocol;

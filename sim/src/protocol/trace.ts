@@ -8,11 +8,11 @@ import type { NetworkTrace } from '../engine/network.ts';
 import type { TraceRange } from '../engine/result.ts';
 import type { Observer } from '../plan/observer.ts';
 import { seconds } from '../time/clock.ts';
-import type { ProtocolWitness } from './early-observer.ts';
+import type { ProtocolObserver } from './early-observer.ts';
 import type { ProtocolEffects, ProtocolInput, ProtocolOutcome } from './protocol.ts';
 import type { ProtocolWorld } from './world.ts';
 
-export class ProtocolTrace implements NetworkTrace, ProtocolWitness {
+export class ProtocolTrace implements NetworkTrace, ProtocolObserver {
   readonly lines: string[] = [];
   /** Adds faults and crashes. */
   readonly observer: Observer = {

@@ -11,7 +11,7 @@ import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock } from '../time/clock.ts';
 import { digestOf, wireOf } from './contract.ts';
-import type { ProtocolWitness } from './early-observer.ts';
+import type { ProtocolObserver } from './early-observer.ts';
 import { DiskFailed, SimProtocolMember, SUPERVISION } from './member.ts';
 import type { Protocol, ProtocolEffects, ProtocolEvent, ProtocolInput } from './protocol.ts';
 import { ProtocolRules } from './rules.ts';
@@ -32,7 +32,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   readonly members: readonly SimProtocolMember[];
   /** n1, n2, ... */
   readonly names: readonly string[];
-  witness: ProtocolWitness | null = null;
+  witness: ProtocolObserver | null = null;
   #requestId = 0;
 
   constructor({ plan, protocol, keepChoices, digests, only }: ProtocolWorldOptions) {

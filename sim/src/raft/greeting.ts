@@ -5,21 +5,21 @@
 import type { MemberId } from 'seedraft/core';
 import { type About, HIGHEST_LEVEL } from 'seedraft/replica';
 import {
+  encodeAddressUpdate,
   encodeHandshake,
   encodePeer,
   encodeProof,
   encodeRefusal,
-  encodeWhereabouts,
   type Handshake,
   NEWEST_PEER_VERSION,
   NONCE_BYTES,
   PEER_REFUSALS,
   proofInput,
+  readAddressUpdateFrame,
   readHandshakeFrame,
   readPeerFrame,
   readProofFrame,
   readRefusalFrame,
-  readWhereaboutsFrame,
 } from 'seedraft/wire';
 import { arrived, isSame } from '../engine/frames.ts';
 import { Violation } from '../plan/observer.ts';
@@ -48,7 +48,7 @@ export function tryGreeting(id: MemberId, incarnation: string, boots: number): v
   const refusal = { code: PEER_REFUSALS[boots % PEER_REFUSALS.length]!, sentence: address };
   arrived(refusal, encodeRefusal(refusal), readRefusalFrame);
   const whereabouts = { asks: isSecret, moved: [{ id, address }] };
-  arrived(whereabouts, encodeWhereabouts(whereabouts), readWhereaboutsFrame);
+  arrived(whereabouts, encodeAddressUpdate(whereabouts), readAddressUpdateFrame);
   const facts = { version: '1.0.0', name: `n${id}`, peerAddress: address, clientAddress: '' };
   const about: About = {
     type: 'About',

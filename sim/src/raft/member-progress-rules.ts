@@ -9,7 +9,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { Order, SimMember } from './member.ts';
 
 /** One for each boot. */
-export class Chores {
+export class MemberProgressRules {
   readonly #member: SimMember;
   readonly #plan: Plan;
   /** Its newest snapshot, and what it had applied at the first tick with it. A member looks whether the next is due when it applies an entry. */
@@ -29,12 +29,12 @@ export class Chores {
   judge(replica: Replica, open: ReadonlyMap<number, Submission | Order>): void {
     const { rows, diskFaults } = this.#member;
     if (rows?.isBusy || (rows !== null && diskFaults === 'hindered')) return;
-    if (open.size > 0) this.#judgeWaiting(replica, open.values());
-    this.#judgeSnapshots(replica);
+    if (open.size > 0) this.#checkWaiting(replica, open.values());
+    this.#checkSnapshots(replica);
   }
 
   /** Only a leader brings further entries, and there may never be one. */
-  #judgeWaiting({ raft, appliedIndex }: Replica, open: Iterable<Submission | Order>): void {
+  #checkWaiting({ raft, appliedIndex }: Replica, open: Iterable<Submission | Order>): void {
     if (raft.leader !== 0 || appliedIndex < raft.commitIndex) return;
     for (const asked of open) {
       if (!('client' in asked)) continue;
@@ -43,7 +43,7 @@ export class Chores {
     }
   }
 
-  #judgeSnapshots({ raft, appliedIndex }: Replica): void {
+  #checkSnapshots({ raft, appliedIndex }: Replica): void {
     const member = this.#member;
     const { everyEntries } = this.#plan.snapshot;
     const id = raft.snapshot?.id ?? '';

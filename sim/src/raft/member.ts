@@ -42,7 +42,7 @@ import type { Stream } from '../time/random.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { tryGreeting } from './greeting.ts';
 import { Limits } from './limits.ts';
-import { Chores } from './member-progress-rules.ts';
+import { MemberProgressRules } from './member-progress-rules.ts';
 import { throughOldWire, type Versions } from './versions.ts';
 import type { WatchedRows } from './watched-rows.ts';
 import type { WatchedStore } from './watched-store.ts';
@@ -106,7 +106,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   #own = 0;
   #bootedAt = 0;
   readonly #requests = new Map<number, Submission | Order>();
-  #chores: Chores | null = null;
+  #chores: MemberProgressRules | null = null;
   #limits: Limits | null = null;
   readonly #reception = new Reception(this, (submitted) =>
     this.#world.network.sendReply(this.id, submitted.submission.client, submitted),
@@ -152,7 +152,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   started(replica: Replica, machine: StateMachine, recovered: RecoveredMember): void {
     this.replica = replica;
     this.machine = machine;
-    this.#chores = new Chores(this, this.#world.plan);
+    this.#chores = new MemberProgressRules(this, this.#world.plan);
     this.#limits = new Limits(this, this.#world.plan);
     this.busyUntil = this.#world.now;
     for (const observer of this.#world.observers.boot) observer.onBoot(this, recovered);

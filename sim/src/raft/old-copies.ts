@@ -12,7 +12,7 @@ import type { Nemesis } from './nemesis.ts';
 import type { World } from './world.ts';
 
 /** Time limit for finding a leader that remembers, and then for its message to arrive. */
-const PATIENCE: Micros = 5_000_000;
+const TIMEOUT: Micros = 5_000_000;
 const REJOIN: Micros = 500_000;
 
 /** The leader of `term`, to which the member acknowledged entries up to `until`. */
@@ -85,7 +85,7 @@ export class OldCopies {
       ]);
       this.#awaitWord(member, memory, reconnect);
     };
-    this.#faults.when(isDue, PATIENCE, start, start);
+    this.#faults.when(isDue, TIMEOUT, start, start);
   }
 
   #awaitWord(member: SimMember, { leader, term, until }: Memory, reconnect: () => void): void {
@@ -104,7 +104,7 @@ export class OldCopies {
       if (!isAware()) this.#faults.wipe(member.id, REJOIN);
       reconnect();
     };
-    this.#faults.when(() => isAware() || isForgotten(), PATIENCE, end, end);
+    this.#faults.when(() => isAware() || isForgotten(), TIMEOUT, end, end);
   }
 
   /** Returns functions that restore the links, by the member at the other end. */

@@ -5,7 +5,7 @@
 
 import type { MemberChange, MemberId, RefusalCode } from 'seedraft/core';
 import type { Capture, ClientReply, ClientRequest } from 'seedraft/replica';
-import { judgeCareless } from '../clients/careless.ts';
+import { checkCareless } from '../clients/careless.ts';
 import { passedRequest } from '../clients/passage.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { keepsQuorum, memberOf, replaceMember } from '../faults/operator.ts';
@@ -19,7 +19,7 @@ import type { World } from './world.ts';
 /** Delay until an operator repeats a request after a temporary refusal, or without an answer. */
 const RETRY: Micros = 100_000;
 const NO_ANSWER: Micros = 1_000_000;
-const PATIENCE: Micros = 5_000_000;
+const TIMEOUT: Micros = 5_000_000;
 /** Interval at which an operator checks the new member until it has replaced the lost one. */
 const LOOK_AFTER: Micros = 12_000_000;
 
@@ -57,7 +57,7 @@ export class Operators {
     const isWise = () => keepsQuorum(this.#faults, changes);
     const request: ClientRequest = { type: 'ChangeMembership', changes, mode };
     // An explicitly requested change is made even if it is unsafe from the beginning.
-    this.#insist(request, this.#world.now + PATIENCE, isWise() ? isWise : () => true);
+    this.#insist(request, this.#world.now + TIMEOUT, isWise() ? isWise : () => true);
   }
 
   /** Sends a request to one member, once. */
@@ -66,7 +66,7 @@ export class Operators {
   }
 
   askMalformed(member: SimMember, request: ClientRequest): void {
-    this.#enter(member, { request, answer: (reply) => judgeCareless({ request }, reply) });
+    this.#enter(member, { request, answer: (reply) => checkCareless({ request }, reply) });
   }
 
   /** Copies the state of this member. */

@@ -6,7 +6,7 @@ import { createByteDisk } from '../disk/byte.ts';
 import { createObjectDisk } from '../disk/object.ts';
 import { LINK_TYPES } from '../engine/link.ts';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
-import { type Ending, endingOf, inconclusive, PASS } from '../engine/stop-reason.ts';
+import { inconclusive, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { faultNamed } from '../faults/index.ts';
 import type { Observer } from '../plan/observer.ts';
@@ -64,7 +64,7 @@ export class RaftSystem implements System {
     return this.world.advance(wait);
   }
 
-  *heal(): Phase<Ending> {
+  *heal(): Phase<RunOutcome> {
     if (!this.world.plan.liveness) return PASS;
     const verdict = yield* livenessPhase(this.#nemesis, this.#rulebook.ledger);
     if (verdict.outcome === 'inconclusive') return inconclusive(verdict.reason);
@@ -83,8 +83,8 @@ export class RaftSystem implements System {
     usersOwn('settled', () => own.settled?.(machineBehind(machine!)));
   }
 
-  judge(): Ending {
-    this.clients.judgeWatches(this.#rulebook.ledger.changes);
+  judge(): RunOutcome {
+    this.clients.checkWatches(this.#rulebook.ledger.changes);
     const { judge } = this.#subject;
     if (judge === null) return PASS;
     const history = this.clients.history();
@@ -93,8 +93,8 @@ export class RaftSystem implements System {
     return verdict.outcome === 'inconclusive' ? inconclusive(verdict.reason) : PASS;
   }
 
-  endingOf(thrown: unknown): Ending {
-    return endingOf(thrown, (rule) => rule.startsWith('L') && rule !== 'LIN');
+  outcomeOfError(thrown: unknown): RunOutcome {
+    return outcomeOfError(thrown, (rule) => rule.startsWith('L') && rule !== 'LIN');
   }
 
   bears(): boolean {

@@ -6,7 +6,7 @@ import type { RowBatch, RowStore } from 'seedraft/replica';
 import { Violation } from '../plan/observer.ts';
 
 /** Batches that may name a dropped prefix before its rows are looked for. */
-const MOST_UNSWEPT = 2;
+const MAX_UNSWEPT = 2;
 
 export class WatchedRows implements RowStore {
   readonly #rows: RowStore;
@@ -80,7 +80,7 @@ export class WatchedRows implements RowStore {
     if (prefix === undefined) {
       this.#isSweeping = false;
       this.#unswept.clear();
-    } else if (!this.#isSweeping && this.#unswept.add(batch).size > MOST_UNSWEPT) {
+    } else if (!this.#isSweeping && this.#unswept.add(batch).size > MAX_UNSWEPT) {
       throw this.#violation('S22', `does not delete the dropped rows ${JSON.stringify(prefix)}`);
     }
     this.#awaited.add(token);

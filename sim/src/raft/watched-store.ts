@@ -17,7 +17,7 @@ const LEFT = 1;
 const RETAINED = 8;
 
 /** Times within a heartbeat at which a full disk may refuse something. */
-const MOST_REFUSALS = 10;
+const MAX_REFUSALS = 10;
 
 interface User {
   readonly name: string;
@@ -89,7 +89,7 @@ export class WatchedStore implements Store {
     if (code !== 'NO_SPACE' || this.#refusals.at(-1) === now) return;
     if (now - (this.#refusals[0] ?? 0) >= this.#heartbeat) this.#refusals = [];
     this.#refusals.push(now);
-    if (this.#refusals.length <= MOST_REFUSALS) return;
+    if (this.#refusals.length <= MAX_REFUSALS) return;
     throw this.#violation('S25', 'asks its full disk again and again, without a pause');
   }
 

@@ -7,7 +7,7 @@
 
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
 import type { PlayOptions, RunResult } from '../engine/result.ts';
-import { type Ending, endingOf, expected, mistake, PASS } from '../engine/stop-reason.ts';
+import { expected, mistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import type { Plan } from '../plan/plan.ts';
 import { isProtocol } from '../protocol/contract.ts';
@@ -62,7 +62,7 @@ export class Run {
   readonly #create: () => System;
   /** Null: not begun, or the plan does not fit the user's system. */
   #system: System | null = null;
-  #phases: Phase<Ending> | null = null;
+  #phases: Phase<RunOutcome> | null = null;
   #wait: Wait | null = null;
 
   /** `create`: for systems that are not part of the simulator. */
@@ -87,15 +87,15 @@ export class Run {
     return ending === null ? null : this.#conclude(ending);
   }
 
-  #attempt<T extends Ending | null>(action: () => T): T | Ending {
+  #attempt<T extends RunOutcome | null>(action: () => T): T | RunOutcome {
     try {
       return action();
     } catch (thrown) {
-      return this.#system?.endingOf(thrown) ?? endingOf(thrown);
+      return this.#system?.outcomeOfError(thrown) ?? outcomeOfError(thrown);
     }
   }
 
-  #step(): Ending | null {
+  #step(): RunOutcome | null {
     this.#system ??= this.#create();
     this.#phases ??= this.#begin(this.#system);
     const isMet = this.#wait !== null && this.#system.advance(this.#wait);
@@ -106,7 +106,7 @@ export class Run {
     return null;
   }
 
-  *#begin(system: System): Phase<Ending> {
+  *#begin(system: System): Phase<RunOutcome> {
     const { world } = system;
     const { stopAt, witnesses, observers } = this.#options;
     system.start(witnesses?.(world) ?? [], observers?.(world) ?? []);
@@ -118,7 +118,7 @@ export class Run {
     return judged === PASS ? healed : judged;
   }
 
-  #conclude(ran: Ending): RunResult {
+  #conclude(ran: RunOutcome): RunResult {
     const system = this.#system;
     if (system === null) return { ...expected(this.#plan, ran), ...NOTHING };
     const finished = this.#attempt(() => {
@@ -129,7 +129,7 @@ export class Run {
     return this.#result(system, expected(this.#plan, ran === PASS ? finished : ran));
   }
 
-  #result(system: System, ending: Ending): RunResult {
+  #result(system: System, ending: RunOutcome): RunResult {
     const { world, clients, trace } = system;
     const { record } = this.#options;
     const choices = world.choices.words();
@@ -159,7 +159,7 @@ export class Run {
 }
 
 /** The result of a run that could not begin. */
-const NOTHING: Omit<RunResult, keyof Ending> = {
+const NOTHING: Omit<RunResult, keyof RunOutcome> = {
   hash: '0000000000000000',
   events: 0,
   simulatedMicros: 0,

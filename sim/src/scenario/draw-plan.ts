@@ -157,7 +157,7 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
 }
 
 /** TCP makes no progress on a network that loses more, in ppm. */
-const MOST_DROPPED = 30_000;
+const MAX_DROPPED = 30_000;
 /** An operation of a program takes many more events than one of a state machine, so fewer clients ask less often, for a shorter time. */
 const FEWER = 4;
 
@@ -167,7 +167,7 @@ function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms
   const { network, workload } = plan;
   const told = scenario.faults.length;
   const faults = plan.faults.map((fault, place) => (place < told ? fault : atOnce(fault)));
-  const drop = scenario.network.drop ?? Math.min(network.drop, MOST_DROPPED);
+  const drop = scenario.network.drop ?? Math.min(network.drop, MAX_DROPPED);
   return {
     ...plan,
     bytes: false,

@@ -8,12 +8,12 @@ import { expandSeed, Randomness } from '../time/random.ts';
 const LAST_VARIATION = /\+vary\d+$/;
 
 /** Each variation makes the name longer, and keeps less of the first seed. */
-const MOST_VARIATIONS = 4;
+const MAX_VARIATIONS = 4;
 
 /** The seed that all others vary, then each variation up to `seed` itself. */
 export function lineageOf(seed: string): string[] {
   const lineage = [seed];
-  while (lineage.length <= MOST_VARIATIONS && LAST_VARIATION.test(lineage[0]!)) {
+  while (lineage.length <= MAX_VARIATIONS && LAST_VARIATION.test(lineage[0]!)) {
     lineage.unshift(lineage[0]!.replace(LAST_VARIATION, ''));
   }
   return lineage;
@@ -21,7 +21,7 @@ export function lineageOf(seed: string): string[] {
 
 /** The name of a variation of `seed`; of its parent, if it has been varied too often. */
 export function variedSeed(seed: string, number: number): string {
-  return `${lineageOf(seed).slice(0, MOST_VARIATIONS).at(-1)}+vary${number}`;
+  return `${lineageOf(seed).slice(0, MAX_VARIATIONS).at(-1)}+vary${number}`;
 }
 
 /** Draws faults for a whole run, with ids from `firstId` on. */

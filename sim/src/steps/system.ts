@@ -6,11 +6,11 @@
 import type { MemberChange } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
-import { type Ending, endingOf, inconclusive, PASS } from '../engine/stop-reason.ts';
+import { inconclusive, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
 import { type Observer, Violation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
-import { judgeHistory } from '../properties/history.ts';
+import { assertHistory } from '../properties/history.ts';
 import { Rulebook } from '../properties/rulebook.ts';
 import { memberEntry } from '../raft/bootstrap.ts';
 import type { SimMember } from '../raft/member.ts';
@@ -72,24 +72,24 @@ export class StepsSystem implements System {
 
   /** Nothing happens without a step here, so liveness cannot be checked. */
   // biome-ignore lint/correctness/useYield: it waits for nothing.
-  *heal(): Phase<Ending> {
+  *heal(): Phase<RunOutcome> {
     return PASS;
   }
 
-  judge(): Ending {
-    const verdict = judgeHistory(this.clients.history(), { blackBox: false });
+  judge(): RunOutcome {
+    const verdict = assertHistory(this.clients.history(), { blackBox: false });
     return verdict.outcome === 'inconclusive' ? inconclusive(verdict.reason) : PASS;
   }
 
   /** Clocks move freely here, but leases guarantee nothing if clocks drift more than assumed. */
-  endingOf(thrown: unknown): Ending {
+  outcomeOfError(thrown: unknown): RunOutcome {
     const isStale = thrown instanceof Violation && AFTER_READS.has(thrown.rule);
     const { countsOnLeases } = this.#readings;
     return isStale &&
       countsOnLeases &&
       !this.#readings.isPossible(this.world.plan.raft.clockDriftBound)
       ? inconclusive(BEYOND_BOUND)
-      : endingOf(thrown);
+      : outcomeOfError(thrown);
   }
 
   bears(): boolean {

@@ -8,7 +8,7 @@ import type { Entry, MemberId } from 'seedraft/core';
 import type { ClientReply, MemberMessage, StateMachine } from 'seedraft/replica';
 import type { Submission, Submitted } from '../clients/connection.ts';
 import { createByteDisk } from '../disk/byte.ts';
-import { DISK_FAULT_SENTENCES } from '../disk/disk.ts';
+import { DISK_FAULT_MESSAGES } from '../disk/disk.ts';
 import { createObjectDisk } from '../disk/object.ts';
 import { CLIENT_BASE, Flight, typeNumber } from '../engine/link.ts';
 import type { Mail } from '../engine/network.ts';
@@ -186,7 +186,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
   spoil(member: SimMember, kind: DiskStep): boolean {
     if (!this.roster.spoil(member, { kind })) return false;
     this.executed(EventKind.Inject, member.id, 0, 0);
-    this.tell(kind, DISK_FAULT_SENTENCES[kind](member.name));
+    this.tell(kind, DISK_FAULT_MESSAGES[kind](member.name));
     return true;
   }
 

@@ -2,7 +2,7 @@
  * Converts the clients' operations to a history for the package `check`. Stale reads guarantee nothing and are left out, as are lease reads if clocks
  * drift more than leases assume; keys that expire are not part of the model. A batch counts as its individual writes, each at the index of the batch.
  */
-import type { Operation, Witness } from 'seedraft/check';
+import type { ClaimedOrder, Operation } from 'seedraft/check';
 import type { Entry } from 'seedraft/core';
 import { decodeEnvelope } from 'seedraft/replica';
 import { leasesHold } from '../plan/drift.ts';
@@ -38,7 +38,7 @@ export function historyOf(
     const index = known ? operation.index : claimOf(operation);
     const { trailing } = operation;
     const place = trailing === 0 ? index : index - trailing / 64;
-    const witness: Witness | null = index > 0 ? witnessAt(place, operation.readOnly) : null;
+    const witness: ClaimedOrder | null = index > 0 ? witnessAt(place, operation.readOnly) : null;
     if (timeOf !== null) {
       if (witness === null) continue;
       const input = { ...(operation.input as object), time: timeOf(index) };
@@ -79,7 +79,7 @@ function judged(
   operation: Invocation,
   f: string,
   input: unknown,
-  witness: Witness | null,
+  witness: ClaimedOrder | null,
 ): Operation {
   const known = operation.outcome === 'ok';
   const { process, invoked } = operation;
@@ -94,12 +94,12 @@ function judged(
  * `read` must be the first field: JavaScript engines share the layout of objects whose first fields have the same names. After one index with a
  * fraction here, every log index in an object that begins with `index` would be stored as a double, and so would all values read from it.
  */
-function witnessAt(index: number, read: boolean): Witness {
+function witnessAt(index: number, read: boolean): ClaimedOrder {
   return { read, index };
 }
 
 /** The writes of a batch have the same index. In the history they get positions up to it, in their order, after the previous index. */
-function writesOf(operation: Invocation, witness: Witness | null): Operation[] {
+function writesOf(operation: Invocation, witness: ClaimedOrder | null): Operation[] {
   const writes = operation.input as readonly { key: string; value: unknown }[];
   return writes.map((write, position) => {
     const before = (writes.length - 1 - position) / 16;

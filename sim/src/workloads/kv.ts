@@ -22,7 +22,7 @@ import type { ReadMode, StateMachine } from 'seedraft/replica';
 import { addressOf } from '../plan/addresses.ts';
 import { Violation } from '../plan/observer.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
-import { type HistoryVerdict, judgeHistory } from '../properties/history.ts';
+import { assertHistory, type HistoryVerdict } from '../properties/history.ts';
 import type { Randomness, Stream } from '../time/random.ts';
 import {
   ANSWER_BYTES,
@@ -101,7 +101,7 @@ const READ = { f: 'get', readOnly: true, mode: 'linearizable', isJudged: true } 
 /** The key-value store, and the register, which is one of its keys. */
 export const kvSubject: Subject = {
   machine: () => new KvMachine(),
-  judge: (history, blackBox) => judgeHistory(history, { blackBox }),
+  judge: (history, blackBox) => assertHistory(history, { blackBox }),
   timed: false,
   canWatch: true,
   client: (plan, randomness, index, traits) => new KvWorkload(plan, randomness, index, traits),

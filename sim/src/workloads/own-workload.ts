@@ -8,7 +8,7 @@ import type { Entry } from 'seedraft/core';
 import { COMMAND, decodeEnvelope, type ReadMode } from 'seedraft/replica';
 import { OwnMistake } from '../engine/stop-reason.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
-import { judgeHistory } from '../properties/history.ts';
+import { assertHistory } from '../properties/history.ts';
 import type { Randomness, Stream } from '../time/random.ts';
 import type { Invocation } from './history.ts';
 import type { ClientTraits, ClientWorkload, Intent, OperationAsk, Subject } from './kv.ts';
@@ -42,7 +42,7 @@ export function ownSubject(own: OwnSystem): Subject {
     // An error thrown by a model is its author's mistake, not a verdict.
     judge: (history, blackBox) =>
       usersOwn(`the model ${model.name}`, () =>
-        judgeHistory(history, { blackBox, model, maxSteps: SEARCH_STEPS }),
+        assertHistory(history, { blackBox, model, maxSteps: SEARCH_STEPS }),
       ),
     client: (plan, randomness, index, traits) =>
       new OwnWorkload(own, plan, randomness, index, traits),

@@ -36,7 +36,7 @@ export const KEYS = 10_000;
 const CONTENTS: Contents = { keys: KEYS, bytes: 256 };
 const SAMPLE_MS = 200;
 const POLL_MS = 50;
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 const SETTLED_MS = 60_000;
 /** CPU that idle members use in two seconds, at most. */
 const IDLE_SECONDS = 0.3;
@@ -158,7 +158,7 @@ export class Cluster {
   }
 
   async #leader(): Promise<MemberProcess> {
-    const deadline = performance.now() + PATIENCE_MS;
+    const deadline = performance.now() + TIMEOUT_MS;
     for (;;) {
       const { leader } = await this.#load.ask<{ leader: string }>({
         ...this.#everywhere,

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { HOUSE } from '../../mutants/root.ts';
+import { ROOT } from '../../mutants/root.ts';
 import { freePorts } from '../../node/free-ports.ts';
 import type { Contestant } from './cluster.ts';
 import { type Command, MemberProcess } from './processes.ts';
@@ -70,7 +70,7 @@ export function member(
     profile,
     '--max-semi-space-size=4',
     ...(flags.includes('disk') ? [SMALL_HEAP] : []),
-    path.join(HOUSE, 'packages/seedraft/bin/seedraft.js'),
+    path.join(ROOT, 'packages/seedraft/bin/seedraft.js'),
     'serve',
     '--peer-listen',
     `127.0.0.1:${port}`,
@@ -96,7 +96,7 @@ export function etcd(
   const load = fileURLToPath(new URL('./etcd-load', import.meta.url));
   say('building the load generator for etcd');
   execFileSync('go', ['build', '-o', load, '.'], {
-    cwd: path.join(HOUSE, 'test/bench/node/etcd-load'),
+    cwd: path.join(ROOT, 'test/bench/node/etcd-load'),
     env: { ...process.env, GOPATH: GO_PACKAGES, GO111MODULE: 'off', GOFLAGS: '' },
     stdio: ['ignore', 'ignore', 'inherit'],
   });

@@ -20,8 +20,8 @@ export const GROWTH: readonly number[] = [
 ];
 const VALUE_BYTES = 400;
 const CLIENTS = 256;
-const LEAST_OF_SMALLEST = 0.8;
-const MOST_MEGABYTES = 400;
+const MIN_OF_SMALLEST = 0.8;
+const MAX_MEGABYTES = 400;
 /** Keys that are filled in a second, roughly, on two cores. */
 const FILLED = 15_000;
 
@@ -129,8 +129,8 @@ function barsOf({ keys, cells: { ours, etcd } }: Row): Bar[] {
   const bar = (met: boolean, what: string): Bar => ({ met, what: `${keys} keys: ${what}` });
   const bars = [
     bar(
-      ownMegabytes <= MOST_MEGABYTES,
-      `${ownMegabytes.toFixed(0)} MB, wanted at most ${MOST_MEGABYTES}`,
+      ownMegabytes <= MAX_MEGABYTES,
+      `${ownMegabytes.toFixed(0)} MB, wanted at most ${MAX_MEGABYTES}`,
     ),
   ];
   if (etcd !== undefined) {
@@ -139,8 +139,8 @@ function barsOf({ keys, cells: { ours, etcd } }: Row): Bar[] {
   }
   if (smallest !== undefined) {
     const ratio = (perSecond * smallest.length) / smallest.reduce((sum, one) => sum + one);
-    const what = `${ratio.toFixed(2)} of the puts at ${SMALLEST} keys, wanted ${LEAST_OF_SMALLEST}`;
-    bars.push(bar(ratio >= LEAST_OF_SMALLEST, what));
+    const what = `${ratio.toFixed(2)} of the puts at ${SMALLEST} keys, wanted ${MIN_OF_SMALLEST}`;
+    bars.push(bar(ratio >= MIN_OF_SMALLEST, what));
   }
   return bars;
 }

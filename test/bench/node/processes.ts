@@ -7,7 +7,7 @@ import path from 'node:path';
 const TICKS_PER_SECOND = 100;
 
 /** How long one may take to end in good order. */
-const PATIENCE_MS = 12_000;
+const TIMEOUT_MS = 12_000;
 
 const running = new Set<ChildProcess>();
 process.once('exit', () => {
@@ -66,7 +66,7 @@ export class MemberProcess {
     if (child === null || !this.isRunning) return;
     const gone = new Promise((resolve) => child.once('exit', resolve));
     child.kill(signal);
-    const timer = setTimeout(() => child.kill('SIGKILL'), PATIENCE_MS);
+    const timer = setTimeout(() => child.kill('SIGKILL'), TIMEOUT_MS);
     await gone;
     clearTimeout(timer);
   }

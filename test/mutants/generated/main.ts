@@ -9,7 +9,7 @@ import type { Planted } from '../mutant.ts';
 import { MUTANTS } from '../mutants.ts';
 import { TypeChecker } from '../types.ts';
 import { isHarmless } from './harmless.ts';
-import { drawn, type Mistake, mistakesIn, ROOMS, type Room } from './mistakes.ts';
+import { drawn, type Mistake, mistakesIn, type Room, SOURCE_FOLDERS } from './mistakes.ts';
 import { occasionsOf, type Search } from './probes.ts';
 import { type Race, race } from './race.ts';
 import { swarmSeeds } from './seeds.ts';
@@ -20,7 +20,7 @@ const USAGE = `npm run mutants -- --generated [ID...] [options]
   IDs             these mistakes, harmless ones too; none: a sample
   --sample N      number of mistakes to draw (default 60)
   --draw TEXT     the seed of the draw (default 1)
-  --rooms NAMES   of ${Object.keys(ROOMS).join(',')} (default: all)
+  --rooms NAMES   of ${Object.keys(SOURCE_FOLDERS).join(',')} (default: all)
   --seeds N       seeds of the swarm that look for each (default 240: at most a minute of one core)
   --seconds N     in place of --seeds: as many as one core runs in this time (default with --race: 30)
   --workers N     mistakes at a time (default 2)
@@ -38,7 +38,7 @@ const { values, positionals } = parseArgs({
     help: { type: 'boolean', default: false },
     sample: { type: 'string', default: '60' },
     draw: { type: 'string', default: '1' },
-    rooms: { type: 'string', default: Object.keys(ROOMS).join(',') },
+    rooms: { type: 'string', default: Object.keys(SOURCE_FOLDERS).join(',') },
     seeds: { type: 'string', default: '240' },
     seconds: { type: 'string' },
     workers: { type: 'string', default: '2' },
@@ -50,7 +50,7 @@ const { values, positionals } = parseArgs({
 });
 
 /** More seeds than any core runs in a second. */
-const MOST_PER_SECOND = 50;
+const MAX_PER_SECOND = 50;
 
 function positive(name: string, text: string): number {
   const value = Number(text);
@@ -60,8 +60,10 @@ function positive(name: string, text: string): number {
 
 function roomsOf(text: string): Room[] {
   return text.split(',').map((name) => {
-    if (Object.hasOwn(ROOMS, name)) return name as Room;
-    throw new UsageError(`--rooms takes some of ${Object.keys(ROOMS).join(',')}, not ${name}`);
+    if (Object.hasOwn(SOURCE_FOLDERS, name)) return name as Room;
+    throw new UsageError(
+      `--rooms takes some of ${Object.keys(SOURCE_FOLDERS).join(',')}, not ${name}`,
+    );
   });
 }
 
@@ -104,7 +106,9 @@ function lineOf(fate: Fate): string {
 }
 
 function scoreOf(fates: readonly Fate[]): string[] {
-  const rooms = Object.keys(ROOMS).filter((room) => fates.some((fate) => fate.room === room));
+  const rooms = Object.keys(SOURCE_FOLDERS).filter((room) =>
+    fates.some((fate) => fate.room === room),
+  );
   return [...rooms, 'all'].map((room) => {
     const drawn = fates.filter((fate) => room === 'all' || fate.room === room);
     const here = drawn.filter(({ rule }) => rule !== NOT_COMPILED);
@@ -166,7 +170,7 @@ async function main(): Promise<void> {
   const time = values.seconds ?? (isRace ? '30' : undefined);
   const secondsEach = time === undefined ? undefined : positive('seconds', time);
   const seeds =
-    secondsEach === undefined ? positive('seeds', values.seeds) : secondsEach * MOST_PER_SECOND;
+    secondsEach === undefined ? positive('seeds', values.seeds) : secondsEach * MAX_PER_SECOND;
   const workers = positive('workers', values.workers);
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-mistakes-'));
   try {

@@ -7,10 +7,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Instrumenter } from '@stryker-mutator/instrumenter';
 import type { Planted } from '../mutant.ts';
-import { HOUSE } from '../root.ts';
+import { ROOT } from '../root.ts';
 
 /** Where mistakes are made. The simulator runs all of it but the folders of `store` that read files, and `OUTSIDE`. */
-export const ROOMS = {
+export const SOURCE_FOLDERS = {
   core: 'packages/core/src',
   replica: 'packages/replica/src',
   kv: 'packages/kv/src',
@@ -18,7 +18,7 @@ export const ROOMS = {
   wire: 'packages/wire/src',
   client: 'packages/client/src/engine',
 } as const;
-export type Room = keyof typeof ROOMS;
+export type Room = keyof typeof SOURCE_FOLDERS;
 
 export interface Mistake extends Planted {
   readonly room: Room;
@@ -76,10 +76,13 @@ export async function mistakesIn(rooms: readonly Room[]): Promise<Mistake[]> {
   const found: Mistake[] = [];
   const ids = new Map<string, number>();
   for (const room of rooms) {
-    const names = readdirSync(path.join(HOUSE, ROOMS[room]), { recursive: true, encoding: 'utf8' });
+    const names = readdirSync(path.join(ROOT, SOURCE_FOLDERS[room]), {
+      recursive: true,
+      encoding: 'utf8',
+    });
     for (const name of names.sort()) {
       if (!name.endsWith('.ts') || name === 'index.ts') continue;
-      const file = `${ROOMS[room]}/${name}`;
+      const file = `${SOURCE_FOLDERS[room]}/${name}`;
       if (OUTSIDE.has(file) || READS_FILES.test(file)) continue;
       for (const mistake of await mistakesOf(room, file)) {
         const count = (ids.get(mistake.id) ?? 0) + 1;
@@ -92,7 +95,7 @@ export async function mistakesIn(rooms: readonly Room[]): Promise<Mistake[]> {
 }
 
 async function mistakesOf(room: Room, file: string): Promise<Mistake[]> {
-  const text = readFileSync(path.join(HOUSE, file), 'utf8');
+  const text = readFileSync(path.join(ROOT, file), 'utf8');
   const lines = text.split('\n');
   const starts = [0];
   for (const line of lines) starts.push(starts.at(-1)! + line.length + 1);

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Ground, place, seedRange } from '../ground.ts';
 import type { Patch, Planted } from '../mutant.ts';
-import { HOUSE } from '../root.ts';
+import { ROOT } from '../root.ts';
 import type { Mistake } from './mistakes.ts';
 
 export interface Occasions {
@@ -41,7 +41,7 @@ function probeFor(mistake: Mistake): Probe | null {
 
 /** The whole file with its probes, of which one may lie inside another. */
 function patchOf(file: string, probes: readonly Probe[]): Patch {
-  const text = readFileSync(path.join(HOUSE, file), 'utf8');
+  const text = readFileSync(path.join(ROOT, file), 'utf8');
   const before = new Map<number, string>();
   const after = new Map<number, string>();
   const outerFirst = probes.toSorted((one, other) => sizeOf(other) - sizeOf(one));
@@ -54,7 +54,7 @@ function patchOf(file: string, probes: readonly Probe[]): Patch {
   const parts = text
     .split('')
     .map((sign, at) => (after.get(at) ?? '') + (before.get(at) ?? '') + sign);
-  const source = JSON.stringify(path.join(HOUSE, 'test/mutants/probed.ts'));
+  const source = JSON.stringify(path.join(ROOT, 'test/mutants/probed.ts'));
   return { file, find: text, replace: `import { probes } from ${source};${parts.join('')}`, at: 0 };
 }
 

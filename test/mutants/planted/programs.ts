@@ -203,7 +203,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     title: 'after some silences a dead link is noticed ever later, whatever was heard in between',
     file: 'packages/node/src/peers/silence.ts',
     find: 'this.#patience = 1;',
-    replace: 'this.#patience = MOST_PATIENCE;',
+    replace: 'this.#patience = MAX_TIMEOUT;',
     test: {
       file: 'test/node/silence.test.ts',
       name: 'an answer ends the patience that earlier silences had earned',

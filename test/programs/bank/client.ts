@@ -1,6 +1,6 @@
 /** Repeats what was not answered in time, and then looks at the bill. */
 import { connect } from 'node:net';
-import { operation, type Visit } from 'seedraft/programs';
+import { type ClientIteration, operation } from 'seedraft/programs';
 
 function ask(text: string): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -16,7 +16,7 @@ function ask(text: string): Promise<string> {
   });
 }
 
-export default async function buy({ client, visit }: Visit): Promise<void> {
+export default async function buy({ client, visit }: ClientIteration): Promise<void> {
   const order = `${client}-${visit}`;
   for (let attempt = 0; attempt < 3; attempt += 1) {
     const answer = await operation('charge', order, () => ask(`charge ${order}`));

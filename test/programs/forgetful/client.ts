@@ -1,9 +1,9 @@
-import { operation, type Visit } from 'seedraft/programs';
+import { type ClientIteration, operation } from 'seedraft/programs';
 
 const ask = async (path: string): Promise<unknown> =>
   (await fetch(`http://store/${path}`, { signal: AbortSignal.timeout(1000) })).json();
 
-export default async function visit({ client, visit }: Visit): Promise<void> {
+export default async function visit({ client, visit }: ClientIteration): Promise<void> {
   const [key, value] = ['a', `${client}-${visit}`];
   if (Math.random() < 0.5) await operation('get', { key }, () => ask(key));
   else await operation('put', { key, value }, () => ask(`${key}=${value}`));

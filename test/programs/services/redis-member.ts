@@ -1,6 +1,6 @@
 /** A whole member of a cluster of three that also speaks Redis. */
 import { hostname } from 'node:os';
-import { MemberDoor, openApi } from 'seedraft/api';
+import { MemberGateway, openApi } from 'seedraft/api';
 import { KvMachine } from 'seedraft/kv';
 import { startNode } from 'seedraft/node';
 import { leaderAsker } from '../../../packages/seedraft/src/server/serve/ask-leader.ts';
@@ -27,6 +27,6 @@ const askLeader = leaderAsker(
   () => node.status(),
   () => ({ token: '' }),
 );
-const door = new MemberDoor(node, { askLeader });
+const door = new MemberGateway(node, { askLeader });
 await openApi({ protocol: 'redis', listen: { host: name, port: 6379 }, door });
 console.log('serves Redis');

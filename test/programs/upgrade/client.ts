@@ -1,13 +1,13 @@
 /** Reads and writes a few keys by the client that users install, whatever the version of the members. */
 import { type Client, connect } from 'seedraft/client';
-import { expose, operation, type Visit } from 'seedraft/programs';
+import { type ClientIteration, expose, operation } from 'seedraft/programs';
 
 const MEMBERS = ['store-1', 'store-2', 'store-3'];
 const KEYS = ['a', 'b', 'c'];
 const endpoints = MEMBERS.map((name) => `${name}:7001`);
 let connected: Client | null = null;
 
-export default async function visit({ client, visit }: Visit): Promise<void> {
+export default async function visit({ client, visit }: ClientIteration): Promise<void> {
   connected ??= await connect({ endpoints }).catch(() => null);
   if (connected === null) return;
   const store = connected.kv('default');

@@ -4,7 +4,7 @@
  */
 import type { RecoveredMember } from 'seedraft/replica';
 import { createByteDisk } from 'seedraft/sim';
-import { recover, scanLevelDirectory, WITNESS_FILE } from 'seedraft/store';
+import { recover, scanLevelDirectory, TAIL_MARKER_FILE } from 'seedraft/store';
 import { describe, expect, it } from 'vitest';
 import type { ByteDisk } from '../../../sim/src/disk/byte.ts';
 import {
@@ -82,7 +82,7 @@ describe('every place of a small directory', () => {
       const size = disk.files.size(name);
       for (let offset = 0; offset < size; offset += 1) {
         // Between the slots of the witness there is nothing.
-        if (name === WITNESS_FILE && offset % 4096 >= 160) continue;
+        if (name === TAIL_MARKER_FILE && offset % 4096 >= 160) continue;
         const mask = 1 << (offset % 8);
         disk.files.flip(name, offset, mask);
         seen.note(expectNoSilentLoss(judge(disk), `${name} byte ${offset}`));
@@ -102,7 +102,7 @@ describe('every place of a small directory', () => {
     }
     expect(outcomes.get('CURRENT')).toBe('repairable');
     expect(outcomes.get('MANIFEST-n')).toBe('repairable');
-    expect(outcomes.get(WITNESS_FILE)).toBe('damaged');
+    expect(outcomes.get(TAIL_MARKER_FILE)).toBe('damaged');
   });
 
   it('each log cut at each byte: never a silent loss', () => {

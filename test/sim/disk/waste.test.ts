@@ -1,8 +1,8 @@
 /** Each kind of waste of a store or of rows is a finding, and the same with a reason is not. */
-import { encodeWitness } from 'seedraft/store';
+import { encodeTailMarker } from 'seedraft/store';
 import { describe, it } from 'vitest';
 import { chunkKey, groupKey } from '../../../packages/store/src/format/keys.ts';
-import { Thrift } from '../../../sim/src/disk/store-efficiency-rules.ts';
+import { StoreEfficiencyRules } from '../../../sim/src/disk/store-efficiency-rules.ts';
 import { WatchedRows } from '../../../sim/src/raft/watched-rows.ts';
 import { expectViolation } from '../properties/violates.ts';
 
@@ -19,13 +19,16 @@ describe('a store', () => {
       snapshot: null,
       baseFor: () => ({ firstSeq: 5 }),
     };
-    return { chain, thrift: new Thrift({ chain }, { deletes: 3, reclaimedChunks: 1 }) };
+    return {
+      chain,
+      thrift: new StoreEfficiencyRules({ chain }, { deletes: 3, reclaimedChunks: 1 }),
+    };
   }
 
   it('syncs no empty batch, and its witness only with a reason', () => {
     const { thrift } = store();
     const witness = (term) =>
-      encodeWitness({
+      encodeTailMarker({
         incarnation: '',
         seq: 1,
         hash: { hi: 0, lo: 0 },
@@ -57,20 +60,20 @@ describe('a store', () => {
     const { thrift, chain } = store();
     thrift.seals('s', 40);
     chain.snapshot = { id: 's' };
-    thrift.judgeLog();
-    expectViolation('S22', 'keeps group 1', () => thrift.judgeLog());
+    thrift.checkLog();
+    expectViolation('S22', 'keeps group 1', () => thrift.checkLog());
     chain.base.firstSeq = 5;
-    thrift.judgeLog();
+    thrift.checkLog();
   });
 
   it('deletes the chunks of a dropped snapshot, and has few compacted at once', () => {
     const { thrift } = store();
     thrift.wrote(putting(...chunks));
-    thrift.judgeSnapshots();
+    thrift.checkSnapshots();
     thrift.drops('s');
-    expectViolation('S22', 'keeps 3 chunks', () => thrift.judgeSnapshots());
+    expectViolation('S22', 'keeps 3 chunks', () => thrift.checkSnapshots());
     thrift.wrote(deleting(...chunks));
-    thrift.judgeSnapshots();
+    thrift.checkSnapshots();
     expectViolation('S22', '3 chunks compacted at once', () =>
       thrift.reclaims(chunks[0], chunks[2]),
     );

@@ -1,7 +1,7 @@
 /** S23 and S25: the rules for watches and for a client's delays accept what a correct client does, and name what a wrong one does. */
 import { Call } from 'seedraft/client/engine';
 import { describe, expect, it } from 'vitest';
-import { Diligence } from '../../../sim/src/clients/rules/progress.ts';
+import { ClientProgressRules } from '../../../sim/src/clients/rules/progress.ts';
 import { Watches } from '../../../sim/src/clients/rules/watches.ts';
 
 describe('a watch', () => {
@@ -44,8 +44,8 @@ describe('a client', () => {
   };
   const put = (key: string) => new Call({ type: 'command', command: key, apart: key }, 0, () => {});
 
-  function connected(...members: number[]): Diligence {
-    const diligence = new Diligence(0, duties);
+  function connected(...members: number[]): ClientProgressRules {
+    const diligence = new ClientProgressRules(0, duties);
     for (const id of members) {
       diligence.dials(0, id, id);
       diligence.hears(0, id, { type: 'welcome', credits: 8 } as never);

@@ -2,7 +2,7 @@
 
 import type { Operation } from 'seedraft/check';
 import type { PeerMessage } from 'seedraft/core';
-import { judgeHistory } from 'seedraft/sim';
+import { assertHistory } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';
 import {
   append,
@@ -344,20 +344,20 @@ describe('LIN', () => {
   it('catches a stale read by the claimed order alone, and by search when no order is claimed', () => {
     const history = [write('a', 0, 1), write('b', 2, 2), read('a', 4, 1)];
     expectViolation('LIN', 'the order that the log claims is impossible', () =>
-      judgeHistory(history, { blackBox: false }),
+      assertHistory(history, { blackBox: false }),
     );
     const silent = history.map(silenced);
-    expectViolation('LIN', 'not linearizable', () => judgeHistory(silent, { blackBox: false }));
+    expectViolation('LIN', 'not linearizable', () => assertHistory(silent, { blackBox: false }));
   });
 
   it('accepts a legal one, and says when it cannot tell', () => {
     const history = [write('a', 0, 1), write('b', 2, 2), read('b', 4, 2)];
-    const verdict = judgeHistory(history, { blackBox: true });
+    const verdict = assertHistory(history, { blackBox: true });
     expect(verdict).toMatchObject({ outcome: 'linearizable', operations: 3 });
     const silent = Array.from({ length: 12 }, (_, n): Operation => {
       return { ...silenced(write(`${n}`, n, 0)), process: n, returned: 100 + n };
     });
-    const undecided = judgeHistory(silent, { blackBox: true, maxSteps: 1 });
+    const undecided = assertHistory(silent, { blackBox: true, maxSteps: 1 });
     expect(undecided.outcome).toBe('inconclusive');
   });
 });

@@ -6,13 +6,13 @@ import { expect, test } from 'vitest';
 import { HARMLESS } from '../../mutants/generated/harmless.ts';
 import { drawn, mistakesIn } from '../../mutants/generated/mistakes.ts';
 import { applyMutant } from '../../mutants/mutant.ts';
-import { HOUSE } from '../../mutants/root.ts';
+import { ROOT } from '../../mutants/root.ts';
 
 test('each changes one place, and what comes of it can be compiled', async () => {
   const mistakes = await mistakesIn(['client']);
   expect(new Set(mistakes.map(({ id }) => id)).size).toBe(mistakes.length);
   for (const mistake of drawn(mistakes, 100, 'test')) {
-    const text = readFileSync(path.join(HOUSE, mistake.file), 'utf8');
+    const text = readFileSync(path.join(ROOT, mistake.file), 'utf8');
     const changed = applyMutant(mistake, mistake.file, text);
     expect(changed).toBe(
       text.slice(0, mistake.at) + mistake.replace + text.slice(mistake.at + mistake.find.length),

@@ -11,7 +11,7 @@ import { applyMutant, patchesOf, reversed } from '../../mutants/mutant.ts';
 import { MUTANTS, SMOKE } from '../../mutants/mutants.ts';
 import { PROGRAMS } from '../../mutants/planted/programs.ts';
 import { BLINDINGS } from '../../mutants/planted/rules.ts';
-import { HOUSE } from '../../mutants/root.ts';
+import { ROOT } from '../../mutants/root.ts';
 import { summaryOf, tableOf } from '../../mutants/table.ts';
 import { TypeChecker } from '../../mutants/types.ts';
 
@@ -30,14 +30,14 @@ test('ids are unique, and the smoke subset is part of them', () => {
 
 test.each(ALL)('$id fits its source', (planted) => {
   for (const { file } of patchesOf(planted)) {
-    const text = readFileSync(path.join(HOUSE, file), 'utf8');
+    const text = readFileSync(path.join(ROOT, file), 'utf8');
     expect(applyMutant(planted, file, text)).not.toBe(text);
   }
 });
 
 test.each(BUGS)('$id can be taken out again', (planted) => {
   for (const { file } of patchesOf(planted)) {
-    const text = readFileSync(path.join(HOUSE, file), 'utf8');
+    const text = readFileSync(path.join(ROOT, file), 'utf8');
     expect(applyMutant(reversed(planted), file, applyMutant(planted, file, text))).toBe(text);
   }
 });
@@ -64,13 +64,13 @@ describe.each(MUTANTS)('$id', ({ id, expectedRule, scenarios, source }) => {
   test('names its source and shipped scenarios', () => {
     expect(source).not.toBe('');
     for (const name of scenarios) {
-      expect(existsSync(path.join(HOUSE, 'scenarios', `${name}.yaml`)), name).toBe(true);
+      expect(existsSync(path.join(ROOT, 'scenarios', `${name}.yaml`)), name).toBe(true);
     }
   });
 });
 
 test.each(PROGRAMS)('$id names a test that is there', ({ test: { file, name } }) => {
-  expect(readFileSync(path.join(HOUSE, file), 'utf8')).toContain(name);
+  expect(readFileSync(path.join(ROOT, file), 'utf8')).toContain(name);
 });
 
 test.each(BLINDINGS)('$id is about a mutant that is there', ({ golden }) => {
@@ -78,7 +78,7 @@ test.each(BLINDINGS)('$id is about a mutant that is there', ({ golden }) => {
 });
 
 describe('docs/results.md', () => {
-  const page = readFileSync(path.join(HOUSE, 'docs/results.md'), 'utf8');
+  const page = readFileSync(path.join(ROOT, 'docs/results.md'), 'utf8');
   const table = (name) => {
     const [, text = ''] = page.split(`<!-- ${name} -->`);
     return tableOf(text.split(`<!-- end of ${name} -->`)[0]);

@@ -4,7 +4,7 @@
  */
 import { until } from '../../tools/until.ts';
 import type { Cluster, Member } from '../cluster.ts';
-import type { MemberFigures } from '../node-member.ts';
+import type { MemberMetrics } from '../node-member.ts';
 import { megabytes } from '../report.ts';
 import { ANSWER_MS, Line } from './line.ts';
 import type { Row } from './rows.ts';
@@ -71,7 +71,7 @@ export async function connectionsLeft(
   member: Member,
   before: number,
   milliseconds: number,
-  onLook: (figures: MemberFigures) => void = () => {},
+  onLook: (figures: MemberMetrics) => void = () => {},
 ): Promise<number> {
   const began = performance.now();
   let left = 0;

@@ -23,7 +23,7 @@ export interface HttpForms {
   valueIn(reply: HttpReply): string | null | undefined;
 }
 
-const MOST_REDIRECTS = 3;
+const MAX_REDIRECTS = 3;
 
 export class HttpSpeaker implements Speaker {
   readonly #agent = new Agent({ keepAlive: true });
@@ -60,7 +60,7 @@ export class HttpSpeaker implements Speaker {
     let url = this.#base + call.path;
     for (let redirects = 0; ; redirects += 1) {
       const reply = await send(url, call, this.#agent);
-      if ((reply.status !== 302 && reply.status !== 307) || redirects === MOST_REDIRECTS) {
+      if ((reply.status !== 302 && reply.status !== 307) || redirects === MAX_REDIRECTS) {
         return reply;
       }
       url = reply.location;

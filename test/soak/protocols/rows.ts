@@ -10,7 +10,7 @@ import { frame, SocketSpeaker, UPGRADE } from './socket-frames.ts';
 import { type Outcome, outcomeOf, type Speaker, Unanswered } from './speaker.ts';
 
 /** Something wrong, and what it must be answered by. */
-export interface Flaw {
+export interface FrameError {
   readonly what: string;
   readonly bytes: Uint8Array | string;
   readonly answer: RegExp;
@@ -24,10 +24,10 @@ export interface Row {
   speak(port: number): Speaker;
   /** Sent when a connection begins. */
   readonly greeting: string;
-  readonly flaws: readonly Flaw[];
+  readonly flaws: readonly FrameError[];
   /** A request with so many bytes. */
   large(bytes: number): Uint8Array;
-  readonly tooLarge: Pick<Flaw, 'answer' | 'ends'>;
+  readonly tooLarge: Pick<FrameError, 'answer' | 'ends'>;
   /** Reads of `key`, all at once, for a client that takes no answers. */
   reads(key: string, count: number): Uint8Array;
   /** The answer to each of them where there is no such key, though nothing follows; null: who ends says so by a frame. */
@@ -118,7 +118,7 @@ const raftnode: Row = {
 
 // ---------------------------------------------------------------------------------------------------------------------- HTTP
 
-const NOT_HTTP: readonly Flaw[] = [
+const NOT_HTTP: readonly FrameError[] = [
   { what: 'no HTTP', bytes: 'nonsense\r\n\r\n', answer: /^HTTP\/1\.1 400 /, ends: true },
   {
     what: 'a path that is no UTF-8',
@@ -155,7 +155,7 @@ function httpRequest(method: string, path: string, body = ''): string {
 interface HttpParts {
   readonly name: ProtocolName;
   readonly forms: HttpForms;
-  readonly flaws?: readonly Flaw[];
+  readonly flaws?: readonly FrameError[];
   large(value: string): string;
   readonly missing: RegExp;
   readonly redirect?: Row['redirect'];

@@ -5,7 +5,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { get, type KvResult, put } from 'seedraft/kv';
-import type { DoorRequest } from '../gateway.ts';
+import type { GatewayRequest } from '../gateway.ts';
 import { areEscapesUtf8, type HttpAnswer, HttpDialect, type HttpRequest, json } from '../http.ts';
 import { jsonOf } from '../json-out.ts';
 import type { Dialect } from '../listener.ts';
@@ -88,7 +88,7 @@ async function redirect(
 }
 
 async function ask(
-  request: DoorRequest,
+  request: GatewayRequest,
   context: ApiContext,
   say: (result: KvResult) => HttpAnswer,
 ): Promise<HttpAnswer> {

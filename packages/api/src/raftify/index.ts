@@ -4,7 +4,7 @@
  * a new term.
  */
 import { get, type KvResult, put } from 'seedraft/kv';
-import type { DoorRequest } from '../gateway.ts';
+import type { GatewayRequest } from '../gateway.ts';
 import { type HttpAnswer, HttpDialect, type HttpRequest, json } from '../http.ts';
 import { jsonOf } from '../json-out.ts';
 import type { Dialect } from '../listener.ts';
@@ -29,11 +29,12 @@ const OK = text(200, 'OK');
 const ROUTES: Routes<ApiContext> = {
   read: {
     'GET /store/:key': read,
-    'GET /leader': async (_, { door }) => {
-      const { leader } = door.status();
+    'GET /leader': async (_, { door: gateway }) => {
+      const { leader } = gateway.status();
       return leader === 0 ? text(503, 'NO_LEADER: no leader is known.') : text(200, `${leader}`);
     },
-    'GET /size': async (_, { door }) => text(200, `${door.status().configuration.members.length}`),
+    'GET /size': async (_, { door: gateway }) =>
+      text(200, `${gateway.status().configuration.members.length}`),
     'GET /peers': peers,
   },
   write: { 'PUT /store/:key/:value': store },
@@ -57,7 +58,7 @@ const answer = router(ROUTES, (status, sentence) =>
 
 const SINGLE = { type: 'ChangeMembership', mode: 'single' } as const;
 
-function transferTo(written: string): DoorRequest | 'bad' {
+function transferTo(written: string): GatewayRequest | 'bad' {
   const target = /^\d{1,15}$/.test(written) ? Number(written) : -1;
   return target < 0 ? 'bad' : { type: 'TransferLeadership', target };
 }
@@ -66,33 +67,33 @@ type Status = ReturnType<ApiContext['door']['status']>;
 
 /** An operation. Null: nothing needs to be done. */
 function order(
-  request: (operands: Operands, status: Status) => DoorRequest | 'bad' | null,
+  request: (operands: Operands, status: Status) => GatewayRequest | 'bad' | null,
 ): Handler<ApiContext> {
-  return async (given, { door }) => {
-    const asked = request(given, door.status());
+  return async (given, { door: gateway }) => {
+    const asked = request(given, gateway.status());
     if (asked === null) return OK;
     if (asked === 'bad') return text(400, 'BAD_REQUEST: give the id of a member, a number.');
-    const reply = await door.ask(asked);
-    return reply.type === 'Ok' ? OK : failed(reasonOf(reply, door.status()));
+    const reply = await gateway.ask(asked);
+    return reply.type === 'Ok' ? OK : failed(reasonOf(reply, gateway.status()));
   };
 }
 
-async function store([key, value]: Operands, { door }: ApiContext): Promise<HttpAnswer> {
+async function store([key, value]: Operands, { door: gateway }: ApiContext): Promise<HttpAnswer> {
   const command = put(DEFAULT_NAMESPACE, key, value);
-  const reply = await door.ask({ type: 'Command', command });
-  if (reply.type !== 'Ok') return failed(reasonOf(reply, door.status()));
+  const reply = await gateway.ask({ type: 'Command', command });
+  if (reply.type !== 'Ok') return failed(reasonOf(reply, gateway.status()));
   const result = reply.value as KvResult;
   return result.status === 'refused' ? text(400, `${result.code}: ${result.reason}.`) : OK;
 }
 
 async function read(
   [key]: Operands,
-  { door }: ApiContext,
+  { door: gateway }: ApiContext,
   { query }: HttpRequest,
 ): Promise<HttpAnswer> {
   const mode = query.has('stale') ? 'stale' : 'linearizable';
-  const reply = await door.ask({ type: 'Query', mode, query: get(DEFAULT_NAMESPACE, key) });
-  if (reply.type !== 'Ok') return failed(reasonOf(reply, door.status()));
+  const reply = await gateway.ask({ type: 'Query', mode, query: get(DEFAULT_NAMESPACE, key) });
+  if (reply.type !== 'Ok') return failed(reasonOf(reply, gateway.status()));
   const result = reply.value as KvResult;
   if (result.status === 'refused') return text(400, `${result.code}: ${result.reason}.`);
   if (result.status !== 'found') return text(400, `MISSING: there is no ${key}.`);

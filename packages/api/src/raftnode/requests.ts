@@ -5,7 +5,7 @@
  */
 import { get, type KvResult, type KvValue, put, remove } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
-import type { DoorRequest } from '../gateway.ts';
+import type { GatewayRequest } from '../gateway.ts';
 import { jsonOf } from '../json-out.ts';
 import type { ParsedJson } from '../json-value.ts';
 import { DEFAULT_NAMESPACE, isReserved } from '../namespace.ts';
@@ -103,7 +103,7 @@ async function answerSketch(
   context: ApiContext,
 ): Promise<Answer> {
   const type = request.type as string;
-  const no = refused(request, context, needs) ?? namespaceFlaw(request, needs === 'write');
+  const no = refused(request, context, needs) ?? validateNamespace(request, needs === 'write');
   if (no !== null) return { ...no, data: null };
   const asked = read(namespaceOf(request), request);
   if (typeof asked === 'string') return { ...errorAnswer(type, 'BAD_REQUEST', asked), data: null };
@@ -121,7 +121,7 @@ async function answerPeers(context: ApiContext): Promise<Answer> {
 }
 
 async function ask(
-  request: DoorRequest,
+  request: GatewayRequest,
   context: ApiContext,
 ): Promise<Exclude<KvResult, { status: 'refused' }> | Reason> {
   const reply = await context.door.ask(request);
@@ -142,10 +142,10 @@ function flawOf(request: Fields, needsValue: boolean): Answer | null {
   const bad = (sentence: string) => errorAnswer(type as string, 'BAD_REQUEST', sentence);
   if (typeof key !== 'string') return bad('"key" must be a string.');
   if (needsValue && value === undefined) return bad('A put needs a "value".');
-  return namespaceFlaw(request, needsValue || type === 'delete');
+  return validateNamespace(request, needsValue || type === 'delete');
 }
 
-function namespaceFlaw(request: Fields, isWrite: boolean): Answer | null {
+function validateNamespace(request: Fields, isWrite: boolean): Answer | null {
   const { type, namespace } = request;
   const bad = (sentence: string) => errorAnswer(type as string, 'BAD_REQUEST', sentence);
   if (namespace !== undefined && namespace !== null && typeof namespace !== 'string') {

@@ -13,7 +13,7 @@ import {
   type KvResult,
   type KvValue,
 } from 'seedraft/kv';
-import type { DoorRequest } from '../gateway.ts';
+import type { GatewayRequest } from '../gateway.ts';
 import type { Access } from '../protocol.ts';
 
 type Fields = { readonly [name: string]: KvValue };
@@ -21,7 +21,7 @@ type Fields = { readonly [name: string]: KvValue };
 export interface Sketching {
   readonly needs: Access;
   /** Returns a string that describes an invalid request. */
-  request(namespace: string, fields: Fields): DoorRequest | string;
+  request(namespace: string, fields: Fields): GatewayRequest | string;
   /** The value of `data` in the answer. */
   data(result: KvResult): unknown;
 }

@@ -1,12 +1,12 @@
 /** Sends one request to the state machine, for commands that need several. */
 import type { KvResult } from 'seedraft/kv';
-import type { Door, DoorRequest } from '../gateway.ts';
+import type { Gateway, GatewayRequest } from '../gateway.ts';
 import { failureOf } from './gateway-failure.ts';
 import { Failure } from './reply.ts';
 
-export async function ask(door: Door, request: DoorRequest): Promise<KvResult> {
-  const reply = await door.ask(request);
-  if (reply.type !== 'Ok') throw failureOf(reply, door.status());
+export async function ask(gateway: Gateway, request: GatewayRequest): Promise<KvResult> {
+  const reply = await gateway.ask(request);
+  if (reply.type !== 'Ok') throw failureOf(reply, gateway.status());
   const result = reply.value as KvResult;
   if (result.status === 'refused') throw new Failure(`ERR ${result.reason}`);
   return result;

@@ -133,12 +133,12 @@ function planHello(args: Arguments, session: RedisSession): Plan {
 }
 
 /** The name is stored as long as the connection exists, and appears in every CLIENT LIST. */
-const MOST_NAME = 256;
+const MAX_NAME = 256;
 
 function nameOf(argument: Buffer): string {
   const name = argument.toString('latin1');
-  if (name.length > MOST_NAME) {
-    throw failure(`ERR Client names have at most ${MOST_NAME} characters.`);
+  if (name.length > MAX_NAME) {
+    throw failure(`ERR Client names have at most ${MAX_NAME} characters.`);
   }
   if (/^[!-~]*$/.test(name)) return name;
   throw failure('ERR Client names cannot contain spaces, newlines or special characters.');

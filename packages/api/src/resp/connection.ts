@@ -11,7 +11,7 @@ import { type Arguments, type Parsed, RequestParser } from './request-parser.ts'
 import { type RedisServer, RedisSession } from './session.ts';
 
 /** Most commands that are handled together. */
-const MOST_TOGETHER = 512;
+const MAX_TOGETHER = 512;
 /** As in Redis. The limit for the bytes of a request applies first. */
 const MAX_ARGUMENTS = 1024 * 1024;
 /** Replies are sent when this many bytes have accumulated. */
@@ -122,7 +122,7 @@ export class RedisConnection implements ReplySink {
       const parsed = this.#parser.next();
       if (parsed.at !== 'command') return { commands, last: parsed };
       commands.push(parsed.command);
-      if (commands.length === MOST_TOGETHER) return { commands, last: parsed };
+      if (commands.length === MAX_TOGETHER) return { commands, last: parsed };
     }
   }
 

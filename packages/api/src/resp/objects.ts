@@ -18,7 +18,7 @@ export const OBJECTS: CommandTable = {
 };
 
 /** Redis stores longer strings separately. */
-const MOST_EMBEDDED = 44;
+const MAX_EMBEDDED = 44;
 
 function planObject(args: Arguments, { namespace }: RedisSession): Plan {
   const word = wordOf(args[1]);
@@ -36,7 +36,7 @@ function planObject(args: Arguments, { namespace }: RedisSession): Plan {
     if (expectResult(found, 'described', 'missing').status === 'missing') return null;
     if (word === 'REFCOUNT') return 1;
     const bytes = bytesOfItem(expectResult(values, 'items').items[0]!);
-    if (bytes === null || bytes.length > MOST_EMBEDDED) return 'raw';
+    if (bytes === null || bytes.length > MAX_EMBEDDED) return 'raw';
     return isInteger(Buffer.from(bytes).toString('latin1')) ? 'int' : 'embstr';
   });
 }

@@ -20,9 +20,9 @@ import type { RedisSession } from './session.ts';
 const LAST_CURSOR = 0x1_0000_0000n;
 const CURSOR = /^[-+]?\d{1,20}$/;
 /** Limit for one answer. */
-const MOST_BYTES = 8 * 1024 * 1024;
+const MAX_BYTES = 8 * 1024 * 1024;
 /** Limit for pattern bytes times key bytes, the cost of the worst patterns: some tenths of a second, during which the member does nothing else. */
-const MOST_MATCHING = 2 ** 28;
+const MAX_MATCHING = 2 ** 28;
 
 /** Names of types in the command TYPE. */
 export const TYPES: Readonly<Record<KvType, string>> = {
@@ -101,8 +101,8 @@ function planKeys([, pattern]: Arguments, session: RedisSession): Plan {
       const { keys, cursor } = await pageOf(session, query, query === first);
       const page = matching(keys, pattern!);
       bytes += bytesOfReply(page);
-      if (bytes > MOST_BYTES) {
-        throw failure(`ERR the keys that match take more than ${MOST_BYTES} bytes: use SCAN`);
+      if (bytes > MAX_BYTES) {
+        throw failure(`ERR the keys that match take more than ${MAX_BYTES} bytes: use SCAN`);
       }
       found.push(...page);
       if (cursor === 0) return found;
@@ -115,6 +115,6 @@ function matching(keys: readonly string[], pattern: Buffer | null): Buffer[] {
   const all = keys.map(bytesOf);
   if (pattern === null) return all;
   const work = pattern.length * all.reduce((sum, { length }) => sum + length, 0);
-  if (work > MOST_MATCHING) throw failure('ERR the pattern is too long for this number of keys');
+  if (work > MAX_MATCHING) throw failure('ERR the pattern is too long for this number of keys');
   return all.filter((key) => matches(pattern, key));
 }

@@ -7,7 +7,7 @@
  */
 import type { KvCommand, KvResult } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
-import type { DoorRequest } from '../gateway.ts';
+import type { GatewayRequest } from '../gateway.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
 import { failureOf, isAboutCluster, notTried } from './gateway-failure.ts';
 import { type Joined, type Later, said } from './plan.ts';
@@ -120,7 +120,7 @@ export class Pipeline {
     for (const query of plan.commands) {
       if (this.#failure !== null && !isOwn(plan)) return this.#failure;
       const mode = this.#readsHere(step) ? 'stale' : 'linearizable';
-      const reply = await this.#door({ type: 'Query', mode, query });
+      const reply = await this.#gateway({ type: 'Query', mode, query });
       if (reply instanceof Failure) {
         return plan.kind === 'read' && plan.without !== undefined ? plan.without() : reply;
       }
@@ -162,7 +162,7 @@ export class Pipeline {
   async #enter(commands: readonly KvCommand[]): Promise<readonly KvResult[] | Failure> {
     const [only] = commands;
     const isOne = commands.length === 1;
-    const reply = await this.#door(
+    const reply = await this.#gateway(
       isOne ? { type: 'Command', command: only } : { type: 'Batch', commands },
     );
     if (reply instanceof Failure) return reply;
@@ -171,11 +171,11 @@ export class Pipeline {
     return isOne ? [reply.value as KvResult] : (reply.value as readonly KvResult[]);
   }
 
-  async #door(request: DoorRequest): Promise<Extract<ClientReply, { type: 'Ok' }> | Failure> {
-    const { door } = this.#session.server.context;
-    const reply = await door.ask(request);
+  async #gateway(request: GatewayRequest): Promise<Extract<ClientReply, { type: 'Ok' }> | Failure> {
+    const { door: gateway } = this.#session.server.context;
+    const reply = await gateway.ask(request);
     if (reply.type === 'Ok') return reply;
-    const failure = failureOf(reply, door.status());
+    const failure = failureOf(reply, gateway.status());
     if (isAboutCluster(reply)) this.#failure = reply.type === 'Unknown' ? notTried() : failure;
     return failure;
   }

@@ -26,7 +26,7 @@ export interface RequestLimits {
 const MAX_NUMBER_LINE = 32;
 export const MAX_INLINE_BYTES = 64 * 1024;
 /** The largest value in Redis. Anything longer is not a command. */
-const MOST_SKIPPED_BYTES = 512 * 1024 * 1024;
+const MAX_SKIPPED_BYTES = 512 * 1024 * 1024;
 const ASTERISK = 0x2a;
 const DOLLAR = 0x24;
 const CR = 0x0d;
@@ -103,7 +103,7 @@ export class RequestParser {
       const { maxRequestBytes } = this.#limits;
       const length = this.#number(view, this.#at + 1, 'bulk count string', 'invalid bulk length');
       if (typeof length !== 'number') return length;
-      if (length < 0 || length > MOST_SKIPPED_BYTES) return this.#refuse('invalid bulk length');
+      if (length < 0 || length > MAX_SKIPPED_BYTES) return this.#refuse('invalid bulk length');
       if (this.#isTooLarge || this.#at + length + 2 > maxRequestBytes) {
         this.#isTooLarge = true;
         this.#held.drop(this.#at);

@@ -53,10 +53,10 @@ function planInfo(args: Arguments, session: RedisSession): Plan {
 }
 
 function facts(
-  { door, ownAddress }: ApiContext,
+  { door: gateway, ownAddress }: ApiContext,
   clients: number,
 ): (readonly [string, readonly string[]])[] {
-  const status = door.status();
+  const status = gateway.status();
   const { role, term, leader, id, commitIndex, appliedIndex, stateBytes } = status;
   return [
     [

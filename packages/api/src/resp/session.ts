@@ -7,7 +7,7 @@ import { DEFAULT_NAMESPACE } from '../namespace.ts';
 import type { Access, ApiContext } from '../protocol.ts';
 import type { Plan } from './plan.ts';
 import type { RespVersion } from './reply.ts';
-import type { Optimist } from './scripts/optimist.ts';
+import type { OptimisticTransaction } from './scripts/optimist.ts';
 import type { Scripts } from './scripts/scripts.ts';
 
 export const DATABASES = 16;
@@ -25,7 +25,7 @@ export interface Queue {
 export interface RedisServer {
   readonly context: ApiContext;
   readonly sessions: Set<RedisSession>;
-  readonly optimist: Optimist;
+  readonly optimist: OptimisticTransaction;
   readonly scripts: Scripts;
 }
 

@@ -4,7 +4,7 @@
  */
 import { type KvChange, type KvRelocation, type KvRing, watch } from 'seedraft/kv';
 import type { MemberStatus } from 'seedraft/wire';
-import type { Door } from '../gateway.ts';
+import type { Gateway } from '../gateway.ts';
 import { jsonOf } from '../json-out.ts';
 import { DEFAULT_NAMESPACE, RING_NAMESPACE } from '../namespace.ts';
 import { numberOf, ROLES } from './status.ts';
@@ -14,23 +14,23 @@ export type Channel = (typeof CHANNELS)[number];
 
 /** Returns a function that ends the subscription. `push` must not throw. */
 export function subscribe(
-  door: Door,
+  gateway: Gateway,
   channel: Channel,
   push: (message: unknown) => void,
 ): () => void {
   switch (channel) {
     case 'kv':
-      return watching(door, DEFAULT_NAMESPACE, kvMessage, push);
+      return watching(gateway, DEFAULT_NAMESPACE, kvMessage, push);
     case 'mring':
-      return watching(door, RING_NAMESPACE, ringMessage, push);
+      return watching(gateway, RING_NAMESPACE, ringMessage, push);
     case 'uring':
-      return looking(door, push);
+      return looking(gateway, push);
   }
 }
 
 /** If a snapshot replaces the state, changes were missed. The subscriber is told, and the watch continues. */
 function watching(
-  door: Door,
+  gateway: Gateway,
   namespace: string,
   describe: (change: KvChange) => unknown,
   push: (message: unknown) => void,
@@ -46,7 +46,7 @@ function watching(
       push({ Lost: {} });
       begin();
     };
-    cancel = door.watch(query, notify, onLost);
+    cancel = gateway.watch(query, notify, onLost);
   };
   begin();
   return () => cancel?.();
@@ -97,14 +97,14 @@ function relocationsOf(relocations: readonly KvRelocation[]) {
   return Object.fromEntries(told);
 }
 
-function looking(door: Door, push: (message: unknown) => void): () => void {
+function looking(gateway: Gateway, push: (message: unknown) => void): () => void {
   const look = (role: MemberStatus['role']) => {
-    const status = door.status();
+    const status = gateway.status();
     const members = new Set(status.configuration.members.map(numberOf));
     return { id: numberOf(status), role, members };
   };
-  let before = look(door.status().role);
-  return door.onChange((role) => {
+  let before = look(gateway.status().role);
+  return gateway.onChange((role) => {
     const now = look(role);
     if (now.role !== before.role) {
       const [prev_state, next_state] = [ROLES[before.role], ROLES[now.role]];

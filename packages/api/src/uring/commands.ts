@@ -17,7 +17,7 @@ import {
   ringRemove,
   ringSize,
 } from 'seedraft/kv';
-import type { DoorRequest } from '../gateway.ts';
+import type { GatewayRequest } from '../gateway.ts';
 import { DEFAULT_NAMESPACE, RING_NAMESPACE } from '../namespace.ts';
 import type { ApiContext } from '../protocol.ts';
 import { reasonOf, refusalReason } from '../reason.ts';
@@ -148,7 +148,7 @@ export class UringCommands {
     return this.#ask({ type: 'Command', command }, say);
   }
 
-  async #ask(request: DoorRequest, say: (result: Answered) => Outcome): Promise<Outcome> {
+  async #ask(request: GatewayRequest, say: (result: Answered) => Outcome): Promise<Outcome> {
     const waiting = this.#context.membership?.waiting?.() ?? null;
     if (waiting !== null) return failed(waiting);
     const reply = await this.#context.door.ask(request);

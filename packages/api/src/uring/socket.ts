@@ -21,7 +21,7 @@ const PROTOCOLS = ['KV', 'MRing', 'URing', 'Version', 'Status'] as const;
 type UringProtocol = (typeof PROTOCOLS)[number];
 
 /** Most waiting commands; beyond them the socket is not read. */
-const MOST_WAITING = 64;
+const MAX_WAITING = 64;
 
 export interface UringSpeaker {
   readonly context: ApiContext;
@@ -88,7 +88,7 @@ export class UringSocket {
   #onMessage(data: RawData, isBinary: boolean): void {
     if (this.#isDraining) return;
     this.#waiting.push(isBinary ? '' : data.toString());
-    if (this.#waiting.length >= MOST_WAITING) this.#socket.pause();
+    if (this.#waiting.length >= MAX_WAITING) this.#socket.pause();
     if (!this.#isBusy) void this.#work();
   }
 
@@ -101,7 +101,7 @@ export class UringSocket {
         this.#send(null, bad(String(thrown), 'INTERNAL', 500));
       }
       await untilTaken(this.#wire, this.#context.limits);
-      if (this.#waiting.length < MOST_WAITING / 2) this.#resume();
+      if (this.#waiting.length < MAX_WAITING / 2) this.#resume();
     }
     this.#isBusy = false;
     if (this.#isDraining) this.#socket.close(1001, 'this member is stopping: use another one');

@@ -25,8 +25,8 @@ export interface Strategy {
 }
 
 /** The sweep begins after so many steps of depth-first search, and so many per operation. Legal histories of ten clients need some 20 each. */
-const PATIENCE = 4096;
-const PATIENCE_EACH = 256;
+const TIMEOUT = 4096;
+const TIMEOUT_EACH = 256;
 
 /** Which strategies a search may use. They differ in speed only; tests compare them. */
 export type StrategyName = 'both' | 'depth-first' | 'sweep';
@@ -46,7 +46,7 @@ export class Search implements Strategy {
     starts: readonly number[],
     strategy: StrategyName = 'both',
   ) {
-    const patience = PATIENCE + PATIENCE_EACH * problem.completed.length;
+    const patience = TIMEOUT + TIMEOUT_EACH * problem.completed.length;
     this.patience = strategy === 'both' ? patience : strategy === 'sweep' ? 0 : Infinity;
     this.depthFirst = new DepthFirst(automaton, problem, starts);
     this.beginSweep = () => new Sweep(automaton, problem, starts);

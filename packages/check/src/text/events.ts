@@ -1,5 +1,5 @@
 /** Nodes to events. A field that is not judged never refuses an event. */
-import type { HistoryEvent, Phase, Witness } from '../history.ts';
+import type { ClaimedOrder, HistoryEvent, Phase } from '../history.ts';
 import type { HistoryError, HistoryErrorCode } from '../pairing.ts';
 import { type Node, type Place, SyntaxFault } from './node.ts';
 import { plain, Spelling } from './plain.ts';
@@ -165,8 +165,8 @@ export class EventReader implements Events {
     }
   }
 
-  private witness(node: Node): Witness {
-    const { index, read } = (this.value(node) ?? {}) as Witness;
+  private witness(node: Node): ClaimedOrder {
+    const { index, read } = (this.value(node) ?? {}) as ClaimedOrder;
     if (!Number.isSafeInteger(index) || typeof read !== 'boolean') {
       const sentence = 'witness must be {index, read}: an integer, and true or false';
       this.refuse('BAD_FIELD', sentence, node.place);

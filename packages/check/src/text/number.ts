@@ -4,7 +4,7 @@
  */
 
 /** Longer integers are written with an exponent. */
-const MOST_DIGITS = 40;
+const MAX_DIGITS = 40;
 
 /** The value of a decimal number, as JSON or EDN write it. */
 export function exactNumber(text: string): number | string {
@@ -23,8 +23,7 @@ export function exactNumber(text: string): number | string {
     return value;
   }
   const minus = sign === '-' ? '-' : '';
-  if (exponent < 0 || digits.length + exponent > MOST_DIGITS)
-    return `${minus}${digits}e${exponent}`;
+  if (exponent < 0 || digits.length + exponent > MAX_DIGITS) return `${minus}${digits}e${exponent}`;
   return `${minus}${digits}${'0'.repeat(exponent)}`;
 }
 

@@ -5,7 +5,7 @@
  */
 import type { Unit } from './unit.ts';
 
-export interface Patience {
+export interface ConnectionTimeouts {
   /** Time until the welcome, ms. */
   readonly dial: number;
   /** ms. A member that sends nothing for half of this time is silent, and after three times this value its connection is closed. */
@@ -117,7 +117,7 @@ export class Connection {
   }
 
   /** The time of the next `check`, ms; Infinity: never. */
-  deadline({ dial, silence }: Patience): number {
+  deadline({ dial, silence }: ConnectionTimeouts): number {
     const short = Math.ceil(silence / 4);
     if (this.state !== 'ready') return this.startedAt + (this.isSilent ? dial : 2 * short);
     if (this.open.size === 0) return Infinity;
@@ -131,7 +131,7 @@ export class Connection {
   }
 
   /** `probe`: send a Status request. `silent`: ask other members too. `dead`: close it. Each is returned once. */
-  check(at: number, patience: Patience): 'fine' | 'probe' | 'silent' | 'dead' {
+  check(at: number, patience: ConnectionTimeouts): 'fine' | 'probe' | 'silent' | 'dead' {
     if (at < this.deadline(patience)) return 'fine';
     if (this.isSilent) return 'dead';
     if (this.state !== 'ready' || this.#probedAt >= 0) {

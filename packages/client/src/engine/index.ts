@@ -22,7 +22,11 @@ export {
   type LocalCode,
   type Outcome,
 } from './call.ts';
-export type { Patience } from './connection.ts';
+export type {
+  ConnectionTimeouts,
+  /** @deprecated Use `ConnectionTimeouts`. */
+  ConnectionTimeouts as Patience,
+} from './connection.ts';
 export { encodeWithin } from './encode.ts';
 export { Engine, type EngineOptions } from './engine.ts';
 export type { Backoff } from './links.ts';

@@ -4,7 +4,7 @@
 import type { Call, FailureCode, LocalCode } from './call.ts';
 
 /** Members send a sentence with their refusals. These are for errors on the client's side, and for members that give no reason. */
-const SENTENCES: Readonly<
+const MESSAGES: Readonly<
   Record<
     Exclude<LocalCode, 'UNAUTHORIZED'> | 'SESSION_EXPIRED' | 'ENTRY_TOO_LARGE' | 'WATCH_LOST',
     string
@@ -95,7 +95,7 @@ export class Ledger {
     if (code === 'TIMEOUT' && 'address' in ask && ask.address !== null) {
       return `${ask.address} gave no answer in time; check that this member runs and is reachable, or allow more time.`;
     }
-    const own = SENTENCES[code as keyof typeof SENTENCES] ?? `The member said ${code}.`;
+    const own = MESSAGES[code as keyof typeof MESSAGES] ?? `The member said ${code}.`;
     if (code !== 'TIMEOUT' || this.#troubles.size === 0) return own;
     const met = [...this.#troubles].map(([address, trouble]) => `${address}: ${trouble}`);
     return `${own} Last met: ${met.join('; ')}`;

@@ -7,7 +7,7 @@
  */
 import { type Welcome, WIRE_VERSION } from 'seedraft/wire';
 import type { AddressBook } from './address-book.ts';
-import { Connection, type Patience } from './connection.ts';
+import { Connection, type ConnectionTimeouts } from './connection.ts';
 import type { Port } from './port.ts';
 import type { Unit } from './unit.ts';
 
@@ -24,7 +24,7 @@ export interface LinkOptions {
   readonly token: string;
   /** In [0, 1): used for jitter, and to choose the first member. */
   readonly random: () => number;
-  readonly patience: Patience;
+  readonly patience: ConnectionTimeouts;
   readonly backoff: Backoff;
   /** An unused connection is closed after this time, ms. Default: 30 s. */
   readonly idle?: number;

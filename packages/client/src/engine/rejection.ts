@@ -1,5 +1,5 @@
 /** The reason why a member, or another server at its address, permanently rejects this client. Waiting does not help. */
-import { type Flaw, FRAME_KIND, type Frame, type Goodbye } from 'seedraft/wire';
+import { FRAME_KIND, type Frame, type FrameError, type Goodbye } from 'seedraft/wire';
 import { type FinalCode, isFinal } from './call.ts';
 
 export interface Rejection {
@@ -18,7 +18,7 @@ export function rejectionOf(address: string, { code, reason }: Goodbye): Rejecti
 }
 
 /** The rejection for a reply that is not a welcome, but a frame between members or another protocol. Null: neither. */
-export function wrongPort(address: string, came: Frame | Flaw): Rejection | null {
+export function wrongPort(address: string, came: Frame | FrameError): Rejection | null {
   const isPeers = came.ok && came.kind < FRAME_KIND.hello;
   const protocol = came.ok ? undefined : came.protocol;
   if (!isPeers && protocol === undefined) return null;

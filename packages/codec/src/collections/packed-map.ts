@@ -6,7 +6,7 @@ import type { Half } from './two-generation-cache.ts';
 
 /** Words before the name: the next item with the same slot (0: none), the hash, the lengths of name and value, and the space for both. */
 const HEADER = 4;
-const MOST_BYTES = 0xffff;
+const MAX_BYTES = 0xffff;
 /** Words of an item, roughly. */
 const USUAL = 16;
 
@@ -30,7 +30,7 @@ export class PackedMap implements Half<Uint8Array> {
     const item = this.#find(name);
     if (item === 0) return undefined;
     const start = this.#startOfValue(item);
-    return this.#bytes.slice(start, start + (this.#words[item + 2]! & MOST_BYTES));
+    return this.#bytes.slice(start, start + (this.#words[item + 2]! & MAX_BYTES));
   }
 
   has(name: string): boolean {
@@ -40,7 +40,7 @@ export class PackedMap implements Half<Uint8Array> {
   set(name: string, value: Uint8Array): boolean {
     const words = this.#words;
     let item = this.#find(name);
-    const isKept = this.#hash !== NOT_BYTES && Math.max(name.length, value.length) <= MOST_BYTES;
+    const isKept = this.#hash !== NOT_BYTES && Math.max(name.length, value.length) <= MAX_BYTES;
     const space = name.length + value.length;
     if (item !== 0 && (!isKept || words[item + 3]! < space)) {
       this.#unlink(item);

@@ -24,12 +24,12 @@ interface Shape {
 }
 
 /** Describes what is wrong with a command. Null: it is a KvCommand, except that its values are checked when they are encoded. */
-export function commandFlaw(command: unknown): KvRefused | null {
+export function validateCommand(command: unknown): KvRefused | null {
   return refusalOf(flawOf(command, [COMMANDS, QUERIES]));
 }
 
-/** Like `commandFlaw`, for queries. */
-export function queryFlaw(query: unknown): KvRefused | null {
+/** Like `validateCommand`, for queries. */
+export function validateQuery(query: unknown): KvRefused | null {
   return refusalOf(flawOf(query, [QUERIES]));
 }
 

@@ -38,7 +38,7 @@ import {
 /** Bytes that an entry takes besides its key and value, with its part of the index by hash. */
 const ENTRY_OVERHEAD = 100;
 /** Largest entry that is kept in memory, and what its objects take there. */
-const MOST_RECENT = 4096;
+const MAX_RECENT = 4096;
 const OBJECTS = 400;
 
 export interface DiskTablePolicy {
@@ -110,7 +110,7 @@ class DiskEntry implements Entry {
   /** Keeps small plain values in memory. The bytes are copied, since they may be a small part of a larger buffer. */
   keep(bytes: Uint8Array): void {
     const { type, size } = this.facts;
-    const isSmall = type === 'value' && size <= MOST_RECENT;
+    const isSmall = type === 'value' && size <= MAX_RECENT;
     this.#bytes = isSmall ? bytes.slice() : bytes;
     if (isSmall) this.#kept.set(this.key, this);
     else this.#kept.delete(this.key);

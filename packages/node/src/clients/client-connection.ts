@@ -10,14 +10,14 @@ import {
   type ClientReply,
   ClientWatches,
   type ReadMode,
-  sentence,
+  refusalMessage,
 } from 'seedraft/replica';
 import {
   type ClientFrame,
   encodeClient,
-  type Flaw,
   FRAME_KIND,
   type Frame,
+  type FrameError,
   HEADER_BYTES,
   type Hello,
   MAX_PAYLOAD_BYTES,
@@ -81,9 +81,9 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   /** Tokens were replaced, so the client's role may have changed or ended. */
-  judgeAgain(): void {
+  checkAgain(): void {
     this.#role = this.#context.credentials.roleOf(this.#token);
-    if (this.#role === 'none') this.goodbye('UNAUTHORIZED', sentence('UNAUTHORIZED'));
+    if (this.#role === 'none') this.goodbye('UNAUTHORIZED', refusalMessage('UNAUTHORIZED'));
   }
 
   /** Sends the last frame. The outcome of open requests is then unknown. */
@@ -114,11 +114,11 @@ export class ClientConnection implements SocketOwner, Asker {
       return;
     }
     const read = readClientFrame(frame);
-    if (!read.ok) this.onFlaw(read);
+    if (!read.ok) this.onFrameError(read);
     else this.#onMessage(read.message);
   }
 
-  onFlaw({ code, reason }: Flaw): void {
+  onFrameError({ code, reason }: FrameError): void {
     this.#context.figures.badFrames += 1;
     const address = this.#socket.remoteAddress;
     this.#context.log({ type: 'BadFrame', from: 'client', address, code, reason });
@@ -174,7 +174,7 @@ export class ClientConnection implements SocketOwner, Asker {
     }
     const role = credentials.roleOf(hello.token);
     if (role === 'none') {
-      this.#refuse('UNAUTHORIZED', sentence('UNAUTHORIZED'));
+      this.#refuse('UNAUTHORIZED', refusalMessage('UNAUTHORIZED'));
       return;
     }
     this.#role = role;
@@ -298,7 +298,7 @@ export class ClientConnection implements SocketOwner, Asker {
     // In that case, trying again would not help.
     const isLeaderless = code === 'NO_LEADER' || code === 'NOT_LEADER';
     const obstacle = isLeaderless ? this.#context.whyNoLeader() : null;
-    const reason = obstacle ?? reply.reason ?? sentence(code);
+    const reason = obstacle ?? reply.reason ?? refusalMessage(code);
     return { type: 'reply', requestId, reply, reason, leaderAddress };
   }
 

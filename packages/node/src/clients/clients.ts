@@ -21,7 +21,7 @@ export interface ClientContext {
   readonly credentials: Credentials;
   readonly clock: HostClock;
   readonly socketContext: SocketContext;
-  readonly figures: ClientFigures;
+  readonly figures: ClientMetrics;
   readonly log: EventLog;
   leader(): MemberId;
   /** Whether the leader was heard a moment ago. */
@@ -41,7 +41,7 @@ export interface ClientContext {
   closed(connection: ClientConnection): void;
 }
 
-export interface ClientFigures {
+export interface ClientMetrics {
   connections: number;
   accepted: number;
   refused: number;
@@ -56,7 +56,7 @@ export class ClientConnections {
   readonly #welcome = new Set<ClientConnection>();
   readonly #strangers = new Set<ClientConnection>();
   readonly #endRenewals: () => void;
-  readonly figures: ClientFigures = {
+  readonly figures: ClientMetrics = {
     connections: 0,
     accepted: 0,
     refused: 0,
@@ -82,7 +82,7 @@ export class ClientConnections {
       endBackup: () => this.endBackup(),
     };
     this.#endRenewals = parts.credentials.onReplaced(() => {
-      for (const connection of this.#welcome) connection.judgeAgain();
+      for (const connection of this.#welcome) connection.checkAgain();
     });
   }
 

@@ -1,10 +1,10 @@
 /** Describes the progress of a founding (replica's founding.ts): which members have not answered yet, and which ones never confirm this member. */
 import type { Configuration, MemberId } from 'seedraft/core';
-import type { FoundingStatus } from 'seedraft/replica';
+import type { BootstrapStatus } from 'seedraft/replica';
 
 /** Null: founded, or not a first member. */
-export function describeFounding(
-  founding: FoundingStatus | null,
+export function describeBootstrap(
+  founding: BootstrapStatus | null,
   { members }: Configuration,
 ): string | null {
   if (founding === null) return null;

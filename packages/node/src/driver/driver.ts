@@ -18,7 +18,7 @@ import type { StoreEvents } from 'seedraft/store';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import { Histogram } from '../runtime/histogram.ts';
-import { describeFounding } from './bootstrap-progress.ts';
+import { describeBootstrap } from './bootstrap-progress.ts';
 import { FlightRecorder } from './flight-recorder.ts';
 import { StoreOutbox } from './store-outbox.ts';
 
@@ -52,7 +52,7 @@ interface Pending {
   readonly tag: number;
 }
 
-export interface ReplicaDriverFigures {
+export interface DriverMetrics {
   turns: number;
   steps: number;
   requests: number;
@@ -135,7 +135,7 @@ export type ReplicaDriverOptions = Omit<ReplicaOptions, 'at' | 'transport' | 'tr
 export class ReplicaDriver implements Transport, Tracer {
   readonly replica: Replica;
   readonly recorder = new FlightRecorder();
-  readonly figures: ReplicaDriverFigures = {
+  readonly figures: DriverMetrics = {
     turns: 0,
     steps: 0,
     requests: 0,
@@ -222,7 +222,7 @@ export class ReplicaDriver implements Transport, Tracer {
       this.#carryOut(messages);
       this.#ask();
       if (this.replica.deadline <= this.#clock.now()) this.replica.tick(this.#clock.now());
-      this.#noteFounding();
+      this.#noteBootstrap();
       this.#noteConfiguration();
       this.#noteLeader();
       this.#clock.arm(this.replica.deadline);
@@ -264,10 +264,10 @@ export class ReplicaDriver implements Transport, Tracer {
   }
 
   /** Reports progress of the founding, and its end. */
-  #noteFounding(): void {
+  #noteBootstrap(): void {
     const { founding, raft } = this.replica;
     if (founding === null && this.#founding === null) return;
-    const sentence = describeFounding(founding, raft.configuration);
+    const sentence = describeBootstrap(founding, raft.configuration);
     if (sentence === this.#founding) return;
     this.#founding = sentence;
     this.#log(sentence === null ? { type: 'Founded' } : { type: 'Founding', sentence });

@@ -4,7 +4,7 @@ import { expiryOf, type TlsMaterial } from '../net/secure-context.ts';
 import type { Credentials } from '../settings/credentials.ts';
 
 /** Null if there are none, or they are valid for long enough. */
-export function endingCertificate(
+export function expiringCertificate(
   { peerTls, clientTls }: Pick<Credentials, 'peerTls' | 'clientTls'>,
   now = Date.now(),
 ): string | null {

@@ -2,7 +2,7 @@
 import { type Configuration, type MemberId, quorumSize } from 'seedraft/core';
 
 /** Election timeouts without a leader after which this counts as a problem. */
-const PATIENCE = 5;
+const TIMEOUT = 5;
 
 export interface Seen {
   /** ms of a monotonic clock. */
@@ -21,7 +21,7 @@ export class Leaderless {
 
   /** The longest election timeout, ms. */
   constructor(electionTimeout: number) {
-    this.#patience = PATIENCE * electionTimeout;
+    this.#patience = TIMEOUT * electionTimeout;
   }
 
   /** Null: there is a leader, or may be one soon. */

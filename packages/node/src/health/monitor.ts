@@ -8,11 +8,11 @@ import type { Peers } from '../peers/peers.ts';
 import type { Cancel } from '../runtime/clock.ts';
 import type { NodeEvent } from '../runtime/events.ts';
 import { CommitMemory, describeDropped } from '../storage/commit-memory.ts';
-import { endingCertificate } from './certificate-expiry.ts';
+import { expiringCertificate } from './certificate-expiry.ts';
 import { Leaderless } from './leaderless.ts';
 import { describeTooOld } from './upgrade.ts';
 
-export interface UpkeepContext {
+export interface MonitorContext {
   readonly environment: NodeEnvironment;
   readonly replica: Replica;
   readonly peers: Peers;
@@ -22,8 +22,8 @@ export interface UpkeepContext {
   readonly request: (request: ClientRequest) => Promise<ClientReply>;
 }
 
-export class Upkeep {
-  readonly #context: UpkeepContext;
+export class Monitor {
+  readonly #context: MonitorContext;
   readonly #commits: CommitMemory;
   readonly #stop: Cancel;
   /** The address of a member without others, which only its settings can change; '': as in the log. */
@@ -33,7 +33,7 @@ export class Upkeep {
   /** Describes committed entries that were dropped since this start. */
   #dropped: string | null = null;
 
-  constructor(context: UpkeepContext) {
+  constructor(context: MonitorContext) {
     this.#context = context;
     const { environment, replica, peerAddress, request, incarnation } = context;
     const { problems, clock, settings, options } = environment;
@@ -45,7 +45,7 @@ export class Upkeep {
     problems.watch('NO_LEADER', () => leaderless.look(this.#seenOfLeader()));
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
-    problems.watch('CERTIFICATE_ENDS', () => endingCertificate(settings.credentials));
+    problems.watch('CERTIFICATE_ENDS', () => expiringCertificate(settings.credentials));
     this.#stop = keepCorrect(clock, {
       configuration: () => (raft.role === 'leader' ? raft.configuration : null),
       seen: (id) => this.#seen(id),

@@ -6,7 +6,7 @@ import type { Raft } from 'seedraft/core';
 import type { StateMachine } from 'seedraft/replica';
 import { freeBytesOf, RESERVE_BYTES } from 'seedraft/store/level';
 import type { ReplicaDriver } from '../driver/driver.ts';
-import { type ConnectionFigures, connectionLimit } from '../net/connection-limit.ts';
+import { type ConnectionMetrics, connectionLimit } from '../net/connection-limit.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { Problems } from '../runtime/problems.ts';
@@ -42,19 +42,19 @@ const CALM = 10_000;
 const NEAR = 0.85;
 
 /** Current use and limits. */
-export interface ResourceFigures {
+export interface ResourceMetrics {
   /** Null if the storage is not on a volume. */
   readonly diskFreeBytes: number | null;
   readonly maxStateBytes: number;
   readonly stateHeapBytes: number;
   readonly maxStateHeapBytes: number;
-  readonly places: ConnectionFigures;
+  readonly places: ConnectionMetrics;
 }
 
 export interface ResourceWatch {
   /** Why writes are refused; null: the disk has enough space. */
   whyFull(): string | null;
-  figures(): ResourceFigures;
+  figures(): ResourceMetrics;
 }
 
 export function watchResources(

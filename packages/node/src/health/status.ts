@@ -4,14 +4,14 @@ import { hexOf } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 import type { Replica, StateMachine } from 'seedraft/replica';
 import type { MemberStatus, Problem } from 'seedraft/wire';
-import type { ClientFigures } from '../clients/clients.ts';
-import { describeFounding } from '../driver/bootstrap-progress.ts';
+import type { ClientMetrics } from '../clients/clients.ts';
+import { describeBootstrap } from '../driver/bootstrap-progress.ts';
 import type { ReplicaDriver } from '../driver/driver.ts';
-import type { SocketFigures } from '../net/frame-socket.ts';
+import type { SocketMetrics } from '../net/frame-socket.ts';
 import type { Peers } from '../peers/peers.ts';
 import { VERSION } from '../runtime/version.ts';
 import type { Identity } from '../storage/storage.ts';
-import type { ResourceFigures } from './resources.ts';
+import type { ResourceMetrics } from './resources.ts';
 import { describeUpgrade } from './upgrade.ts';
 
 export function statusOf(
@@ -50,7 +50,7 @@ export function statusOf(
     stateDigest: hexOf(hi) + hexOf(lo),
     stateBytes: machine.size?.() ?? 0,
     damaged,
-    founding: describeFounding(replica.founding, replica.raft.configuration),
+    founding: describeBootstrap(replica.founding, replica.raft.configuration),
     configuration: raft.configuration,
     configurationIndex: raft.configurationIndex,
     progress: raft.followers.map(({ id, matchIndex, nextIndex, state }) => ({
@@ -66,8 +66,8 @@ export function statusOf(
   };
 }
 
-const MOST_ENTRIES = 1000;
-const MOST_ENTRY_BYTES = 1 << 20;
+const MAX_ENTRIES = 1000;
+const MAX_ENTRY_BYTES = 1 << 20;
 
 /** Entries of the log in a range, as many as fit into one answer, but at least one. */
 export function entriesOf(
@@ -80,7 +80,7 @@ export function entriesOf(
   for (let at = Math.max(from, log.firstIndex); at <= last; at += 1) {
     const entry = log.entryAt(at)!;
     bytes += entry.data.length;
-    if (found.length === MOST_ENTRIES || (found.length > 0 && bytes > MOST_ENTRY_BYTES)) break;
+    if (found.length === MAX_ENTRIES || (found.length > 0 && bytes > MAX_ENTRY_BYTES)) break;
     found.push(entry);
   }
   return found;
@@ -90,12 +90,12 @@ export interface Measured {
   readonly driver: ReplicaDriver;
   readonly machine: StateMachine;
   readonly peers: Peers;
-  readonly peerSockets: SocketFigures;
-  readonly clientSockets: SocketFigures;
-  readonly clients: ClientFigures;
+  readonly peerSockets: SocketMetrics;
+  readonly clientSockets: SocketMetrics;
+  readonly clients: ClientMetrics;
   readonly damaged: string | null;
   readonly problems: readonly Problem[];
-  readonly resources: ResourceFigures;
+  readonly resources: ResourceMetrics;
   readonly diskBytes: number;
   readonly uptime: number;
 }

@@ -7,7 +7,7 @@ import type { Facts } from './moved-members.ts';
 type Reached = Pick<NodeOptions, 'advertise' | 'peerListen' | 'clientListen' | 'start'>;
 
 /** Null if other members can use the addresses of this new member. */
-export function flawOfNewMember({ advertise, ...options }: Reached): string | null {
+export function validateNewMember({ advertise, ...options }: Reached): string | null {
   const members = options.start.how === 'bootstrap' ? options.start.members : [];
   for (const { id, peerAddress, clientAddress } of members) {
     if (typeof peerAddress === 'string' && typeof clientAddress === 'string') continue;

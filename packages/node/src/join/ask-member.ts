@@ -2,9 +2,9 @@
 import type { ClientReply } from 'seedraft/replica';
 import {
   encodeClient,
-  type Flaw,
   FRAME_KIND,
   type Frame,
+  type FrameError,
   type RequestFrame,
   readClientFrame,
   WIRE_VERSION,
@@ -84,7 +84,7 @@ class Asking implements SocketOwner {
     }
     const read = readClientFrame(frame);
     if (!read.ok) {
-      this.onFlaw(read);
+      this.onFrameError(read);
       return;
     }
     const { message } = read;
@@ -100,7 +100,7 @@ class Asking implements SocketOwner {
     }
   }
 
-  onFlaw({ reason, protocol }: Flaw): void {
+  onFrameError({ reason, protocol }: FrameError): void {
     this.end(protocol === undefined ? reason : `this is the port for ${protocol}; ${CLIENT_PORT}`);
   }
 

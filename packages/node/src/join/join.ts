@@ -11,7 +11,7 @@ import {
   type MemberChange,
   type MemberId,
 } from 'seedraft/core';
-import { HIGHEST_LEVEL, sentence } from 'seedraft/replica';
+import { HIGHEST_LEVEL, refusalMessage } from 'seedraft/replica';
 import { isConfigurationCommitted, type MemberStatus } from 'seedraft/wire';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
@@ -59,11 +59,15 @@ type Joined = { readonly outcome: 'joined' } | StorageRefusal;
  */
 export async function join(
   joining: Joining,
-  wish: { readonly clusterId: string; readonly incarnation: string; readonly name: string } | null,
+  request: {
+    readonly clusterId: string;
+    readonly incarnation: string;
+    readonly name: string;
+  } | null,
   over = '',
 ): Promise<Joined> {
   const until = joining.clock.now() + joining.within;
-  let identity = wish;
+  let identity = request;
   let told = '';
   for (
     let milliseconds = PAUSE_MS;
@@ -188,7 +192,7 @@ async function requestId(
 ): Promise<MemberId | Failure> {
   const { clusterId } = identity;
   if (!isConfigurationCommitted(leader.status)) {
-    return refused('CHANGE_IN_FLIGHT', sentence('CHANGE_IN_FLIGHT'));
+    return refused('CHANGE_IN_FLIGHT', refusalMessage('CHANGE_IN_FLIGHT'));
   }
   const named = placeFor(joining, identity, leader.status.configuration);
   if ('reason' in named) return named;
@@ -242,7 +246,7 @@ function failureOf(answer: Answer): Failure {
   if (!answer.ok) return answer;
   const { reply } = answer;
   return reply.type === 'Refused'
-    ? refused(reply.code, sentence(reply.code))
+    ? refused(reply.code, refusalMessage(reply.code))
     : { reason: reply.type };
 }
 

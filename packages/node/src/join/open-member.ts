@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { firstConfiguration } from 'seedraft/core';
 import type { StoreInbox } from '../driver/driver.ts';
-import { joinWishOf, type Start } from '../settings/options.ts';
+import { joinRequestOf, type Start } from '../settings/options.ts';
 import type {
   OpenedStorage,
   Opening,
@@ -55,7 +55,7 @@ async function isMeant(
 ): Promise<OpenedStorage | StorageRefusal> {
   const { start, directory } = context;
   const { clusterId, id, incarnation } = opened.identity;
-  const mayJoin = joinWishOf(start) !== null;
+  const mayJoin = joinRequestOf(start) !== null;
   // If it was allowed to join, it may have received another id than the one it had as a first member.
   const isIt =
     start.how !== 'bootstrap' || (clusterId === start.clusterId && (id === start.id || mayJoin));
@@ -81,13 +81,13 @@ async function isMeant(
     );
   }
   const isMember = there.members.some((member) => member.incarnation === incarnation);
-  if (isMember || !there.hasBegun || !isUnfounded(opened)) return opened;
+  if (isMember || !there.hasBegun || !needsBootstrap(opened)) return opened;
   await opened.close();
   return joinAndOpen(context, null, incarnation);
 }
 
 /** Whether this is a first member that never voted and was not counted by any cluster, so that it can be given up. */
-function isUnfounded({ identity, recovered }: OpenedStorage): boolean {
+function needsBootstrap({ identity, recovered }: OpenedStorage): boolean {
   const { configuration, hardState, entries, snapshot } = recovered.core;
   const own = configuration.members.find(({ id }) => id === identity.id);
   const isPristine = hardState.votedFor === 0 && entries.length === 0 && snapshot === null;
@@ -97,10 +97,14 @@ function isUnfounded({ identity, recovered }: OpenedStorage): boolean {
 /** `over`: see `join`. */
 async function joinAndOpen(
   context: OpeningContext,
-  wish: { readonly clusterId: string; readonly incarnation: string; readonly name: string } | null,
+  request: {
+    readonly clusterId: string;
+    readonly incarnation: string;
+    readonly name: string;
+  } | null,
   over = '',
 ): Promise<OpenedStorage | StorageRefusal> {
-  if (joinWishOf(context.start) === null) {
+  if (joinRequestOf(context.start) === null) {
     return refused(
       'JOIN_UNFINISHED',
       `${context.directory} belongs to a member that has not finished joining its cluster. Start it with --join and the client address of a member.`,
@@ -108,7 +112,7 @@ async function joinAndOpen(
   }
   const joining = await context.joining();
   if ('outcome' in joining) return joining;
-  const joined = await join(joining, wish, over);
+  const joined = await join(joining, request, over);
   return joined.outcome === 'refused' ? joined : reopen(context);
 }
 
@@ -121,7 +125,7 @@ async function makeAndOpen(context: OpeningContext): Promise<OpenedStorage | Sto
       `${directory} holds no member. Use --bootstrap to create a new cluster, or --join to enter an existing one. If data was here before, it is lost: remove the old member from its cluster, then join as a new one.`,
     );
   }
-  if (joinWishOf(start) !== null && (await context.clusterThere())?.hasBegun) {
+  if (joinRequestOf(start) !== null && (await context.clusterThere())?.hasBegun) {
     return joinAndOpen(context, null);
   }
   const incarnation = randomBytes(16).toString('hex');

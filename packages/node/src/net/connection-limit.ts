@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 
 /** The reserve: a share of the free descriptors, and its upper limit. */
 const RESERVED_SHARE = 0.4;
-const MOST_RESERVED = 256;
+const MAX_RESERVED = 256;
 /** How long a refusal is reported as a problem, ms. */
 const NEWS = 10_000;
 
@@ -16,7 +16,7 @@ export interface OpenFiles {
   readonly open: number;
 }
 
-export interface ConnectionFigures {
+export interface ConnectionMetrics {
   readonly openFilesLimit: number;
   readonly connections: number;
   readonly mostConnections: number;
@@ -34,7 +34,7 @@ export class ConnectionLimit {
   constructor(files: OpenFiles | null) {
     this.#limit = files?.limit ?? Infinity;
     const left = this.#limit - (files?.open ?? 0);
-    this.#most = Math.max(1, Math.floor(left - Math.min(left * RESERVED_SHARE, MOST_RESERVED)));
+    this.#most = Math.max(1, Math.floor(left - Math.min(left * RESERVED_SHARE, MAX_RESERVED)));
   }
 
   /** False: the limit is reached, and the connection was closed. */
@@ -53,7 +53,7 @@ export class ConnectionLimit {
     return true;
   }
 
-  get figures(): ConnectionFigures {
+  get figures(): ConnectionMetrics {
     return {
       openFilesLimit: this.#limit,
       connections: this.#taken,

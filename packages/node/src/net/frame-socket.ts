@@ -4,7 +4,7 @@
  */
 import { connect as connectTcp, createServer, isIP, Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { type Flaw, type Frame, FrameDecoder } from 'seedraft/wire';
+import { type Frame, FrameDecoder, type FrameError } from 'seedraft/wire';
 import type { HostClock } from '../runtime/clock.ts';
 import type { Flushable, Turn } from '../runtime/turn.ts';
 import type { Address } from './address.ts';
@@ -16,7 +16,7 @@ export type { TlsMaterial } from './secure-context.ts';
 export interface SocketOwner {
   onFrame(frame: Frame): void;
   /** Invalid bytes were received; the connection is closed after this call. */
-  onFlaw(flaw: Flaw): void;
+  onFrameError(flaw: FrameError): void;
   /** Everything sent so far is with the kernel. */
   onDrained(): void;
   /** Called once, whichever side closed the connection. `error`: the error code, or ''. */
@@ -33,7 +33,7 @@ const STRANGER_BYTES = 64 * 1024;
 /** Frames up to this total size are copied into one buffer; larger ones are written separately with a corked socket. */
 const COPY_BYTES = 64 * 1024;
 
-export interface SocketFigures {
+export interface SocketMetrics {
   bytesReceived: number;
   bytesSent: number;
   framesReceived: number;
@@ -45,7 +45,7 @@ export class FrameSocket implements Flushable {
   readonly #socket: Socket;
   readonly #turn: Turn;
   readonly #clock: HostClock;
-  readonly #figures: SocketFigures;
+  readonly #figures: SocketMetrics;
   readonly #decoder: FrameDecoder;
   #owner: SocketOwner;
   #frames: Uint8Array[] = [];
@@ -165,7 +165,7 @@ export class FrameSocket implements Flushable {
       if (this.#isClosing) return;
     }
     if (flaw === null) return;
-    this.#owner.onFlaw(flaw);
+    this.#owner.onFrameError(flaw);
     if (!this.#isClosing) this.destroy();
   }
 }
@@ -180,7 +180,7 @@ export function turnAway(socket: Socket, last: Uint8Array): void {
 export interface SocketContext {
   readonly turn: Turn;
   readonly clock: HostClock;
-  readonly figures: SocketFigures;
+  readonly figures: SocketMetrics;
 }
 
 /**

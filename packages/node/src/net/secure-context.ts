@@ -10,7 +10,7 @@ export interface TlsMaterial {
 }
 
 /** Why certificates cannot be used. `part`: the file with the error. */
-export interface TlsFlaw {
+export interface TlsError {
   readonly part: keyof TlsMaterial;
   /** Continues a sentence that begins with the name of the file. */
   readonly sentence: string;
@@ -21,7 +21,7 @@ export function secureContext({ cert, key, ca }: TlsMaterial): SecureContextOpti
 }
 
 /** Null if they can be used. Expired certificates are accepted here; see `expiryOf`. */
-export function flawOfTls(material: TlsMaterial): TlsFlaw | null {
+export function validateTls(material: TlsMaterial): TlsError | null {
   const own = certificatesIn(material.cert);
   if (own === null) return { part: 'cert', sentence: NO_CERTIFICATE };
   let key: KeyObject;

@@ -8,7 +8,7 @@ import { secureContext, type TlsMaterial } from './secure-context.ts';
 
 /** First byte of a TLS handshake. No protocol that members serve begins with it. */
 const HANDSHAKE = 0x16;
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 
 export interface TlsAcceptorOptions {
   readonly material: TlsMaterial;
@@ -34,7 +34,7 @@ export class TlsAcceptor {
       requestCert: onUntrusted !== undefined,
       // Checked below instead, so that refused clients can be told why.
       rejectUnauthorized: false,
-      handshakeTimeout: PATIENCE_MS,
+      handshakeTimeout: TIMEOUT_MS,
     });
     this.#server.on('secureConnection', (socket) => {
       if (onUntrusted === undefined || isAuthenticated(socket)) onSecure(socket);
@@ -78,7 +78,7 @@ export class TlsAcceptor {
       this.#onPlain(socket);
     };
     socket.on('close', settle).on('readable', read).on('timeout', silent).on('error', end);
-    socket.setTimeout(PATIENCE_MS);
+    socket.setTimeout(TIMEOUT_MS);
   }
 }
 

@@ -4,14 +4,14 @@ import type { MemberId } from 'seedraft/core';
 import { aboutOldMember } from 'seedraft/replica';
 import {
   encodeRefusal,
-  type Flaw,
   FRAME_KIND,
   type Frame,
+  type FrameError,
   type Handshake,
   type PeerRefusal,
+  readAddressUpdateFrame,
   readPeerFrame,
   readRefusalFrame,
-  readWhereaboutsFrame,
 } from 'seedraft/wire';
 import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
 import type { Cancel } from '../runtime/clock.ts';
@@ -64,7 +64,7 @@ export class IncomingPeer implements SocketOwner {
   }
 
   /** The configuration changed, and the peer may have been removed. */
-  judgeAgain(): void {
+  checkAgain(): void {
     const refusal = this.peer === null ? null : this.#context.judge(this.peer);
     if (refusal !== null) this.refuse(refusal);
   }
@@ -85,12 +85,12 @@ export class IncomingPeer implements SocketOwner {
       return;
     }
     if (frame.kind === FRAME_KIND.whereabouts) {
-      this.#onWhereabouts(frame);
+      this.#onAddressUpdate(frame);
       return;
     }
     const read = readPeerFrame(frame, this.peer?.version);
     if (!read.ok) {
-      this.onFlaw(read);
+      this.onFrameError(read);
       this.#socket.destroy();
       return;
     }
@@ -106,7 +106,7 @@ export class IncomingPeer implements SocketOwner {
     }
   }
 
-  onFlaw(flaw: Flaw): void {
+  onFrameError(flaw: FrameError): void {
     if (flaw.code === 'BAD_VERSION' && this.peer === null) {
       const sentence = `member ${this.#context.own.id} cannot decode the handshake: ${flaw.reason}`;
       this.#refuse({ code: 'VERSION', sentence }, 0);
@@ -140,7 +140,7 @@ export class IncomingPeer implements SocketOwner {
         this.#socket.close();
         return;
       case 'flaw':
-        this.onFlaw(step.flaw);
+        this.onFrameError(step.flaw);
         // A client at the wrong port learns from any frame of the peer protocol that this port is for members.
         if (step.flaw.code === 'WRONG_KIND') this.#socket.close(encodeRefusal(FOR_MEMBERS));
         else if (!this.#socket.isClosing) this.#socket.destroy();
@@ -162,10 +162,10 @@ export class IncomingPeer implements SocketOwner {
     this.#peers.introduced(this, peer, peer.version > 1 ? null : about);
   }
 
-  #onWhereabouts(frame: Frame): void {
-    const read = readWhereaboutsFrame(frame);
+  #onAddressUpdate(frame: Frame): void {
+    const read = readAddressUpdateFrame(frame);
     if (!read.ok) {
-      this.onFlaw(read);
+      this.onFrameError(read);
       this.#socket.destroy();
       return;
     }
@@ -178,7 +178,7 @@ export class IncomingPeer implements SocketOwner {
     const read = readRefusalFrame(frame);
     const { id } = this.peer!;
     if (read.ok) this.#context.refused(id, this.#socket.remoteAddress, 'them', read.message, true);
-    else this.onFlaw(read);
+    else this.onFrameError(read);
     this.#socket.close();
   }
 

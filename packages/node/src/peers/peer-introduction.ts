@@ -7,9 +7,9 @@ import type { MemberId } from 'seedraft/core';
 import {
   encodeHandshake,
   encodeProof,
-  type Flaw,
   FRAME_KIND,
   type Frame,
+  type FrameError,
   type Handshake,
   HEADER_BYTES,
   NEWEST_PEER_VERSION,
@@ -32,7 +32,7 @@ export type Step =
   | { readonly to: 'refuse'; readonly refusal: PeerRefusal; readonly id: MemberId }
   /** The other member refuses this one. */
   | { readonly to: 'refused'; readonly refusal: PeerRefusal; readonly id: MemberId }
-  | { readonly to: 'flaw'; readonly flaw: Flaw };
+  | { readonly to: 'flaw'; readonly flaw: FrameError };
 
 abstract class Introduction {
   protected readonly own: Introduced;

@@ -6,17 +6,17 @@
 import type { MemberId } from 'seedraft/core';
 import type { MemberMessage } from 'seedraft/replica';
 import {
+  type AddressUpdate,
+  encodeAddressUpdate,
   encodePeer,
   encodeRefusal,
-  encodeWhereabouts,
-  type Flaw,
   type Frame,
+  type FrameError,
   type Handshake,
   NEWEST_PEER_VERSION,
   OLDEST_PEER_VERSION,
   type PeerRefusal,
   readRefusalFrame,
-  type Whereabouts,
 } from 'seedraft/wire';
 import { parseAddress } from '../net/address.ts';
 import { CLOSED, describeFailure, NO_ANSWER } from '../net/dial-failure.ts';
@@ -211,8 +211,8 @@ export class PeerLink implements SocketOwner, Flushable {
   }
 
   /** Sent only from version 2 on. */
-  tell(whereabouts: Whereabouts): void {
-    if (this.#isOpen && this.#version > 1) this.#socket?.send(encodeWhereabouts(whereabouts));
+  tell(whereabouts: AddressUpdate): void {
+    if (this.#isOpen && this.#version > 1) this.#socket?.send(encodeAddressUpdate(whereabouts));
   }
 
   stop(): void {
@@ -231,7 +231,7 @@ export class PeerLink implements SocketOwner, Flushable {
     if (this.#introduction === null) {
       const read = readRefusalFrame(frame);
       if (read.ok) this.#onRefused(read.message, true);
-      else this.onFlaw(read);
+      else this.onFrameError(read);
       socket.close();
       return;
     }
@@ -252,13 +252,13 @@ export class PeerLink implements SocketOwner, Flushable {
         socket.close();
         break;
       case 'flaw':
-        this.onFlaw(step.flaw);
+        this.onFrameError(step.flaw);
         socket.destroy();
         break;
     }
   }
 
-  onFlaw(flaw: Flaw): void {
+  onFrameError(flaw: FrameError): void {
     this.#reason = `it sent bytes that are not a frame (${flaw.code})`;
     const { code, reason } = flaw;
     this.#context.figures.badFrames += 1;

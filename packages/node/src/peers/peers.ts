@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net';
 import type { Configuration, MemberId } from 'seedraft/core';
 import type { About, MemberMessage } from 'seedraft/replica';
-import { type Handshake, PeerEncoder, type PeerRefusal, type Whereabouts } from 'seedraft/wire';
+import { type AddressUpdate, type Handshake, PeerEncoder, type PeerRefusal } from 'seedraft/wire';
 import { isTrueFrom } from '../net/address.ts';
 import type { SocketContext, TlsMaterial } from '../net/frame-socket.ts';
 import type { HostClock } from '../runtime/clock.ts';
@@ -25,7 +25,7 @@ export interface PeerContext {
   readonly limits: NodeLimits;
   readonly clock: HostClock;
   readonly socketContext: SocketContext;
-  readonly figures: PeerFigures;
+  readonly figures: PeerMetrics;
   readonly encoder: PeerEncoder;
   readonly log: EventLog;
   tls(): TlsMaterial | null;
@@ -48,7 +48,7 @@ export interface PeerContext {
   ): void;
 }
 
-export interface PeerFigures {
+export interface PeerMetrics {
   messagesSent: number;
   messagesReceived: number;
   /** Messages to peers that could not be reached. */
@@ -91,7 +91,7 @@ export class Peers {
   /** The address at which others reached this member, and the address that the log had for it then. */
   #ownMove = { from: '', to: '' };
   readonly #limits: NodeLimits;
-  readonly figures: PeerFigures = {
+  readonly figures: PeerMetrics = {
     messagesSent: 0,
     messagesReceived: 0,
     messagesDropped: 0,
@@ -145,7 +145,7 @@ export class Peers {
       link.stop();
       this.#links.delete(id);
     }
-    for (const incoming of this.#incoming.values()) incoming.judgeAgain();
+    for (const incoming of this.#incoming.values()) incoming.checkAgain();
   }
 
   #readsLimit(id: MemberId): boolean {
@@ -287,7 +287,7 @@ export class Peers {
     return { code: 'UNKNOWN_MEMBER', sentence };
   }
 
-  heardOf(incoming: IncomingPeer, { asks, moved }: Whereabouts): void {
+  heardOf(incoming: IncomingPeer, { asks, moved }: AddressUpdate): void {
     for (const { id, address } of moved) {
       if (!isTrueFrom(address, incoming.from)) continue;
       if (id !== this.#context.own.id) this.#toldAddresses.set(id, address);

@@ -8,7 +8,7 @@ import type { Cancel, HostClock } from '../runtime/clock.ts';
 /** Time without an answer after which a connection, or an attempt to connect, is given up, ms. */
 export const SILENCE_MS = 2000;
 /** If a peer accepts connections but never answers, the time limit grows up to this factor, so that it is not reconnected ever faster. */
-const MOST_PATIENCE = 8;
+const MAX_TIMEOUT = 8;
 
 export class Silence {
   readonly #clock: HostClock;
@@ -53,7 +53,7 @@ export class Silence {
       this.#cancel = this.#clock.after(left, this.#look);
       return;
     }
-    this.#patience = Math.min(2 * this.#patience, MOST_PATIENCE);
+    this.#patience = Math.min(2 * this.#patience, MAX_TIMEOUT);
     this.#onSilent();
   };
 }

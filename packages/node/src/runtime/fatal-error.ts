@@ -4,13 +4,13 @@ import path from 'node:path';
 import { InvariantError } from 'seedraft/core';
 import { MachineError, MemberStopped } from 'seedraft/replica';
 
-export interface Ending {
+export interface StopReason {
   readonly code: string;
   readonly sentence: string;
 }
 
 /** Describes an error thrown by the replica or the store. */
-export function endingOf(thrown: unknown): Ending {
+export function stopReasonOf(thrown: unknown): StopReason {
   const message = thrown instanceof Error ? thrown.message : String(thrown);
   if (thrown instanceof MemberStopped) return { code: thrown.code, sentence: message };
   if (thrown instanceof MachineError) {

@@ -3,7 +3,7 @@
  * replacement is first checked completely, and then applied as a whole or not at all.
  */
 
-import { flawOfTls, type TlsMaterial } from '../net/secure-context.ts';
+import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import { Tokens } from './client-roles.ts';
 import type { ClientRole, ClientSecurity, PeerSecurity } from './options.ts';
 
@@ -72,7 +72,7 @@ export class Credentials {
   /** Throws if a certificate cannot be used, and then changes nothing. TLS cannot be turned on here if it was off at the start. */
   replace({ peers, clients, tokens }: Renewal): void {
     for (const [name, material] of Object.entries({ peers, clients })) {
-      const flaw = material === undefined ? null : flawOfTls(material);
+      const flaw = material === undefined ? null : validateTls(material);
       if (flaw !== null) throw new TypeError(`${name}.${flaw.part} ${flaw.sentence}`);
     }
     if (peers !== undefined && this.#peers.kind === 'tls') this.#peers = { kind: 'tls', ...peers };

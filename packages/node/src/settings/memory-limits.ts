@@ -14,7 +14,7 @@ const SHARE = 0.6;
 const STATES_AT_START = 2.5;
 const MEMBER_ITSELF = 200 * MIB;
 /** A start reads the log, which takes up to three times its size in memory, and 10 s for a gigabyte. */
-const LEAST_STORED = 256 * MIB;
+const MIN_STORED = 256 * MIB;
 const STORED_SHARE = 1 / 16;
 
 export interface StateLimits {
@@ -34,7 +34,7 @@ export function stateLimits(
   return {
     maxStateBytes: Math.floor(Math.min(heapLimit, beside)),
     maxHeapBytes: Math.floor(room * SHARE),
-    storedBytes: Math.max(LEAST_STORED, Math.floor(memory * STORED_SHARE)),
+    storedBytes: Math.max(MIN_STORED, Math.floor(memory * STORED_SHARE)),
   };
 }
 

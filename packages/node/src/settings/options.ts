@@ -2,7 +2,7 @@
 import { defaultConfig, type MemberId, type RaftConfig, validateConfig } from 'seedraft/core';
 import type { ReplicaOptions, StateMachine } from 'seedraft/replica';
 import type { Address } from '../net/address.ts';
-import { flawOfTls, type TlsMaterial } from '../net/secure-context.ts';
+import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
 import type { NodeEvent } from '../runtime/events.ts';
 import type { Storage } from '../storage/storage.ts';
 import { Credentials, type Security } from './credentials.ts';
@@ -28,11 +28,11 @@ export type Start =
       readonly id: MemberId;
       readonly members: readonly FirstMember[];
       /** Client addresses of the cluster. If it was already founded, an empty directory joins it instead. */
-      readonly unlessBegun?: JoinWish;
+      readonly unlessBegun?: JoinRequest;
     }
-  | ({ readonly how: 'join' } & JoinWish);
+  | ({ readonly how: 'join' } & JoinRequest);
 
-export interface JoinWish {
+export interface JoinRequest {
   readonly endpoints: readonly string[];
   readonly name?: string;
   /** An id reserved for this member (`member add`). Default: the next free one. */
@@ -45,7 +45,7 @@ export interface JoinWish {
 }
 
 /** Null if the member does not join a cluster. */
-export function joinWishOf(start: Start): JoinWish | null {
+export function joinRequestOf(start: Start): JoinRequest | null {
   if (start.how === 'join') return start;
   return (start.how === 'bootstrap' && start.unlessBegun) || null;
 }
@@ -216,7 +216,7 @@ function flawsOf(options: NodeOptions, credentials: Credentials, limits: NodeLim
   }
   const { peers, peerTls, clientTls } = credentials;
   for (const [whose, material] of Object.entries({ peers: peerTls, 'clients.tls': clientTls })) {
-    const flaw = material === null ? null : flawOfTls(material);
+    const flaw = material === null ? null : validateTls(material);
     // An invalid CA trusts nobody, which matters only where other certificates are checked with it.
     if (flaw !== null && flaw.part !== 'ca') {
       wrong.push(`security.${whose}.${flaw.part} ${flaw.sentence}.`);
@@ -243,7 +243,7 @@ function flawsOf(options: NodeOptions, credentials: Credentials, limits: NodeLim
     if (typeof start.clusterId !== 'string') wrong.push('The id of a cluster must be a string.');
     if (start.clusterId === '') wrong.push('A cluster needs an id.');
   }
-  if (joinWishOf(start)?.endpoints.length === 0) {
+  if (joinRequestOf(start)?.endpoints.length === 0) {
     wrong.push('To join a cluster, name the client address of at least one member.');
   }
   return wrong;

@@ -4,7 +4,7 @@
  */
 import { posix } from 'node:path';
 import type { CrashFate, DiskFault, DiskKnobs } from 'seedraft/sim';
-import { Hindrance, type LevelFiles, resolveCrash, SimulatedFiles } from '#simulator';
+import { type LevelFiles, resolveCrash, SimulatedFiles, TransientFault } from '#simulator';
 
 /** The host's interface for its disk. Everything scheduled or reported is dropped once the program has ended. */
 export interface DiskHost {
@@ -31,7 +31,7 @@ interface Open {
   isLinked: boolean;
 }
 
-const SENTENCES = {
+const MESSAGES = {
   EBADF: 'bad file descriptor',
   EEXIST: 'file already exists',
   EIO: 'i/o error',
@@ -43,11 +43,11 @@ const SENTENCES = {
 } as const;
 const NUMBERS = { EBADF: 9, EEXIST: 17, EIO: 5, EISDIR: 21, ENOENT: 2, ENOSPC: 28, ENOTDIR: 20 };
 
-type Code = keyof typeof SENTENCES;
+type Code = keyof typeof MESSAGES;
 
 export function fileError(code: Code, syscall: string, path?: string): NodeJS.ErrnoException {
   const where = path === undefined ? '' : ` '${path}'`;
-  const error = new Error(`${code}: ${SENTENCES[code]}, ${syscall}${where}`);
+  const error = new Error(`${code}: ${MESSAGES[code]}, ${syscall}${where}`);
   const errno = -((NUMBERS as Partial<Record<Code, number>>)[code] ?? 39);
   return Object.assign(error, { code, errno, syscall, ...(path !== undefined && { path }) });
 }
@@ -67,7 +67,7 @@ export class SimulatedFileSystem {
   readonly #device: Pick<DiskHost, 'after' | 'draw'>;
   readonly #knobs: DiskKnobs;
   readonly #files: SimulatedFiles;
-  readonly #hindrance: Hindrance;
+  readonly #hindrance: TransientFault;
   #entries = new Map<string, Entry>();
   readonly #open = new Map<number, Open>();
   readonly #locks = new Set<string>();
@@ -83,7 +83,7 @@ export class SimulatedFileSystem {
     this.#device = { after: (delay, action) => host.after(delay, action), draw };
     this.#knobs = knobs;
     this.#files = new SimulatedFiles(draw);
-    this.#hindrance = new Hindrance(this.#device, knobs);
+    this.#hindrance = new TransientFault(this.#device, knobs);
     for (const path of ['/', '/tmp', '/root', '/data']) this.#add(path, true);
   }
 

@@ -26,7 +26,7 @@ export interface Segment {
 }
 
 /** The system's error code with which a connection ended; null: both sides closed it. */
-export type Ending = 'ECONNREFUSED' | 'ECONNRESET' | 'ETIMEDOUT' | 'EPIPE' | null;
+export type CloseReason = 'ECONNREFUSED' | 'ECONNRESET' | 'ETIMEDOUT' | 'EPIPE' | null;
 
 /** The program's side of a connection. */
 export interface ConnectionOwner {
@@ -35,7 +35,7 @@ export interface ConnectionOwner {
   onBytes(bytes: Uint8Array): boolean;
   /** The other side sends no more. */
   onEnd(): void;
-  onClosed(ending: Ending): void;
+  onClosed(ending: CloseReason): void;
   /** The program has ended, and hears of nothing any more. */
   forgotten(): void;
 }
@@ -43,20 +43,20 @@ export interface ConnectionOwner {
 /** As in Linux: the first delay until a retransmission, the longest one, and the number of retransmissions before the connection fails. */
 const FIRST_WAIT_MS = 200;
 const LONGEST_WAIT_MS = 120_000;
-const MOST_REPEATS = 15;
+const MAX_REPEATS = 15;
 /** The same for opening a connection. */
 const FIRST_OPEN_WAIT_MS = 1000;
-const MOST_OPENS = 6;
+const MAX_OPENS = 6;
 /** Small segments are acknowledged together with the answer, or after this delay. */
 const LATEST_ACK_MS = 100;
-const MOST_UNACKNOWLEDGED_BYTES = 1460;
+const MAX_UNACKNOWLEDGED_BYTES = 1460;
 /** Number of duplicate acknowledgements that cause an immediate retransmission. */
 const STANDSTILLS = 3;
 const BUFFER_BYTES = 256 * 1024;
 const SEGMENT_BYTES = 64 * 1024;
 /** Interval of the probes on a silent connection once keepalive has begun, and the number of unanswered ones before it fails. */
 const PROBE_EVERY_MS = 75_000;
-const MOST_PROBES = 9;
+const MAX_PROBES = 9;
 const TIME_WAIT_MS = 60_000;
 /** Probability, in ppm, that a write is split at a random position, since parsers must not rely on how bytes are grouped. */
 const CUT = 50_000;
@@ -263,7 +263,7 @@ export class Connection {
     const oldest = this.#sent[0];
     if (this.#isClosed || (oldest === undefined && this.#unsent.length === 0)) return;
     this.#repeats += 1;
-    if (this.#repeats > (this.isOpen ? MOST_REPEATS : MOST_OPENS)) {
+    if (this.#repeats > (this.isOpen ? MAX_REPEATS : MAX_OPENS)) {
       this.#finish('ETIMEDOUT');
       return;
     }
@@ -341,7 +341,7 @@ export class Connection {
         next = this.#early.get(this.#expected);
       }
     }
-    if (!isUsual || this.#expected - this.#told > MOST_UNACKNOWLEDGED_BYTES) this.#say('ack');
+    if (!isUsual || this.#expected - this.#told > MAX_UNACKNOWLEDGED_BYTES) this.#say('ack');
     else this.#ack ??= this.#stack.timers.set(() => this.#say('ack'), LATEST_ACK_MS);
   }
 
@@ -378,7 +378,7 @@ export class Connection {
     this.#finish(null);
   }
 
-  #finish(ending: Ending): void {
+  #finish(ending: CloseReason): void {
     this.#isClosed = true;
     for (const timer of [this.#timer, this.#ack, this.#keepAlive]) timer?.close();
     this.#stack.forget(this.id, ending === null ? this.#expected : null);
@@ -406,7 +406,7 @@ export class Connection {
     this.#keepAlive = this.#stack.timers.set(() => {
       if (this.#isClosed) return;
       this.#probes += 1;
-      if (this.#probes > MOST_PROBES) {
+      if (this.#probes > MAX_PROBES) {
         this.#finish('ETIMEDOUT');
         return;
       }

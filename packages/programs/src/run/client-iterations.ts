@@ -1,7 +1,7 @@
 /** The clients of programs: machines on each of which the user's visit runs again and again, with random pauses. */
 import type { Stream } from 'seedraft/sim';
 import { OwnMistake } from '#simulator';
-import type { Visit } from '../define.ts';
+import type { ClientIteration } from '../define.ts';
 import type { Host } from './host.ts';
 import type { ProgramWorld } from './world.ts';
 
@@ -23,7 +23,7 @@ interface Client {
   visits: number;
 }
 
-export class Visits {
+export class ClientIterations {
   readonly #world: ProgramWorld;
   readonly #clients: Client[] = [];
   /** In ppm of the planned rate. */
@@ -98,10 +98,10 @@ export class Visits {
 
   #call(client: Client, action: unknown, next: () => void): void {
     const { host, visits } = client;
-    const visit: Visit = { client: Number(host.name.replace(/\D+/g, '')), visit: visits };
+    const visit: ClientIteration = { client: Number(host.name.replace(/\D+/g, '')), visit: visits };
     client.isBusy = true;
     const run = async (): Promise<void> => {
-      await (action as (visit: Visit) => unknown)(visit);
+      await (action as (visit: ClientIteration) => unknown)(visit);
     };
     const over = (): void => {
       client.isBusy = false;

@@ -46,7 +46,7 @@ export function clientMachines({ client }: ProgramsConfig, count: number): reado
   }));
 }
 
-const MOST_MACHINES = 15;
+const MAX_MACHINES = 15;
 const EARLIER: Readonly<Record<string, string>> = {
   cluster: "cluster({ before: '../earlier/node_modules/seedraft' })",
   program: "program('../shims/server.js', { before: '../earlier/server.js' })",
@@ -63,7 +63,7 @@ const KNOWN = [
 ];
 
 /** Describes the error in a configuration's shape, with a remedy; null: none. */
-export function programsFlaw(config: Readonly<Record<string, unknown>>): string | null {
+export function validatePrograms(config: Readonly<Record<string, unknown>>): string | null {
   const { programs, client, settles, model } = config as Partial<ProgramsConfig>;
   const example = "programs: { shop: program('./src/server.ts') }";
   if (typeof programs !== 'object' || programs === null || Object.keys(programs).length === 0) {
@@ -81,7 +81,7 @@ export function programsFlaw(config: Readonly<Record<string, unknown>>): string 
       return `programs.${name}: files names paths on the machine, which begin with /: '/${strangest[0].replace(/^[./]+/, '')}'`;
     }
     if (one?.kind === 'cluster') {
-      const flaw = clusterFlaw(one);
+      const flaw = validateCluster(one);
       if (flaw !== null) return `programs.${name}: ${flaw}`;
       continue;
     }
@@ -97,14 +97,14 @@ export function programsFlaw(config: Readonly<Record<string, unknown>>): string 
     }
   }
   const { length } = machinesOf({ programs, client: '' });
-  if (length > MOST_MACHINES) {
-    return `programs need ${length} machines, and a run has ${MOST_MACHINES} at most: lower instances`;
+  if (length > MAX_MACHINES) {
+    return `programs need ${length} machines, and a run has ${MAX_MACHINES} at most: lower instances`;
   }
   if (typeof client !== 'string') {
     return "client must name a file whose default export is a visit of a client: client: './client.ts'";
   }
   for (const kind of ['always', 'eventually', 'sometimes'] as const) {
-    const flaw = rulesFlaw(kind, config[kind]);
+    const flaw = validateRules(kind, config[kind]);
     if (flaw !== null) return flaw;
   }
   if (settles !== undefined && !(settles > 0)) {
@@ -117,7 +117,7 @@ export function programsFlaw(config: Readonly<Record<string, unknown>>): string 
   return unknown === undefined ? null : `${unknown} means nothing here; it has ${KNOWN.join(', ')}`;
 }
 
-function clusterFlaw({ members, api }: ClusterDefinition): string | null {
+function validateCluster({ members, api }: ClusterDefinition): string | null {
   if (!(Number.isInteger(members) && members >= 1)) {
     return `members must be a whole number from 1, not ${JSON.stringify(members)}`;
   }
@@ -132,7 +132,7 @@ function clusterFlaw({ members, api }: ClusterDefinition): string | null {
   return null;
 }
 
-function rulesFlaw(kind: string, rules: unknown): string | null {
+function validateRules(kind: string, rules: unknown): string | null {
   const shape = `${kind}: { 'nobody is charged twice': ({ operations }) => ... }`;
   if (rules === undefined) return null;
   if (typeof rules !== 'object' || rules === null)

@@ -10,7 +10,7 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 type Action = () => unknown;
 
 /** What a run tells those who explain it. */
-export interface SeenWitness {
+export interface SeenObserver {
   onInvoke(operation: SeenOperation): void;
   onComplete(operation: SeenOperation): void;
 }
@@ -20,7 +20,7 @@ export class SeenRun implements Seen {
   readonly exposed: Record<string, Record<string, unknown>> = {};
   healed: number | null = null;
   readonly clockDrift: number;
-  witness: SeenWitness | null = null;
+  witness: SeenObserver | null = null;
   /** Something was seen since the rules were last checked. */
   #isNew = false;
   #order = 0;

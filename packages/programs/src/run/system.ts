@@ -5,17 +5,17 @@
 import type { RunningNode } from 'seedraft/node';
 import { type Observer, type Plan, type PlayOptions, Violation } from 'seedraft/sim';
 import {
-  type Ending,
-  endingOf,
   judgedBy,
+  outcomeOfError,
   PASS,
   type Phase,
+  type RunOutcome,
   type System,
   type Wait,
 } from '#simulator';
 import type { MemberStart, ProgramsConfig } from '../define.ts';
 import type { Program } from '../loader/program.ts';
-import { type ClientModule, Visits } from './client-iterations.ts';
+import { ClientIterations, type ClientModule } from './client-iterations.ts';
 import type { Host } from './host.ts';
 import { type Copies, InstalledFiles } from './installed-files.ts';
 import { clientMachines, machinesOf } from './machines.ts';
@@ -54,7 +54,7 @@ export class ProgramsSystem implements System {
   readonly trace = null;
   readonly clients: System['clients'];
   readonly #config: ProgramsConfig;
-  readonly #visits: Visits;
+  readonly #visits: ClientIterations;
   readonly #nemesis: ProgramNemesis;
   readonly #always: RuleSet;
   readonly #eventually: RuleSet;
@@ -101,7 +101,7 @@ export class ProgramsSystem implements System {
       keepChoices: record?.choices === true,
     });
     this.seen = new SeenRun(this.world);
-    this.#visits = new Visits(this.world);
+    this.#visits = new ClientIterations(this.world);
     this.#always = new RuleSet(config.always);
     this.#eventually = new RuleSet(config.eventually);
     this.#sometimes = new RuleSet(config.sometimes);
@@ -149,7 +149,7 @@ export class ProgramsSystem implements System {
     return this.world.advance(wait);
   }
 
-  *heal(): Phase<Ending> {
+  *heal(): Phase<RunOutcome> {
     const { world, seen } = this;
     if (!world.plan.liveness) return PASS;
     this.#visits.end();
@@ -194,7 +194,7 @@ export class ProgramsSystem implements System {
     }
   }
 
-  judge(): Ending {
+  judge(): RunOutcome {
     this.#always.assertAll(this.seen);
     this.#sometimes.note(this.seen);
     const { model } = this.#config;
@@ -204,10 +204,10 @@ export class ProgramsSystem implements System {
     return judgedBy(model, history);
   }
 
-  endingOf(thrown: unknown): Ending {
+  outcomeOfError(thrown: unknown): RunOutcome {
     const { eventually = {} } = this.#config;
     const isLater = (rule: string): boolean => Object.hasOwn(eventually, rule);
-    return endingOf(thrown, (rule) => rule === ANSWERED || rule === SAME || isLater(rule));
+    return outcomeOfError(thrown, (rule) => rule === ANSWERED || rule === SAME || isLater(rule));
   }
 
   definitionOf(rule: string | null): string | undefined {

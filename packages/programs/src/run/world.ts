@@ -35,7 +35,7 @@ export interface Printed {
 }
 
 /** Hears of the lives of programs. */
-export interface ProgramWitness {
+export interface ProgramObserver {
   onStart(host: Host): void;
   onEnd(host: Host): void;
   onPrint(host: Host, line: string): void;
@@ -44,7 +44,7 @@ export interface ProgramWitness {
 export class ProgramWorld extends Engine<Host> implements WorldView {
   readonly members: readonly Host[];
   readonly printed: Printed[] = [];
-  witness: ProgramWitness | null = null;
+  witness: ProgramObserver | null = null;
   /** The machine whose program is running, including its promises. */
   #current: Host | null = null;
   #failure: Error | null = null;

@@ -1,7 +1,7 @@
 /** Sockets for programs: Node's own streams over the host's TCP, with the names, events and error codes on which libraries rely. */
 import { isIP } from 'node:net';
 import { Duplex } from 'node:stream';
-import type { Connection, ConnectionOwner, Ending } from '../kernel/tcp.ts';
+import type { CloseReason, Connection, ConnectionOwner } from '../kernel/tcp.ts';
 import type { Timer } from '../kernel/timers.ts';
 import {
   callbackOf,
@@ -171,7 +171,7 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
     if (this.readableLength === 0) this.read(0);
   }
 
-  onClosed(ending: Ending): void {
+  onClosed(ending: CloseReason): void {
     const wasConnecting = this.connecting;
     this.connecting = false;
     if (ending === null) return;

@@ -22,7 +22,7 @@ import {
   type AskedRequest,
   type ClientRefusalCode,
   type ClientReply,
-  sentence,
+  refusalMessage,
 } from '../contract/request.ts';
 import { MachineError, MemberStopped } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
@@ -168,7 +168,7 @@ export class Clients {
    * No leader is known, and only a leader brings entries beyond commitIndex. That may never happen (this member may have been removed, or cut
    * off for good), so requests that wait for such entries are answered now.
    */
-  forsake(): void {
+  failUncommittedRequests(): void {
     if (this.#open === 0) return;
     const { commitIndex } = this.#member.raft;
     for (const { requestId } of this.#reads.beyond(commitIndex)) {
@@ -307,7 +307,7 @@ export class Clients {
   #atLimit(full: MemberId): ClientReply {
     const { id, raft } = this.#member;
     if (full === id) return this.#refusal('STATE_LIMIT');
-    const reason = `Member ${full} is at its limit. ${sentence('STATE_LIMIT')}`;
+    const reason = `Member ${full} is at its limit. ${refusalMessage('STATE_LIMIT')}`;
     return { type: 'Refused', code: 'STATE_LIMIT', leader: raft.leader, reason };
   }
 

@@ -4,7 +4,7 @@ import {
   type MemberChange,
   type MemberId,
   type RefusalCode,
-  refusalSentence,
+  refusalMessage as raftRefusalMessage,
   type Term,
 } from 'seedraft/core';
 import type { ReadMode } from './ports.ts';
@@ -55,7 +55,7 @@ export interface AskedRequest {
 }
 
 /** Codes of refusals, in addition to those of the core. `sentence(code)` explains each of them. */
-export type ClientRefusalCode = RefusalCode | keyof typeof SENTENCES;
+export type ClientRefusalCode = RefusalCode | keyof typeof MESSAGES;
 
 export type ClientReply =
   | { readonly type: 'Ok'; readonly index: Index; readonly value: unknown }
@@ -73,7 +73,7 @@ export type ClientReply =
   /** The command may or may not take effect. Repeat it only in the same session with the same sequence. */
   | { readonly type: 'Unknown'; readonly index: Index; readonly term: Term };
 
-const SENTENCES = {
+const MESSAGES = {
   SESSION_EXPIRED:
     'The session is unknown: it was never opened, was closed, or had no command for its timeout. Open a new one; ' +
     'whether commands without an answer took effect can only be found out by reading.',
@@ -97,10 +97,10 @@ const SENTENCES = {
 } as const;
 
 /** Explains a refusal, and how to react to it. */
-export function sentence(code: ClientRefusalCode): string {
-  return code in SENTENCES
-    ? SENTENCES[code as keyof typeof SENTENCES]
-    : refusalSentence(code as RefusalCode);
+export function refusalMessage(code: ClientRefusalCode): string {
+  return code in MESSAGES
+    ? MESSAGES[code as keyof typeof MESSAGES]
+    : raftRefusalMessage(code as RefusalCode);
 }
 
 /** Sent by the driver of a member, never over the wire in this form. The answer is Ok with a Capture. */

@@ -16,14 +16,14 @@ import type { Meet } from '../contract/messages.ts';
 import type { RecoveredMember, Store, Transport } from '../contract/ports.ts';
 
 /** Progress of a founding. */
-export interface FoundingStatus {
+export interface BootstrapStatus {
   /** Members that have not confirmed this member yet. */
   readonly waitingFor: readonly MemberId[];
   /** Members that have recorded this id for another data directory. They never confirm this member. */
   readonly refusedBy: readonly MemberId[];
 }
 
-export class Founding {
+export class Bootstrap {
   readonly #id: MemberId;
   readonly #incarnation: string;
   readonly #store: Store;
@@ -60,7 +60,7 @@ export class Founding {
     this.#bootstrap = configuration;
     this.#heard = configuration;
     this.#others = configuration.members.map((member) => member.id).filter((one) => one !== id);
-    this.#isUnderWay = isUnfounded(id, recovered) && this.#others.length > 0;
+    this.#isUnderWay = needsBootstrap(id, recovered) && this.#others.length > 0;
     this.#dueAt = at;
   }
 
@@ -70,7 +70,7 @@ export class Founding {
   }
 
   /** Null: founded, or not a first member. */
-  get status(): FoundingStatus | null {
+  get status(): BootstrapStatus | null {
     if (!this.#isUnderWay) return null;
     const waitingFor = this.#others.filter((id) => !this.#vouchers.has(id));
     return { waitingFor, refusedBy: [...this.#refusers] };
@@ -160,7 +160,7 @@ export class Founding {
  * Whether this is a first member that has not recorded its own incarnation. A member that has voted or holds an entry was founded, whatever the
  * record says: damage may have restored an older one.
  */
-function isUnfounded(id: MemberId, { core, incarnation }: RecoveredMember): boolean {
+function needsBootstrap(id: MemberId, { core, incarnation }: RecoveredMember): boolean {
   const { configuration, hardState, snapshot, entries } = core;
   const isPristine =
     hardState.votedFor === 0 &&

@@ -8,7 +8,7 @@ import type { MachineOnDisk } from '../contract/rows.ts';
 import type { RowTable } from './row-table.ts';
 
 /** Most keys of entries that are not applied yet. */
-const MOST_KEYS = 2048;
+const MAX_KEYS = 2048;
 
 export class Lookahead {
   readonly #machine: MachineOnDisk;
@@ -30,7 +30,7 @@ export class Lookahead {
     if (this.#machine.keys === undefined) return;
     if (applied !== this.#applied) this.#moveTo(applied);
     const first = (this.#groups.at(-1)?.last ?? applied) + 1;
-    const room = MOST_KEYS - this.#keys;
+    const room = MAX_KEYS - this.#keys;
     if (!this.#isNeeded || first > log.lastIndex || room <= 0) return;
     const keys: string[] = [];
     let next = first;
@@ -44,7 +44,7 @@ export class Lookahead {
     if (next === first) return;
     this.#groups.push({ last: next - 1, keys: keys.length });
     this.#keys += keys.length;
-    if (keys.length >= this.#fewestKeys) this.#rows.prefetch(keys.slice(0, MOST_KEYS));
+    if (keys.length >= this.#fewestKeys) this.#rows.prefetch(keys.slice(0, MAX_KEYS));
   }
 
   #keysOf(command: unknown): readonly string[] {

@@ -20,7 +20,7 @@ export interface Evidence {
   readonly isInterrupted: boolean;
 }
 
-export interface Judgement {
+export interface CheckResult {
   readonly verdict: 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'interrupted';
   readonly exit: number;
   /** Null: the run passed. */
@@ -63,7 +63,7 @@ function searchOne<S>(events: readonly HistoryEvent[], model: Model<S>): Searche
 }
 
 /** Reports the most serious problem: a wrong answer before a missing one. */
-export function judge(evidence: Evidence): Judgement {
+export function judge(evidence: Evidence): CheckResult {
   const searched = search(evidence.events);
   const lost = lostWrites(evidence);
   const shared = {
@@ -71,7 +71,7 @@ export function judge(evidence: Evidence): Judgement {
     acknowledgedWrites: evidence.acknowledged.size,
     lostWrites: lost.length,
   };
-  const violation = (sentence: string): Judgement => ({
+  const violation = (sentence: string): CheckResult => ({
     ...shared,
     verdict: 'violation',
     exit: EXIT.safety,

@@ -42,7 +42,7 @@ export async function converge(
   let last = NOT_CONVERGED;
   while (!signal.aborted) {
     await cluster.refresh();
-    last = judgeStates(cluster, operator.isBusy);
+    last = checkStates(cluster, operator.isBusy);
     if (last.converged || last.isDiverged || performance.now() >= until) break;
     await sleep(LOOK_MS, undefined, { signal }).catch(() => {});
   }
@@ -51,7 +51,7 @@ export async function converge(
   return { ...last, sentence: `${within / 1000} s after everything was healed: ${last.sentence}` };
 }
 
-function judgeStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
+function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
   const not = (sentence: string): Convergence => ({ ...NOT_CONVERGED, sentence });
   const leader = cluster.leader?.lastStatus;
   if (leader == null) return not('nobody leads');

@@ -20,8 +20,8 @@ type Parameters = Readonly<Record<string, unknown>>;
 type Inject = (world: ChaosWorld, parameters: Parameters, draw: Draw) => Injected | null;
 
 /** Fewer voters tolerate no failure, and more are slow on one machine. Membership changes by the nemesis stay within these limits. */
-const FEWEST_VOTERS = 3;
-const MOST_VOTERS = 7;
+const MIN_VOTERS = 3;
+const MAX_VOTERS = 7;
 
 function chosen(world: ChaosWorld, word: unknown, draw: Draw): ChaosMember | null {
   const view = resolveTarget(world, String(word), draw)[0];
@@ -45,7 +45,7 @@ const changeRole = (what: 'promote' | 'demote'): Inject =>
   operated((world, { target }, draw) => {
     const member = chosen(world, target, draw);
     if (member === null) return null;
-    const tooFew = what === 'demote' && voters(world.cluster) <= FEWEST_VOTERS;
+    const tooFew = what === 'demote' && voters(world.cluster) <= MIN_VOTERS;
     if (tooFew && !isNamed(target)) return null;
     world.operator.change(what, member);
     return { sentence: `the operator ${what}s ${member.name}` };
@@ -59,14 +59,14 @@ const OWN: Readonly<Record<string, Inject>> = {
     return { sentence: `${member.name} is stopped in good order and started again` };
   },
   add: (world, { role }) => {
-    if (voters(world.cluster) >= MOST_VOTERS) return null;
+    if (voters(world.cluster) >= MAX_VOTERS) return null;
     world.operator.add(role === 'learner');
     return { sentence: `a new member joins as a ${String(role)}` };
   },
   remove: (world, { target }, draw) => {
     const member = chosen(world, target, draw);
     if (member === null) return null;
-    if (!isNamed(target) && voters(world.cluster) <= FEWEST_VOTERS) return null;
+    if (!isNamed(target) && voters(world.cluster) <= MIN_VOTERS) return null;
     world.operator.remove(member);
     return { sentence: `the operator removes ${member.name}` };
   },
@@ -82,7 +82,7 @@ const OWN: Readonly<Record<string, Inject>> = {
 
 /** These faults wait until the operator is free and there is a leader to ask. */
 const OPERATED: readonly string[] = ['add', 'remove', 'replace', 'promote', 'demote', 'wipe'];
-const PATIENCE = 10_000_000;
+const TIMEOUT = 10_000_000;
 
 /** The classes by which planned faults are counted, where they are not called as in scenario files. */
 const CLASSES: Readonly<Record<string, string>> = {
@@ -159,7 +159,7 @@ export class Nemesis {
     const miss = (): void => {
       this.missed += 1;
     };
-    this.#world.when(isFree, PATIENCE, () => this.#inject(planned), miss);
+    this.#world.when(isFree, TIMEOUT, () => this.#inject(planned), miss);
   }
 
   #inject(planned: FaultPlan): void {

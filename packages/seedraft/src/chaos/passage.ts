@@ -28,7 +28,7 @@ interface Piece {
 }
 
 /** Limit of waiting bytes above which the proxy stops reading, so that the sender experiences back-pressure as on a real link. */
-const MOST_WAITING = 1 << 20;
+const MAX_WAITING = 1 << 20;
 
 export class Passage {
   readonly #options: PassageOptions;
@@ -88,7 +88,7 @@ export class Passage {
       return;
     }
     if (this.#isSilent()) {
-      if (this.#waiting >= MOST_WAITING) this.#incoming.pause();
+      if (this.#waiting >= MAX_WAITING) this.#incoming.pause();
       else this.#incoming.resume();
       return;
     }
@@ -108,7 +108,7 @@ export class Passage {
       this.#waiting -= first.bytes.length;
       this.#outgoing.write(first.bytes);
     }
-    if (this.#waiting >= MOST_WAITING || this.#outgoing.writableNeedDrain) this.#incoming.pause();
+    if (this.#waiting >= MAX_WAITING || this.#outgoing.writableNeedDrain) this.#incoming.pause();
     else this.#incoming.resume();
     if (this.#isEnded && this.#queue.length === 0) this.#outgoing.end();
   }

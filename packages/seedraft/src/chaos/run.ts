@@ -4,7 +4,7 @@
  */
 import type { NetworkKnobs, Plan } from 'seedraft/sim';
 import { type ChaosApi, STORES, sharedKey } from './apis.ts';
-import { type Evidence, type Judgement, judge } from './check.ts';
+import { type CheckResult, type Evidence, judge } from './check.ts';
 import { ChaosCluster } from './cluster.ts';
 import { type Convergence, converge, NOT_CONVERGED, readBack } from './converge.ts';
 import type { ChaosFolder } from './folder.ts';
@@ -38,7 +38,7 @@ export interface ChaosOptions {
   readonly onProgress: (progress: ChaosProgress) => void;
 }
 
-export interface ChaosResult extends Judgement, Omit<ChaosProgress, 'faults'>, Readonly<Counts> {
+export interface ChaosResult extends CheckResult, Omit<ChaosProgress, 'faults'>, Readonly<Counts> {
   /** Operations per second in the phase with faults. */
   readonly rate: number;
   readonly members: number;

@@ -11,7 +11,7 @@ import type { HistoryRecorder } from './recorder.ts';
 import type { OpenStore, Store } from './store.ts';
 
 /** After this many requests in a row without an answer, a client gets the current addresses, since all members that it knew may have left. */
-const MOST_SILENCES = 2;
+const MAX_SILENCES = 2;
 
 export interface WorkloadOptions {
   readonly plan: Plan;
@@ -82,7 +82,7 @@ export class Workload {
     const gap = (1000 * plan.workload.clients) / Math.max(1, plan.workload.rate);
     let silences = 0;
     let next = performance.now() + Math.random() * gap;
-    while (!signal.aborted && silences < MOST_SILENCES) {
+    while (!signal.aborted && silences < MAX_SILENCES) {
       await pause(Math.min(next - performance.now(), 100), signal);
       if (this.#pace === 0 || performance.now() < next) continue;
       // A delayed client does not catch up, since a burst after each outage would be a different test.

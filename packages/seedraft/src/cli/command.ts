@@ -6,9 +6,9 @@ import { columns } from '../testbed/reporters/table.ts';
 
 export type Example = readonly [command: string, purpose: string];
 
-export class Verb extends Command {
-  override createCommand(name?: string): Verb {
-    return new Verb(name);
+export class CliCommand extends Command {
+  override createCommand(name?: string): CliCommand {
+    return new CliCommand(name);
   }
 
   /** Shows defaults as users type them, without quotes. */
@@ -23,7 +23,7 @@ export class Verb extends Command {
   }
 
   /** Adds options that several verbs share. */
-  use(add: (verb: Verb) => unknown): this {
+  use(add: (command: CliCommand) => unknown): this {
     add(this);
     return this;
   }

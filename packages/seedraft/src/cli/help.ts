@@ -3,18 +3,18 @@ import pc from 'picocolors';
 import { EXIT, EXIT_MEANINGS, UsageError } from '../support/exit-codes.ts';
 import { commandLine } from '../support/shell.ts';
 import { columns } from '../testbed/reporters/table.ts';
-import type { Verb } from './command.ts';
+import type { CliCommand } from './command.ts';
 import { out } from './output.ts';
 
 type Row = readonly [left: string, right: string];
 
 /** What the simulator knows is loaded for its topics alone. */
-const TOPICS: ReadonlyMap<string, (program: Verb) => string | Promise<string>> = new Map([
+const TOPICS: ReadonlyMap<string, (program: CliCommand) => string | Promise<string>> = new Map([
   [
     'commands',
-    (program: Verb): string | Promise<string> =>
+    (program: CliCommand): string | Promise<string> =>
       groupsOf(program)
-        .map(([title, verbs]) => table(title, verbs.map(described)))
+        .map(([title, commands]) => table(title, commands.map(described)))
         .join('\n\n'),
   ],
   [
@@ -51,7 +51,7 @@ const TOPICS: ReadonlyMap<string, (program: Verb) => string | Promise<string>> =
 ]);
 
 /** Adds `help`, and replaces the help of the program itself. */
-export function addHelp(program: Verb): void {
+export function addHelp(program: CliCommand): void {
   const topics = [...TOPICS.keys()].join(', ');
   program
     .helpCommand(false)
@@ -70,18 +70,21 @@ export function addHelp(program: Verb): void {
   program.configureHelp({ formatHelp: () => overview(program) });
 }
 
-function commandOf(program: Verb, words: readonly string[], topics: string): Verb {
-  return words.reduce((verb, word) => {
-    const found = verb.commands.find((one) => one.name() === word);
-    if (found !== undefined) return found as Verb;
+function commandOf(program: CliCommand, words: readonly string[], topics: string): CliCommand {
+  return words.reduce((command, word) => {
+    const found = command.commands.find((one) => one.name() === word);
+    if (found !== undefined) return found as CliCommand;
     throw new UsageError(`help ${words.join(' ')}: give a command, or one of: ${topics}.`);
   }, program);
 }
 
-function overview(program: Verb): string {
+function overview(program: CliCommand): string {
   const [first, ...others] = groupsOf(program);
   const names = others.map(
-    ([title, verbs]): Row => [title.replace(':', ''), verbs.map((verb) => verb.name()).join(', ')],
+    ([title, commands]): Row => [
+      title.replace(':', ''),
+      commands.map((command) => command.name()).join(', '),
+    ],
   );
   return [
     `Usage: ${commandLine()} COMMAND [options]\n\n${program.description()}`,
@@ -98,17 +101,22 @@ function overview(program: Verb): string {
 }
 
 /** In the order in which the commands were added. */
-function groupsOf(program: Verb): readonly (readonly [title: string, verbs: readonly Verb[]])[] {
-  const verbs = program.commands as readonly Verb[];
-  const titles = new Set(verbs.map((verb) => verb.helpGroup()));
-  return [...titles].map((title) => [title, verbs.filter((verb) => verb.helpGroup() === title)]);
+function groupsOf(
+  program: CliCommand,
+): readonly (readonly [title: string, verbs: readonly CliCommand[]])[] {
+  const commands = program.commands as readonly CliCommand[];
+  const titles = new Set(commands.map((command) => command.helpGroup()));
+  return [...titles].map((title) => [
+    title,
+    commands.filter((command) => command.helpGroup() === title),
+  ]);
 }
 
 /** A command with a single subcommand is shown as both words: `cluster up`. */
-function described(verb: Verb): Row {
-  const [only, ...others] = verb.commands;
+function described(command: CliCommand): Row {
+  const [only, ...others] = command.commands;
   const isPair = only !== undefined && others.length === 0;
-  return [isPair ? `${verb.name()} ${only.name()}` : verb.name(), verb.summary()];
+  return [isPair ? `${command.name()} ${only.name()}` : command.name(), command.summary()];
 }
 
 function table(title: string, rows: readonly Row[]): string {

@@ -1,7 +1,7 @@
 /** Handles the signals that ask a command to end. */
 
 /** Ctrl-C, a supervisor, a closed terminal, and Ctrl-\. */
-export const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
+export const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 
 /**
  * Runs the action with a signal that is aborted by an interruption. A second interruption ends the
@@ -10,13 +10,13 @@ export const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as cons
 export async function interruptible<T>(action: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const abort = new AbortController();
   const release = (): void => {
-    for (const name of ENDING_SIGNALS) process.removeListener(name, interrupt);
+    for (const name of STOP_SIGNALS) process.removeListener(name, interrupt);
   };
   const interrupt = (): void => {
     release();
     abort.abort();
   };
-  for (const name of ENDING_SIGNALS) process.on(name, interrupt);
+  for (const name of STOP_SIGNALS) process.on(name, interrupt);
   try {
     return await action(abort.signal);
   } finally {

@@ -1,7 +1,7 @@
 /** All commands of `seedraft`, in the groups of --help. */
 import { version } from '../support/installation.ts';
 import { commandLine } from '../support/shell.ts';
-import { Verb } from './command.ts';
+import { CliCommand } from './command.ts';
 
 const WIDTH = 100;
 
@@ -16,7 +16,7 @@ async function serve() {
 }
 
 /** Each command is loaded only when it is used, so that reading a key does not wait for the simulator. */
-const COMMANDS: Readonly<Record<string, () => Promise<(program: Verb) => void>>> = {
+const COMMANDS: Readonly<Record<string, () => Promise<(program: CliCommand) => void>>> = {
   init: async () => (await import('./commands/init.ts')).addInit,
   fuzz: async () => (await import('./commands/fuzz.ts')).addFuzz,
   explain: async () => (await import('./commands/explain.ts')).addExplain,
@@ -91,8 +91,8 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 const WHOLE = ['completion', 'help'];
 
 /** `meant`: the first word of the command line; undefined: all commands are loaded. */
-export async function program(meant: string | undefined): Promise<Verb> {
-  const root = new Verb('seedraft')
+export async function program(meant: string | undefined): Promise<CliCommand> {
+  const root = new CliCommand('seedraft')
     .description(
       'Replicates a state machine or a key-value store with Raft, and tests it in a simulator.',
     )
@@ -111,18 +111,22 @@ export async function program(meant: string | undefined): Promise<Verb> {
       const words = line.split(' ');
       const name = words[0]!;
       if (isWhole || name === loaded) (await COMMANDS[name]!())(root);
-      else words.reduce((verb, word) => verb.command(word), root);
+      else words.reduce((command, word) => command.command(word), root);
       root.commands.at(-1)!.summary(summary);
     }
   }
-  for (const verb of root.commands) {
-    verb.allowExcessArguments(false);
-    const names = verb.commands.map((one) => one.name());
-    if (names.length > 0) verb.showHelpAfterError(`(${verb.name()} has: ${names.join(', ')})`);
-    else verb.showHelpAfterError(`(${commandLine(verb.name(), '--help')} explains the arguments)`);
-    for (const one of verb.commands) {
+  for (const command of root.commands) {
+    command.allowExcessArguments(false);
+    const names = command.commands.map((one) => one.name());
+    if (names.length > 0)
+      command.showHelpAfterError(`(${command.name()} has: ${names.join(', ')})`);
+    else
+      command.showHelpAfterError(
+        `(${commandLine(command.name(), '--help')} explains the arguments)`,
+      );
+    for (const one of command.commands) {
       one.showHelpAfterError(
-        `(${commandLine(verb.name(), one.name(), '--help')} explains the arguments)`,
+        `(${commandLine(command.name(), one.name(), '--help')} explains the arguments)`,
       );
     }
   }

@@ -21,7 +21,7 @@ import { withLocalCommands } from '../support/shell.ts';
 import type { NodeHandle } from './node-handle.ts';
 import type { ReadOptions } from './read-node-options.ts';
 import type { ApiPortError } from './serve/apis.ts';
-import type { ApiWish } from './serve/settings.ts';
+import type { ApiSetting } from './serve/settings.ts';
 import { unusableOption } from './unusable-options.ts';
 
 /** Another first member of a new cluster. */
@@ -204,7 +204,7 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
 function wishesOf(
   { apis = {}, machine }: CreateNodeOptions,
   parse: (text: string) => Address | null,
-): ApiWish[] {
+): ApiSetting[] {
   const wished = Object.entries(apis);
   if (wished.length > 0 && machine !== undefined) {
     throw invalid(
@@ -295,7 +295,7 @@ function refuseOpen(
   options: CreateNodeOptions,
   peers: Address,
   clients: Address | null,
-  apis: readonly ApiWish[],
+  apis: readonly ApiSetting[],
 ): void {
   if (options.insecure === true) return;
   const security = securityOf(options);

@@ -3,12 +3,12 @@
  * through the core; changes of members and transfers use a connection to the leader. Refusals are thrown as a SeedraftError, like those of a
  * client, and a promise resolves only when its change is committed.
  */
-import { type DoorRequest, MemberDoor } from 'seedraft/api';
+import { type GatewayRequest, MemberGateway } from 'seedraft/api';
 import {
   type ConnectOptions,
+  Deadline,
   type JoinOptions,
   join,
-  Patience,
   type ReserveOptions,
   requestId,
   SeedraftError,
@@ -17,11 +17,16 @@ import {
 } from 'seedraft/client';
 import type { Member, MemberChange, MemberId } from 'seedraft/core';
 import type { RunningNode } from 'seedraft/node';
-import { type ClientReply, type ReadMode, type StateMachine, sentence } from 'seedraft/replica';
+import {
+  type ClientReply,
+  type ReadMode,
+  refusalMessage,
+  type StateMachine,
+} from 'seedraft/replica';
 import type { Apis } from './serve/apis.ts';
 import { askStatus, leaderAsker } from './serve/ask-leader.ts';
 
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 /**
  * A running member, created by `createNode`. Its methods work on every member, whoever leads. Requests that fail throw a `SeedraftError` with a
@@ -43,7 +48,7 @@ export class NodeHandle implements RunningNode {
   readonly apis: Apis['addresses'];
   readonly #node: RunningNode;
   readonly #apis: Apis;
-  readonly #door: MemberDoor;
+  readonly #door: MemberGateway;
   readonly #credentials: () => Pick<ConnectOptions, 'token' | 'tls'>;
 
   /** `credentials`: its own at the others, with the admin role. */
@@ -64,7 +69,7 @@ export class NodeHandle implements RunningNode {
     void node.stopped.then(() => apis.stop());
     this.#credentials = credentials;
     const askLeader = leaderAsker(() => node.status(), credentials);
-    this.#door = new MemberDoor(node, { askLeader, within: PATIENCE_MS });
+    this.#door = new MemberGateway(node, { askLeader, within: TIMEOUT_MS });
   }
 
   // ------------------------------------------------------------------------------------------------------------- what it is like
@@ -121,13 +126,13 @@ export class NodeHandle implements RunningNode {
 
   /** Reserves an id for a new member at an address, like `members.requestId` of a client. */
   requestId(peerAddress: string, options: ReserveOptions = {}): Promise<Ticket> {
-    const patience = new Patience(options, PATIENCE_MS);
+    const patience = new Deadline(options, TIMEOUT_MS);
     return requestId(this.#desk(), peerAddress, options, patience);
   }
 
   /** Makes the members with these tickets voters, all or none, like `members.join` of a client. */
   join(tickets: readonly Pick<Ticket, 'reservedId'>[], options: JoinOptions = {}): Promise<void> {
-    return join(this.#desk(), tickets, options, new Patience(options, PATIENCE_MS));
+    return join(this.#desk(), tickets, options, new Deadline(options, TIMEOUT_MS));
   }
 
   /** Ends a joint configuration that was kept with `stayJoint`. */
@@ -145,7 +150,7 @@ export class NodeHandle implements RunningNode {
     if (this.isLeader) return;
     await this.transferLeader(this.id);
     // The one that handed over may have heard of this term before this member counted its votes.
-    const patience = new Patience({}, PATIENCE_MS);
+    const patience = new Deadline({}, TIMEOUT_MS);
     await patience.until(() => Promise.resolve(this.isLeader || undefined));
   }
 
@@ -164,7 +169,7 @@ export class NodeHandle implements RunningNode {
     return (await this.#ask({ type: 'Snapshot' })).index;
   }
 
-  async #ask(request: DoorRequest): Promise<Extract<ClientReply, { type: 'Ok' }>> {
+  async #ask(request: GatewayRequest): Promise<Extract<ClientReply, { type: 'Ok' }>> {
     return told(await this.#door.ask(request));
   }
 
@@ -247,7 +252,11 @@ function told(reply: ClientReply): Extract<ClientReply, { type: 'Ok' }> {
     case 'Ok':
       return reply;
     case 'Refused':
-      throw new SeedraftError(reply.code, `${reply.code}: ${sentence(reply.code)}`, 'not applied');
+      throw new SeedraftError(
+        reply.code,
+        `${reply.code}: ${refusalMessage(reply.code)}`,
+        'not applied',
+      );
     case 'Unknown':
       throw new SeedraftError(
         'UNKNOWN_OUTCOME',

@@ -2,7 +2,7 @@
 
 const MOST = 5;
 /** Less similar suggestions would confuse more than help. */
-const LEAST_LIKENESS = 0.5;
+const MIN_LIKENESS = 0.5;
 
 function pairsOf(text: string): Set<string> {
   const letters = text.toLowerCase();
@@ -31,10 +31,10 @@ export function nearestNames(written: string, known: readonly string[]): string[
       rate: Math.max(
         likeness(written, name),
         likeness(word, lastPart(name)),
-        word !== '' && name.includes(word) ? LEAST_LIKENESS : 0,
+        word !== '' && name.includes(word) ? MIN_LIKENESS : 0,
       ),
     }))
-    .filter(({ rate }) => rate >= LEAST_LIKENESS)
+    .filter(({ rate }) => rate >= MIN_LIKENESS)
     .sort((a, b) => b.rate - a.rate);
   return rated.slice(0, MOST).map(({ name }) => name);
 }

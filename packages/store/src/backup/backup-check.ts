@@ -29,7 +29,7 @@ export interface CheckedBackup {
   readonly bytes: number;
 }
 
-export interface BackupFlaw {
+export interface BackupError {
   readonly code: 'NOT_A_BACKUP' | 'FORMAT_NEWER' | 'BACKUP_DAMAGED';
   /** Names the backup and the remedy, for people. */
   readonly sentence: string;
@@ -48,14 +48,14 @@ export class BackupCheck {
   #offset = 0;
   #bytes = 0;
   #about: BackupAbout | null = null;
-  #flaw: BackupFlaw | null = null;
+  #flaw: BackupError | null = null;
 
   constructor(name: string) {
     this.#name = name;
   }
 
   /** Checks the next bytes, which are not kept afterwards. Null: no flaw so far. A flaw is final. */
-  push(bytes: Uint8Array): BackupFlaw | null {
+  push(bytes: Uint8Array): BackupError | null {
     this.#bytes += bytes.length;
     if (bytes.length > 0) this.#parts.push(bytes);
     this.#held += bytes.length;
@@ -66,7 +66,7 @@ export class BackupCheck {
   }
 
   /** Called after the last bytes. */
-  end(): CheckedBackup | BackupFlaw {
+  end(): CheckedBackup | BackupError {
     if (this.#flaw !== null) return this.#flaw;
     if (this.#expects === 'magic') return this.#foreign();
     if (this.#expects !== 'nothing') return this.#damaged('it ends before its last record');
@@ -84,7 +84,7 @@ export class BackupCheck {
     return all.subarray(0, this.#wanted);
   }
 
-  #take(bytes: Uint8Array): BackupFlaw | null {
+  #take(bytes: Uint8Array): BackupError | null {
     switch (this.#expects) {
       case 'magic':
         if (String.fromCharCode(...bytes) !== BACKUP_MAGIC) return this.#foreign();
@@ -109,7 +109,7 @@ export class BackupCheck {
     return null;
   }
 
-  #open(bytes: Uint8Array): BackupFlaw | null {
+  #open(bytes: Uint8Array): BackupError | null {
     const ordinal = this.#places.length;
     const opened = openBackupRecord(ordinal, bytes);
     if (opened.status === 'newer') {
@@ -144,11 +144,11 @@ export class BackupCheck {
     return null;
   }
 
-  #foreign(): BackupFlaw {
+  #foreign(): BackupError {
     return { code: 'NOT_A_BACKUP', sentence: `${this.#name} is not a backup of seedraft` };
   }
 
-  #damaged(what: string): BackupFlaw {
+  #damaged(what: string): BackupError {
     const sentence = `${this.#name}, offset ${this.#offset}: ${what}. Use another backup`;
     return { code: 'BACKUP_DAMAGED', sentence };
   }

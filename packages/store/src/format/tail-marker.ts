@@ -17,12 +17,12 @@ export const SLOT_OFFSETS = [
   [0, 8192],
   [4096, 12_288],
 ] as const;
-export const WITNESS_BYTES = 12_288 + SLOT_BYTES;
-export const WITNESS_FILE = 'WITNESS';
+export const TAIL_MARKER_BYTES = 12_288 + SLOT_BYTES;
+export const TAIL_MARKER_FILE = 'WITNESS';
 
 export type Slot = 0 | 1;
 
-export interface Witness {
+export interface TailMarker {
   readonly incarnation: string;
   /** Number and hash of the newest group. */
   readonly seq: number;
@@ -33,11 +33,11 @@ export interface Witness {
 }
 
 export type OpenedSlot =
-  | { readonly status: 'intact'; readonly witness: Witness }
+  | { readonly status: 'intact'; readonly witness: TailMarker }
   | Exclude<Opened, { status: 'intact' }>;
 
 /** Exactly SLOT_BYTES: a length (2 bytes, little-endian), a record, zeros. */
-export function encodeWitness(witness: Witness): Uint8Array {
+export function encodeTailMarker(witness: TailMarker): Uint8Array {
   const record = encodeRecordBy('witness', putWitness, witness);
   const slot = allocate(SLOT_BYTES);
   slot[0] = record.length & 0xff;
@@ -47,7 +47,7 @@ export function encodeWitness(witness: Witness): Uint8Array {
 }
 
 /** Written field by field for speed, since it follows every sync. */
-function putWitness({ incarnation, seq, hash, hardState, lastIndex }: Witness): void {
+function putWitness({ incarnation, seq, hash, hardState, lastIndex }: TailMarker): void {
   putList(7);
   putText(incarnation);
   putNumber(seq);
@@ -58,7 +58,7 @@ function putWitness({ incarnation, seq, hash, hardState, lastIndex }: Witness): 
   putNumber(lastIndex);
 }
 
-export function openWitness(slot: Uint8Array): OpenedSlot {
+export function openTailMarker(slot: Uint8Array): OpenedSlot {
   const length = (slot[0] ?? 0) | ((slot[1] ?? 0) << 8);
   if (length === 0 || 2 + length > slot.length) {
     return { status: 'damaged', reason: 'holds no witness' };

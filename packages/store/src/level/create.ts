@@ -15,14 +15,14 @@ export type Created = { readonly outcome: 'ok' } | Refused;
  */
 export function beginJoin(
   directory: string,
-  wish: Omit<Identity, 'id'>,
+  request: Omit<Identity, 'id'>,
   files = new DurableFiles(),
   over = '',
 ): Promise<Created> {
   const announce = (): undefined => void announceFirst(files, directory);
   return exclusively(files, directory, announce, async ({ newest }) => {
     if (newest !== 0 && !isHeldBy(directory, newest, over)) return occupied(directory);
-    await makeGeneration(files, directory, newest + 1, { ...wish, id: 0 }, null);
+    await makeGeneration(files, directory, newest + 1, { ...request, id: 0 }, null);
     removeReplaced(files, directory);
     return { outcome: 'ok' };
   });

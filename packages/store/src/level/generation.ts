@@ -10,7 +10,7 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { PlannedJump } from 'seedraft/replica';
 import type { Batch, Put } from '../format/engine.ts';
-import { SLOT_OFFSETS, WITNESS_BYTES, WITNESS_FILE } from '../format/tail-marker.ts';
+import { SLOT_OFFSETS, TAIL_MARKER_BYTES, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
 import type { FreshDirectory } from '../log/fresh.ts';
 import { recover } from '../recovery/recovery.ts';
@@ -117,7 +117,7 @@ export async function makeGeneration(
   for (const name of readdirSync(unfinished)) files.remove(path.join(unfinished, name));
   if (fresh !== null) {
     await fill(unfinished, fresh.puts);
-    files.write(path.join(unfinished, WITNESS_FILE), witnessFile(fresh.witness));
+    files.write(path.join(unfinished, TAIL_MARKER_FILE), witnessFile(fresh.witness));
   }
   if (jump !== undefined) writeJump(files, unfinished, jump);
   writeIdentity(files, unfinished, identity);
@@ -162,7 +162,7 @@ function* batchesOf(puts: Iterable<Put>): Generator<Batch> {
 }
 
 function witnessFile(slot: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(WITNESS_BYTES);
+  const bytes = new Uint8Array(TAIL_MARKER_BYTES);
   for (const offset of SLOT_OFFSETS.flat()) bytes.set(slot, offset);
   return bytes;
 }

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { SnapshotMetadata } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
-import { WITNESS_FILE } from '../format/tail-marker.ts';
+import { TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
 import { recover, type Verdict } from '../recovery/recovery.ts';
 import { examineRows, stampOfRows } from './examine-rows.ts';
@@ -106,7 +106,7 @@ function rowsIfAtRest(
 function copyFiles(from: string, to: string): void {
   const names = readdirSync(from).filter((name) => statSync(path.join(from, name)).isFile());
   const rank = (name: string) => {
-    if (name === WITNESS_FILE || name === IDENTITY_FILE) return 0;
+    if (name === TAIL_MARKER_FILE || name === IDENTITY_FILE) return 0;
     return name === 'CURRENT' || name.startsWith('MANIFEST') ? 1 : 2;
   };
   for (const name of names.sort((one, other) => rank(one) - rank(other))) {

@@ -1,6 +1,6 @@
 /**
  * The storage engine over classic-level and the witness file. It checks free space before each write, syncs the witness file at most
- * WITNESS_DELAY after its last change, and ends with an explanation at the first failure.
+ * TAIL_MARKER_DELAY after its last change, and ends with an explanation at the first failure.
  *
  * Completions are reported on a later turn than the call. The exception is an unsynced write of the witness file, whose bytes are in the
  * kernel's cache when the call returns.
@@ -15,7 +15,7 @@ import { isLinked, writeFully } from './files.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
 /** Milliseconds for which the last change of the witness file may be only in the cache. Limits the risk of `durability: default`. */
-const WITNESS_DELAY = 100;
+const TAIL_MARKER_DELAY = 100;
 
 export interface LevelEngineOptions {
   readonly database: Database;
@@ -198,7 +198,7 @@ export class LevelEngine implements Engine {
   // ------------------------------------------------------------------------------------------------------------------ time
 
   #flushSoon(): void {
-    this.#timer ??= setTimeout(() => this.#flush(), WITNESS_DELAY);
+    this.#timer ??= setTimeout(() => this.#flush(), TAIL_MARKER_DELAY);
   }
 
   #flush(): void {

@@ -7,7 +7,7 @@ import path from 'node:path';
 import type { Configuration } from 'seedraft/core';
 import type { PlannedJump, RecoveredMember, RowStore, Store } from 'seedraft/replica';
 import type { StoreEvents } from '../format/store-events.ts';
-import { SLOT_OFFSETS, WITNESS_FILE } from '../format/tail-marker.ts';
+import { SLOT_OFFSETS, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { MemberStore } from '../log/member-store.ts';
 import { MemberRows, recoverRows, STATE_DAMAGED } from '../rows/rows.ts';
 import { ownBytes, refusalOfAbandoned } from './contents.ts';
@@ -224,7 +224,7 @@ class Start {
     }
     if (verdict.witness !== null) {
       const { slot, bytes } = verdict.witness;
-      files.overwrite(path.join(place, WITNESS_FILE), SLOT_OFFSETS[slot], bytes);
+      files.overwrite(path.join(place, TAIL_MARKER_FILE), SLOT_OFFSETS[slot], bytes);
     }
     return place;
   }
@@ -241,7 +241,7 @@ class Start {
     const engine = new LevelEngine({
       database,
       directory: place,
-      witnessFile: path.join(place, WITNESS_FILE),
+      witnessFile: path.join(place, TAIL_MARKER_FILE),
       onFailure,
       ...(this.#machine.freeBytes && { freeBytes: this.#machine.freeBytes }),
       ...(this.#machine.sync && { sync: this.#machine.sync }),

@@ -9,7 +9,7 @@
  */
 import { utf8Decode } from 'seedraft/codec';
 import type { Defect, FoundRecord, Place, Scan, SlotCopies } from '../format/engine.ts';
-import { SLOT_BYTES, SLOT_OFFSETS, WITNESS_FILE } from '../format/tail-marker.ts';
+import { SLOT_BYTES, SLOT_OFFSETS, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { type Directory, type FileContents, readWhole } from './directory.ts';
 import { type BadPlace, readLog } from './log-reader.ts';
 import { readTable, verifyTable } from './table-reader.ts';
@@ -130,8 +130,8 @@ class DirectoryScan {
   }
 
   #readWitness(): [SlotCopies, SlotCopies] | null {
-    if (!this.#names.has(WITNESS_FILE)) return null;
-    const bytes = this.#readFile(WITNESS_FILE);
+    if (!this.#names.has(TAIL_MARKER_FILE)) return null;
+    const bytes = this.#readFile(TAIL_MARKER_FILE);
     const copy = (offset: number): Uint8Array => bytes.slice(offset, offset + SLOT_BYTES);
     return [SLOT_OFFSETS[0].map(copy), SLOT_OFFSETS[1].map(copy)];
   }

@@ -10,7 +10,7 @@ import type { Group, Step } from '../format/group.ts';
 import { isSameDigest } from '../format/integrity.ts';
 import { assertStore } from '../format/invariant.ts';
 import { baseKey, groupKey } from '../format/keys.ts';
-import type { Witness } from '../format/tail-marker.ts';
+import type { TailMarker } from '../format/tail-marker.ts';
 
 interface LiveGroup {
   readonly seq: number;
@@ -164,7 +164,7 @@ export class Chain {
 }
 
 /** The witness record for the current end of this chain. */
-export function witnessOf(chain: Chain): Witness {
+export function tailMarkerOf(chain: Chain): TailMarker {
   return {
     incarnation: chain.base.incarnation,
     seq: chain.nextSeq - 1,

@@ -13,9 +13,9 @@ import type { Put } from '../format/engine.ts';
 import { encodeGroup, type Group, hashOfGroup } from '../format/group.ts';
 import { assertStore } from '../format/invariant.ts';
 import { baseKey } from '../format/keys.ts';
-import { encodeWitness } from '../format/tail-marker.ts';
+import { encodeTailMarker } from '../format/tail-marker.ts';
 import { isWithoutBytes } from '../format/without-bytes.ts';
-import { Chain, witnessOf } from './chain.ts';
+import { Chain, tailMarkerOf } from './chain.ts';
 import type { Resumption } from './resumption.ts';
 
 export interface FreshState {
@@ -81,7 +81,7 @@ export function layOut(state: FreshState): FreshDirectory {
     chain.append(group, hashOfGroup(put.value));
     puts.push(put);
   }
-  const witness = encodeWitness(witnessOf(chain));
+  const witness = encodeTailMarker(tailMarkerOf(chain));
   const snapshots = new Map<string, ChunkIndex>();
   if (snapshot !== null) snapshots.set(snapshot.id, state.chunks);
   const withoutBytes = snapshot !== null && isWithoutBytes(snapshot) ? [baseKey(firstSeq)] : [];

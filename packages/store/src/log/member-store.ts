@@ -15,10 +15,10 @@ import { isIntact } from '../format/integrity.ts';
 import { assertStore } from '../format/invariant.ts';
 import { chunkKey, familyOf, groupFamily } from '../format/keys.ts';
 import type { StoreEvents } from '../format/store-events.ts';
-import { encodeWitness, type Slot } from '../format/tail-marker.ts';
+import { encodeTailMarker, type Slot } from '../format/tail-marker.ts';
 import { isWithoutBytes } from '../format/without-bytes.ts';
 import { buildFlight, type Flight, type Operation } from './batcher.ts';
-import { type Chain, lastIndexAfterAppend, witnessOf } from './chain.ts';
+import { type Chain, lastIndexAfterAppend, tailMarkerOf } from './chain.ts';
 import { EntryReader } from './entry-reader.ts';
 import { PendingReads } from './pending-reads.ts';
 import type { Resumption } from './resumption.ts';
@@ -378,7 +378,7 @@ export class MemberStore implements Store {
     this.#witnessToken += 1;
     this.#isWitnessSynced = sync;
     if (sync) this.#witnessedHardState = chain.hardState;
-    const bytes = encodeWitness(witnessOf(chain));
+    const bytes = encodeTailMarker(tailMarkerOf(chain));
     this.#engine.writeWitness(this.#witnessToken, slot, bytes, sync);
   }
 

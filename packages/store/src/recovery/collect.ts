@@ -15,11 +15,11 @@ import { assertStore } from '../format/invariant.ts';
 import { parseKey } from '../format/keys.ts';
 import { FORMAT_VERSION, openRecord } from '../format/record.ts';
 import {
-  openWitness,
+  openTailMarker,
   SLOT_OFFSETS,
   type Slot,
-  WITNESS_FILE,
-  type Witness,
+  TAIL_MARKER_FILE,
+  type TailMarker,
 } from '../format/tail-marker.ts';
 import { isInRows, isWithoutBytes, rowsInForce } from '../format/without-bytes.ts';
 
@@ -58,8 +58,8 @@ export interface FoundSnapshot {
   readonly records: FoundRecord[];
 }
 
-export interface FoundWitness {
-  readonly witness: Witness;
+export interface FoundTailMarker {
+  readonly witness: TailMarker;
   readonly slot: Slot;
 }
 
@@ -75,7 +75,7 @@ export class Collection {
   readonly withoutBytes: string[] = [];
   readonly defects: Defect[];
   /** Readable slots of the witness file, newest first. */
-  readonly witnesses: FoundWitness[] = [];
+  readonly witnesses: FoundTailMarker[] = [];
   /** Describes a record that was written by a newer version; null if there is none. */
   newer: string | null = null;
   /** 0: none. */
@@ -212,10 +212,10 @@ export class Collection {
 
   /** The newest intact copy counts for its slot; an older one remains from a write that did not reach it. */
   #takeSlot(slot: Slot, copies: SlotCopies): void {
-    let newest: Witness | null = null;
+    let newest: TailMarker | null = null;
     for (const [i, bytes] of copies.entries()) {
-      const place = { file: WITNESS_FILE, offset: SLOT_OFFSETS[slot][i] ?? 0 };
-      const opened = openWitness(bytes);
+      const place = { file: TAIL_MARKER_FILE, offset: SLOT_OFFSETS[slot][i] ?? 0 };
+      const opened = openTailMarker(bytes);
       if (opened.status === 'newer') this.#newer(place, opened.version);
       if (opened.status !== 'intact') continue;
       if (newest === null || newest.seq < opened.witness.seq) newest = opened.witness;

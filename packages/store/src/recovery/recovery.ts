@@ -18,13 +18,13 @@ import { ChunkIndex } from '../format/chunk.ts';
 import { describeDefect, type FoundRecord, type Place, type Scan } from '../format/engine.ts';
 import { isSameDigest } from '../format/integrity.ts';
 import { baseKey, groupKey, parseKey } from '../format/keys.ts';
-import { encodeWitness, type Slot, type Witness } from '../format/tail-marker.ts';
+import { encodeTailMarker, type Slot, type TailMarker } from '../format/tail-marker.ts';
 import { isWithoutBytes, withRows } from '../format/without-bytes.ts';
-import { Chain, witnessOf } from '../log/chain.ts';
+import { Chain, tailMarkerOf } from '../log/chain.ts';
 import { type FreshDirectory, type FreshState, layOut } from '../log/fresh.ts';
 import { ReplayedLog } from '../log/replayed-log.ts';
 import type { Resumption } from '../log/resumption.ts';
-import { Collection, type FoundWitness } from './collect.ts';
+import { Collection, type FoundTailMarker } from './collect.ts';
 import { assemble, describeRanges, gapsIn, type IndexRange, stretchesIn } from './log-segment.ts';
 
 export type Verdict =
@@ -142,13 +142,13 @@ class Recovery {
   }
 
   /** False if the database holds another group under the number that the witness file names. */
-  #agrees(witness: Witness): boolean {
+  #agrees(witness: TailMarker): boolean {
     const named = this.#found.groups.get(witness.seq);
     return named === undefined || isSameDigest(witness.hash, named.hash);
   }
 
   /** All groups exist. The snapshot may be incomplete, and unnecessary bytes may be damaged. */
-  #whole(newest: FoundWitness, chain: Chain, log: ReplayedLog): Verdict {
+  #whole(newest: FoundTailMarker, chain: Chain, log: ReplayedLog): Verdict {
     const chunks = this.#chunksOf(log.snapshot);
     const isAttached = log.floor <= (log.snapshot?.lastIncludedIndex ?? 0);
     if (chunks === null || !isAttached) return this.#pieces(newest.witness, chain.base);
@@ -178,7 +178,7 @@ class Recovery {
       return { outcome: 'intact', member, resumption, rewrite, cut: null, witness: null };
     }
     // Written to the other slot, so that the newest witness survives a failed write.
-    const witness = { slot: other(newest.slot), bytes: encodeWitness(witnessOf(chain)) };
+    const witness = { slot: other(newest.slot), bytes: encodeTailMarker(tailMarkerOf(chain)) };
     const resumption = this.#resume(newest.slot, chain, snapshot, chunks);
     const asItIs = { member, resumption, rewrite: null, cut: this.#scan.cut, witness };
     if (repairUntil === 0) return { outcome: 'intact', ...asItIs };
@@ -187,7 +187,7 @@ class Recovery {
   }
 
   /** Groups or bytes of the snapshot are missing: starts from the newest complete snapshot, with all entries that are known to follow it. */
-  #pieces(witness: Witness, { incarnation, configuration }: Base): Verdict {
+  #pieces(witness: TailMarker, { incarnation, configuration }: Base): Verdict {
     const { groups, newestSeq } = this.#found;
     const stretches = stretchesIn(this.#found, incarnation);
     const last = newestSeq < witness.seq ? undefined : groups.get(newestSeq)?.group;

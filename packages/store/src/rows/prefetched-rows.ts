@@ -5,11 +5,11 @@
 import type { RowEngine } from './rows.ts';
 
 /** With more, many were never asked for, and all are given up. */
-const MOST_ROWS = 8192;
+const MAX_ROWS = 8192;
 /** Larger rows are not kept, but the system has them in its cache then. */
-const MOST_BYTES = 1024;
+const MAX_BYTES = 1024;
 /** Node has four threads for disks, and the log must not wait for one. */
-const MOST_READS = 2;
+const MAX_READS = 2;
 
 interface Slot {
   /** Undefined: it is being read; null: there is no such row. */
@@ -26,8 +26,8 @@ export class PrefetchedRows {
   }
 
   read(names: readonly string[]): void {
-    if (this.#reads >= MOST_READS) return;
-    if (this.#slots.size + names.length > MOST_ROWS) this.clear();
+    if (this.#reads >= MAX_READS) return;
+    if (this.#slots.size + names.length > MAX_ROWS) this.clear();
     const slots = names.map((name) => {
       const slot: Slot = { stored: undefined };
       this.#slots.set(name, slot);
@@ -37,7 +37,7 @@ export class PrefetchedRows {
     this.#engine.getMany(names, (found) => {
       this.#reads -= 1;
       for (const [at, stored] of found.entries()) {
-        if (stored === null || stored.length <= MOST_BYTES) slots[at]!.stored = stored;
+        if (stored === null || stored.length <= MAX_BYTES) slots[at]!.stored = stored;
       }
     });
   }

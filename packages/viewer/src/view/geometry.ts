@@ -10,7 +10,7 @@ export const HALF_BAND = 11;
 
 const NUMBERS = 122;
 const FAULT_WIDTH = 9;
-const LEAST_TEXT = 380;
+const MIN_TEXT = 380;
 const NARROW = 92;
 const LANE = { least: 40, most: 104 } as const;
 
@@ -32,7 +32,7 @@ export function geometryOf(model: RunModel, width: number): Geometry {
   const faults = barColumns(model);
   const columns = 1 + Math.max(0, ...faults.map(({ column }) => column));
   const lanesFrom = NUMBERS + columns * FAULT_WIDTH + 10;
-  const share = (width - lanesFrom - LEAST_TEXT) / Math.max(1, lanes.length);
+  const share = (width - lanesFrom - MIN_TEXT) / Math.max(1, lanes.length);
   const laneWidth = Math.max(LANE.least, Math.min(LANE.most, share));
   const middle = new Map(
     lanes.map(({ name }, n) => [name, lanesFrom + laneWidth * (n + 0.5)] as const),

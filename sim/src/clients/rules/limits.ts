@@ -18,12 +18,12 @@ import type { Micros } from '../../time/clock.ts';
 import type { Connection } from '../connection.ts';
 
 /** A client gives up its session after five timeouts without a write. */
-const MOST_IDLE = 6;
+const MAX_IDLE = 6;
 /** In a search for the leader it asks a member some 30 times a second, and more often if elections follow each other. */
-const MOST_ASKED = 100;
+const MAX_ASKED = 100;
 const SECOND: Micros = 1_000_000;
 /** A request may have been refused because of others that were sent with it. */
-const MOST_REFUSED = 2;
+const MAX_REFUSED = 2;
 
 export interface Limits {
   /** Most requests of a session that are open. */
@@ -37,7 +37,7 @@ export interface Limits {
   readonly search: number;
 }
 
-export class Conduct {
+export class ClientLimitRules {
   readonly #name: string;
   readonly #limits: Limits;
   /** When a session was opened or used for a write. */
@@ -82,7 +82,7 @@ export class Conduct {
       if (operation === null) this.#probes(now, at);
       return;
     }
-    if (operation !== null && (this.#refused.get(operation) ?? 0) >= MOST_REFUSED) {
+    if (operation !== null && (this.#refused.get(operation) ?? 0) >= MAX_REFUSED) {
       throw this.#broken('S25', `repeats operation ${operation.id}, which was refused for good`);
     }
     if ('sequence' in request) this.#writes(now, request);
@@ -158,7 +158,7 @@ export class Conduct {
       throw this.#broken('S22', what);
     }
     const idle = now - this.#usedAt;
-    if (firstIncomplete < sequence || idle <= MOST_IDLE * sessionTimeout! * 1000) return;
+    if (firstIncomplete < sequence || idle <= MAX_IDLE * sessionTimeout! * 1000) return;
     throw this.#broken('S25', `keeps a session that it has not used for ${seconds(idle)}`);
   }
 
@@ -180,7 +180,7 @@ export class Conduct {
     }
     const times = (this.#vain.get(member) ?? 0) + 1;
     this.#vain.set(member, times);
-    if (times <= MOST_ASKED) return;
+    if (times <= MAX_ASKED) return;
     throw this.#broken('S25', `has asked n${member} ${times} times in a second, in vain`);
   }
 

@@ -38,7 +38,7 @@ interface Line {
   refusedAt: number;
 }
 
-export class Diligence {
+export class ClientProgressRules {
   readonly #name: string;
   readonly #duties: Duties;
   readonly #lines = new Map<number, Line>();
@@ -147,7 +147,7 @@ export class Diligence {
       if (line.credits === 0 || line.open.size > 0) isAsking = true;
       else {
         if (line.watches.size === 0 && at - line.quietSince > this.#duties.idle) spare += 1;
-        if (at - line.refusedAt > this.#duties.backoff.initial) this.#judgeFree(line, calls);
+        if (at - line.refusedAt > this.#duties.backoff.initial) this.#checkFree(line, calls);
       }
     }
     // The connection to the leader stays.
@@ -157,7 +157,7 @@ export class Diligence {
     throw this.#broken(`is told that n${leader} leads, and goes on waiting`);
   }
 
-  #judgeFree({ member }: Line, calls: readonly Call[]): void {
+  #checkFree({ member }: Line, calls: readonly Call[]): void {
     const waiting = calls.find((call) => isForAnyMember(call) && !call.unit?.connection);
     if (waiting === undefined) return;
     throw this.#broken(`lets a ${waiting.ask.type} wait that n${member} could answer`);

@@ -4,7 +4,7 @@
  */
 import { encode } from 'seedraft/codec';
 import type { MemberView } from '../../plan/observer.ts';
-import type { ProtocolWitness } from '../../protocol/early-observer.ts';
+import type { ProtocolObserver } from '../../protocol/early-observer.ts';
 import type { SimProtocolMember } from '../../protocol/member.ts';
 import type { ProtocolEffects, ProtocolInput } from '../../protocol/protocol.ts';
 import { formatInput } from '../../protocol/trace.ts';
@@ -27,7 +27,7 @@ interface UnderWay {
 }
 
 export class ProtocolNotes extends EventNotes {
-  readonly witness: ProtocolWitness = {
+  readonly witness: ProtocolObserver = {
     onStep: (name, input, effects) => this.#stepped(name, input, effects),
     onInvoke: (operation) => this.onInvoke(operation),
     onComplete: (operation) => this.onComplete(operation),

@@ -2,24 +2,24 @@
  * Estimates cluster time between entries, to compute the remaining time of keys: the value that a member knows stands still while nobody writes.
  * The answer to each write gives a recent value, from which this process's clock continues.
  */
-import type { Door } from '../../gateway.ts';
+import type { Gateway } from '../../gateway.ts';
 
 /** Duration for which the clocks of two machines agree within about a millisecond. */
 const RECENT_MS = 10_000;
 
 export class ClusterClock {
-  readonly #door: Door;
+  readonly #gateway: Gateway;
   #ahead = 0;
   #term = 0;
   #learnedAt = -Infinity;
 
-  constructor(door: Door) {
-    this.#door = door;
+  constructor(gateway: Gateway) {
+    this.#gateway = gateway;
   }
 
   /** Called after the answer to a write. */
   learn(): void {
-    const { clusterTime, term } = this.#door.status();
+    const { clusterTime, term } = this.#gateway.status();
     const now = performance.now();
     const ahead = clusterTime - now;
     // The answer with the shortest delay is the most exact; another leader has another clock.

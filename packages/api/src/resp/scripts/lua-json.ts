@@ -2,18 +2,18 @@
 import { JSON_NULL, type LuaValue } from './lua-values.ts';
 
 /** Lists longer than ten may have this many holes per element. */
-const MOST_HOLES = 2;
-const MOST_NESTED = 1000;
+const MAX_HOLES = 2;
+const MAX_NESTED = 1000;
 
-export class JsonFlaw extends Error {}
+export class JsonError extends Error {}
 
 export function jsonOf(value: LuaValue, depth = 0): string {
   if (value === null || value === JSON_NULL) return 'null';
   if (typeof value === 'string') return quoted(value);
   if (typeof value === 'number') return numberOf(value);
   if (typeof value === 'boolean') return String(value);
-  if (depth === MOST_NESTED) {
-    throw new JsonFlaw(`Cannot serialise, excessive depth (${MOST_NESTED + 1})`);
+  if (depth === MAX_NESTED) {
+    throw new JsonError(`Cannot serialise, excessive depth (${MAX_NESTED + 1})`);
   }
   const table = value as ReadonlyMap<number | string, LuaValue>;
   const length = lengthOf(table);
@@ -35,8 +35,8 @@ function lengthOf(table: ReadonlyMap<number | string, LuaValue>): number {
     if (typeof name !== 'number' || !Number.isSafeInteger(name) || name < 1) return 0;
     length = Math.max(length, name);
   }
-  if (length > 10 && length > MOST_HOLES * table.size) {
-    throw new JsonFlaw('Cannot serialise table: excessively sparse array');
+  if (length > 10 && length > MAX_HOLES * table.size) {
+    throw new JsonError('Cannot serialise table: excessively sparse array');
   }
   return length;
 }
@@ -44,7 +44,7 @@ function lengthOf(table: ReadonlyMap<number | string, LuaValue>): number {
 /** 14 digits, as C prints them. */
 function numberOf(value: number): string {
   if (!Number.isFinite(value))
-    throw new JsonFlaw('Cannot serialise number: must not be NaN or Inf');
+    throw new JsonError('Cannot serialise number: must not be NaN or Inf');
   const [digits, exponent] = value.toExponential(13).split('e') as [string, string];
   const power = Number(exponent);
   if (power >= -5 && power < 14) return String(Number(value.toPrecision(14)));
@@ -61,7 +61,7 @@ export function valueOfJson(text: string): LuaValue {
   try {
     return luaOf(JSON.parse(text.replace(ESCAPED, inUtf8)));
   } catch (thrown) {
-    if (thrown instanceof SyntaxError) throw new JsonFlaw(`Cannot parse JSON: ${thrown.message}`);
+    if (thrown instanceof SyntaxError) throw new JsonError(`Cannot parse JSON: ${thrown.message}`);
     throw thrown;
   }
 }

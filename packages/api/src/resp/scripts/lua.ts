@@ -3,18 +3,18 @@
  * within a number of steps and bytes, and the next one starts with a clean environment.
  */
 import { createHash } from 'node:crypto';
-import { JsonFlaw, jsonOf, valueOfJson } from './lua-json.ts';
+import { JsonError, jsonOf, valueOfJson } from './lua-json.ts';
 import { JSON_NULL, type LuaValue } from './lua-values.ts';
 import { PRELUDE } from './prelude.ts';
 
 /** Some tenths of a second, during which the member does nothing else. */
-export const MOST_STEPS = 5_000_000;
-export const MOST_MEMORY = 16 * 1024 * 1024;
+export const MAX_STEPS = 5_000_000;
+export const MAX_MEMORY = 16 * 1024 * 1024;
 const STEPS_BETWEEN_LOOKS = 10_000;
 /** Approximate limit for values that a script returns or encodes. */
-const MOST_SHOWN_BYTES = 8 * 1024 * 1024;
+const MAX_SHOWN_BYTES = 8 * 1024 * 1024;
 const BYTES_OF_VALUE = 64;
-const MOST_NESTED = 100;
+const MAX_NESTED = 100;
 
 type Pointer = number;
 /** The part of Lua's C interface that is used here. */
@@ -54,8 +54,8 @@ interface LuaModule {
   _luaL_loadbuffer(state: Pointer, from: Pointer, length: number, name: Pointer): number;
 }
 
-const TOO_LONG = `ERR a script takes at most ${MOST_STEPS} steps: nothing was changed. Split the work over several calls.`;
-const TOO_LARGE = `ERR a script has at most ${MOST_MEMORY} bytes of memory: nothing was changed. Split the work over several calls.`;
+const TOO_LONG = `ERR a script takes at most ${MAX_STEPS} steps: nothing was changed. Split the work over several calls.`;
+const TOO_LARGE = `ERR a script has at most ${MAX_MEMORY} bytes of memory: nothing was changed. Split the work over several calls.`;
 
 const REGISTRY = -10_000;
 const FIRST_UPVALUE = -10_003;
@@ -147,8 +147,8 @@ export class Lua {
     const flaw = status === 0 ? '' : this.#textAt(this.#state, -1);
     module._lua_settop(this.#state, 0);
     // Frees memory of earlier scripts, so that it does not count for the next one.
-    if (this.#used > MOST_MEMORY / 4) module._lua_gc(this.#state, COLLECT, 0);
-    const isOver = this.#looks > MOST_STEPS / STEPS_BETWEEN_LOOKS;
+    if (this.#used > MAX_MEMORY / 4) module._lua_gc(this.#state, COLLECT, 0);
+    const isOver = this.#looks > MAX_STEPS / STEPS_BETWEEN_LOOKS;
     const end = this.#end as LuaEnd | null;
     if (end?.how === 'abandoned') return end;
     if (isOver) return { how: 'endless', text: TOO_LONG };
@@ -168,7 +168,7 @@ export class Lua {
       this.#used -= had;
       return 0;
     }
-    if (after > had && this.#used + after - had > MOST_MEMORY) {
+    if (after > had && this.#used + after - had > MAX_MEMORY) {
       this.#isFull = true;
       return 0;
     }
@@ -183,7 +183,7 @@ export class Lua {
    */
   #look(state: Pointer): undefined {
     this.#looks += 1;
-    const isOver = this.#isFull || this.#looks > MOST_STEPS / STEPS_BETWEEN_LOOKS;
+    const isOver = this.#isFull || this.#looks > MAX_STEPS / STEPS_BETWEEN_LOOKS;
     if (isOver || this.#end?.how === 'abandoned') this.#stop(state);
   }
 
@@ -284,7 +284,7 @@ export class Lua {
     try {
       if (flaw === null) this.#push(state, work(value as LuaValue), 1);
     } catch (thrown) {
-      if (!(thrown instanceof JsonFlaw)) throw thrown;
+      if (!(thrown instanceof JsonError)) throw thrown;
       flaw = thrown;
     }
     if (flaw === null) return 1;
@@ -351,17 +351,17 @@ export class Lua {
 
   #tableAt(state: Pointer, index: number, depth: number): LuaValue {
     const module = this.#module;
-    if (depth === MOST_NESTED || module._lua_checkstack(state, 4) === 0) {
+    if (depth === MAX_NESTED || module._lua_checkstack(state, 4) === 0) {
       throw new TooMuch('reached lua stack limit');
     }
     const table = new Map<number | string, LuaValue>();
     const top = module._lua_gettop(state);
     module._lua_pushnil(state);
     while (module._lua_next(state, index) !== 0) {
-      if (this.#shown > MOST_SHOWN_BYTES) {
-        throw new TooMuch(`what a script returns has at most ${MOST_SHOWN_BYTES} bytes`);
+      if (this.#shown > MAX_SHOWN_BYTES) {
+        throw new TooMuch(`what a script returns has at most ${MAX_SHOWN_BYTES} bytes`);
       }
-      const name = this.#valueAt(state, top + 1, MOST_NESTED);
+      const name = this.#valueAt(state, top + 1, MAX_NESTED);
       const isName = typeof name === 'number' || typeof name === 'string';
       if (isName) table.set(name, this.#valueAt(state, top + 2, depth + 1));
       module._lua_settop(state, top + 1);

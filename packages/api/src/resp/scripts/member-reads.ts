@@ -8,7 +8,7 @@ import {
   type KvResult,
   keys as keysFrom,
 } from 'seedraft/kv';
-import type { Door } from '../../gateway.ts';
+import type { Gateway } from '../../gateway.ts';
 import { ask } from '../ask.ts';
 import { expectResult } from '../plan.ts';
 import { type Found, idOf, type Place, type ReadData } from './script-state.ts';
@@ -19,17 +19,17 @@ const MAX_KEYS_PER_QUERY = 1000;
 export class MemberReads implements ReadData {
   readonly found = new Map<string, Found>();
   readonly answers = new Map<string, KvResult>();
-  readonly #door: Door;
+  readonly #gateway: Gateway;
   readonly #limit: TimeLimit | undefined;
 
-  constructor(door: Door, limit?: TimeLimit) {
-    this.#door = door;
+  constructor(gateway: Gateway, limit?: TimeLimit) {
+    this.#gateway = gateway;
     this.#limit = limit;
   }
 
   /** Ensures that this member's state is at least as new as this call. */
   async refresh(): Promise<void> {
-    await ask(this.#door, { type: 'Query', mode: 'linearizable', query: count('') });
+    await ask(this.#gateway, { type: 'Query', mode: 'linearizable', query: count('') });
   }
 
   async readKeys(places: readonly Place[]): Promise<void> {
@@ -79,6 +79,6 @@ export class MemberReads implements ReadData {
   }
 
   #ask(query: KvQuery): Promise<KvResult> {
-    return ask(this.#door, { type: 'Query', mode: 'stale', query });
+    return ask(this.#gateway, { type: 'Query', mode: 'stale', query });
   }
 }

@@ -5,7 +5,7 @@
  */
 import { count, type KvGuard, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
-import type { Door } from '../../gateway.ts';
+import type { Gateway } from '../../gateway.ts';
 import { ask } from '../ask.ts';
 import { expectResult, type Step } from '../plan.ts';
 import { Failure, NO_LIST, type Reply } from '../reply.ts';
@@ -31,22 +31,22 @@ export interface Work {
 type Attempt = { readonly reply: Reply } | { readonly changed: readonly string[] };
 
 /** After this many conflicts, members take turns. */
-const MOST_CONFLICTS = 2;
+const MAX_CONFLICTS = 2;
 /** Work that was repeated this often for data that it lacked can be killed. */
 const BUSY_RUNS = 8;
 const TOO_MANY_KEYS = `ERR a script uses at most ${MAX_LIST_LENGTH} keys: nothing was changed. Split the work over several calls.`;
 
-export class Optimist {
-  readonly #door: Door;
+export class OptimisticTransaction {
+  readonly #gateway: Gateway;
   readonly #clock: ClusterClock;
   readonly #turns = new Turns();
   readonly #shared: SharedTurns;
   readonly #busy = new Set<TimeLimit>();
 
-  constructor(door: Door) {
-    this.#door = door;
-    this.#clock = new ClusterClock(door);
-    this.#shared = new SharedTurns(door);
+  constructor(gateway: Gateway) {
+    this.#gateway = gateway;
+    this.#clock = new ClusterClock(gateway);
+    this.#shared = new SharedTurns(gateway);
   }
 
   /** Throws a Failure. */
@@ -60,13 +60,13 @@ export class Optimist {
         // This member's own state is nearly always the newest. If not, the next attempt reads through the leader.
         const attempt = await this.#try(work, conflicts === 0 ? 'stale' : 'linearizable', limit);
         if ('reply' in attempt) return attempt.reply;
-        if (conflicts >= MOST_CONFLICTS) turn ??= await this.#shared.take(attempt.changed, until);
+        if (conflicts >= MAX_CONFLICTS) turn ??= await this.#shared.take(attempt.changed, until);
       }
       return new Failure(
         'TRYAGAIN other clients kept changing the same keys: nothing was changed. Try again.',
       );
     } finally {
-      if (turn !== null) await this.#door.ask({ type: 'Command', command: turn });
+      if (turn !== null) await this.#gateway.ask({ type: 'Command', command: turn });
       end();
     }
   }
@@ -82,7 +82,7 @@ export class Optimist {
   }
 
   async #try(work: Work, mode: ReadMode, limit: TimeLimit): Promise<Attempt> {
-    const reads = new MemberReads(this.#door, limit);
+    const reads = new MemberReads(this.#gateway, limit);
     if (mode === 'linearizable') await reads.refresh();
     await reads.readKeys(work.places);
     const { state, reply } = await this.#run(work, reads, limit).finally(() =>
@@ -131,7 +131,7 @@ export class Optimist {
         throw new Failure(TOO_MANY_KEYS);
       }
       if (wanted.time) {
-        await ask(this.#door, { type: 'Command', command: count('') });
+        await ask(this.#gateway, { type: 'Command', command: count('') });
         this.#clock.learn();
       }
       await reads.readKeys(wanted.places);
@@ -148,7 +148,7 @@ export class Optimist {
     }
     const guards = [...work.guards, ...state.guards];
     const command = transact(guards, steps);
-    const result = await ask(this.#door, { type: 'Command', command });
+    const result = await ask(this.#gateway, { type: 'Command', command });
     this.#clock.learn();
     if (result.status === 'unmet') {
       return result.guard < work.guards.length ? NO_LIST : undefined;
@@ -160,7 +160,7 @@ export class Optimist {
   /** Whether the values that were read are still current. */
   async #stillHold(guards: readonly KvGuard[]): Promise<boolean> {
     if (guards.length === 0) return true;
-    const reads = new MemberReads(this.#door);
+    const reads = new MemberReads(this.#gateway);
     await reads.refresh();
     const places = guards.map(([namespace, key]) => ({ namespace, key }));
     await reads.readKeys(places);

@@ -69,7 +69,7 @@ function planEval(
 const SCRIPT_ARITY: Readonly<Record<string, number>> = { LOAD: 3, EXISTS: -3, FLUSH: -2, KILL: 2 };
 
 function planScript(args: Arguments, { server, access }: RedisSession): Plan {
-  const { scripts, optimist } = server;
+  const { scripts, optimist: transaction } = server;
   const word = wordOf(args[1]);
   if (!Object.hasOwn(SCRIPT_ARITY, word)) {
     throw failure(`ERR unknown subcommand '${shown(args[1]!)}'. Try SCRIPT HELP.`);
@@ -84,11 +84,11 @@ function planScript(args: Arguments, { server, access }: RedisSession): Plan {
     case 'EXISTS':
       return answer(args.slice(2).map((sha) => Number(scripts.has(sha.toString().toLowerCase()))));
     case 'KILL':
-      if (!optimist.isBusy) throw failure('NOTBUSY No scripts in execution right now.');
+      if (!transaction.isBusy) throw failure('NOTBUSY No scripts in execution right now.');
       if (!mayDo(access, 'write')) {
         throw failure("NOPERM this user has no permissions to run the 'script|kill' command");
       }
-      optimist.kill();
+      transaction.kill();
       return answer(OK);
     default: {
       const isKnown = args.length === 2 || ['ASYNC', 'SYNC'].includes(wordOf(args[2]));

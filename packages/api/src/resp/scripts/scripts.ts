@@ -11,12 +11,12 @@ import type { RedisSession } from '../session.ts';
 import { NOT_ALLOWED, replyIn } from './in-state.ts';
 import { Lua, type LuaEnd, sha1Of } from './lua.ts';
 import { type LuaValue, luaOf, replyOf } from './lua-values.ts';
-import type { Optimist, Work } from './optimist.ts';
+import type { OptimisticTransaction, Work } from './optimist.ts';
 import { randomWords } from './random-words.ts';
 import type { ScriptState } from './script-state.ts';
 
 /** Limit for all stored scripts; the least recently used one is dropped first, and clients send it again. */
-const MOST_BYTES = 8 * 1024 * 1024;
+const MAX_BYTES = 8 * 1024 * 1024;
 
 /** Beginning of the error for an invalid script. */
 const NO_SCRIPT = 'ERR Error compiling script';
@@ -32,15 +32,15 @@ export interface Script {
 }
 
 export class Scripts {
-  readonly #optimist: Optimist;
+  readonly #transaction: OptimisticTransaction;
   readonly #commands: CommandTable;
   readonly #sources = new Map<string, string>();
   #bytes = 0;
   #loading: Promise<Lua> | null = null;
   #lua: Lua | null = null;
 
-  constructor(optimist: Optimist, commands: CommandTable) {
-    this.#optimist = optimist;
+  constructor(transaction: OptimisticTransaction, commands: CommandTable) {
+    this.#transaction = transaction;
     this.#commands = commands;
   }
 
@@ -62,7 +62,7 @@ export class Scripts {
     this.#sources.set(sha, source);
     this.#bytes += source.length;
     for (const old of this.#sources.keys()) {
-      if (this.#bytes <= MOST_BYTES || old === sha) break;
+      if (this.#bytes <= MAX_BYTES || old === sha) break;
       this.#forget(old);
     }
     return sha;
@@ -87,7 +87,7 @@ export class Scripts {
 
   async carryOut(work: Work, session: RedisSession): Promise<Reply> {
     await this.#ready();
-    return await this.#optimist.carryOut(work, session);
+    return await this.#transaction.carryOut(work, session);
   }
 
   /** Lua is loaded with the first script, so that members without scripts do not need it. */

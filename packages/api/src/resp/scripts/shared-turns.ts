@@ -5,7 +5,7 @@
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { type KvChange, type KvResult, put, removeMany, transact } from 'seedraft/kv';
-import type { Door } from '../../gateway.ts';
+import type { Gateway } from '../../gateway.ts';
 import { DIRECTORY_NAMESPACE } from '../../namespace.ts';
 import type { Step } from '../plan.ts';
 
@@ -13,15 +13,15 @@ const PREFIX = 'turn/';
 const LASTS_MS = 2000;
 
 export class SharedTurns {
-  readonly #door: Door;
+  readonly #gateway: Gateway;
   readonly #own = randomUUID();
   /** Turns that other members hold. */
   readonly #taken = new Set<string>();
   readonly #waiting = new Set<() => void>();
   #isWatching = false;
 
-  constructor(door: Door) {
-    this.#door = door;
+  constructor(gateway: Gateway) {
+    this.#gateway = gateway;
   }
 
   /** False: no other member holds a turn for these keys. Otherwise resolves with true when they are free, or at the time `until`. */
@@ -43,7 +43,7 @@ export class SharedTurns {
     const guards = turns.map((turn) => [DIRECTORY_NAMESPACE, turn, ['absent']] as const);
     const steps = turns.map((turn) => put(DIRECTORY_NAMESPACE, turn, this.#own, { ttl: LASTS_MS }));
     while (performance.now() < until) {
-      const reply = await this.#door.ask({ type: 'Command', command: transact(guards, steps) });
+      const reply = await this.#gateway.ask({ type: 'Command', command: transact(guards, steps) });
       if (reply.type !== 'Ok') return null;
       if ((reply.value as KvResult).status === 'done') {
         return removeMany(DIRECTORY_NAMESPACE, turns);
@@ -74,7 +74,7 @@ export class SharedTurns {
     };
     const watch = ['watch', DIRECTORY_NAMESPACE, PREFIX] as const;
     const notify = (_: number, change: unknown): void => this.#onChange(change as KvChange);
-    this.#isWatching = this.#door.watch(watch, notify, onLost) !== null;
+    this.#isWatching = this.#gateway.watch(watch, notify, onLost) !== null;
   }
 
   #onChange({ key, item }: KvChange): void {

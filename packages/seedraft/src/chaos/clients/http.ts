@@ -3,7 +3,7 @@ import { request as begin } from 'node:http';
 import { NotDone } from '../store.ts';
 import { dial, within } from './dial.ts';
 
-const MOST_HOPS = 5;
+const MAX_HOPS = 5;
 
 export interface HttpAsked {
   readonly endpoint: string;
@@ -62,7 +62,7 @@ export async function exchange(asked: HttpAsked, patience: number): Promise<Http
 /** Follows redirects like `curl -L`. A member that redirects has not executed the request, so losing the connection on the way has no effect. */
 export async function follow(asked: HttpAsked, patience: number): Promise<HttpAnswered> {
   let next = asked;
-  for (let hops = 0; hops < MOST_HOPS; hops += 1) {
+  for (let hops = 0; hops < MAX_HOPS; hops += 1) {
     const answered = await exchange(next, patience);
     if (answered.location === null) return answered;
     const { host, pathname, search } = new URL(answered.location);

@@ -17,7 +17,7 @@ export class RedisError {
 }
 
 /** Number of operations on one connection, after which another member is used. */
-const MOST_ON_ONE = 20;
+const MAX_ON_ONE = 20;
 
 export const openRedis: OpenStore = async (endpoints, patience) => {
   return new RedisStore(endpoints, patience);
@@ -105,7 +105,7 @@ class RedisStore implements Store {
 
   async #anyOne(): Promise<RedisConnection> {
     this.#asked += 1;
-    const isOver = this.#asked % MOST_ON_ONE === 0 || this.#connection?.socket.destroyed === true;
+    const isOver = this.#asked % MAX_ON_ONE === 0 || this.#connection?.socket.destroyed === true;
     if (isOver) this.#drop();
     this.#connection ??= new RedisConnection(await dial(anyOf(this.#endpoints), this.#patience));
     return this.#connection;

@@ -1,5 +1,5 @@
 /** A client of `seedraft fuzz members`. It speaks one of the members' protocols, and all clients use the same few keys. */
-import { expose, operation, type Visit } from 'seedraft/programs';
+import { type ClientIteration, expose, operation } from 'seedraft/programs';
 import { CHAOS_APIS, type ChaosApi, STORES } from '../apis.ts';
 import { exchange } from '../clients/http.ts';
 import { type Store, UnexpectedAnswer } from '../store.ts';
@@ -10,7 +10,7 @@ import { HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
 const KEYS = ['a', 'b', 'c', 'd'];
 /** Redis writes bytes, which are not equal to text. */
 const BYTES = ['bytes/a', 'bytes/b'];
-const PATIENCE_MS = 1500;
+const TIMEOUT_MS = 1500;
 const NATIVE_SHARE = 0.4;
 /** One visit in this many asks the port for monitoring. */
 const MONITORING = 20;
@@ -45,9 +45,9 @@ async function get(store: Store, key: string): Promise<void> {
 
 /** Null: no member answers. */
 const open = (api: ChaosApi): Promise<Store | null> =>
-  STORES[api](() => MEMBERS.map((name) => `${name}:${PORTS[api]}`), PATIENCE_MS);
+  STORES[api](() => MEMBERS.map((name) => `${name}:${PORTS[api]}`), TIMEOUT_MS);
 
-export default async function visit({ client, visit }: Visit): Promise<void> {
+export default async function visit({ client, visit }: ClientIteration): Promise<void> {
   coordinate(client, visit);
   if (visit % MONITORING === 0) {
     await look(pick(MEMBERS), pick(PAGES));

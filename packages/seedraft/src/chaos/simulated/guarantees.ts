@@ -19,7 +19,7 @@ import { UnexpectedAnswer } from '../store.ts';
 import { HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
 
 /** Longer than a healthy member needs for any answer, ms. */
-const PATIENCE = 3000;
+const TIMEOUT = 3000;
 /** Timers of Node end at 24 days, ms. */
 const LONG = 3_600_000_000;
 /** Their keys are not among those of the history. */
@@ -31,7 +31,7 @@ const IDLE = 257;
 /** No machine has these addresses, so nobody answers. */
 const GONE = Array.from({ length: 8 }, (_, at) => `10.0.1.${at}`);
 /** By three members within two seconds; their pauses grow from 20 ms to a second. */
-const MOST_DIALS = 60;
+const MAX_DIALS = 60;
 /** Of the whole state, bytes. */
 export const STATE_LIMIT = 256 * 1024;
 export const PAGES = [
@@ -53,7 +53,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
   }),
 
   'idle connections keep no probe waiting': atEach(async (member) => {
-    const dialled = Array.from({ length: IDLE }, () => dial(`${member}:${HTTP_PORT}`, PATIENCE));
+    const dialled = Array.from({ length: IDLE }, () => dial(`${member}:${HTTP_PORT}`, TIMEOUT));
     const idle = await Promise.all(dialled);
     try {
       await page(member, '/healthz');
@@ -80,7 +80,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
     askRedis(MEMBERS[0]!, [['DEL', ...Array.from({ length: MANY_KEYS }, () => KEY)]]),
 
   'a client that reaches only one member can write': atEach((member) =>
-    withClient([member], PATIENCE, (client) => client.kv('default').put(KEY, '')),
+    withClient([member], TIMEOUT, (client) => client.kv('default').put(KEY, '')),
   ),
 
   'addresses that lead nowhere delay a client only once': atEach((member) =>
@@ -88,9 +88,9 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
   ),
 
   'the list of members leads to each of them': atEach((member) =>
-    withClient([member], PATIENCE, async ({ members }) => {
+    withClient([member], TIMEOUT, async ({ members }) => {
       for (const { peerAddress } of (await members.configuration()).members) {
-        (await dial(peerAddress, PATIENCE)).destroy();
+        (await dial(peerAddress, TIMEOUT)).destroy();
       }
     }),
   ),
@@ -102,7 +102,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
       socket.destroy();
     }).listen(PORTS.native);
     try {
-      await withClient(MEMBERS, PATIENCE, async ({ members }) => {
+      await withClient(MEMBERS, TIMEOUT, async ({ members }) => {
         const peerAddress = `client-1:${PORTS.native}`;
         const id = await members.add({ peerAddress, clientAddress: '' });
         await wait(2000);
@@ -111,16 +111,16 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
     } finally {
       newcomer.close();
     }
-    if (dials > MOST_DIALS) throw new Error(`${dials} times in two seconds`);
+    if (dials > MAX_DIALS) throw new Error(`${dials} times in two seconds`);
   },
 
   'a client that expects TLS is told at once that there is none': async () => {
-    const told = await withClient(MEMBERS, PATIENCE, async () => {}, { tls: {} }).catch(codeOf);
+    const told = await withClient(MEMBERS, TIMEOUT, async () => {}, { tls: {} }).catch(codeOf);
     if (told !== 'TLS_UNSUPPORTED') throw new Error(`it was told ${told}`);
   },
 
   'one address has one member': () =>
-    withClient(MEMBERS, PATIENCE, async ({ members }) => {
+    withClient(MEMBERS, TIMEOUT, async ({ members }) => {
       const [{ peerAddress }] = (await members.configuration()).members as [Member];
       try {
         await members.remove(await members.add({ peerAddress, clientAddress: '' }));
@@ -132,7 +132,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
     }),
 
   'what an operator changes in the list of members stays': () =>
-    withClient(MEMBERS, PATIENCE, async ({ members }) => {
+    withClient(MEMBERS, TIMEOUT, async ({ members }) => {
       const before = (await members.configuration()).members;
       const balanced = (id: number): string => `balancer-${id}:${PORTS.native}`;
       for (const one of before) await members.update({ ...one, clientAddress: balanced(one.id) });
@@ -145,7 +145,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
 
   'a backup may take as long as somebody allows': async () => {
     const endpoints = MEMBERS.map((member) => `${member}:${PORTS.native}`);
-    const signal = AbortSignal.timeout(PATIENCE);
+    const signal = AbortSignal.timeout(TIMEOUT);
     const { chunks } = await openBackup({ endpoints, timeout: LONG, signal });
     let bytes = 0;
     for await (const chunk of chunks) bytes += chunk.length;
@@ -153,7 +153,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
   },
 
   'at the limit of the state there is room again after a deletion': () =>
-    withClient(MEMBERS, PATIENCE, async (client) => {
+    withClient(MEMBERS, TIMEOUT, async (client) => {
       const kv = client.kv('default');
       const keys = Array.from({ length: 5 }, (_, at) => `${KEY}/${at}`);
       try {
@@ -184,7 +184,7 @@ function atEach(ask: (member: string) => Promise<void>): () => Promise<void> {
 
 async function page(member: string, path: string): Promise<void> {
   const endpoint = `${member}:${HTTP_PORT}`;
-  const { status, text } = await exchange({ endpoint, method: 'GET', path }, PATIENCE);
+  const { status, text } = await exchange({ endpoint, method: 'GET', path }, TIMEOUT);
   if (![200, 404, 503].includes(status)) throw new Error(`GET ${path}: ${status} ${text}`);
 }
 
@@ -194,13 +194,9 @@ export async function askRedis(
   commands: readonly (readonly string[])[],
   apart = 0,
 ): Promise<void> {
-  const socket = await dial(`${member}:${PORTS.redis}`, PATIENCE);
+  const socket = await dial(`${member}:${PORTS.redis}`, TIMEOUT);
   try {
-    const replies = await within(
-      PATIENCE,
-      socket,
-      new RedisConnection(socket).ask(commands, apart),
-    );
+    const replies = await within(TIMEOUT, socket, new RedisConnection(socket).ask(commands, apart));
     const refusal = replies.find((reply) => reply instanceof RedisError);
     if (refusal !== undefined)
       throw new UnexpectedAnswer('redis', `${commands[0]![0]}`, refusal.message);

@@ -7,7 +7,7 @@ import { isS3 } from '../../server/s3/location.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { facts } from '../../testbed/reporters/table.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out } from '../output.ts';
 import {
@@ -36,7 +36,7 @@ export interface BackupFlags extends ReachFlags, S3Flags {
 
 const STDOUT = '-';
 
-export function addBackup(program: Verb): void {
+export function addBackup(program: CliCommand): void {
   program
     .command('backup')
     .description(

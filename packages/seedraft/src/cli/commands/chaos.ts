@@ -24,7 +24,7 @@ import { statusLine } from '../../testbed/reporters/status-line.ts';
 import { columns } from '../../testbed/reporters/table.ts';
 import { assertWritable } from '../../testbed/run-folder/write.ts';
 import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { out } from '../output.ts';
 import { parseTime } from '../shared/time.ts';
@@ -48,11 +48,11 @@ interface ChaosFlags {
 const DEFAULTS = { for: '60s', members: '3', every: '2s', clients: '8', rate: '100' } as const;
 /** Options that a scenario file defines itself. */
 const OF_THE_FILE = ['for', 'members', 'faults', 'every', 'clients', 'rate', 'state'] as const;
-const MOST_MEMBERS = 9;
-const MOST_CLIENTS = 256;
-const MOST_RATE = 10_000;
+const MAX_MEMBERS = 9;
+const MAX_CLIENTS = 256;
+const MAX_RATE = 10_000;
 
-export function addChaos(program: Verb): void {
+export function addChaos(program: CliCommand): void {
   const classes = columns(CHAOS_CLASS_NAMES.map((name) => [name, CHAOS_CLASSES[name].summary]));
   program
     .command('chaos')
@@ -155,9 +155,9 @@ function drawnAct(seed: string, flags: ChaosFlags): Act {
   const milliseconds = parseTime('--for', flags.for ?? DEFAULTS.for);
   const every = parseTime('--every', flags.every ?? DEFAULTS.every);
   const scenario = flagScenario({
-    members: wholeNumber('--members', flags.members ?? DEFAULTS.members, 1, MOST_MEMBERS),
-    clients: wholeNumber('--clients', flags.clients ?? DEFAULTS.clients, 1, MOST_CLIENTS),
-    rate: wholeNumber('--rate', flags.rate ?? DEFAULTS.rate, 1, MOST_RATE),
+    members: wholeNumber('--members', flags.members ?? DEFAULTS.members, 1, MAX_MEMBERS),
+    clients: wholeNumber('--clients', flags.clients ?? DEFAULTS.clients, 1, MAX_CLIENTS),
+    rate: wholeNumber('--rate', flags.rate ?? DEFAULTS.rate, 1, MAX_RATE),
     milliseconds: Math.round(milliseconds),
     state: stateOf(flags.state),
   });

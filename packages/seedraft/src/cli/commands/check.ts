@@ -9,7 +9,7 @@ import { type Assumptions, judge } from '../../testbed/histories/check.ts';
 import { findHistory } from '../../testbed/histories/find.ts';
 import { chooseModel, KNOWN } from '../../testbed/histories/models.ts';
 import { readHistory } from '../../testbed/histories/read.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
 
 interface CheckFlags {
@@ -21,7 +21,7 @@ interface CheckFlags {
   readonly json?: boolean;
 }
 
-export function addCheck(program: Verb): void {
+export function addCheck(program: CliCommand): void {
   program
     .command('check')
     .description(

@@ -25,15 +25,15 @@ import {
 } from '../../server/local-cluster/kept-cluster.ts';
 import { LocalCluster, type LocalMember } from '../../server/local-cluster/local-cluster.ts';
 import type { Exit } from '../../server/local-cluster/process-member.ts';
-import { flawOfPort } from '../../server/local-cluster/taken-ports.ts';
+import { probePort } from '../../server/local-cluster/taken-ports.ts';
 import { needsDisk, restoredClusterId, restoreMember } from '../../server/restore.ts';
-import { type ApiWish, parseApi } from '../../server/serve/settings.ts';
+import { type ApiSetting, parseApi } from '../../server/serve/settings.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import { writeProblem } from '../../support/write-problem.ts';
-import type { Verb } from '../command.ts';
-import { ENDING_SIGNALS } from '../interrupt.ts';
+import type { CliCommand } from '../command.ts';
+import { STOP_SIGNALS } from '../interrupt.ts';
 import { note, out } from '../output.ts';
 import { describeJump } from '../shared/jump-flag.ts';
 import { type HeldBackup, holdBackup } from '../shared/local-backup.ts';
@@ -56,10 +56,10 @@ interface UpFlags extends S3Flags {
 }
 
 const DEFAULT_MEMBERS = 3;
-const MOST_MEMBERS = 15;
+const MAX_MEMBERS = 15;
 const COLOURS = [pc.cyan, pc.magenta, pc.yellow, pc.green, pc.blue, pc.red] as const;
 
-export function addCluster(program: Verb): void {
+export function addCluster(program: CliCommand): void {
   const cluster = program.command('cluster');
   cluster
     .command('up')
@@ -131,7 +131,7 @@ async function start(flags: UpFlags, directory: string, held: HeldBackup | null)
   const backup = held?.backup ?? null;
   const folder = dataFolder(flags.data);
   const kept = await whatToStart(flags, folder, backup);
-  const apis = (flags.api ?? []).map(apiWish);
+  const apis = (flags.api ?? []).map(apiSetting);
   let phase: 'starting' | 'up' | 'stopping' = 'starting';
   const isLarge = backup !== null && flags.state === undefined && needsDisk(backup);
   if (isLarge)
@@ -204,11 +204,11 @@ async function whatToStart(
   backup: BackupFile | null,
 ): Promise<KeptCluster> {
   const size =
-    flags.members === undefined ? null : wholeNumber('--members', flags.members, 1, MOST_MEMBERS);
+    flags.members === undefined ? null : wholeNumber('--members', flags.members, 1, MAX_MEMBERS);
   const port =
     flags.port === undefined
       ? null
-      : wholeNumber('--port', flags.port, 1, 65_536 - 3 * MOST_MEMBERS);
+      : wholeNumber('--port', flags.port, 1, 65_536 - 3 * MAX_MEMBERS);
   const before = readKeptCluster(folder);
   if (before === null) {
     if (backup !== null && readdirSync(folder).length > 0) {
@@ -345,7 +345,7 @@ async function refuseTakenPorts(
   for (const { what, at } of wanted) {
     const { host, port } = parseAddress(at)!;
     const other = seen.get(at);
-    const flaw = other === undefined ? await flawOfPort(host, port) : `is for ${other} too`;
+    const flaw = other === undefined ? await probePort(host, port) : `is for ${other} too`;
     seen.set(at, what);
     if (flaw === null) continue;
     flaws.push(`  ${at} (${what}) ${flaw}`);
@@ -367,16 +367,16 @@ async function refuseTakenPorts(
 function untilInterrupted(): Promise<void> {
   return new Promise((resolve) => {
     const stop = (): void => {
-      for (const name of ENDING_SIGNALS) process.off(name, stop);
+      for (const name of STOP_SIGNALS) process.off(name, stop);
       resolve();
     };
-    for (const name of ENDING_SIGNALS) process.on(name, stop);
+    for (const name of STOP_SIGNALS) process.on(name, stop);
   });
 }
 
-function apiWish(written: string): ApiWish {
-  const wish = parseApi(written);
-  if (wish !== null) return wish;
+function apiSetting(written: string): ApiSetting {
+  const request = parseApi(written);
+  if (request !== null) return request;
   const known = Object.keys(PROTOCOLS).join(', ');
   throw new UsageError(`--api ${written}: write protocol=port; the protocols are ${known}.`);
 }

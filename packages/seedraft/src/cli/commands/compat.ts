@@ -5,9 +5,9 @@ import { launch } from '../../server/compat/launch.ts';
 import { type RaftifyFlags, raftifyLaunch } from '../../server/compat/raftify.ts';
 import { type RaftnodeFlags, raftnodeLaunch } from '../../server/compat/raftnode.ts';
 import { type UringFlags, uringLaunch } from '../../server/compat/uring.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 
-export function addCompat(program: Verb): void {
+export function addCompat(program: CliCommand): void {
   const compat = program
     .command('compat')
     .description(
@@ -20,7 +20,7 @@ export function addCompat(program: Verb): void {
   addRaftify(compat);
 }
 
-function addRaftnode(compat: Verb): void {
+function addRaftnode(compat: CliCommand): void {
   compat
     .command('raftnode')
     .summary('JSON over TCP')
@@ -37,7 +37,7 @@ function addRaftnode(compat: Verb): void {
     .runs((flags: RaftnodeFlags) => launch(raftnodeLaunch(flags, process.env)));
 }
 
-function addDistraft(compat: Verb): void {
+function addDistraft(compat: CliCommand): void {
   compat
     .command('distraft')
     .summary('HTTP; configured by DISTRAFT_* alone')
@@ -50,7 +50,7 @@ function addDistraft(compat: Verb): void {
     .runs(() => launch(distraftLaunch(process.env)));
 }
 
-function addUring(compat: Verb): void {
+function addUring(compat: CliCommand): void {
   const many = (text: string, before: readonly string[] = []) => [...before, ...text.split(',')];
   compat
     .command('uring')
@@ -76,7 +76,7 @@ function addUring(compat: Verb): void {
     .runs((flags: UringFlags) => launch(uringLaunch(flags)));
 }
 
-function addRaftify(compat: Verb): void {
+function addRaftify(compat: CliCommand): void {
   compat
     .command('raftify')
     .summary('the HTTP store of its examples')

@@ -1,12 +1,12 @@
 /** `seedraft completion`: a script by which a shell completes commands and options, written from the program's own description of them. */
 import { Argument, type Command } from 'commander';
 import { EXIT } from '../../support/exit-codes.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 
 const SHELLS = { bash, zsh, fish };
 
-export function addCompletion(program: Verb): void {
+export function addCompletion(program: CliCommand): void {
   program
     .command('completion')
     .description('Prints a script that makes the shell complete commands and options of seedraft.')

@@ -6,13 +6,13 @@ import { commandLine } from '../../support/shell.ts';
 import { writeProblem } from '../../support/write-problem.ts';
 import { listed } from '../../testbed/campaign/failure-detail.ts';
 import { formatSeeds, parseSeeds, type SeedRange } from '../../testbed/campaign/seeds.ts';
-import { judgeVacuity } from '../../testbed/campaign/vacuity.ts';
+import { checkVacuity } from '../../testbed/campaign/vacuity.ts';
 import { type CampaignVerdict, campaignVerdict } from '../../testbed/campaign/verdict.ts';
 import { findConfig, NO_CONFIG } from '../../testbed/config/load.ts';
 import { type CampaignLine, isTorn, parseLine, type SeedsLine } from '../../testbed/corpus/line.ts';
 import { type Merged, merge, missingFrom } from '../../testbed/corpus/merge.ts';
 import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { note } from '../output.ts';
 import { type PublishFlags, prepareJunit, publish } from '../shared/publish.ts';
 
@@ -21,11 +21,11 @@ interface MergeFlags extends PublishFlags {
   readonly results?: string;
 }
 
-export function addCorpus(program: Verb): void {
-  const verb = program
+export function addCorpus(program: CliCommand): void {
+  const command = program
     .command('corpus')
     .description('Works on files that `fuzz --results FILE` wrote.');
-  verb
+  command
     .command('merge')
     .summary('judge the results of many machines as one campaign')
     .description(
@@ -103,7 +103,7 @@ function reportOf(
   const fileOf = (unit: number): string =>
     campaign.scenarios[unit % campaign.scenarios.length]!.file;
   const free = campaign.scenarios.filter(({ leavesAllToTheSeed }) => leavesAllToTheSeed).length;
-  const vacuity = judgeVacuity(free, campaign.scenarios.length, tally, campaign.expected);
+  const vacuity = checkVacuity(free, campaign.scenarios.length, tally, campaign.expected);
   const result = { tally, interrupted: false, wallSeconds, workers: 1 };
   const found = campaignVerdict(result, tally.failures, vacuity);
   return {

@@ -6,7 +6,7 @@ import { describeCommand } from 'seedraft/replica';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import { table } from '../../testbed/reporters/table.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { jsonText, out } from '../output.ts';
 import { addReachOptions, type ReachFlags, reach } from '../shared/connect.ts';
 import { found } from '../shared/open-directory.ts';
@@ -21,7 +21,7 @@ interface Range {
   readonly to: number;
 }
 
-export function addDebugEntries(debug: Verb): void {
+export function addDebugEntries(debug: CliCommand): void {
   debug
     .command('entries')
     .summary('the entries in a log')

@@ -4,11 +4,11 @@ import type { MemberStatus } from 'seedraft/wire';
 import { problemsOf } from '../../server/problems-of.ts';
 import { withLocalCommands } from '../../support/shell.ts';
 import { facts, table } from '../../testbed/reporters/table.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { addReachOptions, type ReachFlags, reach } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';
 
-export function addDebugNode(debug: Verb): void {
+export function addDebugNode(debug: CliCommand): void {
   debug
     .command('node')
     .summary('everything a running member says of itself')

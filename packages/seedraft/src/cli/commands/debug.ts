@@ -4,7 +4,7 @@ import { latestConfiguration } from 'seedraft/store/level';
 import { EXIT } from '../../support/exit-codes.ts';
 import { withLocalCommands } from '../../support/shell.ts';
 import { facts } from '../../testbed/reporters/table.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 import { describeMembers } from '../shared/describe-members.ts';
 import { type Found, found } from '../shared/open-directory.ts';
@@ -12,7 +12,7 @@ import { addDebugEntries } from './debug-entries.ts';
 import { addDebugNode } from './debug-node.ts';
 import { addForceConfiguration } from './force-configuration.ts';
 
-export function addDebug(program: Verb): void {
+export function addDebug(program: CliCommand): void {
   const debug = program.command('debug');
   debug
     .command('persisted')

@@ -15,7 +15,7 @@ import {
   wholeRun,
 } from '../../testbed/reporters/explanation.ts';
 import { shivizLog } from '../../testbed/reporters/shiviz.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { note, out, outObject } from '../output.ts';
 import { addScenarioFlags } from '../shared/scenario-flags.ts';
 import {
@@ -36,7 +36,7 @@ interface ExplainFlags extends OneRunFlags {
 const FORMATS = ['text', 'ndjson', 'shiviz', 'edn'] as const;
 type Format = (typeof FORMATS)[number];
 
-export function addExplain(program: Verb): void {
+export function addExplain(program: CliCommand): void {
   program
     .command('explain')
     .description(

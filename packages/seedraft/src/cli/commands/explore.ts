@@ -16,7 +16,7 @@ import {
   exploreText,
 } from '../../testbed/reporters/explore.ts';
 import { statusLine } from '../../testbed/reporters/status-line.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { out, outObject } from '../output.ts';
 import { parseTime } from '../shared/time.ts';
@@ -46,8 +46,8 @@ const WHAT: { readonly [name in Numbers]: string } = {
   changes: 'single-server changes: a voter removed, or a spare member added',
 };
 
-export function addExplore(program: Verb): void {
-  const verb = program
+export function addExplore(program: CliCommand): void {
+  const command = program
     .command('explore')
     .description(
       'Checks every order in which messages arrive or are lost, timers fire, writes complete ' +
@@ -55,9 +55,9 @@ export function addExplore(program: Verb): void {
         'every step, as far as they concern the core.',
     );
   for (const name of Object.keys(WHAT) as Numbers[]) {
-    verb.option(`--${name} <N>`, WHAT[name], String(DEFAULT_BOUNDS[name]));
+    command.option(`--${name} <N>`, WHAT[name], String(DEFAULT_BOUNDS[name]));
   }
-  verb
+  command
     .option('--drops', 'no effect: any message may be lost without it')
     .option('--pre-vote', 'with PreVote')
     .option('--rules <ids>', 'only these rules count, such as S1,S3,S4,S5')

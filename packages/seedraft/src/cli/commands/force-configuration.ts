@@ -5,7 +5,7 @@ import { type Forceable, type Forced, forceConfiguration } from 'seedraft/store/
 import { forcedClusterId } from '../../server/restore.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { note, out } from '../output.ts';
 import { describeMembers } from '../shared/describe-members.ts';
 import { addJumpOption, describeJump, type JumpFlag, parseJump } from '../shared/jump-flag.ts';
@@ -18,7 +18,7 @@ interface ForceFlags extends MemberAddresses, JumpFlag {
   readonly json?: boolean;
 }
 
-export function addForceConfiguration(debug: Verb): void {
+export function addForceConfiguration(debug: CliCommand): void {
   debug
     .command('force-configuration')
     .summary('a majority is gone or damaged for good: let the member of this directory go on alone')

@@ -14,7 +14,7 @@ import { placeOf, seedOf } from '../../testbed/campaign/runner.ts';
 import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
 import type { UnitResult } from '../../testbed/campaign/unit.ts';
-import { expectedFrom, judgeVacuity, leavesAllToTheSeed } from '../../testbed/campaign/vacuity.ts';
+import { checkVacuity, expectedFrom, leavesAllToTheSeed } from '../../testbed/campaign/vacuity.ts';
 import { campaignVerdict } from '../../testbed/campaign/verdict.ts';
 import { planOptions, systemOf } from '../../testbed/config/define.ts';
 import { type ConfigInForce, findConfig, subjectOf } from '../../testbed/config/load.ts';
@@ -27,7 +27,7 @@ import { assertWritable } from '../../testbed/run-folder/write.ts';
 import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
 import { Learning } from '../../testbed/steering/learning.ts';
 import { Steering } from '../../testbed/steering/steering.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, warn } from '../output.ts';
 import { parseWorkers, seedRange } from '../shared/arguments.ts';
@@ -58,7 +58,7 @@ const DETAILED_FAILURES = 10;
 /** The largest run takes some seconds; on the slowest machines a minute or two. */
 const DEFAULT_UNIT_TIME = '5m';
 
-export function addFuzz(program: Verb): void {
+export function addFuzz(program: CliCommand): void {
   program
     .command('fuzz')
     .description(
@@ -270,7 +270,7 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
   );
   const free = scenarios.filter((source) => leavesAllToTheSeed(loadScenario(source))).length;
   const expected = expectedFrom(systemOf(inForce.config));
-  const vacuity = judgeVacuity(free, scenarios.length, result.tally, expected);
+  const vacuity = checkVacuity(free, scenarios.length, result.tally, expected);
   const units = failures.map(({ unit }) => unit);
   const verdict = campaignVerdict(result, units, vacuity);
   const rest = { first: result.seeds.last + 1, last: seeds.last };

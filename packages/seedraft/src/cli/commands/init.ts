@@ -17,10 +17,10 @@ import { writeProblem } from '../../support/write-problem.ts';
 import { layoutHere } from '../../testbed/init/layout.ts';
 import { type Template, templates } from '../../testbed/init/templates.ts';
 import { columns } from '../../testbed/reporters/table.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 
-export function addInit(program: Verb): void {
+export function addInit(program: CliCommand): void {
   program
     .command('init')
     .description(
@@ -69,9 +69,9 @@ function assertRoom(files: readonly string[]): void {
   }
   const taken = files.filter(isThere);
   if (taken.length > 0) {
-    const verb = taken.length === 1 ? 'exists' : 'exist';
+    const command = taken.length === 1 ? 'exists' : 'exist';
     throw new UsageError(
-      `${taken.join(', ')} ${verb} already; nothing was written. Run init in another folder, or move them away first.`,
+      `${taken.join(', ')} ${command} already; nothing was written. Run init in another folder, or move them away first.`,
     );
   }
 }

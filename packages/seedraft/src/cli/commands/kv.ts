@@ -6,8 +6,8 @@ import type { KvItem, KvValue } from 'seedraft/kv';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { shellWord } from '../../support/shell.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
-import type { Verb } from '../command.ts';
-import { ENDING_SIGNALS } from '../interrupt.ts';
+import type { CliCommand } from '../command.ts';
+import { STOP_SIGNALS } from '../interrupt.ts';
 import { jsonText, note, out, outputClosed } from '../output.ts';
 import { addReachOptions, type ReachFlags, reach } from '../shared/connect.ts';
 import { parseTime } from '../shared/time.ts';
@@ -27,9 +27,9 @@ interface KvFlags extends ReachFlags {
 
 const CONSISTENCIES = ['linearizable', 'lease', 'stale'];
 
-export function addKv(program: Verb): void {
+export function addKv(program: CliCommand): void {
   const kv = program.command('kv');
-  const verb = (line: string, summary: string): Verb =>
+  const command = (line: string, summary: string): CliCommand =>
     kv
       .command(line)
       .summary(summary)
@@ -40,36 +40,36 @@ export function addKv(program: Verb): void {
         "namespace of the keys; other systems' protocols use the default",
         'default',
       );
-  const reading = (one: Verb): Verb =>
+  const reading = (one: CliCommand): CliCommand =>
     one.option('--consistency <how>', CONSISTENCIES.join(', '), 'linearizable');
-  const writing = (one: Verb): Verb =>
+  const writing = (one: CliCommand): CliCommand =>
     one
       .option('--json-value', 'values are JSON, not text')
       .option('--ttl <time>', 'expire after this much cluster time');
 
-  reading(verb('get', 'print the value of a key'))
+  reading(command('get', 'print the value of a key'))
     .argument('<key>')
     .examples(
       ['kv get greeting', 'the value, and nothing else'],
       ['kv get greeting --json', 'with its revision'],
     )
     .runs((key: string, flags: KvFlags) => reach(flags, get(key, flags)));
-  writing(verb('put', 'store a value'))
+  writing(command('put', 'store a value'))
     .argument('<key>')
     .argument('<value>')
     .option('--if-absent', 'only if there is no such key')
     .runs((key: string, value: string, flags: KvFlags) => reach(flags, put(key, value, flags)));
-  verb('delete', 'delete a key')
+  command('delete', 'delete a key')
     .argument('<key>')
     .runs((key: string, flags: KvFlags) => reach(flags, remove(key, flags)));
-  writing(verb('cas', 'store a value only if the key is as expected'))
+  writing(command('cas', 'store a value only if the key is as expected'))
     .argument('<key>')
     .argument('<value>')
     .option('--expect <value>', 'expected value')
     .option('--revision <n>', 'expected revision')
     .option('--absent', 'expect that the key does not exist')
     .runs((key: string, value: string, flags: KvFlags) => reach(flags, cas(key, value, flags)));
-  verb('incr', 'add to an integer and print the result; an absent key counts as 0')
+  command('incr', 'add to an integer and print the result; an absent key counts as 0')
     .addArgument(new Argument('<key>'))
     .addArgument(new Argument('[by]').default('1'))
     .examples(
@@ -77,11 +77,11 @@ export function addKv(program: Verb): void {
       ['kv incr stock -- -5', 'five less; -- since a word that begins with - is an option'],
     )
     .runs((key: string, by: string, flags: KvFlags) => reach(flags, increment(key, by, flags)));
-  verb('expire', 'expire a key after this much cluster time; `never` removes the expiry')
+  command('expire', 'expire a key after this much cluster time; `never` removes the expiry')
     .argument('<key>')
     .argument('<time>')
     .runs((key: string, time: string, flags: KvFlags) => reach(flags, expire(key, time, flags)));
-  reading(verb('scan', 'print the keys that begin with a prefix'))
+  reading(command('scan', 'print the keys that begin with a prefix'))
     .addArgument(new Argument('[prefix]').default(''))
     .option('--limit <n>', 'maximum number of keys', '1000')
     .option('--after <key>', 'continue after this key, where another scan ended')
@@ -90,7 +90,7 @@ export function addKv(program: Verb): void {
       ['kv scan session: --after session:17', 'the next thousand'],
     )
     .runs((prefix: string, flags: KvFlags) => reach(flags, scan(prefix, flags)));
-  verb('watch', 'print the keys that begin with a prefix, then each change, until Ctrl-C')
+  command('watch', 'print the keys that begin with a prefix, then each change, until Ctrl-C')
     .addArgument(new Argument('[prefix]').default(''))
     .runs((prefix: string, flags: KvFlags) => reach(flags, watch(prefix, flags)));
 }
@@ -163,14 +163,14 @@ function expire(key: string, time: string, { namespace }: KvFlags): Action {
 }
 
 /** Most items that a member returns at once; up to this many are one consistent view. */
-const MOST_AT_ONCE = 10_000;
+const MAX_AT_ONCE = 10_000;
 /** Page size for longer lists, small enough not to delay other requests. */
 const PAGE = 1000;
 
 function scan(prefix: string, flags: KvFlags): Action {
   const mode = consistency(flags);
   const limit = wholeNumber('--limit', flags.limit, 1);
-  const most = limit <= MOST_AT_ONCE ? limit : PAGE;
+  const most = limit <= MAX_AT_ONCE ? limit : PAGE;
   return async (client) => {
     const kv = client.kv(flags.namespace);
     const items: ReturnType<typeof plain>[] = [];
@@ -198,7 +198,7 @@ const ALIVE_EVERY = 5000;
 function watch(prefix: string, flags: KvFlags): Action {
   return async (client: Client) => {
     const stop = (): void => void client.close({ within: 0 });
-    for (const name of ENDING_SIGNALS) process.once(name, stop);
+    for (const name of STOP_SIGNALS) process.once(name, stop);
     outputClosed.addEventListener('abort', stop);
     const kv = client.kv(flags.namespace);
     note(`first everything that is there: the namespace has ${await kv.count()} keys`);

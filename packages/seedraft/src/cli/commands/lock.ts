@@ -3,7 +3,7 @@ import { type Client, type Lock, SeedraftError } from 'seedraft/client';
 import type { KvValue } from 'seedraft/kv';
 import { holderOf } from 'seedraft/kv/lock';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { runLocked } from '../job/run-locked.ts';
 import { listenForStopSignals } from '../job/stop-signals.ts';
@@ -25,7 +25,7 @@ const RELEASE_TIMEOUT = 5000;
 /** Time for taking the lock even if connecting has used up --timeout, ms. */
 const MIN_ATTEMPT = 2000;
 
-export function addLock(program: Verb): void {
+export function addLock(program: CliCommand): void {
   holding(program, 'lock', addReachOptions)
     .description(
       'Waits for the lock, runs the command, and releases the lock when all processes of the ' +
@@ -46,8 +46,10 @@ export function addLock(program: Verb): void {
     .runs((name: string, command: string[], flags: LockFlags) => hold(name, null, command, flags));
 }
 
-export function addElect(program: Verb): void {
-  holding(program, 'elect', (verb) => addReachOptions(verb, 'a candidate waits until elected'))
+export function addElect(program: CliCommand): void {
+  holding(program, 'elect', (command) =>
+    addReachOptions(command, 'a candidate waits until elected'),
+  )
     .description(
       'With a value, waits to be elected, publishes the value, and runs the command (or prints ' +
         'the token, until Ctrl-C) as `lock --help` describes. Without a value, prints the value ' +
@@ -68,9 +70,13 @@ export function addElect(program: Verb): void {
     });
 }
 
-function holding(program: Verb, verb: string, addOptions: (verb: Verb) => Verb): Verb {
+function holding(
+  program: CliCommand,
+  command: string,
+  addOptions: (command: CliCommand) => CliCommand,
+): CliCommand {
   return program
-    .command(verb)
+    .command(command)
     .use(addOptions)
     .option('--ttl <time>', 'time after which others get the lock if this machine fails', '15s');
 }

@@ -4,13 +4,13 @@ import type { Client } from 'seedraft/client';
 import { formatAddress, parseAddress } from 'seedraft/node/address';
 import { UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { type ReachFlags, reach } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';
-import { figuresAbove } from '../shared/metrics-port.ts';
+import { metricsPortOf } from '../shared/metrics-port.ts';
 
 /** Adds a subcommand of `member`, with the options of commands that connect to a cluster. */
-type AddVerb = (line: string, summary: string) => Verb;
+type AddCommand = (line: string, summary: string) => CliCommand;
 
 interface TicketFlags extends ReachFlags {
   readonly client?: string;
@@ -18,8 +18,8 @@ interface TicketFlags extends ReachFlags {
   readonly lostDisk?: boolean;
 }
 
-export function addTickets(verb: AddVerb): void {
-  verb('ticket', 'reserve an id for a member, to join with others in one change')
+export function addTickets(command: AddCommand): void {
+  command('ticket', 'reserve an id for a member, to join with others in one change')
     .description(
       'Reserves an id for an address and prints the command that starts the new member. It ' +
         'stays a learner until `member join`. An address that has an id keeps it, unless its disk was ' +
@@ -32,7 +32,7 @@ export function addTickets(verb: AddVerb): void {
     .runs((address: string, flags: TicketFlags) =>
       reach(flags, (client) => ticket(client, address, flags)),
     );
-  verb('join', 'make the owners of these ids voters, all in one joint change')
+  command('join', 'make the owners of these ids voters, all in one joint change')
     .description(
       'Waits until each learner has caught up, then makes all of them voters in one joint ' +
         'change, within --timeout. Members that were replaced because of a lost disk are removed ' +
@@ -47,7 +47,7 @@ export function addTickets(verb: AddVerb): void {
     .runs((ids: readonly string[], flags: ReachFlags & { stayJoint?: boolean }) =>
       reach(flags, (client, timeout) => joinThem(client, ids, timeout, flags)),
     );
-  verb('leave-joint', 'leave a joint configuration that was to stay').runs((flags: ReachFlags) =>
+  command('leave-joint', 'leave a joint configuration that was to stay').runs((flags: ReachFlags) =>
     reach(flags, async (client) => {
       await client.members.leaveJoint();
       return told(client);
@@ -79,7 +79,7 @@ async function ticket(client: Client, address: string, flags: TicketFlags) {
     address,
     '--client-listen',
     clients,
-    ...figuresAbove([address, clients]),
+    ...metricsPortOf([address, clients]),
     '--data',
     `data-n${id}`,
   );

@@ -4,18 +4,18 @@ import type { Client } from 'seedraft/client';
 import { UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { table } from '../../testbed/reporters/table.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { addReachOptions, type ReachFlags, reach } from '../shared/connect.ts';
 import { type MemberAddresses, refuseFlawedAddresses } from '../shared/member-addresses.ts';
-import { figuresAbove } from '../shared/metrics-port.ts';
+import { metricsPortOf } from '../shared/metrics-port.ts';
 import { addTickets, idOf } from './member-tickets.ts';
 
-export function addMember(program: Verb): void {
+export function addMember(program: CliCommand): void {
   const member = program.command('member');
-  const verb = (line: string, summary: string): Verb =>
+  const command = (line: string, summary: string): CliCommand =>
     member.command(line).summary(summary).description(summary).use(addReachOptions);
-  verb('list', 'print the members').runs((flags: ReachFlags) => reach(flags, list));
-  verb('add', 'record a new member and print how to start it')
+  command('list', 'print the members').runs((flags: ReachFlags) => reach(flags, list));
+  command('add', 'record a new member and print how to start it')
     .description(
       'Reserves an id for a new member, which begins as a learner, and prints the command that ' +
         'starts it. (`serve --join` alone does both.)',
@@ -26,7 +26,7 @@ export function addMember(program: Verb): void {
     .runs((flags: ReachFlags & { peer: string; client: string; name?: string }) =>
       reach(flags, add(flags)),
     );
-  verb('promote', 'make a learner a voter, once it has caught up')
+  command('promote', 'make a learner a voter, once it has caught up')
     .argument('<id>')
     .runs((id: string, flags: ReachFlags) =>
       reach(
@@ -34,7 +34,7 @@ export function addMember(program: Verb): void {
         changed(`member ${id} is a voter`, (client) => client.members.promote(idOf(id))),
       ),
     );
-  verb('remove', 'remove a member for good')
+  command('remove', 'remove a member for good')
     .argument('<id>')
     .runs((id: string, flags: ReachFlags) =>
       reach(
@@ -42,7 +42,7 @@ export function addMember(program: Verb): void {
         changed(`member ${id} is removed`, (client) => client.members.remove(idOf(id))),
       ),
     );
-  verb('update', 'change where a member is reached, or its name')
+  command('update', 'change where a member is reached, or its name')
     .description(
       'Changes the recorded address or name of a member. A member that starts at ' +
         'another address announces it itself; use this for one that cannot.',
@@ -54,7 +54,7 @@ export function addMember(program: Verb): void {
     .runs((id: string, flags: ReachFlags & MemberFacts) =>
       reach(flags, changed(`member ${id} is changed`, update(idOf(id), flags))),
     );
-  verb('replace', 'replace a voter by a learner that has caught up, in one change')
+  command('replace', 'replace a voter by a learner that has caught up, in one change')
     .argument('<old>')
     .argument('<learner>')
     .examples(['member replace 2 5', 'member 5 votes instead of member 2, which is removed'])
@@ -66,7 +66,7 @@ export function addMember(program: Verb): void {
         ),
       ),
     );
-  addTickets(verb);
+  addTickets(command);
 }
 
 async function list(client: Client) {
@@ -108,7 +108,7 @@ function add(flags: { readonly peer: string; readonly client: string; readonly n
       peerAddress,
       '--client-listen',
       clientAddress,
-      ...figuresAbove([peerAddress, clientAddress]),
+      ...metricsPortOf([peerAddress, clientAddress]),
       '--data',
       `data-${name}`,
     );
@@ -155,7 +155,7 @@ function changed(text: string, action: (client: Client) => Promise<void>) {
 
 // -------------------------------------------------------------------------------------------------------- leader, snapshot, level
 
-export function addLeader(program: Verb): void {
+export function addLeader(program: CliCommand): void {
   const leader = program.command('leader');
   leader
     .command('transfer')
@@ -174,7 +174,7 @@ export function addLeader(program: Verb): void {
     );
 }
 
-export function addSnapshot(program: Verb): void {
+export function addSnapshot(program: CliCommand): void {
   program
     .command('snapshot')
     .description(
@@ -191,7 +191,7 @@ export function addSnapshot(program: Verb): void {
     );
 }
 
-export function addLevel(program: Verb): void {
+export function addLevel(program: CliCommand): void {
   const level = program.command('level');
   level
     .command('raise')

@@ -10,7 +10,7 @@ import { runJson, runText } from '../../testbed/reporters/run.ts';
 import { recordStory } from '../../testbed/reporters/story.ts';
 import { type RunFolder, readRunFolder } from '../../testbed/run-folder/read.ts';
 import { CHOICE_BYTES, choiceBytes } from '../../testbed/run-folder/record.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
 import { addScenarioFlags, type ScenarioFlags } from '../shared/scenario-flags.ts';
 import { verdictExit } from './run.ts';
@@ -19,7 +19,7 @@ interface ReplayFlags extends ScenarioFlags {
   readonly trace?: boolean;
 }
 
-export function addReplay(program: Verb): void {
+export function addReplay(program: CliCommand): void {
   program
     .command('replay')
     .description(

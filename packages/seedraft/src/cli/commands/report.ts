@@ -11,7 +11,7 @@ import { REPORT_FILE, type Written, writeReport } from '../../testbed/report/wri
 import { readRecordedRun } from '../../testbed/run-folder/read.ts';
 import { RECORD_FILE } from '../../testbed/run-folder/record.ts';
 import { runFolderName } from '../../testbed/run-folder/write.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { note, out, outObject } from '../output.ts';
 import { addScenarioFlags } from '../shared/scenario-flags.ts';
 import {
@@ -26,7 +26,7 @@ interface ReportFlags extends OneRunFlags {
   readonly out?: string;
 }
 
-export function addReport(program: Verb): void {
+export function addReport(program: CliCommand): void {
   program
     .command('report')
     .description(
@@ -34,7 +34,7 @@ export function addReport(program: Verb): void {
         'and terms, faults, logs and clients. The page is one file below 1 MB that needs no ' +
         'network. After `shrink` it shows the original run and the shrunk one.',
     )
-    .use((verb) => addOneRun(verb, 'which run of it'))
+    .use((command) => addOneRun(command, 'which run of it'))
     .option('--out <file>', `file for the page (default: ${REPORT_FILE} in the run folder)`)
     .use(addScenarioFlags)
     .examples(

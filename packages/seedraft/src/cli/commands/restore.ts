@@ -6,11 +6,11 @@ import { needsDisk, restoredClusterId, restoreMember } from '../../server/restor
 import { parseFirstMember } from '../../server/serve/settings.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 import { addJumpOption, describeJump, type JumpFlag, parseJump } from '../shared/jump-flag.ts';
 import { holdBackup } from '../shared/local-backup.ts';
-import { figuresAbove } from '../shared/metrics-port.ts';
+import { metricsPortOf } from '../shared/metrics-port.ts';
 import { addEndpointOption, addLatestOption, type S3Flags } from '../shared/s3-flags.ts';
 
 interface RestoreFlags extends S3Flags, JumpFlag {
@@ -21,7 +21,7 @@ interface RestoreFlags extends S3Flags, JumpFlag {
   readonly json?: boolean;
 }
 
-export function addRestore(program: Verb): void {
+export function addRestore(program: CliCommand): void {
   program
     .command('restore')
     .description(
@@ -168,5 +168,5 @@ function figures(own: FirstMember, members: readonly FirstMember[]): string[] {
   const there = members.filter(({ peerAddress }) => parseAddress(peerAddress)!.host === host);
   if (there.length === 1) return [];
   const taken = there.flatMap(({ peerAddress, clientAddress }) => [peerAddress, clientAddress]);
-  return figuresAbove(taken, there.indexOf(own));
+  return metricsPortOf(taken, there.indexOf(own));
 }

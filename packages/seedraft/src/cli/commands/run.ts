@@ -11,7 +11,7 @@ import { runJson, runText } from '../../testbed/reporters/run.ts';
 import { recordStory } from '../../testbed/reporters/story.ts';
 import { assertWritable, type KeptRun, writeRunFolder } from '../../testbed/run-folder/write.ts';
 import { findScenarios, loadScenario } from '../../testbed/scenarios.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { exitWith, out, outObject, warn } from '../output.ts';
 import { addScenarioFlags, type ScenarioFlags } from '../shared/scenario-flags.ts';
 
@@ -23,7 +23,7 @@ interface RunFlags extends ScenarioFlags {
   readonly plan?: boolean;
 }
 
-export function addRun(program: Verb): void {
+export function addRun(program: CliCommand): void {
   program
     .command('run')
     .description(

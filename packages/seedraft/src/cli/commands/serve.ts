@@ -9,7 +9,7 @@ import {
   startWithConvertedCluster,
   withConvertedPaths,
 } from '../../server/serve/converted-settings.ts';
-import { type HttpDoor, openHttpDoor } from '../../server/serve/http.ts';
+import { type HttpListener, openHttpListener } from '../../server/serve/http.ts';
 import { createLogger, eventWriter, type Logger } from '../../server/serve/log.ts';
 import { apiPorts, nodeOptions } from '../../server/serve/node-options.ts';
 import { reloadOnSignal } from '../../server/serve/reload.ts';
@@ -27,7 +27,7 @@ import { setV8Flags } from '../../server/serve/v8-flags.ts';
 import { WatchedMember } from '../../server/serve/watched-member.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 
 /** Codes of `startNode` that are errors in the arguments. */
 const USAGE_CODES: readonly string[] = [
@@ -45,8 +45,8 @@ const USAGE_CODES: readonly string[] = [
   'ADDRESS_UNKNOWN',
 ];
 
-export function addServe(program: Verb): void {
-  const verb = program
+export function addServe(program: CliCommand): void {
+  const command = program
     .command('serve')
     .description(
       'Runs a member until SIGTERM or Ctrl-C. It then transfers leadership, lets clients ' +
@@ -67,9 +67,9 @@ export function addServe(program: Verb): void {
       option.argParser((text: string, before?: string) =>
         before === undefined ? text : `${before},${text}`,
       );
-    verb.addOption(option);
+    command.addOption(option);
   }
-  verb
+  command
     .examples(
       ['serve --bootstrap --cluster blue --data d1', 'a cluster of one; others can join it'],
       ['serve --join 127.0.0.1:7401 --data d2 --peer-listen 127.0.0.1:7410 ...', 'one more member'],
@@ -79,7 +79,7 @@ export function addServe(program: Verb): void {
       ],
       ['serve --config member.yaml', 'settings from a file'],
     )
-    .runs(async (_flags: unknown, command: Verb) => {
+    .runs(async (_flags: unknown, command: CliCommand) => {
       try {
         return await serve(command);
       } finally {
@@ -89,7 +89,7 @@ export function addServe(program: Verb): void {
     });
 }
 
-async function serve(command: Verb): Promise<number> {
+async function serve(command: CliCommand): Promise<number> {
   setV8Flags();
   const merged = mergeSettings({
     flags: flagTexts(command),
@@ -106,7 +106,7 @@ async function serve(command: Verb): Promise<number> {
   const schedule = await scheduleOf(settings, given, logger);
   const watched = new WatchedMember(credentials, () => schedule?.figures ?? null);
   const serving: Serving = { settings, converted, credentials, logger, schedule, watched };
-  const http = await httpDoor(serving);
+  const http = await httpListener(serving);
   if (http === 'failed') return EXIT.usage;
   try {
     return await startAndRun(options, serving, http, stop);
@@ -150,7 +150,7 @@ async function apisOf(
 async function startAndRun(
   options: NodeOptions,
   serving: Serving,
-  http: HttpDoor | null,
+  http: HttpListener | null,
   { signal, requested }: StopRequest,
 ): Promise<number> {
   const { credentials, logger, schedule, watched } = serving;
@@ -196,7 +196,7 @@ interface Serving {
 async function run(
   node: RunningNode,
   serving: Serving,
-  http: HttpDoor | null,
+  http: HttpListener | null,
   interrupted: Promise<'interrupted'>,
 ): Promise<number | 'damaged'> {
   const { schedule, watched } = serving;
@@ -227,15 +227,15 @@ async function run(
   }
 }
 
-async function httpDoor({
+async function httpListener({
   settings,
   logger,
   watched,
-}: Serving): Promise<HttpDoor | null | 'failed'> {
+}: Serving): Promise<HttpListener | null | 'failed'> {
   const address = settings['http-listen'];
   if (address === null) return null;
   try {
-    const door = await openHttpDoor(address, watched);
+    const door = await openHttpListener(address, watched);
     logger.info(
       { address: door.address },
       `metrics at http://${door.address}/metrics, status page at http://${door.address}/`,
@@ -248,7 +248,7 @@ async function httpDoor({
 }
 
 /** `cluster up` and `chaos` wait for this. A member whose parent is gone has nobody who would ever stop it, so it stops by itself. */
-function tellParent(node: RunningNode, http: HttpDoor | null, apis: Apis): void {
+function tellParent(node: RunningNode, http: HttpListener | null, apis: Apis): void {
   if (process.send === undefined) return;
   const { id, peerAddress, clientAddress } = node;
   const ready: ReadyMessage = {
@@ -263,7 +263,7 @@ function tellParent(node: RunningNode, http: HttpDoor | null, apis: Apis): void 
 }
 
 /** As they were written, by setting. */
-function flagTexts(command: Verb): Record<string, string> {
+function flagTexts(command: CliCommand): Record<string, string> {
   const texts: Record<string, string> = {};
   for (const option of command.options) {
     const name = option.long!.slice(2);
@@ -274,7 +274,7 @@ function flagTexts(command: Verb): Record<string, string> {
   return texts;
 }
 
-async function configFile(command: Verb): Promise<SettingsFile | null> {
+async function configFile(command: CliCommand): Promise<SettingsFile | null> {
   const name =
     (command.getOptionValue('config') as string | undefined) ?? process.env.SEEDRAFT_CONFIG;
   if (name === undefined) return null;

@@ -20,7 +20,7 @@ import {
 } from '../../testbed/run-folder/write.ts';
 import type { Origin } from '../../testbed/shrink/artifacts.ts';
 import { type ShrinkAside, shrinkAside } from '../../testbed/shrink/shrink-aside.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out, outObject, warn } from '../output.ts';
 import { addScenarioFlags } from '../shared/scenario-flags.ts';
@@ -45,7 +45,7 @@ interface ShrinkFlags extends OneRunFlags {
 const RUNS = '1500';
 const TIME = '45s';
 
-export function addShrink(program: Verb): void {
+export function addShrink(program: CliCommand): void {
   program
     .command('shrink')
     .description(

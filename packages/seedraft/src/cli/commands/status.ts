@@ -16,13 +16,13 @@ import { readClusterFile } from '../../server/local-cluster/cluster-file.ts';
 import { EXIT } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { table } from '../../testbed/reporters/table.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { addReachOptions, findEndpoints, type ReachFlags, reach } from '../shared/connect.ts';
 
 /** ms for each member; one that takes longer is shown as silent. */
 const WITHIN = 2000;
 
-export function addStatus(program: Verb): void {
+export function addStatus(program: CliCommand): void {
   program
     .command('status')
     .description(

@@ -1,5 +1,5 @@
 /** The signals that ask the holder of a lock to stop. None ends the process before its job. */
-import { ENDING_SIGNALS } from '../interrupt.ts';
+import { STOP_SIGNALS } from '../interrupt.ts';
 
 /** The others that can be handled, and would end a process of Node. */
 const OTHERS = ['SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGPWR'] as const;
@@ -17,7 +17,7 @@ export function listenForStopSignals(): StopSignals {
   const first = new AbortController();
   const second = new AbortController();
   let firstAt: number | undefined;
-  for (const name of [...ENDING_SIGNALS, ...OTHERS]) {
+  for (const name of [...STOP_SIGNALS, ...OTHERS]) {
     process.on(name, () => {
       firstAt ??= performance.now();
       (performance.now() - firstAt < REPEAT_WINDOW ? first : second).abort(name);

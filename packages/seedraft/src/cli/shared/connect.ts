@@ -4,7 +4,7 @@ import { CLUSTER_FILE, isAlive, readClusterFile } from '../../server/local-clust
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
 import { commandLine } from '../../support/shell.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { jsonText, note, out } from '../output.ts';
 import { parseTime } from './time.ts';
 
@@ -19,8 +19,8 @@ export interface ReachFlags {
 export const DEFAULT_TIMEOUT = '10s';
 
 /** `withoutTimeout`: what the command does if --timeout has no default. */
-export function addReachOptions(verb: Verb, withoutTimeout?: string): Verb {
-  return verb
+export function addReachOptions(command: CliCommand, withoutTimeout?: string): CliCommand {
+  return command
     .option(
       '--endpoints <host:port,...>',
       `client addresses (or SEEDRAFT_ENDPOINTS, or ${CLUSTER_FILE})`,

@@ -1,14 +1,14 @@
 /** `--jump` of the commands that begin a new cluster from the data of an old one. */
 import { MIN_JUMP } from 'seedraft/replica';
 import { UsageError } from '../../support/exit-codes.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 
 export interface JumpFlag {
   readonly jump?: string;
 }
 
-export function addJumpOption(verb: Verb): Verb {
-  return verb.option(
+export function addJumpOption(command: CliCommand): CliCommand {
+  return command.option(
     '--jump <n>',
     `how far revisions and fencing tokens jump ahead, at least (default and least: ${MIN_JUMP})`,
   );

@@ -5,7 +5,7 @@
 import { formatAddress, parseAddress } from 'seedraft/node/address';
 
 /** `place`: position among the members with the same addresses. */
-export function figuresAbove(addresses: readonly string[], place = 0): string[] {
+export function metricsPortOf(addresses: readonly string[], place = 0): string[] {
   const ports = addresses.map((address) => parseAddress(address)?.port ?? 0);
   const port = Math.max(...ports) + 1 + place;
   return ['--http-listen', port < 65_536 ? formatAddress({ host: '127.0.0.1', port }) : 'off'];

@@ -5,7 +5,7 @@ import { Bucket } from '../../server/s3/bucket.ts';
 import { ENCRYPTION_FORM, parseEncryption } from '../../server/s3/encryption.ts';
 import { parseLocation, type S3Location, urlOf } from '../../server/s3/location.ts';
 import { UsageError } from '../../support/exit-codes.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 
 export interface S3Flags {
   readonly s3Endpoint?: string;
@@ -13,22 +13,22 @@ export interface S3Flags {
   readonly latest?: boolean;
 }
 
-export function addEndpointOption(verb: Verb): Verb {
-  return verb.option(
+export function addEndpointOption(command: CliCommand): CliCommand {
+  return command.option(
     '--s3-endpoint <url>',
     'URL of the store, if it is not AWS (or AWS_ENDPOINT_URL_S3); credentials and region come from the environment, as for the AWS tools',
   );
 }
 
-export function addEncryptionOption(verb: Verb): Verb {
-  return verb.option(
+export function addEncryptionOption(command: CliCommand): CliCommand {
+  return command.option(
     '--s3-encryption <AES256|aws:kms|aws:kms=KEY>',
     `encryption headers, if the bucket's policy requires them: ${ENCRYPTION_FORM}`,
   );
 }
 
-export function addLatestOption(verb: Verb): Verb {
-  return verb.option('--latest', 'with an s3:// prefix: use the newest backup below it');
+export function addLatestOption(command: CliCommand): CliCommand {
+  return command.option('--latest', 'with an s3:// prefix: use the newest backup below it');
 }
 
 export interface OpenedLocation extends S3Location {

@@ -1,6 +1,6 @@
 /** Flags of commands that run scenarios. */
 import { CONFIG_FILE } from '../../testbed/config/load.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 
 export interface ScenarioFlags {
   readonly json?: boolean;
@@ -8,8 +8,8 @@ export interface ScenarioFlags {
   readonly config?: string | boolean;
 }
 
-export function addScenarioFlags(verb: Verb): Verb {
-  return verb
+export function addScenarioFlags(command: CliCommand): CliCommand {
+  return command
     .option('--json', 'print one JSON object on stdout')
     .option(
       '--config <file>',

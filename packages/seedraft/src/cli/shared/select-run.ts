@@ -6,7 +6,7 @@ import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { type ConfigInForce, findConfig } from '../../testbed/config/load.ts';
 import { type RecordedRun, readRecordedRun } from '../../testbed/run-folder/read.ts';
 import { RECORD_FILE } from '../../testbed/run-folder/record.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { drawnPlan, verdictExit } from '../commands/run.ts';
 import { note } from '../output.ts';
 import type { ScenarioFlags } from './scenario-flags.ts';
@@ -16,8 +16,8 @@ export interface OneRunFlags extends ScenarioFlags {
 }
 
 /** `which`: describes the seed for the help. */
-export function addOneRun(verb: Verb, which = 'the seed that fails'): Verb {
-  return verb
+export function addOneRun(command: CliCommand, which = 'the seed that fails'): CliCommand {
+  return command
     .argument('<run>', 'a run folder, or a scenario with --seed')
     .option('--seed <text>', `for a scenario: ${which}`);
 }
@@ -37,7 +37,7 @@ export interface OneRun {
 export async function oneRun(
   name: string,
   { seed, config }: OneRunFlags,
-  verb: string,
+  command: string,
 ): Promise<OneRun> {
   const inForce = await findConfig(config);
   if (existsSync(path.join(name, RECORD_FILE))) {
@@ -54,7 +54,7 @@ export async function oneRun(
   }
   if (seed === undefined || seed === '') {
     throw new UsageError(
-      `${name} is not a run folder. To ${verb} a run of a scenario, add its seed, such as --seed 17.`,
+      `${name} is not a run folder. To ${command} a run of a scenario, add its seed, such as --seed 17.`,
     );
   }
   const { plan, source } = drawnPlan(name, seed, inForce);

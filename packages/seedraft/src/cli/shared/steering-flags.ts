@@ -5,7 +5,7 @@ import { UsageError } from '../../support/exit-codes.ts';
 import type { CampaignWork } from '../../testbed/campaign/task.ts';
 import { Learning } from '../../testbed/steering/learning.ts';
 import { Steering } from '../../testbed/steering/steering.ts';
-import type { Verb } from '../command.ts';
+import type { CliCommand } from '../command.ts';
 import { warn } from '../output.ts';
 
 export interface SteeringFlags {
@@ -15,8 +15,8 @@ export interface SteeringFlags {
   readonly junit?: string;
 }
 
-export function addSteeringFlags(verb: Verb): void {
-  verb
+export function addSteeringFlags(command: CliCommand): void {
+  command
     .option(
       '--learn <file>',
       'measure the coverage of each run, and keep the seeds that reach the most in this file',

@@ -1,11 +1,11 @@
 /** Stands in for a member that does not exist yet, or is replaced by another one, so that a port can answer before and after. */
 import type { Socket } from 'node:net';
-import type { DoorHost } from 'seedraft/api';
+import type { GatewayHost } from 'seedraft/api';
 import { type RunningNode, VERSION } from 'seedraft/node';
 import type { ClientReply, ClientRequest } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 
-export class LateMember implements DoorHost {
+export class LateMember implements GatewayHost {
   readonly #unjoined: MemberStatus;
   readonly #changeListeners = new Set<(role: MemberStatus['role']) => void>();
   #node: RunningNode | null = null;

@@ -6,7 +6,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  MemberDoor,
+  MemberGateway,
   type Membership,
   openApi,
   openNativePort,
@@ -60,7 +60,7 @@ export interface Launch {
 /** A running command line, as its parts see it. */
 export interface Launched {
   readonly member: LateMember;
-  readonly door: MemberDoor;
+  readonly door: MemberGateway;
   readonly secret: string | null;
   begin(start: Start): Promise<string | null>;
 }
@@ -100,7 +100,7 @@ export async function launch(plan: Launch): Promise<number> {
     () => member.status(),
     () => ({ token: secret ?? '' }),
   );
-  const door = new MemberDoor(member, { askLeader });
+  const door = new MemberGateway(member, { askLeader });
   const ports: (() => Promise<void>)[] = [];
   let schedule = null as BackupSchedule | null;
   let isClosing = false;

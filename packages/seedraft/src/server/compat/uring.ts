@@ -6,7 +6,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import type { Membership, Reason } from 'seedraft/api';
 import { ringSize } from 'seedraft/kv';
 import { type Address, formatAddress } from 'seedraft/node';
-import { sentence } from 'seedraft/replica';
+import { refusalMessage } from 'seedraft/replica';
 import { UsageError } from '../../support/exit-codes.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import type { Launch, Launched } from './launch.ts';
@@ -105,8 +105,8 @@ function membershipOf(
 
   const join = async (endpoints: readonly string[]): Promise<Reason | null> => {
     const token = secret === null ? {} : { token: secret };
-    const wish = { how: 'join', endpoints, name: ownName, within: WITHIN_MS } as const;
-    const why = await begin({ ...wish, ...token });
+    const request = { how: 'join', endpoints, name: ownName, within: WITHIN_MS } as const;
+    const why = await begin({ ...request, ...token });
     return why === null ? null : reason('JOIN_FAILED', why);
   };
 
@@ -139,7 +139,7 @@ function membershipOf(
       }
       await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
     }
-    return reason('LAGGING', sentence('LAGGING'));
+    return reason('LAGGING', refusalMessage('LAGGING'));
   };
 
   /** Finds the member with this number. `isJoined`: it has a log, so it is in a cluster. */

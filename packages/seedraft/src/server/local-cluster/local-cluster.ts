@@ -2,13 +2,13 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { formatAddress } from 'seedraft/node';
-import type { ApiWish } from '../serve/settings.ts';
+import type { ApiSetting } from '../serve/settings.ts';
 import type { ClusterMember } from './cluster-file.ts';
 import { freePorts } from './free-ports.ts';
 import { type Exit, ProcessMember } from './process-member.ts';
 
 /** One second more than a member needs at most for a graceful stop. */
-const PATIENCE = 11_000;
+const TIMEOUT = 11_000;
 
 export interface LocalClusterOptions {
   readonly cluster: string;
@@ -17,7 +17,7 @@ export interface LocalClusterOptions {
   /** Three per member: members, clients, HTTP. Default: free ones. */
   readonly ports?: readonly number[];
   /** Other protocols: the first member's port for each, followed by those of the others; port 0: free ones. */
-  readonly apis?: readonly ApiWish[];
+  readonly apis?: readonly ApiSetting[];
   /** Additional flags of `serve`, besides identity and addresses. */
   readonly flags: readonly string[];
   /** The program for a member's next start; default: this version. */
@@ -156,7 +156,7 @@ export class LocalCluster {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.#processes.values()].map((one) => one.stop(PATIENCE)));
+    await Promise.all([...this.#processes.values()].map((one) => one.stop(TIMEOUT)));
   }
 }
 

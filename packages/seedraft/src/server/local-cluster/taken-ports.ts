@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 import path from 'node:path';
 
 /** Why the port cannot be used; null: it can. */
-export function flawOfPort(host: string, port: number): Promise<string | null> {
+export function probePort(host: string, port: number): Promise<string | null> {
   return new Promise((resolve) => {
     const server = createServer();
     server.once('error', (error: NodeJS.ErrnoException) => resolve(reasonOf(error, port)));

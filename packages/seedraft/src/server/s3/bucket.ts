@@ -12,7 +12,7 @@ import { loadSdk, openClient, type S3Connection, type Sdk } from './sdk.ts';
 
 /** An upload has at most 10,000 parts, so 78 GiB. All parts but the last must have the same size (R2) of at least 5 MiB (S3). */
 const PART_BYTES = 8 << 20;
-const MOST_PARTS = 10_000;
+const MAX_PARTS = 10_000;
 
 export interface ListedObject {
   readonly key: string;
@@ -24,7 +24,7 @@ export interface ListedObject {
 }
 
 /** After this many pages without an entry, a listing is considered endless. */
-const MOST_EMPTY_PAGES = 50;
+const MAX_EMPTY_PAGES = 50;
 
 export class Bucket {
   readonly name: string;
@@ -75,7 +75,7 @@ export class Bucket {
       token = NextContinuationToken ?? '';
       if (IsTruncated === false || token === '') return;
       emptyPages = Contents?.length ? 0 : emptyPages + 1;
-      if (tokens.has(token) || emptyPages > MOST_EMPTY_PAGES) {
+      if (tokens.has(token) || emptyPages > MAX_EMPTY_PAGES) {
         const sentence = `${this.where} lists ${urlOf(this.name, prefix)} without an end: it says that there is more, and repeats itself`;
         throw new S3Failure('S3_FAILED', sentence);
       }
@@ -164,8 +164,8 @@ export class Bucket {
       // One part is sent while the next one is collected.
       for (let part: Uint8Array | undefined = first; part !== undefined; ) {
         const PartNumber = done.length + 1;
-        if (PartNumber > MOST_PARTS) {
-          const most = `${(MOST_PARTS * PART_BYTES) / 2 ** 30} GiB`;
+        if (PartNumber > MAX_PARTS) {
+          const most = `${(MAX_PARTS * PART_BYTES) / 2 ** 30} GiB`;
           throw new S3Failure(
             'S3_FAILED',
             `a backup of more than ${most} does not fit: use a file`,

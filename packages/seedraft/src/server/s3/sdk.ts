@@ -28,7 +28,7 @@ export interface S3Connection {
 }
 
 /** Null: the URL is valid. */
-export function flawOfEndpoint(url: string): string | null {
+export function validateEndpoint(url: string): string | null {
   const parsed = /^https?:\/\/[^/]/i.test(url) && URL.canParse(url) ? new URL(url) : null;
   if (parsed === null)
     return 'give a URL, such as https://s3.example.org or http://127.0.0.1:9000.';
@@ -43,7 +43,7 @@ const SILENCE_MS = 30_000;
 
 /** `given`: an endpoint that overrides all settings of the SDK; '': none. Throws UsageError. */
 export async function openClient(sdk: Sdk, given: string): Promise<S3Connection> {
-  const wrong = given === '' ? null : flawOfEndpoint(given);
+  const wrong = given === '' ? null : validateEndpoint(given);
   if (wrong !== null) throw new UsageError(`--s3-endpoint: ${wrong}`);
   const endpoint = given === '' ? {} : { endpoint: given };
   const known = await regionOf(sdk);

@@ -1,5 +1,5 @@
 /** Opens the ports for other protocols of a member, for `serve` and for `createNode`. They share one session. */
-import { MemberDoor, type OpenedApi, openApi } from 'seedraft/api';
+import { MemberGateway, type OpenedApi, openApi } from 'seedraft/api';
 import {
   type Credentials,
   type ListenRefusal,
@@ -9,14 +9,14 @@ import {
 } from 'seedraft/node';
 import { asClient, leaderAsker } from './ask-leader.ts';
 import { connectionGate } from './connection-gate.ts';
-import type { ApiWish } from './settings.ts';
+import type { ApiSetting } from './settings.ts';
 import { testingControls } from './testing.ts';
 import { tlsGate } from './tls-gate.ts';
 
 const ANY_HOST: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
 
 export interface ApiPorts {
-  readonly wishes: readonly ApiWish[];
+  readonly wishes: readonly ApiSetting[];
   /** Tokens and certificates for clients, and the member's own token for requests to the leader. */
   readonly credentials: Credentials;
   /** With TLS for clients: refuses connections without TLS. */
@@ -59,7 +59,7 @@ export async function openApis(
     () => node.status(),
     () => asClient(credentials),
   );
-  const door = new MemberDoor(node, { askLeader });
+  const door = new MemberGateway(node, { askLeader });
   const addresses: Record<string, string> = {};
   for (const { protocol, listen } of ports.wishes) {
     // Listens on all interfaces, so others use the host at which they reach this member.

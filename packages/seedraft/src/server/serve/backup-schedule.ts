@@ -16,7 +16,7 @@ import { S3Failure } from '../s3/failure.ts';
 import type { Logger } from './log.ts';
 
 /** Figures of this member. `lastSuccess` and `bytes` also include backups by others, if this member leads. */
-export interface BackupFigures {
+export interface BackupMetrics {
   /** By the clock of the store or of this member, ms since 1970; 0: none known. */
   readonly lastSuccess: number;
   /** URL of that backup. */
@@ -47,7 +47,7 @@ export class BackupSchedule {
   readonly #backups: S3Backups;
   readonly #plan: BackupPlan;
   readonly #logger: Logger;
-  #figures: BackupFigures;
+  #figures: BackupMetrics;
   #node: RunningNode | null = null;
   #isLeader = false;
   /** Aborted when this member loses leadership. */
@@ -67,7 +67,7 @@ export class BackupSchedule {
     this.#figures = { ...none, interval: plan.every };
   }
 
-  get figures(): BackupFigures {
+  get figures(): BackupMetrics {
     return this.#figures;
   }
 

@@ -7,11 +7,11 @@ import { Worker } from 'node:worker_threads';
 import { type Address, formatAddress, type RunningNode } from 'seedraft/node';
 import type { ClusterReport } from '#viewer';
 import { withLocalCommands } from '../../support/shell.ts';
-import type { BackupFigures } from './backup-schedule.ts';
+import type { BackupMetrics } from './backup-schedule.ts';
 import type { Answer, FromThread, ToThread } from './http-thread.ts';
 import type { WatchedMember } from './watched-member.ts';
 
-export interface HttpDoor {
+export interface HttpListener {
   readonly address: string;
   /** The member runs: from now on, a missing answer means that it hangs. */
   started(): void;
@@ -19,7 +19,10 @@ export interface HttpDoor {
 }
 
 /** Rejects if the port is in use. */
-export async function openHttpDoor(address: Address, member: WatchedMember): Promise<HttpDoor> {
+export async function openHttpListener(
+  address: Address,
+  member: WatchedMember,
+): Promise<HttpListener> {
   const thread = new Worker(new URL('./http-thread.js', import.meta.url), { workerData: address });
   const tell = (message: ToThread): void => thread.postMessage(message);
   let onClosed = (): void => {};
@@ -103,7 +106,7 @@ function pageText({ title, members, advice }: ClusterReport): string {
   return [title, ...rows, ...advice, PATHS].join('\n');
 }
 
-function statusOf(node: RunningNode, backups: BackupFigures | null) {
+function statusOf(node: RunningNode, backups: BackupMetrics | null) {
   if (backups === null) return node.status();
   const { lastSuccess, ...figures } = backups;
   const last = lastSuccess === 0 ? null : new Date(lastSuccess).toISOString();

@@ -3,12 +3,12 @@
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { HistogramSnapshot, NodeMetrics } from 'seedraft/node';
 import type { MemberStatus } from 'seedraft/wire';
-import type { BackupFigures } from './backup-schedule.ts';
+import type { BackupMetrics } from './backup-schedule.ts';
 
 /** `metrics`: null while the member starts; `backups`: null if none are scheduled. */
 export async function metricsText(
   metrics: NodeMetrics | null,
-  backups: BackupFigures | null,
+  backups: BackupMetrics | null,
   status?: MemberStatus,
 ): Promise<string> {
   const page = new Page();
@@ -25,8 +25,8 @@ export async function metricsText(
   store(page, metrics.store);
   resources(page, metrics.resources);
   transport(page, metrics.transport);
-  processFigures(page, metrics.process);
-  if (backups !== null) backupFigures(page, backups);
+  processMetrics(page, metrics.process);
+  if (backups !== null) backupMetrics(page, backups);
   return page.text(metrics);
 }
 
@@ -187,7 +187,7 @@ function transport(page: Page, metrics: NodeMetrics['transport']): void {
   }
 }
 
-function processFigures(page: Page, figures: NodeMetrics['process']): void {
+function processMetrics(page: Page, figures: NodeMetrics['process']): void {
   page.figures({
     process_uptime_seconds: [
       'Time since the start of the process.',
@@ -205,7 +205,7 @@ function processFigures(page: Page, figures: NodeMetrics['process']): void {
   });
 }
 
-function backupFigures(page: Page, figures: BackupFigures): void {
+function backupMetrics(page: Page, figures: BackupMetrics): void {
   const { lastSuccess, interval, bytes, duration, failuresTotal } = figures;
   page.figures({
     backup_last_success_timestamp_seconds: [

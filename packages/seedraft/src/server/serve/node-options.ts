@@ -4,15 +4,15 @@ import {
   type ClientRole,
   type ClientSecurity,
   Credentials,
-  flawOfTls,
   formatAddress,
-  type JoinWish,
+  type JoinRequest,
   type NodeOptions,
   type PeerSecurity,
   type Renewal,
   type Security,
   type Start,
   type TlsMaterial,
+  validateTls,
 } from 'seedraft/node';
 import { isLoopbackHost } from 'seedraft/node/address';
 import type { StateMachine } from 'seedraft/replica';
@@ -96,12 +96,12 @@ function startOf(settings: ServeSettings, given: Given): Start {
     );
   }
   if (settings.bootstrap) return bootstrap(settings);
-  const wish = joinWish(settings);
-  if (wish === null) return { how: 'existing' };
-  return { how: 'join', ...wish, ...(settings.id !== 0 && { id: settings.id }) };
+  const request = joinRequest(settings);
+  if (request === null) return { how: 'existing' };
+  return { how: 'join', ...request, ...(settings.id !== 0 && { id: settings.id }) };
 }
 
-function joinWish(settings: ServeSettings): JoinWish | null {
+function joinRequest(settings: ServeSettings): JoinRequest | null {
   if (settings.join.length === 0) return null;
   return {
     endpoints: settings.join,
@@ -121,10 +121,10 @@ function bootstrap(settings: ServeSettings): Start {
   if (new Set(ids).size < ids.length)
     throw new UsageError('--members: two members have the same id. Give each its own.');
   const id = settings.id === 0 && members.length === 1 ? ids[0]! : settings.id;
-  const wish = joinWish(settings);
+  const request = joinRequest(settings);
   if (!ids.includes(id)) {
     // A member that joins with a reserved id.
-    if (wish !== null && settings.id !== 0) return { how: 'join', ...wish };
+    if (request !== null && settings.id !== 0) return { how: 'join', ...request };
     throw new UsageError(
       `--id: give the id that this member has in --members (${ids.join(', ')}).`,
     );
@@ -134,7 +134,7 @@ function bootstrap(settings: ServeSettings): Start {
     return { ...member, name: isSelf ? settings.name : `n${member.id}` };
   });
   const begin = { how: 'bootstrap', clusterId: settings.cluster, id, members: named } as const;
-  return wish === null ? begin : { ...begin, unlessBegun: wish };
+  return request === null ? begin : { ...begin, unlessBegun: request };
 }
 
 /** Without --members, --bootstrap creates a cluster of one, which others can join. */
@@ -168,7 +168,7 @@ export function renewalOf(settings: ServeSettings): Renewal {
 }
 
 function refuseFlaw(settings: ServeSettings, whose: 'peer' | 'client', tls: TlsMaterial): void {
-  const flaw = flawOfTls(tls);
+  const flaw = validateTls(tls);
   if (flaw === null) return;
   const name = `${whose}-${flaw.part}` as const;
   throw new UsageError(`${settings[name]} (--${name}) ${flaw.sentence}.`);

@@ -10,7 +10,7 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { didYouMean } from '../../support/nearest-names.ts';
 import { ENCRYPTION_FORM, parseEncryption } from '../s3/encryption.ts';
 import { readLocation } from '../s3/location.ts';
-import { flawOfEndpoint } from '../s3/sdk.ts';
+import { validateEndpoint } from '../s3/sdk.ts';
 
 export type SettingValue = string | number | boolean | Address | readonly string[] | null;
 
@@ -121,7 +121,7 @@ const bucket: Kind<string> = {
 };
 const endpoint: Kind<string> = {
   operand: '<url>',
-  read: (given) => (flawOfEndpoint(given) === null ? given : undefined),
+  read: (given) => (validateEndpoint(given) === null ? given : undefined),
   wants: 'the URL of a store without credentials, such as https://s3.example.org',
 };
 const encryption: Kind<string> = {
@@ -442,13 +442,13 @@ export function parsePeer(
   return parseAddress(address) === null ? null : { id: Number(match![1]), address };
 }
 
-export interface ApiWish {
+export interface ApiSetting {
   readonly protocol: ProtocolName;
   readonly listen: Address;
 }
 
 /** `raftnode=9001`, `raftnode=127.0.0.1:9001`. Null: it is none. */
-export function parseApi(written: string): ApiWish | null {
+export function parseApi(written: string): ApiSetting | null {
   const match = /^([a-z]+)=(.+)$/.exec(written);
   if (match === null || !Object.hasOwn(PROTOCOLS, match[1]!)) return null;
   const where = match[2]!;

@@ -2,7 +2,7 @@
 import { Credentials, type NodeEvent, type RunningNode } from 'seedraft/node';
 import type { ClusterReport, ReportedEvent } from '#viewer';
 import { withLocalCommands } from '../../support/shell.ts';
-import type { BackupFigures } from './backup-schedule.ts';
+import type { BackupMetrics } from './backup-schedule.ts';
 import type { ClusterReporter } from './cluster-report.ts';
 import { History } from './history.ts';
 import { describeEvent, isOwnLeadership, OF_STRANGERS } from './log.ts';
@@ -15,19 +15,19 @@ export class WatchedMember {
   /** What the start is waiting for. */
   starting = 'starting: opening its data directory';
   readonly #credentials: Credentials;
-  readonly #backups: () => BackupFigures | null;
+  readonly #backups: () => BackupMetrics | null;
   readonly #history = new History();
   readonly #events: ReportedEvent[] = [];
   #id = 0;
   #reporter: ClusterReporter | null = null;
 
   /** `credentials`: for requests to other members. */
-  constructor(credentials = new Credentials(), backups: () => BackupFigures | null = () => null) {
+  constructor(credentials = new Credentials(), backups: () => BackupMetrics | null = () => null) {
     this.#credentials = credentials;
     this.#backups = backups;
   }
 
-  get backups(): BackupFigures | null {
+  get backups(): BackupMetrics | null {
     return this.#backups();
   }
 

@@ -53,7 +53,7 @@ export function expectedFrom(own: RunOptions['own']): Expected {
 }
 
 /** `free`: number of the campaign's scenarios that leave everything to the seed. */
-export function judgeVacuity(
+export function checkVacuity(
   free: number,
   scenarios: number,
   tally: CampaignTally,

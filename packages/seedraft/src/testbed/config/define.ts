@@ -10,10 +10,10 @@ import {
   type PlanOptions,
   type Protocol,
   planOptionsOf,
-  protocolFlaw,
   type RunOptions,
   type ScenarioInput,
   type SimulatedPrograms,
+  validateProtocol,
 } from 'seedraft/sim';
 import { UsageError } from '../../support/exit-codes.ts';
 
@@ -98,15 +98,15 @@ export function planOptions(config: Config | null | undefined): PlanOptions {
 }
 
 /** The sentence that says what is wrong with a config's shape, or null. */
-export async function configFlaw(value: unknown): Promise<string | null> {
+export async function validateConfig(value: unknown): Promise<string | null> {
   if (typeof value !== 'object' || value === null) {
     return 'has no default export: write `export default defineConfig({ ... })`';
   }
   const config = value as Record<string, unknown>;
   const { scenarios } = config;
   if (scenarios !== undefined && !Array.isArray(scenarios)) return 'scenarios must be a list';
-  if ('programs' in config) return (await import('#programs')).programsFlaw(config);
-  const flaw = 'protocol' in config ? protocolFlaw(config.protocol) : machineFlaw(config);
+  if ('programs' in config) return (await import('#programs')).validatePrograms(config);
+  const flaw = 'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);
   if (flaw !== null) return flaw;
   const known: readonly string[] =
     'protocol' in config
@@ -116,7 +116,7 @@ export async function configFlaw(value: unknown): Promise<string | null> {
   return strange === undefined ? null : `${strange} means nothing here; it has ${known.join(', ')}`;
 }
 
-function machineFlaw(config: Readonly<Record<string, unknown>>): string | null {
+function validateMachine(config: Readonly<Record<string, unknown>>): string | null {
   for (const name of ['machine', 'workload'] as const) {
     if (typeof config[name] !== 'function') return `${name} must be a function${SHAPE[name]}`;
   }

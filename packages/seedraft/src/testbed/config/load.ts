@@ -6,7 +6,7 @@ import type { ProgramsConfig } from 'seedraft/programs';
 import { setTraps } from 'seedraft/sim';
 import { UsageError } from '../../support/exit-codes.ts';
 import { type Bundle, bundleConfig } from './bundle.ts';
-import { type Config, configFlaw } from './define.ts';
+import { type Config, validateConfig } from './define.ts';
 import { projectFolders } from './project.ts';
 
 const NAME = 'seedraft.config';
@@ -92,7 +92,7 @@ export async function runBundle({
     throw new UsageError(`${file} cannot be loaded: ${withPlace(error, file)}`);
   }
   const config = defaultOf(loaded);
-  const flaw = await configFlaw(config);
+  const flaw = await validateConfig(config);
   if (flaw !== null) throw new UsageError(`${file}: ${flaw}.`);
   if ('programs' in (config as Config)) {
     const programs = config as ProgramsConfig;

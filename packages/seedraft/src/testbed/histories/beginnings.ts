@@ -9,9 +9,9 @@ import {
 } from 'seedraft/check';
 import type { ModelChoice } from './models.ts';
 
-const MOST_TRIED = 24;
-const MOST_STEPS = 1_000_000;
-const MOST_STEPS_IN_ALL = 20_000_000;
+const MAX_TRIED = 24;
+const MAX_STEPS = 1_000_000;
+const MAX_STEPS_IN_ALL = 20_000_000;
 
 /** A model that begins as `initial`: one state for all objects, or an object with a state by key. */
 export function beginAs(choice: ModelChoice, initial: unknown, hasKeys: boolean): Model {
@@ -23,10 +23,10 @@ export function beginAs(choice: ModelChoice, initial: unknown, hasKeys: boolean)
 /** An initial state that makes the history legal; undefined if none of those tried does. */
 export function otherBeginning(choice: ModelChoice, operations: readonly Operation[]): unknown {
   const usual = choice.make();
-  let stepsLeft = MOST_STEPS_IN_ALL;
+  let stepsLeft = MAX_STEPS_IN_ALL;
   const isLegal = (model: Model, part: readonly Operation[]): boolean => {
     if (stepsLeft <= 0) return false;
-    const judged = checkLinearizability(part, model, { maxSteps: MOST_STEPS, windowSteps: 0 });
+    const judged = checkLinearizability(part, model, { maxSteps: MAX_STEPS, windowSteps: 0 });
     stepsLeft -= judged.steps;
     return judged.verdict === 'ok';
   };
@@ -67,7 +67,7 @@ function candidates(choice: ModelChoice, operations: readonly Operation[]): unkn
       .filter((one) => one !== undefined && choice.takes?.(one))
       .map((one) => [canonical(one), one]),
   );
-  return [...byText.values()].slice(0, MOST_TRIED);
+  return [...byText.values()].slice(0, MAX_TRIED);
 }
 
 function expectedBy(input: unknown): unknown {

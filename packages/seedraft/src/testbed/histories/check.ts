@@ -27,7 +27,7 @@ export interface Assumptions {
   readonly maxSteps?: number;
 }
 
-export interface Judgement {
+export interface CheckResult {
   readonly verdict: Verdict;
   readonly model: Model;
   /** Sentences about what was assumed, and what another assumption gives. */
@@ -35,11 +35,11 @@ export interface Judgement {
 }
 
 /** Throws UsageError if an assumption does not fit the history, or the model is wrong. */
-export function judge(parsed: ReadHistory, choice: ModelChoice, assumed: Assumptions): Judgement {
+export function judge(parsed: ReadHistory, choice: ModelChoice, assumed: Assumptions): CheckResult {
   try {
     const { byTime, order } = parsed;
-    if (assumed.order === 'time') return judgeOrder(timed(parsed), choice, assumed);
-    const judged = judgeOrder(parsed.operations, choice, assumed);
+    if (assumed.order === 'time') return checkOrder(timed(parsed), choice, assumed);
+    const judged = checkOrder(parsed.operations, choice, assumed);
     if (order === 'time') {
       const note = 'The lines alone are no history, so the order of the times was taken.';
       return { ...judged, notes: [note, ...judged.notes] };
@@ -61,10 +61,10 @@ function timed({ byTime, operations, untimed }: ReadHistory): readonly Operation
 }
 
 function withClockNote(
-  judged: Judgement,
+  judged: CheckResult,
   { untimed, hasTimes }: ReadHistory,
   { order }: Assumptions,
-): Judgement {
+): CheckResult {
   if (!hasTimes || untimed === null || order !== undefined) return judged;
   const note = `Line ${untimed.line} has no time that can be compared with the others, so only the order of the lines counts.`;
   return { ...judged, notes: [note, ...judged.notes] };
@@ -75,10 +75,10 @@ const NO_WINDOW: CheckOptions = { windowSteps: 0 };
 const WORDS = { ok: 'linearizable', illegal: 'not linearizable', unknown: 'undecided' };
 
 function agreed(
-  byLines: Judgement,
+  byLines: CheckResult,
   times: Verdict,
   [first, second]: NonNullable<ReadHistory['byTime']>['events'],
-): Judgement {
+): CheckResult {
   const contradiction = `Lines and times contradict each other: line ${first.line} comes before line ${second.line}, but has the later time.`;
   const lines = byLines.verdict;
   if (lines.verdict === times.verdict) {
@@ -110,11 +110,11 @@ function search(
   return { arranged, model, verdict };
 }
 
-function judgeOrder(
+function checkOrder(
   operations: readonly Operation[],
   choice: ModelChoice,
   assumed: Assumptions,
-): Judgement {
+): CheckResult {
   const { arranged, model, verdict } = search(operations, choice, assumed);
   const notes: string[] = [];
   if (arranged !== operations && choice.keys === 'beside') {

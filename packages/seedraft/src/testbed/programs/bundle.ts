@@ -18,7 +18,7 @@ export interface Added {
 
 const EXPORT = '\nexport const seedraftPrograms = ';
 /** Of all files on machines together: they become part of every run folder. */
-const MOST_BYTES = 32 * 1024 ** 2;
+const MAX_BYTES = 32 * 1024 ** 2;
 
 /** Programs may be members of a cluster (`createNode`), and simulate nothing themselves. */
 const WITH_MEMBERS: Plugin = {
@@ -70,7 +70,7 @@ function copiesOf(config: ProgramsConfig, folder: string, file: string): Copies 
     Object.values(config.programs).flatMap(({ files }) => Object.values(files).flat()),
   );
   const copies: Record<string, Readonly<Record<string, string>>> = {};
-  let left = MOST_BYTES;
+  let left = MAX_BYTES;
   for (const source of sources) {
     const place = path.resolve(folder, source);
     const found: Record<string, string> = {};
@@ -78,7 +78,7 @@ function copiesOf(config: ProgramsConfig, folder: string, file: string): Copies 
       for (const below of filesIn(place)) {
         const one = path.join(place, below);
         left -= statSync(one).size;
-        if (left < 0) throw new Error(`all files together may have ${MOST_BYTES / 1024 ** 2} MiB`);
+        if (left < 0) throw new Error(`all files together may have ${MAX_BYTES / 1024 ** 2} MiB`);
         found[below.replaceAll(path.sep, '/')] = readFileSync(one, 'base64');
       }
     } catch (error) {

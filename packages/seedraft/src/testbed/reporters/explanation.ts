@@ -110,7 +110,7 @@ function clip(text: string, length: number): string {
 }
 
 /** Most events in the summary. */
-const SENTENCES = 8;
+const MESSAGES = 8;
 
 /** The summary: the cluster, the most relevant events, and the violation. */
 export function paragraph({ recording }: Pick<Explanation, 'recording'>): string {
@@ -122,7 +122,7 @@ export function paragraph({ recording }: Pick<Explanation, 'recording'>): string
   const asking = clients > 0 ? ` and ${count(clients, 'client')}` : '';
   const subject = header.protocol?.name === 'programs' ? 'machine' : 'member';
   const sentences = [`${count(members.length, subject)}${isSchedule ? '' : asking}.`];
-  for (const { event, why } of relevantPast(recording, SENTENCES).steps) {
+  for (const { event, why } of relevantPast(recording, MESSAGES).steps) {
     if (event !== violation) sentences.push(`${moment(event)} ${why}.`);
   }
   const end = isJudgedAtEnd

@@ -73,7 +73,7 @@ const indented = (line: string): string => `  ${harmlessLine(line)}`;
 /** Further commands for a broken rule, with the same run folder. */
 function further({ folder, verdict, replay }: FailureReport): string[] {
   if (folder === null || (verdict !== 'violation' && verdict !== 'liveness')) return [];
-  const line = (verb: string): string => replay.replace(' replay ', ` ${verb} `);
+  const line = (command: string): string => replay.replace(' replay ', ` ${command} `);
   return [
     `${pc.bold('Explain it:')} ${line('explain')}`,
     `${pc.bold('Shrink it:')}  ${line('shrink')}`,
