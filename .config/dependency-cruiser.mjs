@@ -57,8 +57,8 @@ const PACKAGES = {
 /** The one part of a pure room that is not: the store's engine over real files. */
 const LEVEL = 'packages/store/src/level/';
 /**
- * The layers of each source folder, from the bottom up: a layer imports only those before it. A name
- * is a folder or a file. The files that no layer names are the top one.
+ * The layers of each source folder, from the bottom up: a layer imports only those before it. A
+ * name is a folder or a file. The files that no layer names are the top one.
  */
 const LAYERS = {
   'packages/seedraft/src': 'support server testbed chaos cli',

@@ -1,4 +1,5 @@
-// Only what biome cannot say: typed rules, and the purity of the pure packages. Formatting and ordinary lint are biome's.
+// Only what biome cannot say: typed rules, and the purity of the pure packages. Formatting and
+// ordinary lint are biome's.
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import tseslint from 'typescript-eslint';

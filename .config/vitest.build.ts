@@ -1,4 +1,7 @@
-/** What tests run on, brought up to date before they run: the compiled house, and the page of a run. Half a second when nothing has changed. */
+/**
+ * What tests run on, brought up to date before they run: the compiled house, and the page of a run.
+ * Half a second when nothing has changed.
+ */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 

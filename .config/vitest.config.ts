@@ -7,8 +7,9 @@ import { LongestFirst } from './vitest.order.ts';
 const house = fileURLToPath(new URL('..', import.meta.url));
 
 /**
- * Tests run on the compiled house, as its users and its processes do: what vitest compiles itself reaches every import through an object,
- * which makes the loops of the simulator a third slower. The global setup compiles first, so that a stale build cannot pass.
+ * Tests run on the compiled house, as its users and its processes do: what vitest compiles itself
+ * reaches every import through an object, which makes the loops of the simulator a third slower.
+ * The global setup compiles first, so that a stale build cannot pass.
  */
 const compiled = {
   name: 'the compiled house',
@@ -35,11 +36,14 @@ export default defineConfig({
     server: { deps: { external: [/\/(packages\/[a-z]+|sim)\/dist\//] } },
     sequence: { sequencer: LongestFirst },
     pool: 'threads',
-    // Modules hold no state, so files share them: importing the house anew for each file was half of the suite's time.
+    // Modules hold no state, so files share them: importing the house anew for each file was half
+    // of the suite's time.
     isolate: false,
-    // Files wait for processes, elections and disks for a third of their time; by default even one core is left alone.
+    // Files wait for processes, elections and disks for a third of their time; by default even one
+    // core is left alone.
     maxWorkers: Math.ceil(1.5 * availableParallelism()),
-    // Only what hangs meets these: a busy machine is many times slower, and how fast the product must be is asserted by its tests.
+    // Only what hangs meets these: a busy machine is many times slower, and how fast the product
+    // must be is asserted by its tests.
     testTimeout: 240_000,
     hookTimeout: 240_000,
     expect: { poll: { timeout: 60_000, interval: 20 } },

@@ -1,10 +1,13 @@
 /**
- * The longest files first, so that no worker is left with one of them at the end. Vitest does so itself where it has run before; in a fresh clone it knows
- * only how long their texts are, and those that start processes are short.
+ * The longest files first, so that no worker is left with one of them at the end. Vitest does so
+ * itself where it has run before; in a fresh clone it knows only how long their texts are, and
+ * those that start processes are short.
  */
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** More than ten seconds by `npm test` on two cores; the order is the only thing that depends on it. */
+/**
+ * More than ten seconds by `npm test` on two cores; the order is the only thing that depends on it.
+ */
 const LONG = `
   docs/pages seedraft/config seedraft/findings seedraft/command programs/findings
   seedraft/upgrade seedraft/recipes examples/examples seedraft/shrink examples/shop

@@ -1,4 +1,7 @@
-/** Counters by name. Everything a replicated machine must be: synchronous, and the same on every member. */
+/**
+ * Counters by name. Everything a replicated machine must be: synchronous, and the same on every
+ * member.
+ */
 import type { StateMachine } from 'seedraft';
 
 /** `['add', 'visits', 2]` answers the new value. */

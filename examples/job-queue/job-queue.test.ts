@@ -1,4 +1,7 @@
-/** The queue under scenarios that fast-check makes up, each with a seed: what fails shrinks to the fewest faults. `npx vitest run` */
+/**
+ * The queue under scenarios that fast-check makes up, each with a seed: what fails shrinks to the
+ * fewest faults. `npx vitest run`
+ */
 import * as fc from 'fast-check';
 import { simulate } from 'seedraft';
 import { scenarios } from 'seedraft/fast-check';

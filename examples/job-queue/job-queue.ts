@@ -1,4 +1,7 @@
-/** A queue of jobs: a job is taken by one worker at a time, and belongs to nobody else until that worker finishes or returns it. */
+/**
+ * A queue of jobs: a job is taken by one worker at a time, and belongs to nobody else until that
+ * worker finishes or returns it.
+ */
 import type { StateMachine } from 'seedraft';
 
 export type Command =

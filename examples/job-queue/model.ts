@@ -1,4 +1,7 @@
-/** What a queue may answer, one operation after the other: a plain value and what each operation makes of it. */
+/**
+ * What a queue may answer, one operation after the other: a plain value and what each operation
+ * makes of it.
+ */
 import { defineModel } from 'seedraft/check';
 import type { Command } from './job-queue.ts';
 

@@ -1,4 +1,6 @@
-/** Step 1: a log entry that knows its bytes, and the state machine that such entries are applied to. */
+/**
+ * Step 1: a log entry that knows its bytes, and the state machine that such entries are applied to.
+ */
 import type { StateMachine } from 'seedraft';
 
 const encode = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
@@ -31,7 +33,10 @@ export class HashStore implements StateMachine {
     return this.#values.get(key);
   }
 
-  /** Answers what it was given. Anybody may propose any bytes; every member must refuse the same ones. */
+  /**
+   * Answers what it was given. Anybody may propose any bytes; every member must refuse the same
+   * ones.
+   */
   apply(bytes: unknown): unknown {
     try {
       const { key, value } = SetEntry.decode(bytes);

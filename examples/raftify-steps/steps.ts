@@ -1,4 +1,7 @@
-/** raftify's quick guide, its five steps, as one program: `node dist/steps.mjs` (README.md). Step 1 is hash-store.ts. */
+/**
+ * raftify's quick guide, its five steps, as one program: `node dist/steps.mjs` (README.md). Step 1
+ * is hash-store.ts.
+ */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -21,7 +24,8 @@ const one = await createNode({ id: 1, ...member(1) });
 await one.propose(new SetEntry('made by', 'the first member').encode());
 console.log('2. bootstrapped:', one.clusterSize, 'member');
 
-// Step 3: ids for two more, recorded by the log; each starts as a learner, and both become voters by one change.
+// Step 3: ids for two more, recorded by the log; each starts as a learner, and both become voters
+// by one change.
 const tickets = [await one.requestId(member(2).address), await one.requestId(member(3).address)];
 const [two, three] = await Promise.all([
   createNode({ ticket: tickets[0]!, ...member(2) }),

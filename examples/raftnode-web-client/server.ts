@@ -1,4 +1,7 @@
-/** A web server before one raftnode, as raftnode's users write it: `node dist/server.mjs 127.0.0.1:5001 8000` (README.md). */
+/**
+ * A web server before one raftnode, as raftnode's users write it: `node dist/server.mjs
+ * 127.0.0.1:5001 8000` (README.md).
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';

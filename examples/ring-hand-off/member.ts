@@ -1,6 +1,8 @@
 /**
- * One member of a ring of vnodes: `node dist/member.mjs a 127.0.0.1:8081 127.0.0.1:8082` (README.md). It follows the ring and the records of the vnodes, does work on those
- * that are its own, and hands over what the ring gives to others. Everything it does to a vnode is a Cas of that vnode's whole record: done by its owner, or not done.
+ * One member of a ring of vnodes: `node dist/member.mjs a 127.0.0.1:8081 127.0.0.1:8082`
+ * (README.md). It follows the ring and the records of the vnodes, does work on those that are its
+ * own, and hands over what the ring gives to others. Everything it does to a vnode is a Cas of that
+ * vnode's whole record: done by its owner, or not done.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Answer, RingSocket } from './ring-socket.ts';
@@ -67,7 +69,8 @@ class Member {
   async #tend(vnode: number, to: string): Promise<void> {
     const { owner, version } = this.#vnodes.get(vnode) ?? { owner: null, version: 0 };
     const isMine = owner === name;
-    // An owner that the ring gave up hands nothing over any more. Should it live: its next Cas fails, and tells it so.
+    // An owner that the ring gave up hands nothing over any more. Should it live: its next Cas
+    // fails, and tells it so.
     const isFree = owner === null || this.#nodes?.every(({ id }) => id !== owner);
     if (!isMine && !(to === name && isFree)) return;
     const isDone = await this.#swap(vnode, { owner: to, by: name, version: version + 1 });

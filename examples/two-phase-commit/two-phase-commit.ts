@@ -1,7 +1,8 @@
 /**
- * Two-phase commit (Gray, 1978) with presumed abort. A thing is booked with every participant or with none. n1 coordinates, and keeps
- * nothing but the commits it decided; all others are participants. Whoever has voted yes is bound: until it hears the decision it gives
- * the thing to nobody, and answers nobody about it.
+ * Two-phase commit (Gray, 1978) with presumed abort. A thing is booked with every participant or
+ * with none. n1 coordinates, and keeps nothing but the commits it decided; all others are
+ * participants. Whoever has voted yes is bound: until it hears the decision it gives the thing to
+ * nobody, and answers nobody about it.
  */
 import type { ProtocolEffects, ProtocolMember, ProtocolPorts, ProtocolRequest } from 'seedraft';
 
@@ -29,7 +30,9 @@ export function member(ports: ProtocolPorts): ProtocolMember<Message, State> {
 function coordinator({ members, records }: ProtocolPorts): ProtocolMember<Message, State> {
   const participants = members.filter((name) => name !== COORDINATOR);
   const committed = new Set(records.keys());
-  /** By transaction (the request that began it), who has voted yes; until the decision is durable. */
+  /**
+   * By transaction (the request that began it), who has voted yes; until the decision is durable.
+   */
   const open = new Map<number, Set<string>>();
   const isDecided = (tx: number) => open.get(tx)?.size === participants.length;
   const toAll = (message: Message) => participants.map((to) => ({ to, message }));
@@ -110,7 +113,9 @@ function participant({ records }: ProtocolPorts): ProtocolMember<Message, State>
     return { persist: { records: { [`tx ${tx}`]: booking }, tag: tx }, deadline: at + ASK_EVERY };
   }
 
-  /** A torn write of a commit leaves the promise beside the owner: it will ask, and be told again. */
+  /**
+   * A torn write of a commit leaves the promise beside the owner: it will ask, and be told again.
+   */
   function end(tx: number, isCommit: boolean): Effects {
     const booking = promised.get(tx);
     if (booking === undefined) return undefined;

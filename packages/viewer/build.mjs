@@ -1,7 +1,8 @@
 #!/usr/bin/env node
-// Builds each page into one file of packages/seedraft/dist: that of a run, which the command fills, and that of a member. Passes over the work
-// when nothing that they are made of has changed. A page may run its own script and nothing else, whatever stands in it, and asks nobody but,
-// if it is a member's, that member.
+// Builds each page into one file of packages/seedraft/dist: that of a run, which the command fills,
+// and that of a member. Passes over the work when nothing that they are made of has changed. A page
+// may run its own script and nothing else, whatever stands in it, and asks nobody but, if it is a
+// member's, that member.
 import { createHash } from 'node:crypto';
 import {
   existsSync,

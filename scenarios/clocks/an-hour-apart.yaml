@@ -1,5 +1,6 @@
-# Clocks that were never set: an hour lies between them, though all run well. Leadership passes from one to the other, and sessions and keys live as
-# long as they were told, neither for ever nor for an instant: no clock's reading is in the log, only how much time has passed.
+# Clocks that were never set: an hour lies between them, though all run well. Leadership passes from
+# one to the other, and sessions and keys live as long as they were told, neither for ever nor for
+# an instant: no clock's reading is in the log, only how much time has passed.
 name: an hour apart
 story: Leadership passes between clocks that are an hour apart. Nothing expires before its time.
 cluster: { voters: 3 }

@@ -1,5 +1,5 @@
-# No two clocks agree: offsets of hours do not matter, rates differ by a few percent, and change during the run. Safety does not depend
-# on any of it.
+# No two clocks agree: offsets of hours do not matter, rates differ by a few percent, and change
+# during the run. Safety does not depend on any of it.
 name: every clock its own
 story: Clocks differ and drift. Nobody's safety depends on them.
 cluster: { voters: 5, raft: { clockDriftBound: 5% } }

@@ -1,5 +1,5 @@
-# The leader's clock stands still while it goes on handling messages: its heartbeats stop and its own timers never fire. The others
-# must go on; it follows when it hears of them.
+# The leader's clock stands still while it goes on handling messages: its heartbeats stop and its
+# own timers never fire. The others must go on; it follows when it hears of them.
 name: frozen leader
 story: Time stands still for the leader. The others go on.
 cluster: { voters: 5 }

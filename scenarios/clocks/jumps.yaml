@@ -1,5 +1,5 @@
-# Clocks jump ahead by a minute: election timeouts fire at once, leases and sessions seem long over. Expiry must be the same on every
-# member, since it goes by the log and not by anybody's clock.
+# Clocks jump ahead by a minute: election timeouts fire at once, leases and sessions seem long over.
+# Expiry must be the same on every member, since it goes by the log and not by anybody's clock.
 name: jumps
 story: Clocks jump ahead. Elections come early, and what expires does so for everybody alike.
 cluster: { voters: 3 }

@@ -1,5 +1,6 @@
-# The leader's machine is suspended under lease reads. When it wakes, its clock has gone on and its timers fire in a burst: it must look
-# at the time before it answers a read from a lease that ended in its sleep.
+# The leader's machine is suspended under lease reads. When it wakes, its clock has gone on and its
+# timers fire in a burst: it must look at the time before it answers a read from a lease that ended
+# in its sleep.
 name: sleeper
 story: A leader sleeps through its own deposition and wakes with readers waiting. It does not answer them from its old lease.
 cluster: { voters: 3, raft: { leaseReads: true } }

@@ -1,5 +1,6 @@
-# An fsync fails and loses the dirty pages; soon after, the power goes. A member that tried the fsync again would have been told that all is well
-# (the pages are clean now), gone on behind the hole, and acknowledged what is not on the disk.
+# An fsync fails and loses the dirty pages; soon after, the power goes. A member that tried the
+# fsync again would have been told that all is well (the pages are clean now), gone on behind the
+# hole, and acknowledged what is not on the disk.
 name: fsync tried again
 story: An fsync fails, and the power goes soon after. Nothing was acknowledged that the disk does not have.
 cluster: { voters: 3 }

@@ -1,4 +1,5 @@
-# Damage that LevelDB's checksums do not show: in a record after a merge, in the state on disk, and in an entry before it is written.
+# Damage that LevelDB's checksums do not show: in a record after a merge, in the state on disk, and
+# in an entry before it is written.
 name: hidden damage
 story: Bits flip where LevelDB does not look. The checksums of records, rows and entries give them away.
 cluster: { voters: 5, state: disk }

@@ -1,4 +1,5 @@
-# Disks that lie: an older block comes back with a right checksum, a write lands somewhere else, a read comes back short.
+# Disks that lie: an older block comes back with a right checksum, a write lands somewhere else, a
+# read comes back short.
 name: lying disks
 story: Disks return what is not there, or not any more. The chain of groups gives them away.
 cluster: { voters: 5 }

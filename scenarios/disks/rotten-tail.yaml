@@ -1,5 +1,5 @@
-# The logs are so short that a flipped bit often hits their last record. That looks like a write that a power loss has torn, but it was
-# acknowledged: only the witness file tells the two apart.
+# The logs are so short that a flipped bit often hits their last record. That looks like a write
+# that a power loss has torn, but it was acknowledged: only the witness file tells the two apart.
 name: rotten tail
 story: A bit flips in the newest record of a log. The member must not take it for a write that never ended.
 cluster: { voters: 5 }

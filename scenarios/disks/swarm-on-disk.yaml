@@ -1,5 +1,5 @@
-# The swarm, with the state of every member on disk. Besides the faults that the seed draws, a member loses power during each kind of write to its state,
-# if the run comes to one.
+# The swarm, with the state of every member on disk. Besides the faults that the seed draws, a
+# member loses power during each kind of write to its state, if the run comes to one.
 name: swarm on disk
 story: Whatever the seed says, and power fails while the state is being written. Every member comes back with the state of one index.
 swarm: all

@@ -1,5 +1,6 @@
-# The leader hears nobody but everyone hears it: its heartbeats keep the others from campaigning, and it can commit nothing.
-# It must notice that no quorum answers and step down (CheckQuorum), and nothing it acknowledged may be lost.
+# The leader hears nobody but everyone hears it: its heartbeats keep the others from campaigning,
+# and it can commit nothing. It must notice that no quorum answers and step down (CheckQuorum), and
+# nothing it acknowledged may be lost.
 name: deaf leader
 story: The leader hears nobody but everyone hears it. It must step down, and nothing it acknowledged may be lost.
 cluster: { voters: 5, raft: { preVote: true, electionTimeout: [150, 300] } }

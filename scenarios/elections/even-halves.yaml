@@ -1,5 +1,5 @@
-# Four voters, cut into halves. Two of four are no majority: neither half may elect a leader or commit anything (a quorum that is off by
-# one for even sizes lets both do it).
+# Four voters, cut into halves. Two of four are no majority: neither half may elect a leader or
+# commit anything (a quorum that is off by one for even sizes lets both do it).
 name: even halves
 story: Four voters fall apart into two and two. Nobody decides anything until they are together again.
 cluster: { voters: 4, raft: { checkQuorum: false } }

@@ -1,6 +1,8 @@
-# Followers are told that their leader's process is gone: sometimes it is (its connection broke, and nobody listens there any more), sometimes
-# a firewall answered for a leader that lives and goes on acknowledging. Where it is, they must elect at once; where it is not, the worst that
-# may come of it is an election. Under leases the word counts for nothing (scenarios/reads/lease-and-false-alarms.yaml).
+# Followers are told that their leader's process is gone: sometimes it is (its connection broke, and
+# nobody listens there any more), sometimes a firewall answered for a leader that lives and goes on
+# acknowledging. Where it is, they must elect at once; where it is not, the worst that may come of
+# it is an election. Under leases the word counts for nothing
+# (scenarios/reads/lease-and-false-alarms.yaml).
 name: false alarms
 story: Word comes that the leader is gone, now true, now false. Nothing acknowledged may be lost, and two leaders must not both commit.
 cluster:

@@ -1,5 +1,6 @@
-# Each leader crashes as soon as it leads, before anything of its term is committed (the window of Figure 8), with its unsynced writes
-# torn. Entries of several terms lie about on different members; the committed ones must survive all of it.
+# Each leader crashes as soon as it leads, before anything of its term is committed (the window of
+# Figure 8), with its unsynced writes torn. Entries of several terms lie about on different members;
+# the committed ones must survive all of it.
 name: leader after leader
 story: One leader after another crashes in the moment it is elected. What was acknowledged before stays.
 cluster: { voters: 5 }

@@ -1,4 +1,5 @@
-# The building loses power, twice, while writes are under way; everybody comes back at slightly different times.
+# The building loses power, twice, while writes are under way; everybody comes back at slightly
+# different times.
 name: lights out
 story: All members lose power at once, with unsynced data torn. What was acknowledged is there when they are back.
 cluster: { voters: 5 }

@@ -1,4 +1,5 @@
-# n3 is preferred, and n2 after it. Whoever leads hands over to them when they have every entry; a preferred member that dies delays no election for long.
+# n3 is preferred, and n2 after it. Whoever leads hands over to them when they have every entry; a
+# preferred member that dies delays no election for long.
 name: preferred leader
 story: Two members are preferred as leader, and come and go. Each takes over when it has caught up, and nothing is lost on the way.
 cluster: { voters: 3, priorities: { n2: 1, n3: 2 } }

@@ -1,5 +1,6 @@
-# Election timeouts that hardly differ, and operators who order several members to campaign at the same instant: votes split, terms race
-# upward, at most one leader in each (S1), and in the end there is one (section 5.2's randomized timeouts).
+# Election timeouts that hardly differ, and operators who order several members to campaign at the
+# same instant: votes split, terms race upward, at most one leader in each (S1), and in the end
+# there is one (section 5.2's randomized timeouts).
 name: split votes
 story: Everybody campaigns at once, several times. There is never a second leader in a term, and soon there is one.
 cluster: { voters: 5, raft: { preVote: false, electionTimeout: [150, 165] } }

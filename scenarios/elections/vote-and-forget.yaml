@@ -1,5 +1,6 @@
-# A member grants its vote and loses power while the vote is being written. If the vote left before it was durable, the member can vote
-# a second time in the same term after its restart, and two leaders share a term (S1, S10).
+# A member grants its vote and loses power while the vote is being written. If the vote left before
+# it was durable, the member can vote a second time in the same term after its restart, and two
+# leaders share a term (S1, S10).
 name: vote and forget
 story: Members crash while they are voting, and campaigns go on around them. Nobody votes twice in a term.
 cluster: { voters: 3, raft: { preVote: false, electionTimeout: [150, 200] } }

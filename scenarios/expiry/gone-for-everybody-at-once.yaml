@@ -1,5 +1,6 @@
-# Keys that live for a moment, on members whose clocks disagree: one is ten seconds ahead, one drifts, the leader's stands still and jumps. What
-# expires goes at one place of the log for everybody, by the stamps of its entries, and no clock of a member has a say in it.
+# Keys that live for a moment, on members whose clocks disagree: one is ten seconds ahead, one
+# drifts, the leader's stands still and jumps. What expires goes at one place of the log for
+# everybody, by the stamps of its entries, and no clock of a member has a say in it.
 name: gone for everybody at once
 story: Keys expire while clocks disagree and leaders change. A key must be there until its deadline by cluster time, and gone from then on, whoever is asked.
 cluster: { voters: 3, snapshot: { everyEntries: 50, keep: 5 } }

@@ -1,4 +1,5 @@
-# Several operators, none knowing of the others, ask for changes at the same instant, again and again. One is in flight at a time.
+# Several operators, none knowing of the others, ask for changes at the same instant, again and
+# again. One is in flight at a time.
 name: concurrent changes
 story: Several membership changes are asked for at once. They happen one after another, or are refused with a reason.
 cluster: { voters: 3 }

@@ -1,4 +1,5 @@
-# As late-vote, but the member that loses its disk is none of the first: it took the place of n5, so only configurations ever bound its id.
+# As late-vote, but the member that loses its disk is none of the first: it took the place of n5, so
+# only configurations ever bound its id.
 name: late vote of a newcomer
 story: A member that joined later votes without its memory and is replaced before the vote arrives. It is not listened to.
 cluster: { voters: 5, raft: { preVote: false, checkQuorum: false, electionTimeout: [1000, 2000] } }

@@ -1,5 +1,6 @@
-# n5 has lost its disk and votes under its old id. Its vote for n2 is slow, and by the time it arrives n2 leads and n5 has been replaced: no
-# configuration binds that id any more, and still nobody may listen to it.
+# n5 has lost its disk and votes under its old id. Its vote for n2 is slow, and by the time it
+# arrives n2 leads and n5 has been replaced: no configuration binds that id any more, and still
+# nobody may listen to it.
 name: late vote
 story: A member without its memory votes and is replaced before the vote arrives. It is not listened to.
 cluster: { voters: 5, raft: { preVote: false, checkQuorum: false, electionTimeout: [1000, 2000] } }

@@ -1,4 +1,5 @@
-# The leader and both learners on one side, the other two voters on the other. Three copies, but one vote: nothing may be committed there.
+# The leader and both learners on one side, the other two voters on the other. Three copies, but one
+# vote: nothing may be committed there.
 name: learners do not count
 story: A leader alone with two learners has three copies and one vote. It decides nothing.
 cluster: { voters: 3, learners: 2, raft: { checkQuorum: false } }

@@ -1,4 +1,5 @@
-# One after another two of five members lose their disks. Each is replaced by a new member under a new id; the lost ids never answer again.
+# One after another two of five members lose their disks. Each is replaced by a new member under a
+# new id; the lost ids never answer again.
 name: lost disk
 story: Disks are lost for good. New members take the places, and nobody votes under a dead id.
 cluster: { voters: 5 }

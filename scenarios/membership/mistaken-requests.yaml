@@ -1,4 +1,5 @@
-# An operator types the wrong id, or forgets a step. The members must answer why not, and change nothing.
+# An operator types the wrong id, or forgets a step. The members must answer why not, and change
+# nothing.
 name: mistaken requests
 story: Operators ask for impossible changes of members. Each is refused, and nothing changes.
 cluster: { voters: 3 }

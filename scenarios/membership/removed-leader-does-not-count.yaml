@@ -1,5 +1,6 @@
-# n1 leads three voters and is removed; n3 is cut off. {n2 n3} is the new configuration, so n1 and n2 are no quorum of it: nothing may be
-# committed until n3 is back, however many entries n1 and n2 share.
+# n1 leads three voters and is removed; n3 is cut off. {n2 n3} is the new configuration, so n1 and
+# n2 are no quorum of it: nothing may be committed until n3 is back, however many entries n1 and n2
+# share.
 name: removed leader does not count
 story: A leader that is being removed replicates on, but does not count itself. With one of the two others away, nothing is committed.
 cluster: { voters: 3, raft: { checkQuorum: false } }

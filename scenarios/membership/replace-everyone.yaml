@@ -1,5 +1,5 @@
-# Each founder is replaced, one after the other, the leader among them, while clients go on. In the end nobody is left who was there
-# at the beginning.
+# Each founder is replaced, one after the other, the leader among them, while clients go on. In the
+# end nobody is left who was there at the beginning.
 name: replace everyone
 story: All three founders are replaced one by one under load. The data outlives them.
 cluster: { voters: 3 }

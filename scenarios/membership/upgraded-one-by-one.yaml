@@ -1,4 +1,5 @@
-# A rolling upgrade with a change of mind: every restart brings another version, and faults come between.
+# A rolling upgrade with a change of mind: every restart brings another version, and faults come
+# between.
 name: upgraded one by one
 story: Members return from each restart as the next version, or as the one before. No lease rests on an older one; once all run the newer version the feature level rises, and a member that is taken back after that stops, and says why.
 cluster:

@@ -1,5 +1,6 @@
-# Dissertation 4.2.3: a removed server that was never told goes on campaigning with ever higher terms. It must not depose the leader of a
-# cluster it does not belong to any more (vote stickiness, PreVote).
+# Dissertation 4.2.3: a removed server that was never told goes on campaigning with ever higher
+# terms. It must not depose the leader of a cluster it does not belong to any more (vote stickiness,
+# PreVote).
 name: disruptive server
 story: A removed member that does not know it keeps campaigning. The cluster goes on undisturbed.
 cluster: { voters: 4 }

@@ -1,5 +1,6 @@
-# Figure 7 again, with one entry a message and one message in flight, and the connection to each follower cut once while its log is being
-# brought in line. A follower that answers late about a place the leader has passed must not send it back (or worse, forward).
+# Figure 7 again, with one entry a message and one message in flight, and the connection to each
+# follower cut once while its log is being brought in line. A follower that answers late about a
+# place the leader has passed must not send it back (or worse, forward).
 name: figure 7, one entry a message
 story: The six followers of Figure 7 are brought in line one entry at a time, over links that fail meanwhile.
 cluster:

@@ -1,6 +1,7 @@
-# Figure 7: "When the leader at the top comes to power, it is possible that any of scenarios (a-f) could occur in follower logs."
-# n1 is the leader for term 8; n2 to n7 are the followers a to f: a and b miss entries, c and d have more than the leader, e and f have
-# others (f was leader for terms 2 and 3, and committed nothing of them). Afterwards all seven logs are one.
+# Figure 7: "When the leader at the top comes to power, it is possible that any of scenarios (a-f)
+# could occur in follower logs." n1 is the leader for term 8; n2 to n7 are the followers a to f: a
+# and b miss entries, c and d have more than the leader, e and f have others (f was leader for terms
+# 2 and 3, and committed nothing of them). Afterwards all seven logs are one.
 name: figure 7
 story: The leader of term 8 meets six followers whose logs differ from its own in six ways. In the end all logs are the same.
 cluster:

@@ -1,5 +1,5 @@
-# Figure 8, step (e): had n1 replicated an entry of its own term 4 to a majority before it crashed, everything before it would be committed
-# too, and n5 could not be elected any more.
+# Figure 8, step (e): had n1 replicated an entry of its own term 4 to a majority before it crashed,
+# everything before it would be committed too, and n5 could not be elected any more.
 name: figure 8, committed
 story: The old entry is followed by one of the leader's own term on a majority. Now both are committed, and n5 cannot win.
 cluster:

@@ -1,9 +1,10 @@
-# Figure 8: why a leader may not commit entries of older terms by counting copies. S1 to S5 are n1 to n5; each leader's entry is the no-op
-# that starts its term. Latency is fixed and nobody campaigns by itself, so the steps happen as drawn:
-# (a) n1 leads term 2 and its entry reaches n2 alone. (b) n1 crashes; n5 leads term 3 by the votes of n3 and n4 and has its own entry at
-# index 2. (c) n5 crashes; n1 is back, leads term 4 and brings index 2 (term 2) to n3: it is on a majority, and NOT committed.
-# (d) n1 crashes; n5 leads again by the votes of n3 and n4, and overwrites index 2 everywhere. A leader that had committed index 2 in (c)
-# by counting has lost a committed entry.
+# Figure 8: why a leader may not commit entries of older terms by counting copies. S1 to S5 are n1
+# to n5; each leader's entry is the no-op that starts its term. Latency is fixed and nobody
+# campaigns by itself, so the steps happen as drawn: (a) n1 leads term 2 and its entry reaches n2
+# alone. (b) n1 crashes; n5 leads term 3 by the votes of n3 and n4 and has its own entry at index 2.
+# (c) n5 crashes; n1 is back, leads term 4 and brings index 2 (term 2) to n3: it is on a majority,
+# and NOT committed. (d) n1 crashes; n5 leads again by the votes of n3 and n4, and overwrites index
+# 2 everywhere. A leader that had committed index 2 in (c) by counting has lost a committed entry.
 name: figure 8
 story: An entry of an old term is on a majority and is overwritten all the same. Nobody may have called it committed.
 cluster:
@@ -32,13 +33,15 @@ faults:
       for: 600ms,
     }
   - { at: 3250ms, campaign: n5 }
-  # (c) Its first campaign is for term 3, in which n3 and n4 have voted for n5; the second is for term 4.
+  # (c) Its first campaign is for term 3, in which n3 and n4 have voted for n5; the second is for
+  # term 4.
   - { at: 3500ms, crash: n5, disk: kept, restart: 4s }
   - { at: 5s, partition: { groups: [[n1], [n4]], types: [AppendEntries] }, for: 1s }
   - { at: 5s, campaign: n1 }
   - { at: 5100ms, campaign: n1 }
   - { at: 5158ms, partition: { groups: [[n1], [n2, n3]], types: [AppendEntries] }, for: 500ms }
-  # (d) Its first campaign is for term 4, in which n3 and n4 have voted for n1; the second is for term 5.
+  # (d) Its first campaign is for term 4, in which n3 and n4 have voted for n1; the second is for
+  # term 5.
   - { at: 5300ms, crash: n1, disk: kept, restart: 5s }
   - { at: 8s, campaign: n5 }
   - { at: 8100ms, campaign: n5 }

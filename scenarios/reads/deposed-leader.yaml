@@ -1,5 +1,5 @@
-# A leader is cut off from its peers but not from its clients, who go on reading from it. Without a round of its quorum it may answer
-# nothing (dissertation 6.4): the others have written on.
+# A leader is cut off from its peers but not from its clients, who go on reading from it. Without a
+# round of its quorum it may answer nothing (dissertation 6.4): the others have written on.
 name: deposed leader
 story: Clients keep asking a leader that has been deposed without knowing. It answers nothing that is not true any more.
 cluster: { voters: 5, raft: { checkQuorum: false } }

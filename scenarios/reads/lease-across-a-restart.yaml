@@ -1,5 +1,6 @@
-# A voter that helped to keep a lease restarts at once and is asked for its vote: it must refuse for as long as the lease may last, or a
-# second leader writes while the first still reads. The requests of some clients are lost on their way to n1, so that these ask the second leader in time.
+# A voter that helped to keep a lease restarts at once and is asked for its vote: it must refuse for
+# as long as the lease may last, or a second leader writes while the first still reads. The requests
+# of some clients are lost on their way to n1, so that these ask the second leader in time.
 name: lease across a restart
 story: Followers restart while the cut-off leader still holds its lease. They do not vote too early.
 cluster:

@@ -1,6 +1,7 @@
-# The leader's clock runs as slow as the bound allows and the others' as fast. It is cut off, and just when the next leader is elected many
-# clients read under its lease, while others write elsewhere: the lease must be over by then. One that ignores drift, or is counted from
-# the receipt of its round, is about a tenth of an election timeout too long here.
+# The leader's clock runs as slow as the bound allows and the others' as fast. It is cut off, and
+# just when the next leader is elected many clients read under its lease, while others write
+# elsewhere: the lease must be over by then. One that ignores drift, or is counted from the receipt
+# of its round, is about a tenth of an election timeout too long here.
 name: lease and drift
 story: The slowest leader and the fastest followers within the bound. The lease is over before the next leader is there.
 cluster:

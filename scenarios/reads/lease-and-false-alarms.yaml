@@ -1,6 +1,7 @@
-# A lease rests on followers that listen to nobody else for an election timeout after they heard the leader. Word that its process is gone may
-# be false (a firewall that answers for it), so under leases it must not free them: else they elect another while the old leader, cut off
-# from them but not from its clients, goes on reading from its own memory.
+# A lease rests on followers that listen to nobody else for an election timeout after they heard the
+# leader. Word that its process is gone may be false (a firewall that answers for it), so under
+# leases it must not free them: else they elect another while the old leader, cut off from them but
+# not from its clients, goes on reading from its own memory.
 name: lease and false alarms
 story: The leader is cut off from the others and they are told that it is gone, while clients go on reading under its lease. No read may be stale.
 cluster:

@@ -1,4 +1,5 @@
-# As in lease-and-drift, with a timeout ten times as long: a lease whose length is right for small drift bounds only is 45 ms too long here.
+# As in lease-and-drift, with a timeout ten times as long: a lease whose length is right for small
+# drift bounds only is 45 ms too long here.
 name: lease and much drift
 story: A long lease under clocks that stray far. It is over before the next leader is there, for any bound on drift.
 cluster:

@@ -1,5 +1,5 @@
-# Everything is fast but the answers to n1, which leads: they take a tenth of a second. Its lease counts from when it asked, not from when it heard,
-# since that is when the others' promises began.
+# Everything is fast but the answers to n1, which leads: they take a tenth of a second. Its lease
+# counts from when it asked, not from when it heard, since that is when the others' promises began.
 name: lease and slow answers
 story: The leader hears late that its lease was renewed. It counts from when it asked.
 cluster:

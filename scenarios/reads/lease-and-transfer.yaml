@@ -1,5 +1,5 @@
-# A leader hands over while it holds a lease, and hears nothing of what follows. TimeoutNow lets the heir be elected against everybody's
-# promise, so the lease has to be given up before it is sent.
+# A leader hands over while it holds a lease, and hears nothing of what follows. TimeoutNow lets the
+# heir be elected against everybody's promise, so the lease has to be given up before it is sent.
 name: lease and transfer
 story: Leadership is handed over under lease reads, and the old leader does not hear of its success. Its lease is over all the same.
 cluster:

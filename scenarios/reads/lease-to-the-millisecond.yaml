@@ -1,5 +1,6 @@
-# No clock drifts, but each shows whole milliseconds only: the leader's lease ends when its own clock says so, and the others' promise when theirs
-# do, which show nearly a millisecond more. The network is so fast that the next leader answers a write within that millisecond.
+# No clock drifts, but each shows whole milliseconds only: the leader's lease ends when its own
+# clock says so, and the others' promise when theirs do, which show nearly a millisecond more. The
+# network is so fast that the next leader answers a write within that millisecond.
 name: lease to the millisecond
 story: Clocks that show whole milliseconds disagree by up to one. The lease is over before the next leader answers anybody.
 cluster:

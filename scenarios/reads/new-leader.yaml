@@ -1,5 +1,5 @@
-# A new leader knows every committed entry but not yet which of them are committed. Until the first entry of its own term is, it may not
-# answer reads (ReadIndex before the term's first commit).
+# A new leader knows every committed entry but not yet which of them are committed. Until the first
+# entry of its own term is, it may not answer reads (ReadIndex before the term's first commit).
 name: new leader
 story: Leaders change often and readers ask at once. Nobody reads a past that is over.
 cluster: { voters: 5 }

@@ -1,6 +1,8 @@
-# Answers to n1, which leads, take a quarter of a second, and no clock protects it: the others may elect n2 in the next moment. A round whose
-# echoes are still under way proves that n1 led when it began, and nothing for a read that came later: by then n2 may have answered a write.
-# Clients reach only n1 for a while before each election. Then the requests of some are lost, so that these ask somebody else in time.
+# Answers to n1, which leads, take a quarter of a second, and no clock protects it: the others may
+# elect n2 in the next moment. A round whose echoes are still under way proves that n1 led when it
+# began, and nothing for a read that came later: by then n2 may have answered a write. Clients reach
+# only n1 for a while before each election. Then the requests of some are lost, so that these ask
+# somebody else in time.
 name: slow echoes
 story: The echoes of a round are slow. Reads that arrive meanwhile wait for the next round.
 cluster:

@@ -1,5 +1,6 @@
-# Found by swarm seed 76 with the state on disk, and shrunk. A follower with its snapshot refuses a round that says nothing of its log, and the answer to the next round follows at once.
-# S22 demanded entries in between. Failed under seeds 76.
+# Found by swarm seed 76 with the state on disk, and shrunk. A follower with its snapshot refuses a
+# round that says nothing of its log, and the answer to the next round follows at once. S22 demanded
+# entries in between. Failed under seeds 76.
 name: a round before the entries
 story: A member has installed its snapshot and refuses a bare round. The leader sends entries after the next answer, which tells it more.
 cluster:

@@ -1,5 +1,6 @@
-# A newcomer loads a snapshot for a while, acknowledges nothing, and is paused. When it wakes up, it answers all heartbeats that waited. The leader had one
-# new entry by then, and sent it again after each answer.
+# A newcomer loads a snapshot for a while, acknowledges nothing, and is paused. When it wakes up, it
+# answers all heartbeats that waited. The leader had one new entry by then, and sent it again after
+# each answer.
 name: answers all at once
 story: A member that may not acknowledge yet wakes up and answers many heartbeats at once. The leader sends it the next entries once, and not after each answer.
 cluster: { voters: 3, snapshot: { everyEntries: 10, keep: 0 } }

@@ -1,6 +1,6 @@
-# A member loses its snapshot, and starts with that one's configuration in place of the first. It gets the log from index 1 on, and took a snapshot before
-# the first change of members, with the configuration that it had borrowed.
-# Failed under seeds 5869.
+# A member loses its snapshot, and starts with that one's configuration in place of the first. It
+# gets the log from index 1 on, and took a snapshot before the first change of members, with the
+# configuration that it had borrowed. Failed under seeds 5869.
 name: borrowed configuration in a snapshot
 story: A member takes no snapshot before it knows which configuration was in force there.
 cluster:

@@ -1,5 +1,5 @@
-# A voter with an older log and term asks a member that it needs, which therefore campaigns at once. S26 took its new deadline for giving way.
-# Failed under seeds 4551.
+# A voter with an older log and term asks a member that it needs, which therefore campaigns at once.
+# S26 took its new deadline for giving way. Failed under seeds 4551.
 name: campaigns for a late request
 story: An election that begins is not put off.
 cluster:

@@ -1,6 +1,6 @@
-# Members that load a snapshot only say which entries they have. The leader compacted its log while such an answer was on its way, no longer knew its own
-# question, and sent the next snapshot instead of the entries after it.
-# Failed under seeds 18, 35, 49, 70.
+# Members that load a snapshot only say which entries they have. The leader compacted its log while
+# such an answer was on its way, no longer knew its own question, and sent the next snapshot instead
+# of the entries after it. Failed under seeds 18, 35, 49, 70.
 name: compacted before the answer
 story: The leader compacts its log between a question and the answer of a member that may not acknowledge yet. It still understands the answer.
 cluster:

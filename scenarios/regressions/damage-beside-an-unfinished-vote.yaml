@@ -1,6 +1,8 @@
-# Found by swarm (seeds 224, 2171 and 2241 of their day): S10, a member restarted with "an older term than was durable".
-# A member loses power while it writes a vote, and bytes of its older log have rotted: it comes back with a repair to do and without that
-# vote, which nobody was told of. The rule saw that the log was not what it had been, took every write under way for kept, and asked for it.
+# Found by swarm (seeds 224, 2171 and 2241 of their day): S10, a member restarted with "an older
+# term than was durable". A member loses power while it writes a vote, and bytes of its older log
+# have rotted: it comes back with a repair to do and without that vote, which nobody was told of.
+# The rule saw that the log was not what it had been, took every write under way for kept, and asked
+# for it.
 name: damage beside an unfinished vote
 story: A member loses power while it writes a vote, and bytes of its log have rotted. The vote was told to nobody and may be missing.
 cluster: { voters: 3, raft: { preVote: false, checkQuorum: false } }

@@ -1,6 +1,7 @@
-# Found by swarm (seed 682 of its day): S11, a member declared its disk damaged, though nothing had been done to it. Here seed 1 shows it.
-# A write fails and leaves half a record. Before the member stops, it gives up an old snapshot, and the store wrote the deletions of its chunks
-# behind that half. A torn end that something intact follows is damage, so the next start began a repair.
+# Found by swarm (seed 682 of its day): S11, a member declared its disk damaged, though nothing had
+# been done to it. Here seed 1 shows it. A write fails and leaves half a record. Before the member
+# stops, it gives up an old snapshot, and the store wrote the deletions of its chunks behind that
+# half. A torn end that something intact follows is damage, so the next start began a repair.
 name: deleted after a failed write
 story: A write fails while old snapshots are being deleted. The member must stop without writing again, and find its disk whole.
 cluster:

@@ -1,5 +1,6 @@
-# A member with an empty state on disk commits its first entry while it writes a chunk of a snapshot. It gave the snapshot up, but its core waited for that chunk for ever.
-# Failed under seeds b/676+vary833516.
+# A member with an empty state on disk commits its first entry while it writes a chunk of a
+# snapshot. It gave the snapshot up, but its core waited for that chunk for ever. Failed under seeds
+# b/676+vary833516.
 name: entries overtake the first chunk
 story: A follower answers the chunks that are sent again.
 cluster:

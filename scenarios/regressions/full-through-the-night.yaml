@@ -1,4 +1,5 @@
-# A follower's disk stays full while nothing else happens. It kept one more answer for every heartbeat.
+# A follower's disk stays full while nothing else happens. It kept one more answer for every
+# heartbeat.
 name: full through the night
 story: A disk stays full for long. What the member cannot say until it has written does not pile up.
 cluster: { voters: 3 }

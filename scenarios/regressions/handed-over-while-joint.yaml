@@ -1,5 +1,6 @@
-# Members change, and leadership is handed over in the same moment. The joint configuration ended by itself after the target had been told to stand for
-# election: one more entry, which the others had first, so that it could not win.
+# Members change, and leadership is handed over in the same moment. The joint configuration ended by
+# itself after the target had been told to stand for election: one more entry, which the others had
+# first, so that it could not win.
 name: handed over while joint
 story: Leadership is handed over amid a change of members. The target has every entry there is, and wins.
 cluster: { voters: 5 }

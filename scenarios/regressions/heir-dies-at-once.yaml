@@ -1,5 +1,5 @@
-# Leadership is on its way to a member that dies as soon as it has the old leader's vote. "Transferred" was said at the vote, though another member led in
-# the end, or nobody for a while.
+# Leadership is on its way to a member that dies as soon as it has the old leader's vote.
+# "Transferred" was said at the vote, though another member led in the end, or nobody for a while.
 name: heir dies at once
 story: The member that is to lead next dies as it wins. Nobody is told that it leads.
 cluster: { voters: 3 }

@@ -1,5 +1,5 @@
-# A transfer ends in the step in which a change of members is refused, and the leader leaves its joint configuration. S23 took that entry for the change.
-# Failed under seeds 4107.
+# A transfer ends in the step in which a change of members is refused, and the leader leaves its
+# joint configuration. S23 took that entry for the change. Failed under seeds 4107.
 name: joint left while a change is refused
 story: An entry that follows a refusal is not what was asked for.
 cluster:

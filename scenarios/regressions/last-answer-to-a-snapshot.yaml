@@ -1,5 +1,6 @@
-# n3 has installed a snapshot, and its answer is lost. Each answer to a heartbeat said that it was there, and the leader did not listen: n3 got no entries for an
-# election timeout, and a write that needed it waited.
+# n3 has installed a snapshot, and its answer is lost. Each answer to a heartbeat said that it was
+# there, and the leader did not listen: n3 got no entries for an election timeout, and a write that
+# needed it waited.
 name: last answer to a snapshot
 story: The answers to a snapshot are lost. The leader sees by any other answer that it is there, and goes on with entries.
 cluster: { voters: 3, snapshot: { everyEntries: 200, keep: 0 } }

@@ -1,5 +1,5 @@
-# A TimeoutNow from before the healing arrives seconds after it. L6 blamed an outsider for the change of leader.
-# Failed under seeds d/364+vary137589+vary74282.
+# A TimeoutNow from before the healing arrives seconds after it. L6 blamed an outsider for the
+# change of leader. Failed under seeds d/364+vary137589+vary74282.
 name: late order to campaign
 story: A healed core need not keep its leader against messages that were under way.
 cluster:

@@ -1,5 +1,6 @@
-# A member restarts with a shorter election timeout and hears its leader once, before that is cut off. The shorter timeout, which begins with this message,
-# must not end the longer promise that it gave before the restart.
+# A member restarts with a shorter election timeout and hears its leader once, before that is cut
+# off. The shorter timeout, which begins with this message, must not end the longer promise that it
+# gave before the restart.
 name: leader heard after a restart
 story: A member restarts with a shorter timeout and hears its leader again. It keeps the longer promise that it gave before.
 cluster:

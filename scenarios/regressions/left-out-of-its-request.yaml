@@ -1,6 +1,7 @@
-# Found by swarm seed 1056 (LIN). A client gives a write up whose request every member has refused. Its engine then sends the other writes of the request
-# under the same sequence, without that one. The simulator still took the entry for the effect of the write that was left out (sim/src/clients/driver.ts).
-# Failed under seeds 1056.
+# Found by swarm seed 1056 (LIN). A client gives a write up whose request every member has refused.
+# Its engine then sends the other writes of the request under the same sequence, without that one.
+# The simulator still took the entry for the effect of the write that was left out
+# (sim/src/clients/driver.ts). Failed under seeds 1056.
 name: left out of its request
 story: A write is given up after refusals, and its request goes on without it. What happens to the request is not what happened to the write.
 cluster:

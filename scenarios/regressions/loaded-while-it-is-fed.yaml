@@ -1,6 +1,8 @@
-# A newcomer installs a snapshot and takes long to load it. Until then it acknowledges nothing, and only says which entries it has. The leader keeps
-# some entries from before the snapshot, offered the first of them, and did not understand the answer, which was about an entry that the newcomer has
-# compacted: it sent the same entries again with every round trip. A member under repair got no others at all.
+# A newcomer installs a snapshot and takes long to load it. Until then it acknowledges nothing, and
+# only says which entries it has. The leader keeps some entries from before the snapshot, offered
+# the first of them, and did not understand the answer, which was about an entry that the newcomer
+# has compacted: it sent the same entries again with every round trip. A member under repair got no
+# others at all.
 name: loaded while it is fed
 story: A member that may not acknowledge is offered entries that its snapshot contains. The leader takes its word for them and goes on.
 cluster: { voters: 3, raft: { maxAppendEntries: 10 }, snapshot: { everyEntries: 200, keep: 100 } }

@@ -1,6 +1,8 @@
-# Found by swarm seeds 400201 and 401261 (L1). n1 is removed, which only n3 has heard of when the leader is lost. n1 stands for election again and again, and n4 takes
-# part. n3, which alone can win, paid no attention to n1's terms, so that it always stood in one that n4 had left. Terms of removed members count now
-# where there is no leader (packages/core/src/election.ts). Before, every seed failed.
+# Found by swarm seeds 400201 and 401261 (L1). n1 is removed, which only n3 has heard of when the
+# leader is lost. n1 stands for election again and again, and n4 takes part. n3, which alone can
+# win, paid no attention to n1's terms, so that it always stood in one that n4 had left. Terms of
+# removed members count now where there is no leader (packages/core/src/election.ts). Before, every
+# seed failed.
 name: one term behind
 story: Whoever was removed and not told stands for election all the time. The one member that can win hears its terms, and wins.
 cluster:

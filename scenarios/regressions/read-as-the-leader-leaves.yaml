@@ -1,4 +1,5 @@
-# Found by swarm seed 644 with the state on disk. The answer that completes the removal of a leader also confirms its last read. S16 did not count it, and accused a correct leader.
+# Found by swarm seed 644 with the state on disk. The answer that completes the removal of a leader
+# also confirms its last read. S16 did not count it, and accused a correct leader.
 name: read as the leader leaves
 story: A leader removes itself while another member asks it for a read. One answer ends its office and confirms the read, which is served.
 cluster: { voters: 3, raft: { preVote: false } }

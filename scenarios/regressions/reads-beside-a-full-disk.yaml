@@ -1,4 +1,5 @@
-# n3's disk is full, and a new term begins that it cannot write down. It could ask nobody for a read index, and left its clients' reads without an answer.
+# n3's disk is full, and a new term begins that it cannot write down. It could ask nobody for a read
+# index, and left its clients' reads without an answer.
 name: reads beside a full disk
 story: A member cannot write, and leadership changes. Clients that go on reading there are told to ask another member.
 cluster: { voters: 3 }

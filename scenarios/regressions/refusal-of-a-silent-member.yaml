@@ -1,5 +1,5 @@
-# A client leaves a slow member for its silence, and gets its refusal before it has asked another one. S25 counted this refusal, which the client ignores.
-# Failed under seeds 13147.
+# A client leaves a slow member for its silence, and gets its refusal before it has asked another
+# one. S25 counted this refusal, which the client ignores. Failed under seeds 13147.
 name: refusal of a silent member
 story: Only a refusal that the client still waits for counts.
 cluster:

@@ -1,6 +1,7 @@
-# Found by swarm (seed 2036 of its day): "no quorum is left with its disk", which the fault atlas exists to prevent.
-# While nobody leads, an operator asks for two removals, each harmless by itself, and then a disk is lost, harmless by itself too. All three
-# together left a configuration of two, one of them without a disk. The operator now looks again before a leader hears of it.
+# Found by swarm (seed 2036 of its day): "no quorum is left with its disk", which the fault atlas
+# exists to prevent. While nobody leads, an operator asks for two removals, each harmless by itself,
+# and then a disk is lost, harmless by itself too. All three together left a configuration of two,
+# one of them without a disk. The operator now looks again before a leader hears of it.
 name: removals that became unwise
 story: Two removals wait for a leader while a disk is lost. The operator makes only those that still leave a quorum of whole disks.
 cluster: { voters: 4 }

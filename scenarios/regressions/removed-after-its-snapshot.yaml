@@ -1,5 +1,5 @@
-# The first answer of a follower after its snapshot commits a joint change, and the next entry removes it. S22 demanded that it gets this entry.
-# Failed under seeds 2697.
+# The first answer of a follower after its snapshot commits a joint change, and the next entry
+# removes it. S22 demanded that it gets this entry. Failed under seeds 2697.
 name: removed after its snapshot
 story: A removed member is sent nothing more.
 cluster:

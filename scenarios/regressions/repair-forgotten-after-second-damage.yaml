@@ -1,6 +1,6 @@
-# The newest record of a member under repair is damaged. Only that record said that entries were missing, so the member started as if it had never had
-# them, and could vote.
-# Failed under seeds 6739.
+# The newest record of a member under repair is damaged. Only that record said that entries were
+# missing, so the member started as if it had never had them, and could vote. Failed under seeds
+# 6739.
 name: repair forgotten after second damage
 story: The witness file remembers a repair too.
 cluster:

@@ -1,6 +1,7 @@
-# Found by swarm seed 7187 (L1): the liveness phase healed the disks of its core, but a write that had begun while a disk was a hundred times
-# slower went on for as long as was drawn for it then, and its member could not vote meanwhile. A bug of the simulator: healing did not
-# reach what was under way.
+# Found by swarm seed 7187 (L1): the liveness phase healed the disks of its core, but a write that
+# had begun while a disk was a hundred times slower went on for as long as was drawn for it then,
+# and its member could not vote meanwhile. A bug of the simulator: healing did not reach what was
+# under way.
 name: slow at the end
 story: Just before everything heals, every disk becomes a thousand times slower, and each has a write under way. Once healed they must be quick.
 cluster: { voters: 3 }

@@ -1,6 +1,6 @@
-# Nobody asks for pre-votes, and members have different election timeouts. A voter that does not know the latest configuration cannot win, and gave way to a
-# better candidate for one of its own short timeouts only. So it was first to campaign in every term (L1).
-# Failed under seeds 6643.
+# Nobody asks for pre-votes, and members have different election timeouts. A voter that does not
+# know the latest configuration cannot win, and gave way to a better candidate for one of its own
+# short timeouts only. So it was first to campaign in every term (L1). Failed under seeds 6643.
 name: slower and better
 story: A voter misses a change of members, and campaigns more often than the one that knows of it. That one must still be elected.
 cluster:

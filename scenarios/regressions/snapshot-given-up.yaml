@@ -1,6 +1,8 @@
-# Found by swarm seed 52652 (S8). A leader reads its snapshot for a newcomer and finds its bytes damaged: it gives it up and takes another one from what it has in
-# memory. Until that one is durable its log begins after a snapshot that is no more, which the rule took for a log purged without one. The core did what it
-# promises; the rule allows it now where the disk was tampered with, and nothing more may be purged meanwhile (sim/src/properties/s08-indexes-in-order.ts).
+# Found by swarm seed 52652 (S8). A leader reads its snapshot for a newcomer and finds its bytes
+# damaged: it gives it up and takes another one from what it has in memory. Until that one is
+# durable its log begins after a snapshot that is no more, which the rule took for a log purged
+# without one. The core did what it promises; the rule allows it now where the disk was tampered
+# with, and nothing more may be purged meanwhile (sim/src/properties/s08-indexes-in-order.ts).
 # Failed under seeds 16, 19, 27, 30.
 name: snapshot given up
 story: Leaders whose snapshots are damaged on their disks are asked for them by newcomers. They notice, take other ones, and the newcomers catch up.

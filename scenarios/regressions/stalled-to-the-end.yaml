@@ -1,5 +1,5 @@
-# Writes that a stalled disk had not completed at the end of the run were taken for a list that only grows (S22).
-# Failed under seeds 1521.
+# Writes that a stalled disk had not completed at the end of the run were taken for a list that only
+# grows (S22). Failed under seeds 1521.
 name: stalled to the end
 story: A leader is cut off with many entries while its disk does nothing.
 cluster:

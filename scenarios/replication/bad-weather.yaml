@@ -1,4 +1,5 @@
-# A network that drops, doubles and reorders one message in ten for the whole run, over links that are not equally fast.
+# A network that drops, doubles and reorders one message in ten for the whole run, over links that
+# are not equally fast.
 name: bad weather
 story: Messages are lost, doubled and out of order all the time. It is slow, and right.
 cluster: { voters: 5 }

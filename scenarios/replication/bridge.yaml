@@ -1,4 +1,5 @@
-# Two halves that hear each other only through one member. Whoever leads in one half keeps meeting the terms of the other one there.
+# Two halves that hear each other only through one member. Whoever leads in one half keeps meeting
+# the terms of the other one there.
 name: bridge
 story: One member hears both halves, which do not hear each other. The bridge must not make two leaders of one term.
 cluster: { voters: 5 }

@@ -1,5 +1,6 @@
-# A leader is cut off with its clients and goes on appending what it can never commit, while the others elect a new one and go on.
-# When it returns, its tail must give way to the new leader's log, and only its tail (Figure 7's leftovers).
+# A leader is cut off with its clients and goes on appending what it can never commit, while the
+# others elect a new one and go on. When it returns, its tail must give way to the new leader's log,
+# and only its tail (Figure 7's leftovers).
 name: conflicting tails
 story: A leader cut off from the others writes on alone. Afterwards its tail is dropped, and nothing that was committed.
 cluster: { voters: 5, raft: { checkQuorum: false } }

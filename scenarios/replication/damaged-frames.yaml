@@ -1,4 +1,5 @@
-# One frame in a hundred arrives with a flipped bit or cut short. The checksum must refuse every one of them; to Raft they are lost.
+# One frame in a hundred arrives with a flipped bit or cut short. The checksum must refuse every one
+# of them; to Raft they are lost.
 name: damaged frames
 story: Frames arrive damaged. None is believed.
 cluster: { voters: 3 }

@@ -1,5 +1,6 @@
-# n1 leads, and n2 alone acknowledges a tail of entries that are never committed. n3 leads and overwrites them; then n1 leads again, with a
-# shorter log, while n2 gets nothing of it and its old acknowledgements arrive late. What n2 said to n1 in another term says nothing now.
+# n1 leads, and n2 alone acknowledges a tail of entries that are never committed. n3 leads and
+# overwrites them; then n1 leads again, with a shorter log, while n2 gets nothing of it and its old
+# acknowledgements arrive late. What n2 said to n1 in another term says nothing now.
 name: leader again
 story: A leader is deposed and elected again. Nothing that it knew about its followers, or hears from then, counts any more.
 cluster:
@@ -20,7 +21,8 @@ faults:
   # n1 once more. Only n3 gets its entries.
   - { at: 2850ms, partition: { groups: [[n1], [n2, n4, n5]], types: [AppendEntries] }, for: 500ms }
   - { at: 2900ms, campaign: n1 }
-  # The same again, once clients have found n1 again, but what n2 acknowledges is held until n1 leads the second time.
+  # The same again, once clients have found n1 again, but what n2 acknowledges is held until n1
+  # leads the second time.
   - { at: 9s, partition: { groups: [[n1, n2], [n3, n4, n5]] }, for: 500ms }
   - { at: 9s, hold: n2, direction: outbound, for: 950ms }
   - { at: 9300ms, clients-cut: all, for: 2s }

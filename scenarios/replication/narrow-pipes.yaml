@@ -1,5 +1,6 @@
-# One entry a message, one message in flight, links that hold four messages: replication has to find its way back after each loss, and
-# the leader must not stop sending because it waits for an answer that will never come.
+# One entry a message, one message in flight, links that hold four messages: replication has to find
+# its way back after each loss, and the leader must not stop sending because it waits for an answer
+# that will never come.
 name: narrow pipes
 story: Everything that could be pipelined is squeezed to one. It still moves.
 cluster: { voters: 3, raft: { maxAppendEntries: 1, maxInflightMessages: 1, maxInflightBytes: 64 } }

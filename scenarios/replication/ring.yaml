@@ -1,4 +1,5 @@
-# Every member hears a majority, and no two hear the same one. There must be progress or none, never two truths.
+# Every member hears a majority, and no two hear the same one. There must be progress or none, never
+# two truths.
 name: ring
 story: Everybody hears a majority, but no two the same. One leader at most in each term, one history.
 cluster: { voters: 5 }

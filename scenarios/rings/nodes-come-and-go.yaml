@@ -1,5 +1,6 @@
-# Three rings, and nodes that come and go while leaders do. Every answer says who owns which vnode from then on, and which moved: one order of
-# all changes must explain them all, with each vnode owned exactly once.
+# Three rings, and nodes that come and go while leaders do. Every answer says who owns which vnode
+# from then on, and which moved: one order of all changes must explain them all, with each vnode
+# owned exactly once.
 name: nodes come and go
 story: Rings are resized by many clients while leaders change. Nobody may see a ring that no order of the changes explains.
 cluster: { voters: 3, snapshot: { everyEntries: 40, keep: 5 } }

@@ -1,5 +1,6 @@
-# Clients' commands arrive but the answers do not. Clients ask again under the same session, perhaps another leader: each command must
-# take effect exactly once, with the same answer each time (dissertation 6.3).
+# Clients' commands arrive but the answers do not. Clients ask again under the same session, perhaps
+# another leader: each command must take effect exactly once, with the same answer each time
+# (dissertation 6.3).
 name: answers lost
 story: Answers get lost, clients ask again. Nothing happens twice.
 cluster: { voters: 3 }

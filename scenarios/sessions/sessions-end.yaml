@@ -1,5 +1,6 @@
-# Sessions that expire after two seconds of cluster time, under leaders that change. A session is over for everybody at the same log index, and a
-# command under a session that is over is refused, never executed.
+# Sessions that expire after two seconds of cluster time, under leaders that change. A session is
+# over for everybody at the same log index, and a command under a session that is over is refused,
+# never executed.
 name: sessions end
 story: Sessions run out while leaders change. All members agree when, and nothing is executed after.
 cluster: { voters: 3 }

@@ -1,5 +1,5 @@
-# Followers that fell behind get a snapshot instead of the log, and then lead. The session table has to be in it, or the new leader
-# executes again what the old one had answered.
+# Followers that fell behind get a snapshot instead of the log, and then lead. The session table has
+# to be in it, or the new leader executes again what the old one had answered.
 name: sessions in snapshots
 story: A member restored from a snapshot remembers which commands were executed, and what they were answered.
 cluster: { voters: 3, snapshot: { everyEntries: 5, keep: 0 } }

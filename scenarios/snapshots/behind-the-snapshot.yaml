@@ -1,4 +1,5 @@
-# A follower is away so long that the log it needs has been compacted. It can only be helped with a snapshot, in chunks, while writes go on.
+# A follower is away so long that the log it needs has been compacted. It can only be helped with a
+# snapshot, in chunks, while writes go on.
 name: behind the snapshot
 story: A follower returns when its place in the log is gone. It gets a snapshot, and then the rest.
 cluster: { voters: 3, snapshot: { everyEntries: 20, keep: 2 }, raft: { snapshotChunkBytes: 128 } }

@@ -1,5 +1,6 @@
-# Only the leader has compacted its log when a new member joins, so it sends a snapshot, whose bytes become the new member's state on disk as they
-# arrive. It crashes meanwhile. The next leader still has all entries, and sends them from the first one on.
+# Only the leader has compacted its log when a new member joins, so it sends a snapshot, whose bytes
+# become the new member's state on disk as they arrive. It crashes meanwhile. The next leader still
+# has all entries, and sends them from the first one on.
 name: entries after all
 story: A new member has received half of a snapshot when the leader changes. Instead it gets all entries, and begins with an empty state again.
 cluster:

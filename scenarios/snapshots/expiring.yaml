@@ -1,5 +1,6 @@
-# Most keys expire, some written again before they do, and members are restored from snapshots all the time. What a restored member holds in memory
-# lies there in another order than with those that were there from the beginning; what expires, and when, must be the same.
+# Most keys expire, some written again before they do, and members are restored from snapshots all
+# the time. What a restored member holds in memory lies there in another order than with those that
+# were there from the beginning; what expires, and when, must be the same.
 name: expiring
 story: Keys expire on members with different pasts. The same are gone everywhere, at the same index.
 cluster: { voters: 3, snapshot: { everyEntries: 10, keep: 0 } }

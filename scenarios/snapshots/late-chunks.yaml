@@ -1,5 +1,6 @@
-# Members fall behind again and again, and whole snapshots travel in one chunk over a network that doubles messages and delivers some of them
-# late. A snapshot that arrives once more when its follower has gone on must not take it back.
+# Members fall behind again and again, and whole snapshots travel in one chunk over a network that
+# doubles messages and delivers some of them late. A snapshot that arrives once more when its
+# follower has gone on must not take it back.
 name: late chunks
 story: Snapshots arrive twice and late. What they stand for is there already, and newer entries stay.
 cluster: { voters: 3, snapshot: { everyEntries: 3, keep: 0 } }

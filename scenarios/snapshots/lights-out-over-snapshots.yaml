@@ -1,4 +1,5 @@
-# Everybody restarts from a snapshot and the tail after it, several times; snapshots are also ordered at awkward moments.
+# Everybody restarts from a snapshot and the tail after it, several times; snapshots are also
+# ordered at awkward moments.
 name: lights out over snapshots
 story: Snapshot and tail together are worth the whole log, whenever the power goes.
 cluster: { voters: 3, snapshot: { everyEntries: 25, keep: 5 } }

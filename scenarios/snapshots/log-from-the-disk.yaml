@@ -1,5 +1,6 @@
-# There is little room for the log in memory: entries leave it as soon as they are applied, long before the next snapshot. A follower that lacks them
-# gets the last snapshot, and then the log from the leader's disk.
+# There is little room for the log in memory: entries leave it as soon as they are applied, long
+# before the next snapshot. A follower that lacks them gets the last snapshot, and then the log from
+# the leader's disk.
 name: log from the disk
 story: A follower gets a snapshot, and then the log from the leader's disk, while clients go on writing.
 cluster:

@@ -1,5 +1,6 @@
-# Each start of a member decides whether its state lies in memory or in rows on its disk, and moves it there. Followers fall behind and get snapshots, which
-# a member on disk writes only then; crashes come while rows, batches and snapshots are being written.
+# Each start of a member decides whether its state lies in memory or in rows on its disk, and moves
+# it there. Followers fall behind and get snapshots, which a member on disk writes only then;
+# crashes come while rows, batches and snapshots are being written.
 name: state on disk
 story: Members with their state on disk and in memory form one cluster, and change places. All hold the same at the same index.
 cluster: { voters: 3, state: mixed, snapshot: { everyEntries: 10, keep: 0 } }

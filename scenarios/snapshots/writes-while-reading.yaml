@@ -1,5 +1,6 @@
-# Disks are slow, so a follower reads its snapshot for a second or more. So much is written meanwhile that the waiting entries leave its memory, and are read
-# back from its disk; some members crash before that.
+# Disks are slow, so a follower reads its snapshot for a second or more. So much is written
+# meanwhile that the waiting entries leave its memory, and are read back from its disk; some members
+# crash before that.
 name: writes while reading
 story: A follower applies what was written while it read a snapshot from its disk, where a small memory has left it.
 cluster:

@@ -1,4 +1,7 @@
-/** The one generator of seedrandom that we load (its own types describe only the package's front door). */
+/**
+ * The one generator of seedrandom that we load (its own types describe only the package's front
+ * door).
+ */
 declare module 'seedrandom/lib/alea.js' {
   interface Generator {
     int32(): number;

@@ -1,4 +1,7 @@
-/** For other folders of this repository that run a system of their own in the simulator. Not exported by the package. */
+/**
+ * For other folders of this repository that run a system of their own in the simulator. Not
+ * exported by the package.
+ */
 
 export { resolveCrash, TransientFault } from './disk/disk-faults.ts';
 export { SimulatedFiles } from './disk/files.ts';

@@ -10,7 +10,10 @@ import {
 import type { RunningNode } from 'seedraft/node';
 import { NodeCluster } from '../node/cluster.ts';
 
-/** On a busy machine nobody loses its place: tests ask the leader and the followers that they found before. */
+/**
+ * On a busy machine nobody loses its place: tests ask the leader and the followers that they found
+ * before.
+ */
 const RAFT = {
   electionTimeoutMin: 1000,
   electionTimeoutMax: 1500,

@@ -1,4 +1,7 @@
-/** The launchers, as each system's quick start has them: real processes on one port each, started, asked, killed, wiped and started again. */
+/**
+ * The launchers, as each system's quick start has them: real processes on one port each, started,
+ * asked, killed, wiped and started again.
+ */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
@@ -50,7 +53,8 @@ launching(
       return launchers.lines.some((line) => /a voter$/.test(line)) && peers.length === 2;
     });
     expect(await launchers.end(again, 'SIGTERM')).toBe(0);
-    // All at once, and the same lines once more: nothing is lost, and the third is what it has become.
+    // All at once, and the same lines once more: nothing is lost, and the third is what it has
+    // become.
     await Promise.all([members[0]!, members[1]!].map((member) => launchers.end(member, 'SIGKILL')));
     for (const port of ports) start(port);
     await launchers.until('all is there again', async () => {

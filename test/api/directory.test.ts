@@ -1,6 +1,7 @@
 /**
- * Whose addresses clients are told. The state that a backup carries names where the members of the OLD cluster served each protocol, under the ids that the new
- * one uses too: nobody may be sent there.
+ * Whose addresses clients are told. The state that a backup carries names where the members of the
+ * OLD cluster served each protocol, under the ids that the new one uses too: nobody may be sent
+ * there.
  */
 import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
 import type { KvValue } from 'seedraft/kv';
@@ -13,7 +14,10 @@ const THERE = '127.0.0.1:9002';
 let api: OpenedApi;
 afterEach(() => api.stop());
 
-/** A member that follows member 2, in whose state stands what `announced` says of it; member 3 is an id that nobody has taken. */
+/**
+ * A member that follows member 2, in whose state stands what `announced` says of it; member 3 is an
+ * id that nobody has taken.
+ */
 async function following(protocol: ProtocolName, announced: KvValue, incarnation = 'two') {
   const ticket = member(3, '', { name: '', clientAddress: '', role: 'learner' });
   const members = [member(1, 'one'), member(2, incarnation), ticket];

@@ -1,4 +1,7 @@
-/** distraft's HTTP over real sockets, against three real members: the table of its routes, at a leader, at a follower, and with no leader. */
+/**
+ * distraft's HTTP over real sockets, against three real members: the table of its routes, at a
+ * leader, at a follower, and with no leader.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ApiCluster, type ApiMember } from './api-cluster.ts';
 import { ask, idleConnections, raw } from './http-client.ts';

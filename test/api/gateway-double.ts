@@ -1,4 +1,7 @@
-/** A door whose member is what the test says it is: for answers that no real cluster gives whenever it is asked to. */
+/**
+ * A door whose member is what the test says it is: for answers that no real cluster gives whenever
+ * it is asked to.
+ */
 import type { Gateway, GatewayRequest } from 'seedraft/api';
 import type { Member } from 'seedraft/core';
 import type { ClientReply } from 'seedraft/replica';

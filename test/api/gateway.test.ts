@@ -1,4 +1,7 @@
-/** The door: what is asked at any member is done once or not at all while leaders come and go, and every ask ends in time. */
+/**
+ * The door: what is asked at any member is done once or not at all while leaders come and go, and
+ * every ask ends in time.
+ */
 import { MemberGateway } from 'seedraft/api';
 import { get, increment, type KvResult, put } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';

@@ -1,4 +1,7 @@
-/** What stands where a path should be: redirects put it behind an address, so it must not lead elsewhere. */
+/**
+ * What stands where a path should be: redirects put it behind an address, so it must not lead
+ * elsewhere.
+ */
 import { connect } from 'node:net';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterAll, beforeAll, expect, test } from 'vitest';

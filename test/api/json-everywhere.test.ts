@@ -1,6 +1,6 @@
 /**
- * Whatever JSON one protocol stores, every protocol gives back, `__proto__` and other names that every object has included, at any depth: over real
- * sockets, at a real member.
+ * Whatever JSON one protocol stores, every protocol gives back, `__proto__` and other names that
+ * every object has included, at any depth: over real sockets, at a real member.
  */
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';

@@ -1,4 +1,7 @@
-/** Whoever is told that a request came too late can rely on it: the rest of the request may still arrive, and is not carried out. */
+/**
+ * Whoever is told that a request came too late can rely on it: the rest of the request may still
+ * arrive, and is not carried out.
+ */
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { bundleProgram } from '#programs';

@@ -1,4 +1,7 @@
-/** Launchers as people start them: real processes in a folder of their own, found by what they answer. */
+/**
+ * Launchers as people start them: real processes in a folder of their own, found by what they
+ * answer.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';

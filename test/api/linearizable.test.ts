@@ -1,6 +1,7 @@
 /**
- * Clients of three systems, on every member, write and read one key while leaders are cut off and handed over; what all of them saw together must be one
- * order. A read from a leader that is none any more, a write that was denied and then appeared, or one applied twice would show here.
+ * Clients of three systems, on every member, write and read one key while leaders are cut off and
+ * handed over; what all of them saw together must be one order. A read from a leader that is none
+ * any more, a write that was denied and then appeared, or one applied twice would show here.
  */
 import { casRegister, checkLinearizability, explain, type Operation } from 'seedraft/check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -18,7 +19,10 @@ interface Client {
 const KEY = 'x';
 let cluster: ApiCluster;
 const clients: Client[] = [];
-/** Of each member one that only reads: nothing that it waits for keeps it from looking while its member is cut off. */
+/**
+ * Of each member one that only reads: nothing that it waits for keeps it from looking while its
+ * member is cut off.
+ */
 const readers: Client[] = [];
 
 beforeAll(async () => {

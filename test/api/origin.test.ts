@@ -1,4 +1,7 @@
-/** Web pages: a stranger's may neither read nor write through the browser of somebody who reaches the port; named ones may, as browsers want it. */
+/**
+ * Web pages: a stranger's may neither read nor write through the browser of somebody who reaches
+ * the port; named ones may, as browsers want it.
+ */
 import { once } from 'node:events';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, describe, expect, test } from 'vitest';

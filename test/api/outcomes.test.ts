@@ -1,4 +1,7 @@
-/** What each protocol says of a write whose outcome nobody knows, of a refused one, how fresh a read it asks for, and what uring pushes of members. */
+/**
+ * What each protocol says of a write whose outcome nobody knows, of a refused one, how fresh a read
+ * it asks for, and what uring pushes of members.
+ */
 import { once } from 'node:events';
 import { type OpenedApi, openApi, type ProtocolName } from 'seedraft/api';
 import type { ClientReply } from 'seedraft/replica';

@@ -1,4 +1,7 @@
-/** The HTTP store of raftify's examples over real sockets, against three real members: its routes, and what its own answers hid. */
+/**
+ * The HTTP store of raftify's examples over real sockets, against three real members: its routes,
+ * and what its own answers hid.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ApiCluster, type ApiMember } from './api-cluster.ts';
 import { ask, idleConnections, raw } from './http-client.ts';

@@ -1,4 +1,7 @@
-/** raftnode's protocol over real sockets, against three real members: its documented lines, and what must not happen to anybody who speaks it. */
+/**
+ * raftnode's protocol over real sockets, against three real members: its documented lines, and what
+ * must not happen to anybody who speaks it.
+ */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';

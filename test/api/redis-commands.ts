@@ -61,7 +61,10 @@ const SCRIPTS = [
 ];
 const PATTERNS = ['*', '?', '[a-c]', '[^a]', '\\a', 'a*', '', '*\\', 'h[12]', '??'];
 
-/** Draws of one command. What is in it: the commands of both, right and wrong in every way that has words of its own. */
+/**
+ * Draws of one command. What is in it: the commands of both, right and wrong in every way that has
+ * words of its own.
+ */
 export class CommandDraws {
   readonly #stream: Stream;
   /** There scripts and sketches do not go together. */

@@ -1,4 +1,7 @@
-/** One connection as a Redis client has it, with replies as the bytes they are: nothing between a test and what was sent. */
+/**
+ * One connection as a Redis client has it, with replies as the bytes they are: nothing between a
+ * test and what was sent.
+ */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 

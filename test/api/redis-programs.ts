@@ -1,4 +1,7 @@
-/** Redis's own programs: its command line, its benchmark, a server to compare with. A machine without them skips, and says what to install. */
+/**
+ * Redis's own programs: its command line, its benchmark, a server to compare with. A machine
+ * without them skips, and says what to install.
+ */
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { freePort } from '../node/free-ports.ts';
@@ -7,7 +10,8 @@ import { RedisPeer } from './redis-peer.ts';
 const INSTALL = 'apt-get install -y redis-tools redis-server';
 
 /**
- * Whether to skip what needs this program, visibly. Throws instead where SEEDRAFT_REQUIRE names `redis`: there nothing may go unproved.
+ * Whether to skip what needs this program, visibly. Throws instead where SEEDRAFT_REQUIRE names
+ * `redis`: there nothing may go unproved.
  */
 export function isMissing(program: string, args = ['--version'], install = INSTALL): boolean {
   if (spawnSync(program, args).status === 0) return false;

@@ -1,4 +1,7 @@
-/** What users of Redis's libraries do, again and again, and what must be true of it whatever happens to members: each library as it is, told all members as sentinels. */
+/**
+ * What users of Redis's libraries do, again and again, and what must be true of it whatever happens
+ * to members: each library as it is, told all members as sentinels.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
@@ -93,7 +96,10 @@ class Register {
 /** An answer that cannot be: no report of a library's. */
 export class Wrong extends Error {}
 
-/** Commands under way when a connection ends are reported: by default the library sends them again, and what counts counts twice. */
+/**
+ * Commands under way when a connection ends are reported: by default the library sends them again,
+ * and what counts counts twice.
+ */
 export function ioredis(members: readonly Address[]): Redis {
   const redis = new Redis({
     sentinels: [...members],
@@ -128,7 +134,10 @@ export class Shared {
 
 const LOCK_MS = 8000;
 
-/** One of each library, each with connections of its own, at the first of these members as long as that is there. */
+/**
+ * One of each library, each with connections of its own, at the first of these members as long as
+ * that is there.
+ */
 export async function usersAt(members: readonly Address[], shared: Shared): Promise<RedisUser[]> {
   const at = String(members[0]!.port);
   return [

@@ -1,4 +1,7 @@
-/** What of Redis's protocol is bytes alone: commands out of any pieces, keys as texts and back, patterns, replies. */
+/**
+ * What of Redis's protocol is bytes alone: commands out of any pieces, keys as texts and back,
+ * patterns, replies.
+ */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { isWellFormed } from 'seedraft/codec';

@@ -1,4 +1,7 @@
-/** Programs and libraries that know nothing of us, unmodified: redis-cli, redis-benchmark, ioredis and redis (node-redis), at members that do not lead. */
+/**
+ * Programs and libraries that know nothing of us, unmodified: redis-cli, redis-benchmark, ioredis
+ * and redis (node-redis), at members that do not lead.
+ */
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * A real Redis beside us: the same random commands, in the same pipelines, must be answered alike, byte for byte; times to live within five
- * seconds, KEYS in any order. 1,000 of them here; RESP_COMMANDS=10000 makes them more. Listed differences are not drawn: sketches read as values.
+ * A real Redis beside us: the same random commands, in the same pipelines, must be answered alike,
+ * byte for byte; times to live within five seconds, KEYS in any order. 1,000 of them here;
+ * RESP_COMMANDS=10000 makes them more. Listed differences are not drawn: sketches read as values.
  */
 import { expandSeed, Stream } from 'seedraft/sim';
 import { expect, onTestFinished, test } from 'vitest';

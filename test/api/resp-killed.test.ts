@@ -1,6 +1,7 @@
 /**
- * Users of each library at each of three members, in processes of their own, of which the one that leads is killed amid their work. Proves: all of them go on, and
- * nothing is lost, done twice or half done that the library did not report.
+ * Users of each library at each of three members, in processes of their own, of which the one that
+ * leads is killed amid their work. Proves: all of them go on, and nothing is lost, done twice or
+ * half done that the library did not report.
  */
 import { Redis } from 'ioredis';
 import { afterAll, expect } from 'vitest';
@@ -20,7 +21,10 @@ const raft = {
 let cluster: Cluster | null = null;
 afterAll(() => cluster?.end());
 
-/** Resolves when all have done so many turns; rejects at a wrong answer, or with what the late ones were told. */
+/**
+ * Resolves when all have done so many turns; rejects at a wrong answer, or with what the late ones
+ * were told.
+ */
 async function work(users: readonly RedisUser[]): Promise<void> {
   const reports = new Map<string, string>();
   const all = users.map(async (user) => {

@@ -1,4 +1,7 @@
-/** Libraries that people use with Redis, unmodified: at every member each does what its users do with it. resp-killed.test.ts kills the leader meanwhile. */
+/**
+ * Libraries that people use with Redis, unmodified: at every member each does what its users do
+ * with it. resp-killed.test.ts kills the leader meanwhile.
+ */
 import { fileURLToPath } from 'node:url';
 import KeyvRedis from '@keyv/redis';
 import { RedisStore } from 'connect-redis';

@@ -1,4 +1,7 @@
-/** What a Redis client may make a member do by little: nothing that others would notice. Over a door that answers everything, so only the protocol is looked at. */
+/**
+ * What a Redis client may make a member do by little: nothing that others would notice. Over a door
+ * that answers everything, so only the protocol is looked at.
+ */
 import { connect } from 'node:net';
 import { type OpenedApi, openApi } from 'seedraft/api';
 import { afterEach, beforeEach, expect, test } from 'vitest';

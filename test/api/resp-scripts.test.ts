@@ -1,4 +1,7 @@
-/** Redis's scripts at a member that does not lead: each is one transaction over the keys that it read, whoever changes them meanwhile. */
+/**
+ * Redis's scripts at a member that does not lead: each is one transaction over the keys that it
+ * read, whoever changes them meanwhile.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ApiCluster } from './api-cluster.ts';
 import { type Argument, bulk, RedisPeer } from './redis-peer.ts';

@@ -1,4 +1,7 @@
-/** Redis's protocol over real sockets against three real members: replies byte for byte, pipelines, transactions, versions, and what strangers send. */
+/**
+ * Redis's protocol over real sockets against three real members: replies byte for byte, pipelines,
+ * transactions, versions, and what strangers send.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { put } from 'seedraft/kv';
@@ -379,7 +382,8 @@ test('a client that takes nothing is held to a bound and cut off; others are ser
   await slow.nodes.until('it is cut off', async () =>
     (await calm.ask('INFO', 'clients')).includes('connected_clients:1'),
   );
-  // Each of them takes turns with whatever is still done for who is gone: 500 reads would be over by then.
+  // Each of them takes turns with whatever is still done for who is gone: 500 reads would be over
+  // by then.
   for (let n = 0; n < 50; n += 1) expect(await calm.ask('GET', 'nothing')).toBe(NIL);
   const large = asked.mock.calls.filter(([request]) => JSON.stringify(request).includes('large'));
   expect(large.length).toBeLessThan(250);

@@ -1,6 +1,8 @@
 /**
- * A cluster that was restored from a backup of another one, which still runs: whatever its members say of where the leader is, from their first answer on and
- * over a change of leaders, no client is sent into the old cluster; not by distraft's redirects, nor raftnode's peers, nor the frames of our own protocol.
+ * A cluster that was restored from a backup of another one, which still runs: whatever its members
+ * say of where the leader is, from their first answer on and over a change of leaders, no client is
+ * sent into the old cluster; not by distraft's redirects, nor raftnode's peers, nor the frames of
+ * our own protocol.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -93,7 +95,9 @@ async function start({ id, peerAddress, clientAddress }: FirstMember): Promise<R
   return { node, distraft, raftnode: await openApi({ protocol: 'raftnode', door, listen }) };
 }
 
-/** What every member says, on every way, of where others are. Returns how many redirects there were. */
+/**
+ * What every member says, on every way, of where others are. Returns how many redirects there were.
+ */
 async function whereTheySend(values: string): Promise<number> {
   let redirects = 0;
   const http = new Set(restored.map(({ distraft }) => distraft.address));
@@ -127,7 +131,8 @@ test('no client is sent into the cluster that the backup was taken of', async ()
     wires.push(new RawClient(member.clientAddress));
     const welcome = await wires.at(-1)!.hello('', 'new');
     expect(welcome).toMatchObject({ type: 'welcome', clusterId: 'new' });
-    // From the very first moment: alone, not led by anybody, with the old cluster's announcements in its state.
+    // From the very first moment: alone, not led by anybody, with the old cluster's announcements
+    // in its state.
     const { members: listed } = (
       (await ask(restored.at(-1)!.distraft.address, 'GET', '/')).body as {
         status: { members: object };

@@ -1,4 +1,7 @@
-/** One port for our own frames and another protocol: each is told by its first bytes, however they are cut. */
+/**
+ * One port for our own frames and another protocol: each is told by its first bytes, however they
+ * are cut.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { connect as connectClient } from 'seedraft/client';

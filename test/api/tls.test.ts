@@ -1,6 +1,7 @@
 /**
- * TLS for clients covers the ports of --api. Proves for each protocol: one port serves TLS and plain text, with one warning, until plain text is refused; a renewed
- * certificate is shown there too; tokens count on either; and redis-cli connects with --tls where it is there.
+ * TLS for clients covers the ports of --api. Proves for each protocol: one port serves TLS and
+ * plain text, with one warning, until plain text is refused; a renewed certificate is shown there
+ * too; tokens count on either; and redis-cli connects with --tls where it is there.
  */
 import { readFileSync } from 'node:fs';
 import { connect as connectTcp, type Socket } from 'node:net';
@@ -49,7 +50,10 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** A write without a token, and one with it, in the words of each protocol; and what its answer to the latter has. */
+/**
+ * A write without a token, and one with it, in the words of each protocol; and what its answer to
+ * the latter has.
+ */
 const WRITES: Readonly<Record<ProtocolName, readonly [open: string, known: string, done: RegExp]>> =
   {
     redis: ['SET a 1\r\n', 'AUTH let-me-in\r\nSET a 1\r\n', /\+OK\r\n\+OK/],

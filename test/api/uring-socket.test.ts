@@ -1,4 +1,7 @@
-/** uring's WebSocket over real sockets, against three real members: every protocol of it, one after the other and by As, and what is pushed. */
+/**
+ * uring's WebSocket over real sockets, against three real members: every protocol of it, one after
+ * the other and by As, and what is pushed.
+ */
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';

@@ -1,4 +1,7 @@
-/** uring's REST over real sockets, against three real members: its acceptance suite in its order, then every documented route. */
+/**
+ * uring's REST over real sockets, against three real members: its acceptance suite in its order,
+ * then every documented route.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { acceptance } from '../soak/protocols/acceptance.ts';
 import { ApiCluster, type ApiMember } from './api-cluster.ts';

@@ -1,4 +1,7 @@
-/** Machines lose their power without a word. What their clients held at a member's ports for the protocols is given back. */
+/**
+ * Machines lose their power without a word. What their clients held at a member's ports for the
+ * protocols is given back.
+ */
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { bundleProgram } from '#programs';

@@ -1,6 +1,7 @@
 /**
- * A bare event loop: the simulator's own queue and keyed draws, with 5 imaginary members that only answer each other. What is left when
- * Raft, disks, clients and rules are taken away; the simulator's speed is printed as a ratio to it.
+ * A bare event loop: the simulator's own queue and keyed draws, with 5 imaginary members that only
+ * answer each other. What is left when Raft, disks, clients and rules are taken away; the
+ * simulator's speed is printed as a ratio to it.
  */
 import { EventQueue, expandSeed, Randomness } from 'seedraft/sim';
 

@@ -1,6 +1,7 @@
 /**
- * What the client itself costs: closed-loop callers on one connection to a server that answers at once, in a process of its own. Told per
- * second of the client's CPU, since the server and the machine's other work would else be measured too.
+ * What the client itself costs: closed-loop callers on one connection to a server that answers at
+ * once, in a process of its own. Told per second of the client's CPU, since the server and the
+ * machine's other work would else be measured too.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,7 @@
-/** The core alone against @coaty/consensus.raft: 3 members in memory, 64-byte proposals, committed entries a second. */
+/**
+ * The core alone against @coaty/consensus.raft: 3 members in memory, 64-byte proposals, committed
+ * entries a second.
+ */
 import { OurCluster } from './ours.ts';
 import { PeerCluster } from './peer.ts';
 import { interleave, perSecond } from './rounds.ts';
@@ -14,7 +17,10 @@ export interface CoreResults {
 
 const BYTES = new Uint8Array(64).fill(120);
 const TEXT = 'x'.repeat(64);
-/** Entries between compactions: both logs stay short enough that neither is measured as a garbage collector. */
+/**
+ * Entries between compactions: both logs stay short enough that neither is measured as a garbage
+ * collector.
+ */
 const COMPACT_EVERY = 20_000;
 
 interface Cluster<Command> {

@@ -1,6 +1,7 @@
 /**
- * The black-box search on a register's history, made here with keyed draws: each operation takes effect at a random instant between its
- * invocation and its return, so the history is linearizable and highly concurrent, but nothing tells the checker the order.
+ * The black-box search on a register's history, made here with keyed draws: each operation takes
+ * effect at a random instant between its invocation and its return, so the history is linearizable
+ * and highly concurrent, but nothing tells the checker the order.
  */
 import { checkLinearizability, type HistoryEvent, pairHistory, register } from 'seedraft/check';
 import { expandSeed, Randomness } from 'seedraft/sim';
@@ -22,7 +23,10 @@ interface Open {
   stage: 'invoked' | 'effective';
 }
 
-/** `clients` closed-loop clients; at each tick one of them moves on: invokes, takes effect, or returns. */
+/**
+ * `clients` closed-loop clients; at each tick one of them moves on: invokes, takes effect, or
+ * returns.
+ */
 export function makeHistory(operations: number, clients: number, seed: string): HistoryEvent[] {
   const draws = new Randomness(expandSeed(seed)).stream('history');
   const open = new Map<number, Open>();

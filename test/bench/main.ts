@@ -1,4 +1,7 @@
-/** `npm run bench [-- --json] [core|simulator|programs|check|store|client]`: speeds, each beside a peer or a bare twin in the same run. Prints; never fails for speed. */
+/**
+ * `npm run bench [-- --json] [core|simulator|programs|check|store|client]`: speeds, each beside a
+ * peer or a bare twin in the same run. Prints; never fails for speed.
+ */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
 import { benchClient } from './client.ts';

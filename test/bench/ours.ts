@@ -1,6 +1,7 @@
 /**
- * Three cores in memory, driven as a synchronous driver would: a persist is copied into an array that stands for the disk and answered at
- * once, messages go through one queue, commits are counted. Nothing is skipped that a driver must do.
+ * Three cores in memory, driven as a synchronous driver would: a persist is copied into an array
+ * that stands for the disk and answered at once, messages go through one queue, commits are
+ * counted. Nothing is skipped that a driver must do.
  */
 import {
   defaultConfig,
@@ -89,14 +90,20 @@ export class OurCluster {
     queue.length = 0;
   }
 
-  /** Hands `commands` to the leader in one proposal call and delivers everything until nothing is under way. */
+  /**
+   * Hands `commands` to the leader in one proposal call and delivers everything until nothing is
+   * under way.
+   */
   propose(commands: readonly Uint8Array[]): void {
     const proposals = commands.map((data) => ({ id: this.#nextId++, data, checksum: 0 }));
     this.#step(0, { type: 'Propose', at: this.#at, proposals });
     this.#settle();
   }
 
-  /** Drops what is committed everywhere, as a snapshot would, so that long measurements do not grow without bound. */
+  /**
+   * Drops what is committed everywhere, as a snapshot would, so that long measurements do not grow
+   * without bound.
+   */
   compact(): void {
     const leader = this.#members[0]!;
     const index = leader.lastApplied;

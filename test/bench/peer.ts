@@ -1,12 +1,15 @@
 /**
- * The same three members in memory on @coaty/consensus.raft (a TypeScript port of etcd-raft): its own RawNode and MemoryStorage, its Ready
- * loop carried out in full, the same queue, the same proposals.
+ * The same three members in memory on @coaty/consensus.raft (a TypeScript port of etcd-raft): its
+ * own RawNode and MemoryStorage, its Ready loop carried out in full, the same queue, the same
+ * proposals.
  */
 import { createRequire } from 'node:module';
 
-// The package ships CommonJS and publishes only its controller; the raw node underneath is what compares with a core.
+// The package ships CommonJS and publishes only its controller; the raw node underneath is what
+// compares with a core.
 const require = createRequire(import.meta.url);
-// Its controller wants sqlite3, a native module that this workspace never builds; the raw node does not use it.
+// Its controller wants sqlite3, a native module that this workspace never builds; the raw node does
+// not use it.
 const sqlite = require.resolve('sqlite3');
 require.cache[sqlite] = {
   id: sqlite,
@@ -93,8 +96,9 @@ export class PeerCluster {
   }
 
   /**
-   * One proposal call: one MsgProp bearing every command as an entry. Commands are strings here: it measures sizes with JSON.stringify, which
-   * is some ten times slower for a Uint8Array, and that would flatter us.
+   * One proposal call: one MsgProp bearing every command as an entry. Commands are strings here: it
+   * measures sizes with JSON.stringify, which is some ten times slower for a Uint8Array, and that
+   * would flatter us.
    */
   propose(commands: readonly string[]): void {
     const entries = commands.map((data) => new pb.Entry({ data }));

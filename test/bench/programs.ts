@@ -1,4 +1,7 @@
-/** Whole members with their clients on simulated machines: simulated seconds and events for each second of CPU, idle and under load. */
+/**
+ * Whole members with their clients on simulated machines: simulated seconds and events for each
+ * second of CPU, idle and under load.
+ */
 import { defineConfig } from 'seedraft/programs';
 import members from '#members/config';
 import { membersWith } from '../mutants/members.ts';

@@ -1,4 +1,7 @@
-/** Interleaved rounds: contestants take turns in one process, so that a noisy neighbour hits them alike; medians are compared. */
+/**
+ * Interleaved rounds: contestants take turns in one process, so that a noisy neighbour hits them
+ * alike; medians are compared.
+ */
 
 export const median = (values: readonly number[]): number => {
   const sorted = [...values].sort((a, b) => a - b);
@@ -6,7 +9,10 @@ export const median = (values: readonly number[]): number => {
   return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 };
 
-/** Runs each contestant once a round (after one warm-up round) and returns the median of what it returned. */
+/**
+ * Runs each contestant once a round (after one warm-up round) and returns the median of what it
+ * returned.
+ */
 export function interleave(
   rounds: number,
   contestants: Readonly<Record<string, () => number>>,
@@ -35,9 +41,10 @@ const CALM_ROUNDS = 2;
 const MAX_WARM_UP = 6;
 
 /**
- * As `interleave`, for contestants that return speeds and need many rounds until the engine has compiled what they run: rounds count once no
- * contestant has beaten its own best by 3 % for two of them, or after six. The best round stands beside the median, for machines that have
- * fast and slow minutes.
+ * As `interleave`, for contestants that return speeds and need many rounds until the engine has
+ * compiled what they run: rounds count once no contestant has beaten its own best by 3 % for two of
+ * them, or after six. The best round stands beside the median, for machines that have fast and slow
+ * minutes.
  */
 export function interleaveSteady(
   rounds: number,
@@ -82,7 +89,9 @@ export async function interleaveAsync(
   return Object.fromEntries(names.map((name) => [name, median(seen.get(name)!)]));
 }
 
-/** Calls `work` (which returns how much it did) for about `milliseconds`; returns how much a second. */
+/**
+ * Calls `work` (which returns how much it did) for about `milliseconds`; returns how much a second.
+ */
 export function perSecond(milliseconds: number, work: () => number): number {
   const began = performance.now();
   let done = 0;
@@ -94,7 +103,10 @@ export function perSecond(milliseconds: number, work: () => number): number {
   return (done * 1000) / elapsed;
 }
 
-/** How much `work` (which returns how much it did) does in a second of CPU time, its share of compiling and collecting included. */
+/**
+ * How much `work` (which returns how much it did) does in a second of CPU time, its share of
+ * compiling and collecting included.
+ */
 export function perCpuSecond(work: () => number): number {
   const before = process.cpuUsage();
   const done = work();

@@ -1,4 +1,7 @@
-/** The whole testbed, all rules on: events a second of CPU time, once warm, over swarm seeds and over calm clusters, through objects and through bytes. */
+/**
+ * The whole testbed, all rules on: events a second of CPU time, once warm, over swarm seeds and
+ * over calm clusters, through objects and through bytes.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseScenario } from 'seedraft';
@@ -7,7 +10,10 @@ import { ROOT } from '../mutants/root.ts';
 import { bareLoop } from './bare-loop.ts';
 import { interleaveSteady, perCpuSecond, type Steady } from './rounds.ts';
 
-/** One core, all rules on, warm. `objects` and `bytes`: members over either kind of disk and network. */
+/**
+ * One core, all rules on, warm. `objects` and `bytes`: members over either kind of disk and
+ * network.
+ */
 export interface SimulatorResults {
   /** Rounds until no contestant got faster any more. */
   readonly warmUp: number;

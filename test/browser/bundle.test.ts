@@ -1,4 +1,7 @@
-/** Proves that the simulator is pure: it bundles for a browser, with nothing of Node in it, and the bundle runs a seed. */
+/**
+ * Proves that the simulator is pure: it bundles for a browser, with nothing of Node in it, and the
+ * bundle runs a seed.
+ */
 import vm from 'node:vm';
 import { build } from 'esbuild';
 import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
@@ -23,7 +26,8 @@ test('sim bundles for a browser and gives the same hash there', async () => {
     const scenario = defineScenario({ name: 'browser', story: 'anything', swarm: 'all' });
     export const hash = run(scenarioToPlan(scenario, '7')).hash;
   `);
-  // A context with the language and text codecs only: no process, no require, no timers, no Date to lean on.
+  // A context with the language and text codecs only: no process, no require, no timers, no Date to
+  // lean on.
   const context = vm.createContext({ TextEncoder, TextDecoder });
   vm.runInContext(`${code};globalThis.hash = answer.hash;`, context);
   const scenario = defineScenario({ name: 'browser', story: 'anything', swarm: 'all' });

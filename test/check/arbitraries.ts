@@ -1,4 +1,7 @@
-/** Random small histories for fast-check: any intervals, any outputs, legal or not, with operations that never return. */
+/**
+ * Random small histories for fast-check: any intervals, any outputs, legal or not, with operations
+ * that never return.
+ */
 
 import fc from 'fast-check';
 import type { Operation } from 'seedraft/check';

@@ -1,11 +1,14 @@
 /**
  * The slow, obvious twins of the black-box search: small enough to be seen to be right.
  * - bruteForce: every subset of the crashed operations, every permutation (for up to 7 operations).
- * - plainSearch: Wing and Gong's search with a set of visited configurations as strings (for some dozens).
+ * - plainSearch: Wing and Gong's search with a set of visited configurations as strings (for some
+ *   dozens).
  */
 import type { Model, Operation } from 'seedraft/check';
 
-/** Whether some order of all completed and some crashed operations is legal and respects real time. */
+/**
+ * Whether some order of all completed and some crashed operations is legal and respects real time.
+ */
 export function bruteForce<S>(operations: readonly Operation[], model: Model<S>): boolean {
   const parts = new Map<string, Operation[]>();
   for (const operation of operations) {

@@ -1,6 +1,7 @@
 /**
- * Proves that `seedraft check` passes no history because of something that it assumed: the order, who is a client, what a value is, keys, and how it
- * began. Each case was once a wrong verdict or the refusal of an ordinary file.
+ * Proves that `seedraft check` passes no history because of something that it assumed: the order,
+ * who is a client, what a value is, keys, and how it began. Each case was once a wrong verdict or
+ * the refusal of an ordinary file.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

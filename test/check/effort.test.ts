@@ -1,7 +1,7 @@
 /**
- * Proves that the search stays cheap where it must: long histories of ten clients, crashed operations among them,
- * illegal ones with their window. Measured in steps, which do not depend on the machine (a million is
- * well under a second on one core).
+ * Proves that the search stays cheap where it must: long histories of ten clients, crashed
+ * operations among them, illegal ones with their window. Measured in steps, which do not depend on
+ * the machine (a million is well under a second on one core).
  */
 import { casRegister, checkLinearizability, kv, type Operation, pairHistory } from 'seedraft/check';
 import { expect, test } from 'vitest';

@@ -1,7 +1,8 @@
 /**
- * Histories of a real concurrent object, for tests: clients run against one sequential machine, each operation
- * takes effect at one instant between its invocation and its return, some crash before or after it. Such a
- * history is linearizable by construction; `spoil` changes one output so that it (most often) is not.
+ * Histories of a real concurrent object, for tests: clients run against one sequential machine,
+ * each operation takes effect at one instant between its invocation and its return, some crash
+ * before or after it. Such a history is linearizable by construction; `spoil` changes one output so
+ * that it (most often) is not.
  */
 import type { HistoryEvent, Operation } from 'seedraft/check';
 
@@ -37,7 +38,10 @@ interface Pending {
   output: unknown;
 }
 
-/** A linearizable register history (f: read, write, cas), or a kv one (get, put, cas) when `keys` is given. */
+/**
+ * A linearizable register history (f: read, write, cas), or a kv one (get, put, cas) when `keys` is
+ * given.
+ */
 export function generate(workload: Workload): HistoryEvent[] {
   const draw = randomness(workload.seed);
   const events: HistoryEvent[] = [];
@@ -108,7 +112,10 @@ function drawOperation(
   return { f, input: inputs[name]!(), crashes, effective: false, output: null };
 }
 
-/** The same operations with the output of the last read (or get) at or before `near` changed to `output`. */
+/**
+ * The same operations with the output of the last read (or get) at or before `near` changed to
+ * `output`.
+ */
 export function spoil(
   operations: readonly Operation[],
   near: number,

@@ -1,4 +1,7 @@
-/** Proves that the black-box check gives the verdict of a person on hand-made histories, and blames the right operation. */
+/**
+ * Proves that the black-box check gives the verdict of a person on hand-made histories, and blames
+ * the right operation.
+ */
 import {
   casRegister,
   checkLinearizability,

@@ -1,4 +1,7 @@
-/** The golden histories: small stories with the verdict a person would give. Read by the tests and by the mutants. */
+/**
+ * The golden histories: small stories with the verdict a person would give. Read by the tests and
+ * by the mutants.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { HistoryFormat } from 'seedraft/check';

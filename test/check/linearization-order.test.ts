@@ -1,6 +1,6 @@
 /**
- * Proves that the witness check accepts only linearizations (its ok implies the black-box ok), accepts the true order
- * of a real object, and names the pair that contradicts.
+ * Proves that the witness check accepts only linearizations (its ok implies the black-box ok),
+ * accepts the true order of a real object, and names the pair that contradicts.
  */
 
 import fc from 'fast-check';

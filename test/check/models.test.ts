@@ -1,4 +1,7 @@
-/** Proves the conventions of the shipped models, one by one, and that what they do not know is refused. */
+/**
+ * Proves the conventions of the shipped models, one by one, and that what they do not know is
+ * refused.
+ */
 import {
   canonical,
   casRegister,

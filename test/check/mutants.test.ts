@@ -1,5 +1,6 @@
 /**
- * Proves that the golden histories and claims would notice if the judge of histories were wrong, in each of the ways listed in mutants.ts.
+ * Proves that the golden histories and claims would notice if the judge of histories were wrong, in
+ * each of the ways listed in mutants.ts.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,7 @@
 /**
- * Ways for the checker itself to be wrong, as small patches of its source. Each must be caught by at least one golden
- * history: a judge that passes bad histories would make every other test in this project worthless.
+ * Ways for the checker itself to be wrong, as small patches of its source. Each must be caught by
+ * at least one golden history: a judge that passes bad histories would make every other test in
+ * this project worthless.
  */
 import type { Planted } from '../mutants/mutant.ts';
 

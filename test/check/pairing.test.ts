@@ -1,4 +1,7 @@
-/** Proves what each kind of completion means, and that a broken history is refused with every breach named. */
+/**
+ * Proves what each kind of completion means, and that a broken history is refused with every breach
+ * named.
+ */
 import { type HistoryEvent, pairHistory } from 'seedraft/check';
 import { expect, test } from 'vitest';
 

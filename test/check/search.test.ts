@@ -1,7 +1,7 @@
 /**
- * Proves that the black-box search is right: it agrees with brute force on small random histories of every
- * model, and with a plain search on longer ones; an `ok` comes with an order that can be replayed; the window of
- * an `illegal` is illegal on its own and no larger than it must be.
+ * Proves that the black-box search is right: it agrees with brute force on small random histories
+ * of every model, and with a plain search on longer ones; an `ok` comes with an order that can be
+ * replayed; the window of an `illegal` is illegal on its own and no larger than it must be.
  */
 
 import fc from 'fast-check';

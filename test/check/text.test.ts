@@ -1,4 +1,7 @@
-/** Proves that histories survive JSON and EDN unchanged, that Jepsen's own spelling is understood, and that errors say where. */
+/**
+ * Proves that histories survive JSON and EDN unchanged, that Jepsen's own spelling is understood,
+ * and that errors say where.
+ */
 
 import fc from 'fast-check';
 import {

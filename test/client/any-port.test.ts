@@ -1,4 +1,7 @@
-/** A member that listens on any free port may say port 0 of itself. The client goes on at the address it was given; its process does not end. */
+/**
+ * A member that listens on any free port may say port 0 of itself. The client goes on at the
+ * address it was given; its process does not end.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * Proves with three real processes over real disks, whose leader is killed with SIGKILL while requests are under way: each write that the client
- * answers was applied exactly once, each that it fails says so truly, and a watcher ends with exactly what is there.
+ * Proves with three real processes over real disks, whose leader is killed with SIGKILL while
+ * requests are under way: each write that the client answers was applied exactly once, each that it
+ * fails says so truly, and a watcher ends with exactly what is there.
  */
 import { connect, type Kv, SeedraftError } from 'seedraft/client';
 import { afterAll, expect, test } from 'vitest';

@@ -1,7 +1,8 @@
 /**
- * Proves, against a model cluster that is as unpleasant as the protocol allows: a write that was answered was executed exactly once and with
- * that very answer; one that failed as `not applied` never was nor will be; none is executed twice; every call ends once, by its deadline; and
- * when the faults end, everything is answered.
+ * Proves, against a model cluster that is as unpleasant as the protocol allows: a write that was
+ * answered was executed exactly once and with that very answer; one that failed as `not applied`
+ * never was nor will be; none is executed twice; every call ends once, by its deadline; and when
+ * the faults end, everything is answered.
  */
 
 import fc from 'fast-check';
@@ -151,7 +152,8 @@ function live(k: Knobs, sessionTimeout: number | null): Run {
   arrive();
   run.go(12_000);
   cluster.heal();
-  // A break that nobody heard of outlives the faults, and without a session whoever meets it first is told `unknown`, truly: one for each member.
+  // A break that nobody heard of outlives the faults, and without a session whoever meets it first
+  // is told `unknown`, truly: one for each member.
   const rounds = sessionTimeout === null ? MODEL_ADDRESSES.length : 0;
   for (let round = 0; round < rounds; round += 1) {
     const ask: Ask = { type: 'command', command: ['finds out', round], apart: null };

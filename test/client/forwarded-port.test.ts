@@ -1,4 +1,7 @@
-/** A client behind one forwarded port: the leader's address leads nowhere from there, and the member that it reaches passes its writes on. */
+/**
+ * A client behind one forwarded port: the leader's address leads nowhere from there, and the member
+ * that it reaches passes its writes on.
+ */
 import { connect } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';

@@ -1,4 +1,7 @@
-/** Every command of the built-in machine as a method, at three real members: what each returns, what it throws, and that none is left out. */
+/**
+ * Every command of the built-in machine as a method, at three real members: what each returns, what
+ * it throws, and that none is left out.
+ */
 import { type Client, connect, type Kv } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';

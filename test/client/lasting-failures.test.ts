@@ -1,6 +1,7 @@
 /**
- * Proves that a client does not wait for what time does not heal: settings for TLS that do not fit, another protocol's port, an unknown token beside a
- * member that is down. Each fails at once, with a code and a sentence that names the cause and the remedy.
+ * Proves that a client does not wait for what time does not heal: settings for TLS that do not fit,
+ * another protocol's port, an unknown token beside a member that is down. Each fails at once, with
+ * a code and a sentence that names the cause and the remedy.
  */
 import { readFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';

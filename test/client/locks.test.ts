@@ -1,4 +1,7 @@
-/** Locks and elections at three real members: one holder at a time, tokens that grow, and nothing written by a holder that lost its lock. */
+/**
+ * Locks and elections at three real members: one holder at a time, tokens that grow, and nothing
+ * written by a holder that lost its lock.
+ */
 import { readFileSync } from 'node:fs';
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';

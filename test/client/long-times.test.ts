@@ -1,4 +1,7 @@
-/** People write `1000h`, and programs `Infinity`. Node turns a delay above 24 days into 1 ms, and warns of it. */
+/**
+ * People write `1000h`, and programs `Infinity`. Node turns a delay above 24 days into 1 ms, and
+ * warns of it.
+ */
 import { connect, openBackup } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';

@@ -1,7 +1,8 @@
 /**
- * A cluster that keeps every promise of the protocol and not one more, in virtual time: it answers late or never, refuses, loses its place
- * with requests open and carries them out much later or not at all, forgets sessions, names wrong leaders, and its connections break with
- * bytes on the way in both directions. What it executed is the truth that a client's words are held against.
+ * A cluster that keeps every promise of the protocol and not one more, in virtual time: it answers
+ * late or never, refuses, loses its place with requests open and carries them out much later or not
+ * at all, forgets sessions, names wrong leaders, and its connections break with bytes on the way in
+ * both directions. What it executed is the truth that a client's words are held against.
  */
 
 import type { Engine, Port } from 'seedraft/client/engine';
@@ -128,7 +129,7 @@ export class ModelCluster implements Port {
     return true;
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- Port
+  // --- Port
 
   dial(connection: number, address: string): void {
     const member = ADDRESSES.indexOf(address);
@@ -172,7 +173,7 @@ export class ModelCluster implements Port {
     });
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ members
+  // --- members
 
   #received(wire: Wire, frame: ClientFrame): void {
     if (frame.type === 'hello') this.#greet(wire);
@@ -328,7 +329,7 @@ export class ModelCluster implements Port {
     return request.commands.map(one);
   }
 
-  // -------------------------------------------------------------------------------------------------------------- the network
+  // --- the network
 
   #tell(wire: Wire, message: ClientFrame): void {
     wire.toClientAt = Math.max(wire.toClientAt, this.now + this.#delay());

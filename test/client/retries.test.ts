@@ -1,6 +1,7 @@
 /**
- * Proves one by one, with the test in the members' place, what the client does at each turn a request can take: that it sends again under the
- * same session and sequence, what it never sends again, and which word it gives its caller.
+ * Proves one by one, with the test in the members' place, what the client does at each turn a
+ * request can take: that it sends again under the same session and sequence, what it never sends
+ * again, and which word it gives its caller.
  */
 import { describe, expect, test } from 'vitest';
 import { Script, type Sent } from './script.ts';
@@ -267,7 +268,8 @@ describe('connections', () => {
     expect(second).not.toBe(first);
     const again = s.next();
     expect([opening.request.type, again.request.type]).toEqual(['OpenSession', 'OpenSession']);
-    // The session that nobody waits for any more must not become ours: the write would go under it at a member that may not lead.
+    // The session that nobody waits for any more must not become ours: the write would go under it
+    // at a member that may not lead.
     s.ok(opening, 5);
     s.ok(again, 7);
     const write = s.next();

@@ -1,4 +1,7 @@
-/** An engine whose members are the test itself: it sees each request as it is sent, and answers by hand, or not. */
+/**
+ * An engine whose members are the test itself: it sees each request as it is sent, and answers by
+ * hand, or not.
+ */
 import {
   type Ask,
   Call,

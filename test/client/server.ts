@@ -1,6 +1,7 @@
 /**
- * A cluster of one real socket and no Raft: the built-in machine behind the client protocol, with sessions, and with the faults that a test
- * asks for. Small enough to be fast: the client's own cost is measured against it too.
+ * A cluster of one real socket and no Raft: the built-in machine behind the client protocol, with
+ * sessions, and with the faults that a test asks for. Small enough to be fast: the client's own
+ * cost is measured against it too.
  */
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -39,7 +40,10 @@ export class TestServer {
   statusMembers: readonly string[] = [];
   /** Names another member instead of answering. */
   leaderAddress = '';
-  /** What to do with a request instead of answering it: `drop` carries it out and breaks the connection. */
+  /**
+   * What to do with a request instead of answering it: `drop` carries it out and breaks the
+   * connection.
+   */
   fault: (request: RequestFrame['request']) => 'drop' | 'silence' | ClientReply | null = () => null;
   /** Replies go out byte by byte. */
   isSlow = false;

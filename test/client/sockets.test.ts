@@ -1,6 +1,7 @@
 /**
- * Proves over real sockets: each method asks for what its name says and returns what its type says; what breaks on the way is repaired where it
- * can be, told with its code and outcome where not; and nothing is left behind.
+ * Proves over real sockets: each method asks for what its name says and returns what its type says;
+ * what breaks on the way is repaired where it can be, told with its code and outcome where not; and
+ * nothing is left behind.
  */
 import { readFileSync } from 'node:fs';
 import {
@@ -136,7 +137,8 @@ describe('what goes wrong on the way', () => {
       () => 'ok',
       (error: unknown) => error instanceof SeedraftError && `${error.code} ${error.outcome}`,
     );
-    // The two share no log, so the other knows nothing of the session: what was under way must be told as unknown, or have been answered.
+    // The two share no log, so the other knows nothing of the session: what was under way must be
+    // told as unknown, or have been answered.
     expect(['ok', 'SESSION_EXPIRED unknown']).toContain(outcome);
     await kv.put('c', 1);
     expect(next!.machine.query(['get', 'default', 'c'])).toMatchObject({ status: 'found' });
@@ -177,7 +179,8 @@ describe('what goes wrong on the way', () => {
       expect(error).toMatchObject({ code: 'TIMEOUT', outcome: 'not applied' });
       expect(error.message).toContain('OpenSession was not answered');
     }
-    // As soon as the member opens sessions again, the next write is served, over the very connection that lost the first answer.
+    // As soon as the member opens sessions again, the next write is served, over the very
+    // connection that lost the first answer.
     server.fault = () => null;
     expect(await kv.put('k', 1)).toMatchObject({ status: 'stored' });
   });

@@ -1,6 +1,8 @@
 /**
- * Proves over a model of a cluster that shows late or uncommitted configurations, loses leaders with what they appended, and loses answers: whatever the
- * interleaving, no id is ever told for two addresses, and a ticket that was told is in the log for good. The rules of configurations are the core's own.
+ * Proves over a model of a cluster that shows late or uncommitted configurations, loses leaders
+ * with what they appended, and loses answers: whatever the interleaving, no id is ever told for two
+ * addresses, and a ticket that was told is in the log for good. The rules of configurations are the
+ * core's own.
  */
 
 import fc from 'fast-check';
@@ -49,7 +51,8 @@ class ModelCluster implements TicketDesk {
     const next = changeSingle(this.log.at(-1)!, changes);
     if (typeof next === 'string') throw refused(next as ChangeRefusal);
     this.#tail = next;
-    // What was appended may be committed, or lost with its leader, long after the one who asked gave up on the answer.
+    // What was appended may be committed, or lost with its leader, long after the one who asked
+    // gave up on the answer.
     const settled = this.#settle(next);
     const isCommitted = this.#draw(4) > 0 && (await settled);
     if (!isCommitted || this.#draw(4) === 0) {

@@ -1,6 +1,8 @@
 /**
- * Proves with real members on real sockets: an id is reserved once and for one address whoever asks at once and whoever leads; several tickets
- * become voters by one joint change or not at all; nobody is recorded at another's address; and a member in the program's own hands does all of it too.
+ * Proves with real members on real sockets: an id is reserved once and for one address whoever asks
+ * at once and whoever leads; several tickets become voters by one joint change or not at all;
+ * nobody is recorded at another's address; and a member in the program's own hands does all of it
+ * too.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

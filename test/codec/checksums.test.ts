@@ -1,6 +1,6 @@
 /**
- * Proves: CRC32C is the standard's and continues across splits; hash64's values never change under our feet, every input bit reaches
- * every output bit, and structured inputs do not collide.
+ * Proves: CRC32C is the standard's and continues across splits; hash64's values never change under
+ * our feet, every input bit reaches every output bit, and structured inputs do not collide.
  */
 
 import fc from 'fast-check';
@@ -166,7 +166,8 @@ describe('hash64', () => {
             flips[o + 32]! += ((a.lo ^ b.lo) >>> o) & 1;
           }
         }
-        // 400 fair coins leave [0.3, 0.7] with probability 1e-15; 16k cells are looked at. One byte has 256 inputs only.
+        // 400 fair coins leave [0.3, 0.7] with probability 1e-15; 16k cells are looked at. One byte
+        // has 256 inputs only.
         for (const n of flips) {
           const rate = n / trials;
           if (rate < 0.3 || rate > 0.7) expect.fail(`length ${length} bit ${bit}: ${rate}`);

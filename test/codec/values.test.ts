@@ -1,6 +1,7 @@
 /**
- * Proves: a value has one encoding and comes back equal; every refusal is a code; no bytes can make the decoder throw, alias or allocate
- * beyond them. cbor-x is the twin: what it reads from our bytes, and what we read from its bytes, are the same values.
+ * Proves: a value has one encoding and comes back equal; every refusal is a code; no bytes can make
+ * the decoder throw, alias or allocate beyond them. cbor-x is the twin: what it reads from our
+ * bytes, and what we read from its bytes, are the same values.
  */
 
 import { Decoder as TwinDecoder, Encoder as TwinEncoder } from 'cbor-x/index-no-eval';
@@ -168,7 +169,8 @@ describe('encode and decode', () => {
 
   test('the twin reads our bytes as the same value', () => {
     const twin = new TwinDecoder({ useRecords: false, mapsAsObjects: true });
-    // cbor-x drops a leading U+FEFF from texts beyond 64 bytes: one of the reasons for a reader of our own.
+    // cbor-x drops a leading U+FEFF from texts beyond 64 bytes: one of the reasons for a reader of
+    // our own.
     const fair = value.filter((v) => !hex(encode(v)).includes('efbbbf'));
     fc.assert(
       fc.property(fair, (v) => {
@@ -422,7 +424,8 @@ describe('text and keys', () => {
 });
 
 test('a value may end, or any item of it begin, on either side of where the slab grows', () => {
-  // Found by swarm seed 1996: one byte of a message was written to the slab as it was before it grew.
+  // Found by swarm seed 1996: one byte of a message was written to the slab as it was before it
+  // grew.
   const around = 1 << 16;
   for (let filler = around - 40; filler <= around + 4; filler += 1) {
     const bytes = new Uint8Array(filler);

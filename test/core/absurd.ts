@@ -1,4 +1,6 @@
-/** Well-typed RPCs that no correct peer would send: wrong terms, gaps, contradictions, strangers. */
+/**
+ * Well-typed RPCs that no correct peer would send: wrong terms, gaps, contradictions, strangers.
+ */
 import type { Configuration, Entry, PeerMessage, SnapshotMetadata } from 'seedraft/core';
 import { type Node, voters, type World } from './world.ts';
 

@@ -1,4 +1,7 @@
-/** Every request gets one answer, in bounded time, that says no more than the member knows; and nothing that waits grows without bound. */
+/**
+ * Every request gets one answer, in bounded time, that says no more than the member knows; and
+ * nothing that waits grows without bound.
+ */
 import { describe, expect, it } from 'vitest';
 import { append, only, Subject, snapshotAt } from './subject.ts';
 import { voters } from './world.ts';

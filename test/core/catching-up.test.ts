@@ -1,11 +1,17 @@
-/** Proves: several chunks of a snapshot travel at once, lost ones are repeated; a learner counts as caught up only when its state machine has caught up. */
+/**
+ * Proves: several chunks of a snapshot travel at once, lost ones are repeated; a learner counts as
+ * caught up only when its state machine has caught up.
+ */
 import { expect, test } from 'vitest';
 import { append, only, Subject, snapshotAt } from './subject.ts';
 import { member, voters } from './world.ts';
 
 const config = { snapshotChunkBytes: 2, maxInflightMessages: 3 };
 
-/** Leads in term 3 with a compacted log, and has begun to send its snapshot of ten bytes to member 2. */
+/**
+ * Leads in term 3 with a compacted log, and has begun to send its snapshot of ten bytes to member
+ * 2.
+ */
 function sending() {
   const subject = new Subject({ term: 2, log: [2], snapshot: snapshotAt(9, 2), config });
   subject.elect(3);

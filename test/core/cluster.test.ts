@@ -1,6 +1,7 @@
 /**
- * Proves that a cluster of bare cores elects, replicates, reads, changes members, transfers and catches up, and stays safe under a hostile
- * schedule. The finer rules have tests of their own, by tag.
+ * Proves that a cluster of bare cores elects, replicates, reads, changes members, transfers and
+ * catches up, and stays safe under a hostile schedule. The finer rules have tests of their own, by
+ * tag.
  */
 import { firstConfiguration, type MemberChange, Raft } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';

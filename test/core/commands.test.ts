@@ -1,7 +1,8 @@
 /**
- * Proves that no order of deliveries, losses, copies, ticks, writes, crashes, compactions, membership changes and transfers that fast-check
- * can think of breaks the laws; and that whatever was done, a cluster left in peace elects, answers what it owes, and agrees.
- * SEEDRAFT_RUNS=n explores n runs from a random seed instead of the recorded ones.
+ * Proves that no order of deliveries, losses, copies, ticks, writes, crashes, compactions,
+ * membership changes and transfers that fast-check can think of breaks the laws; and that whatever
+ * was done, a cluster left in peace elects, answers what it owes, and agrees. SEEDRAFT_RUNS=n
+ * explores n runs from a random seed instead of the recorded ones.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -35,7 +36,9 @@ class OrderCommand implements fc.Command<Laws, Hand> {
   }
 }
 
-/** Everybody's clock moves on by as much as the first of them waits for, and whoever is due ticks. */
+/**
+ * Everybody's clock moves on by as much as the first of them waits for, and whoever is due ticks.
+ */
 function pass(hand: Hand): void {
   const live = [...hand.members.values()].filter(({ raft }) => raft !== null);
   const waits = live.map(({ raft, clock }) => raft!.deadline - clock);

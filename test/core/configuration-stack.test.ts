@@ -1,12 +1,16 @@
 /**
- * The latest configuration in the log is in force, committed or not (dissertation 4.1). Proves that truncation brings the one before back,
- * also when everything up to it was compacted away meanwhile, and that a snapshot is given the one that held at its index.
+ * The latest configuration in the log is in force, committed or not (dissertation 4.1). Proves that
+ * truncation brings the one before back, also when everything up to it was compacted away
+ * meanwhile, and that a snapshot is given the one that held at its index.
  */
 import { expect, it } from 'vitest';
 import { append, Subject, snapshotAt } from './subject.ts';
 import { voters } from './world.ts';
 
-/** Follower 1 of leader 2 in term 2: [command, {1,2}, command, {1,2,4}, command], of which the first `commit` are committed. */
+/**
+ * Follower 1 of leader 2 in term 2: [command, {1,2}, command, {1,2,4}, command], of which the first
+ * `commit` are committed.
+ */
 function follower(commit: number): Subject {
   const subject = new Subject({ term: 2 });
   const rpc = append([0, 0], [2, 2, 2, 2, 2], { commit });

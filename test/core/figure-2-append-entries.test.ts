@@ -1,4 +1,7 @@
-/** Figure 2, AppendEntries RPC, receiver's steps 1 to 5: each in its own words, and all together against the paper's text. */
+/**
+ * Figure 2, AppendEntries RPC, receiver's steps 1 to 5: each in its own words, and all together
+ * against the paper's text.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { appendEntries, type PaperServer } from './paper.ts';
@@ -149,8 +152,9 @@ describe('F2 AE.5 commitIndex follows leaderCommit, up to the last new entry', (
 });
 
 /**
- * A follower's log and a leader's: one beginning, then two ways apart. Below their parting all is agreed and may be committed; after it no
- * (index, term) occurs in both, as log matching demands (the follower's terms are even there, the leader's odd).
+ * A follower's log and a leader's: one beginning, then two ways apart. Below their parting all is
+ * agreed and may be committed; after it no (index, term) occurs in both, as log matching demands
+ * (the follower's terms are even there, the leader's odd).
  */
 const twoLogs = fc
   .record({
@@ -175,7 +179,10 @@ const twoLogs = fc
     return { follower, leader, term, committed: Math.min(committed, prefix.length) };
   });
 
-/** Any part of the leader's log, as AppendEntries; sometimes from before its time (an older term), sometimes a later one. */
+/**
+ * Any part of the leader's log, as AppendEntries; sometimes from before its time (an older term),
+ * sometimes a later one.
+ */
 const parts = fc.array(
   fc.record({
     from: fc.nat({ max: 24 }),

@@ -1,4 +1,7 @@
-/** Figure 2, RequestVote RPC, receiver's steps 1 and 2: each in its own words, and both against the paper's text. */
+/**
+ * Figure 2, RequestVote RPC, receiver's steps 1 and 2: each in its own words, and both against the
+ * paper's text.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type PaperServer, requestVote } from './paper.ts';

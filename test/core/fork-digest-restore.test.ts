@@ -1,7 +1,8 @@
 /**
- * A member's whole life is a list of messages. Proves that replaying the list, forking at any point, and restoring `state()` at any point all
- * give a member with the same effects, deadline, state and digest ever after; that none of them shares anything that changes; and that a
- * digest tells states apart.
+ * A member's whole life is a list of messages. Proves that replaying the list, forking at any
+ * point, and restoring `state()` at any point all give a member with the same effects, deadline,
+ * state and digest ever after; that none of them shares anything that changes; and that a digest
+ * tells states apart.
  */
 
 import fc from 'fast-check';
@@ -40,7 +41,10 @@ function livesOf(orders: Parameters<typeof perform>[2][], knobs: Partial<RaftCon
   return [...lives.values()].filter(({ messages }) => messages.length > 0);
 }
 
-/** As `Hand.start` built it: seen at its first message, before its disk changes again. Any clock that has not run ahead will do. */
+/**
+ * As `Hand.start` built it: seen at its first message, before its disk changes again. Any clock
+ * that has not run ahead will do.
+ */
 function born(hand: Hand, member: Member): RaftOptions {
   const { id, boot, disk, bootstrap } = member;
   return {
@@ -174,7 +178,8 @@ describe('fork, digest, restore', () => {
           states.set(digest, state);
           digests.set(state, digest);
         }
-        // Looked at after every step or only now: the digest is kept up incrementally, and must not depend on when.
+        // Looked at after every step or only now: the digest is kept up incrementally, and must not
+        // depend on when.
         expect(replay(life).digest()).toEqual(raft.digest());
         const { hi, lo } = raft.digest();
         expect([hi, lo], 'two 32-bit words').toEqual([hi >>> 0, lo >>> 0]);

@@ -1,7 +1,8 @@
 /**
- * A cluster of bare cores moved by hand: nothing happens by itself. Messages wait on their links until they are delivered, writes wait in
- * front of their disks until they land, and a write that landed is not known to its core until it is answered. Each member has a clock of
- * its own. Transcripts tell stories with it; the command properties let fast-check be the storyteller.
+ * A cluster of bare cores moved by hand: nothing happens by itself. Messages wait on their links
+ * until they are delivered, writes wait in front of their disks until they land, and a write that
+ * landed is not known to its core until it is answered. Each member has a clock of its own.
+ * Transcripts tell stories with it; the command properties let fast-check be the storyteller.
  */
 import type {
   Configuration,
@@ -86,7 +87,10 @@ export class Hand {
     this.#watch = options.watch;
   }
 
-  /** A new member, with this on its disk; without a bootstrap configuration it is one that waits to be added. */
+  /**
+   * A new member, with this on its disk; without a bootstrap configuration it is one that waits to
+   * be added.
+   */
   add(id: MemberId, bootstrap = EMPTY_CONFIGURATION, disk: Partial<Disk> = {}): Member {
     const member: Member = {
       id,
@@ -182,7 +186,9 @@ export class Hand {
     }
   }
 
-  /** The core is told of what landed: of persists only the last, which speaks for those before it. */
+  /**
+   * The core is told of what landed: of persists only the last, which speaks for those before it.
+   */
   answer(member: Member): void {
     const { landed } = member;
     member.landed = [];
@@ -258,7 +264,10 @@ export class Hand {
     this.step(member, { type: 'Tick' });
   }
 
-  /** A snapshot of what it applied, durable at once; then the log before it may go, but for `keep` entries. */
+  /**
+   * A snapshot of what it applied, durable at once; then the log before it may go, but for `keep`
+   * entries.
+   */
   compact(member: Member, keep: number): void {
     const { raft, disk, appliedIndex } = member;
     const lastIncludedTerm = raft?.log.termAt(appliedIndex);
@@ -304,7 +313,8 @@ function landPersist(member: Member, persist: Persist): void {
 
 function landChunk(member: Member, { snapshot, offset, data }: SnapshotChunk): void {
   if (offset === 0 || member.incoming === null) member.incoming = new Uint8Array(snapshot.size);
-  // Bytes of a snapshot that was given up land in the next one's file only if the core mixes them up: then the content will tell.
+  // Bytes of a snapshot that was given up land in the next one's file only if the core mixes them
+  // up: then the content will tell.
   member.incoming.set(data.subarray(0, Math.max(0, member.incoming.length - offset)), offset);
   if (offset + data.length === snapshot.size) member.kept.set(snapshot.id, member.incoming);
 }

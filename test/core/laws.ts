@@ -1,7 +1,8 @@
 /**
- * What must be true of any cluster that is moved by hand, whoever moves it: Figure 3's five properties, durability before speech, and one
- * outcome for every request. Checked after every step and before anything of it is carried out, against what is on the disks at that
- * moment. Built from the paper: it asks the cores only what they would tell anyone.
+ * What must be true of any cluster that is moved by hand, whoever moves it: Figure 3's five
+ * properties, durability before speech, and one outcome for every request. Checked after every step
+ * and before anything of it is carried out, against what is on the disks at that moment. Built from
+ * the paper: it asks the cores only what they would tell anyone.
  */
 import type {
   Configuration,
@@ -70,7 +71,10 @@ function isQuorum(configuration: Configuration, has: (id: MemberId) => boolean):
   return halves.every((half) => half.length === 0 || 2 * half.filter(has).length > half.length);
 }
 
-/** Does every majority of one share a member with every majority of the other? By the two ways that Raft knows. */
+/**
+ * Does every majority of one share a member with every majority of the other? By the two ways that
+ * Raft knows.
+ */
 function isSafeStep(from: Configuration, to: Configuration): boolean {
   const [old, next] = [incomingVoters(from), incomingVoters(to)];
   const isSame = (one: readonly MemberId[], other: readonly MemberId[]) =>
@@ -171,7 +175,8 @@ export class Laws {
   #terms(member: Member, message: Message, before: View): void {
     const raft = member.raft!;
     if (message.type === 'Receive' && raft.currentTerm < message.rpc.term && !member.broken) {
-      // Only a question about a term, or one that a promise forbids to hear, leaves the term as it was.
+      // Only a question about a term, or one that a promise forbids to hear, leaves the term as it
+      // was.
       const may = ['PreVote', 'PreVoteReply', 'RequestVote'].includes(message.rpc.type);
       if (!may) throw new Error(`n${member.id} did not adopt term ${message.rpc.term}`);
     }
@@ -223,7 +228,10 @@ export class Laws {
     throw new Error(`n${member.id} leads in term ${currentTerm} by too few votes`);
   }
 
-  /** A leader changes the members only when no change is open, having committed in its term, and by a safe step. */
+  /**
+   * A leader changes the members only when no change is open, having committed in its term, and by
+   * a safe step.
+   */
   #changes(member: Member, before: View, effects: Effects): void {
     const { currentTerm, commitIndex, log } = member.raft!;
     if (before.role !== 'leader' || before.term !== currentTerm) return;
@@ -401,7 +409,10 @@ function freeze(value: unknown): void {
   for (const inner of Object.values(value)) freeze(inner);
 }
 
-/** At rest: any two logs that share an (index, term) are equal up to it (Figure 3), and so are the state machines. */
+/**
+ * At rest: any two logs that share an (index, term) are equal up to it (Figure 3), and so are the
+ * state machines.
+ */
 export function assertLogsMatch(hand: Hand): void {
   const rafts = [...hand.members.values()].flatMap(({ raft }) => (raft === null ? [] : [raft]));
   for (const [i, one] of rafts.entries()) {

@@ -1,6 +1,7 @@
 /**
- * A lease has ended before the follower whose answer it rests on may vote for another: for every timeout and drift bound that is accepted, with
- * clocks that stray as far as the bound allows, and with other settings on both sides.
+ * A lease has ended before the follower whose answer it rests on may vote for another: for every
+ * timeout and drift bound that is accepted, with clocks that stray as far as the bound allows, and
+ * with other settings on both sides.
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * The log in memory, against its slow obvious twin: a plain array of all entries ever appended and not truncated, with every question answered
- * by looking through it. The core keeps a table of term runs, cached slices and digests besides; a random life must not tell the two apart.
+ * The log in memory, against its slow obvious twin: a plain array of all entries ever appended and
+ * not truncated, with every question answered by looking through it. The core keeps a table of term
+ * runs, cached slices and digests besides; a random life must not tell the two apart.
  */
 
 import fc from 'fast-check';
@@ -29,7 +30,10 @@ class SlowLog {
   entryAt(index: number): Entry | undefined {
     return index > this.base ? this.everything[index - 1] : undefined;
   }
-  /** Where a log may still agree with one that has `term` at `index`: the nearest place at or before it with no later term. */
+  /**
+   * Where a log may still agree with one that has `term` at `index`: the nearest place at or before
+   * it with no later term.
+   */
   hint(index: number, term: number): number {
     let at = Math.min(index, this.last);
     if (at < this.base) return at;
@@ -111,7 +115,10 @@ function perform(log: Log, slow: SlowLog, step: Act): void {
   }
 }
 
-/** Every question, to both; what they answer differently. One `expect` a step: there are thousands of questions. */
+/**
+ * Every question, to both; what they answer differently. One `expect` a step: there are thousands
+ * of questions.
+ */
 function compare(log: Log, slow: SlowLog): void {
   const wrong: string[] = [];
   const check = (question: string, answer: unknown, right: unknown) => {
@@ -164,7 +171,8 @@ describe('log', () => {
             from = slow.base + 1 + Math.floor((ask[0] * (slow.last - slow.base)) / 100);
             to = from - 1 + Math.floor((ask[1] * (slow.last - from + 1)) / 100);
           }
-          // Without a new question the old one again: a kept slice may not outlive what it was cut from.
+          // Without a new question the old one again: a kept slice may not outlive what it was cut
+          // from.
           if (from <= slow.base || to > slow.last) continue;
           const slice = log.slice(from, to);
           expect(slice).toEqual(slow.everything.slice(from - 1, to));
@@ -214,7 +222,8 @@ describe('log', () => {
         const slow = new SlowLog();
         for (const [step, look] of life) {
           perform(log, slow, step);
-          // Digests are kept up incrementally from the last look: looking or not must make no difference.
+          // Digests are kept up incrementally from the last look: looking or not must make no
+          // difference.
           if (look) log.digest();
         }
         const fresh = new Log(slow.base, slow.baseTerm);

@@ -1,4 +1,7 @@
-/** A leader counts its rounds anew after a restart. The refusal of a message from before must not pass for the answer to a new round. */
+/**
+ * A leader counts its rounds anew after a restart. The refusal of a message from before must not
+ * pass for the answer to a new round.
+ */
 import type { AppendEntriesReply } from 'seedraft/core';
 import { expect, it } from 'vitest';
 import { append, Subject } from './subject.ts';

@@ -1,4 +1,7 @@
-/** What a hand may do to a cluster, as data that fast-check draws and shrinks: each order does nothing where it makes no sense. */
+/**
+ * What a hand may do to a cluster, as data that fast-check draws and shrinks: each order does
+ * nothing where it makes no sense.
+ */
 
 import fc from 'fast-check';
 import type { Configuration, MemberChange, RaftConfig } from 'seedraft/core';
@@ -10,7 +13,10 @@ import { member, voters } from './world.ts';
 /** Everyone who may ever be in the cluster. */
 const MEMBERS = 6;
 
-/** `who` 0: the leader of the latest term; else that member. `which`: of the messages on their way, counted round. */
+/**
+ * `who` 0: the leader of the latest term; else that member. `which`: of the messages on their way,
+ * counted round.
+ */
 export type Order =
   | { readonly type: 'flow'; readonly messages: number }
   | { readonly type: 'elect' | 'tick' | 'answer' | 'apply' | 'stale answer'; readonly who: number }
@@ -124,7 +130,9 @@ export function leaderOf(hand: Hand): Member | null {
   return latest;
 }
 
-/** Disks and state machines keep up, and up to `messages` are delivered in the order they were sent. */
+/**
+ * Disks and state machines keep up, and up to `messages` are delivered in the order they were sent.
+ */
 export function flow(hand: Hand, messages: number): void {
   for (const each of hand.members.values()) hand.carryOut(each);
   for (let i = 0; i < messages && hand.network.length > 0; i += 1) {

@@ -1,6 +1,6 @@
 /**
- * Figure 2's two RPCs as the paper words them, over plain arrays and with no thought of speed, disks or messages that come twice: the twin
- * that the core's receivers are compared with.
+ * Figure 2's two RPCs as the paper words them, over plain arrays and with no thought of speed,
+ * disks or messages that come twice: the twin that the core's receivers are compared with.
  */
 
 export interface PaperServer {
@@ -61,7 +61,8 @@ export function requestVote(server: PaperServer, rpc: PaperRequestVote): boolean
   allServers(server, rpc.term);
   // 1. Reply false if term < currentTerm.
   if (rpc.term < server.currentTerm) return false;
-  // 2. If votedFor is null or candidateId, and candidate's log is at least as up-to-date as receiver's log, grant vote.
+  // 2. If votedFor is null or candidateId, and candidate's log is at least as up-to-date as
+  //    receiver's log, grant vote.
   const free = server.votedFor === null || server.votedFor === rpc.candidateId;
   const lastIndex = server.log.length;
   const lastTerm = server.log[lastIndex - 1] ?? 0;

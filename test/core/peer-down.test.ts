@@ -1,6 +1,7 @@
 /**
- * Word that the leader's process is gone: its followers stand within about a heartbeat, and listen to each other. The word may be false: then
- * the leader's next one takes it back, a majority that knows better objects, and it never outranks a lease.
+ * Word that the leader's process is gone: its followers stand within about a heartbeat, and listen
+ * to each other. The word may be false: then the leader's next one takes it back, a majority that
+ * knows better objects, and it never outranks a lease.
  */
 import { describe, expect, it } from 'vitest';
 import { append, type LooseRpc, only, Subject } from './subject.ts';

@@ -1,4 +1,7 @@
-/** What a quorum agrees on, against its slow obvious twin: sort and count; for a joint configuration both halves. */
+/**
+ * What a quorum agrees on, against its slow obvious twin: sort and count; for a joint configuration
+ * both halves.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,4 +1,7 @@
-/** A hostile schedule from a seed: proposals, reads, membership changes, transfers, partitions, crashes, over a bad network and slow disks. */
+/**
+ * A hostile schedule from a seed: proposals, reads, membership changes, transfers, partitions,
+ * crashes, over a bad network and slow disks.
+ */
 import type { MemberChange, RaftConfig } from 'seedraft/core';
 import { member, type Node, voters, World } from './world.ts';
 
@@ -31,7 +34,9 @@ function change(world: World, node: Node): void {
   });
 }
 
-/** Random proposals, reads, transfers, partitions, crashes; then everything heals and must converge. */
+/**
+ * Random proposals, reads, transfers, partitions, crashes; then everything heals and must converge.
+ */
 export function storm(
   seed: number,
   config: Partial<RaftConfig> = {},

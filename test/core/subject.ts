@@ -1,7 +1,8 @@
 /**
- * One member under test, alone: its peers are what the test says they sent, its disk answers when the test says so. Nothing is random and
- * nothing happens by itself. Times: every election timeout is exactly 100 ms, a heartbeat is due every 30; PreVote and CheckQuorum are off,
- * since the figures know neither.
+ * One member under test, alone: its peers are what the test says they sent, its disk answers when
+ * the test says so. Nothing is random and nothing happens by itself. Times: every election timeout
+ * is exactly 100 ms, a heartbeat is due every 30; PreVote and CheckQuorum are off, since the
+ * figures know neither.
  */
 import type {
   AppendEntries,
@@ -179,7 +180,10 @@ export class Subject {
     return terms;
   }
 
-  /** Makes it the leader of its next term, by the votes of `granting`, and returns what its election sent. */
+  /**
+   * Makes it the leader of its next term, by the votes of `granting`, and returns what its election
+   * sent.
+   */
   elect(...granting: number[]): Seen {
     this.wait(100);
     const seen: Seen = { messages: [], persists: [], commits: [], replies: [], chunks: [] };

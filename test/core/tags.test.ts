@@ -1,6 +1,7 @@
 /**
- * The paper's rules, the functions that hold them and the tests that name them cannot drift apart: every tag in the README's table stands at
- * a function that exists, and in the name of a test; every tag in the source is in the table.
+ * The paper's rules, the functions that hold them and the tests that name them cannot drift apart:
+ * every tag in the README's table stands at a function that exists, and in the name of a test;
+ * every tag in the source is in the table.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -11,7 +12,10 @@ function read(name: string): string {
   return readFileSync(new URL(name, CORE), 'utf8');
 }
 
-/** One tag, "F2 AE.3" or "F2 RS.L.3a"; or several: "F13 IS.2, 3, 4", "F13 IS.2 to IS.5", "F2 AE.1-5". */
+/**
+ * One tag, "F2 AE.3" or "F2 RS.L.3a"; or several: "F13 IS.2, 3, 4", "F13 IS.2 to IS.5", "F2
+ * AE.1-5".
+ */
 const TAG =
   /\b(F2|F13) ([A-Z]{2}(?:\.[A-Z])?)\.(\d+)([a-z]?)(?:((?:, \d+)+)|(?: to (?:F2 |F13 )?[A-Z]{2}\.|-)(\d+))?/g;
 

@@ -1,6 +1,7 @@
 /**
- * Stories of a cluster moved by hand. A transcript is prose; a line that begins with `> ` is a command, the indented lines below it are what
- * must come of it, and everything else is for the reader. `retell` performs the commands and gives the text as it should be.
+ * Stories of a cluster moved by hand. A transcript is prose; a line that begins with `> ` is a
+ * command, the indented lines below it are what must come of it, and everything else is for the
+ * reader. `retell` performs the commands and gives the text as it should be.
  *
  *   > members n1 n2 n3 [knob=value ...]      a cluster of voters, all awake; election timeouts are 150 ms, heartbeats 50
  *   > n4 joins                               awake, in nobody's configuration

@@ -1,6 +1,6 @@
 /**
- * Every story in transcripts/ comes out as it is told. SEEDRAFT_REWRITE=1 writes down how it comes out instead: read the difference before
- * committing it, since each line is a claim about Raft.
+ * Every story in transcripts/ comes out as it is told. SEEDRAFT_REWRITE=1 writes down how it comes
+ * out instead: read the difference before committing it, since each line is a claim about Raft.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';

@@ -1,7 +1,9 @@
 /**
- * A cluster of bare cores under a hostile schedule: lossy, duplicating, reordering network; disks that answer late; crashes that lose what was
- * not durable; snapshots in chunks. No replica, no simulator: a second, independent driver of the same contract. Every step checks the
- * rules that can be seen from outside: election safety, one canonical committed log, no lost acknowledged entry, exactly one outcome an id.
+ * A cluster of bare cores under a hostile schedule: lossy, duplicating, reordering network; disks
+ * that answer late; crashes that lose what was not durable; snapshots in chunks. No replica, no
+ * simulator: a second, independent driver of the same contract. Every step checks the rules that
+ * can be seen from outside: election safety, one canonical committed log, no lost acknowledged
+ * entry, exactly one outcome an id.
  */
 import type {
   Configuration,

@@ -1,4 +1,7 @@
-/** deploy/haproxy.cfg as it stands, before three real members: a Redis client that knows one address goes on when the member that serves it is killed. */
+/**
+ * deploy/haproxy.cfg as it stands, before three real members: a Redis client that knows one address
+ * goes on when the member that serves it is killed.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

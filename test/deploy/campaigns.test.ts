@@ -1,4 +1,7 @@
-/** The scripts of the GitHub Action and of the Indexed Job, as they stand in their files: run over a few seeds, their results add up. */
+/**
+ * The scripts of the GitHub Action and of the Indexed Job, as they stand in their files: run over a
+ * few seeds, their results add up.
+ */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';

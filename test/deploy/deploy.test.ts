@@ -1,4 +1,7 @@
-/** What stands in deploy/ agrees with the program: settings, verbs, figures. It cannot show that a Docker engine or a Kubernetes cluster likes it. */
+/**
+ * What stands in deploy/ agrees with the program: settings, verbs, figures. It cannot show that a
+ * Docker engine or a Kubernetes cluster likes it.
+ */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -111,7 +114,10 @@ test("examples/compose-5: its members, started without containers, serve distraf
   }
 });
 
-/** As `curl -L` would, until a leader is found: it may be one that is gone, as long as no other is elected. */
+/**
+ * As `curl -L` would, until a leader is found: it may be one that is gone, as long as no other is
+ * elected.
+ */
 async function curl(url: string, form?: Record<string, string>): Promise<unknown> {
   for (;;) {
     const sent = form && { method: 'POST', body: new URLSearchParams(form) };

@@ -1,6 +1,7 @@
 /**
- * The alerts, judged by Prometheus' own promtool: the file is one that Prometheus reads, and what should wake somebody does. Two clusters are in one Prometheus,
- * scraped by a job as Kubernetes has it; `green` is well all the time and must hide nothing of `blue`.
+ * The alerts, judged by Prometheus' own promtool: the file is one that Prometheus reads, and what
+ * should wake somebody does. Two clusters are in one Prometheus, scraped by a job as Kubernetes has
+ * it; `green` is well all the time and must hide nothing of `blue`.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -57,7 +58,10 @@ function member(
   ];
 }
 
-/** What fires at a time: for `blue` by its summary; nothing without one. `labels`: beside the cluster's. */
+/**
+ * What fires at a time: for `blue` by its summary; nothing without one. `labels`: beside the
+ * cluster's.
+ */
 type Expected = readonly [
   alert: string,
   at: string,

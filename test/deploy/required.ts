@@ -1,4 +1,7 @@
-/** Programs that read what stands in deploy/. A machine without one skips its tests and says how to get it; SEEDRAFT_REQUIRE=NAME makes that a failure. */
+/**
+ * Programs that read what stands in deploy/. A machine without one skips its tests and says how to
+ * get it; SEEDRAFT_REQUIRE=NAME makes that a failure.
+ */
 import { spawnSync } from 'node:child_process';
 
 /** False: it is not there. Throws when it must be. */

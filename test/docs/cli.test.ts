@@ -1,4 +1,7 @@
-/** docs/cli.md is what `seedraft --help` says of every command. After a change of the help write it anew: `npx vitest run -c .config/vitest.config.ts test/docs/cli.test.ts -u`. */
+/**
+ * docs/cli.md is what `seedraft --help` says of every command. After a change of the help write it
+ * anew: `npx vitest run -c .config/vitest.config.ts test/docs/cli.test.ts -u`.
+ */
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { program } from '../../packages/seedraft/src/cli/program.ts';

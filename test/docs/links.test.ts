@@ -1,6 +1,7 @@
 /**
- * Every page of the repository leads where it says: relative links to files and headings that are there, `npm run` to scripts, paths within the
- * repository to what is there, and a README's first table of files to files below it.
+ * Every page of the repository leads where it says: relative links to files and headings that are
+ * there, `npm run` to scripts, paths within the repository to what is there, and a README's first
+ * table of files to files below it.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,5 +1,6 @@
 /**
- * Every page of the manual does what it says. Its blocks run in their order, in a folder where seedraft is installed:
+ * Every page of the manual does what it says. Its blocks run in their order, in a folder where
+ * seedraft is installed:
  *
  * - ```sh: a shell runs the lines. Each must succeed, or end in the comment `# exit 10`.
  * - ```sh terminal: in a terminal of its own, beside all that follows; stopped when the page ends.

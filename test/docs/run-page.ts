@@ -1,4 +1,7 @@
-/** A page of the manual as one shell script, run in a folder of its own. pages.test.ts says what its blocks mean. */
+/**
+ * A page of the manual as one shell script, run in a folder of its own. pages.test.ts says what its
+ * blocks mean.
+ */
 import { spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -79,7 +82,10 @@ function neverPrinted(page: string, output: string): string[] {
     .filter((line) => !printed.includes(words(line)));
 }
 
-/** Lines keep their numbers, so that bash names those of the page. A here-document ends where its block does. */
+/**
+ * Lines keep their numbers, so that bash names those of the page. A here-document ends where its
+ * block does.
+ */
 function scriptOf(page: string): string {
   let block: 'shell' | 'text' | null = null;
   const lines = page.split('\n').map((line) => {

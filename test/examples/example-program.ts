@@ -1,4 +1,7 @@
-/** An example's program as its README has it run: bundled, in a folder of its own where `seedraft` is installed. */
+/**
+ * An example's program as its README has it run: bundled, in a folder of its own where `seedraft`
+ * is installed.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
- * The examples as people run them: fuzzed clean, failing with a story once a bug is planted, and as a real cluster of three that answers
- * through the client and keeps its counts over a restart. What `init` writes is an example too.
+ * The examples as people run them: fuzzed clean, failing with a story once a bug is planted, and as
+ * a real cluster of three that answers through the client and keeps its counts over a restart. What
+ * `init` writes is an example too.
  */
 import { execFile } from 'node:child_process';
 import {

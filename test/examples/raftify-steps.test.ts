@@ -1,4 +1,7 @@
-/** raftify's five steps as the example has them, run as a process from its bundle: what each step printed, its own debug tools included. */
+/**
+ * raftify's five steps as the example has them, run as a process from its bundle: what each step
+ * printed, its own debug tools included.
+ */
 import { type CreateNodeOptions, createNode, raftifyConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
 import { freePorts } from '../node/free-ports.ts';

@@ -1,4 +1,7 @@
-/** The web client as the example has it, one process before each of three members: what one puts the others get, whoever leads. */
+/**
+ * The web client as the example has it, one process before each of three members: what one puts the
+ * others get, whoever leads.
+ */
 import { afterAll, expect, test } from 'vitest';
 import { ApiCluster } from '../api/api-cluster.ts';
 import { ExamplePrograms } from './example-program.ts';

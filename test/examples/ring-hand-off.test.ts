@@ -1,6 +1,7 @@
 /**
- * Real members of a ring as the example has them: they come, one is killed, one leaves, one loses the member it asks. Proves over the whole log that each vnode,
- * from its first claim on, had exactly one owner at every index, and that nobody but its owner worked on it or gave it away.
+ * Real members of a ring as the example has them: they come, one is killed, one leaves, one loses
+ * the member it asks. Proves over the whole log that each vnode, from its first claim on, had
+ * exactly one owner at every index, and that nobody but its owner worked on it or gave it away.
  */
 import { once } from 'node:events';
 import { type KvChange, type KvRing, watch } from 'seedraft/kv';

@@ -1,4 +1,7 @@
-/** The box offices as their README has them: members inside of web servers sell each seat once, and a seed finds the read from a state that lags. */
+/**
+ * The box offices as their README has them: members inside of web servers sell each seat once, and
+ * a seed finds the read from a state that lags.
+ */
 import { afterAll, expect } from 'vitest';
 import { OwnFolder } from '../tools/own-folder.ts';
 import { soakTest } from '../tools/soak.ts';

@@ -1,4 +1,7 @@
-/** The shop as its README has it: fuzzing finds the double charge, one fault is left of it, `explain` names the requests, and the mended bank passes. */
+/**
+ * The shop as its README has it: fuzzing finds the double charge, one fault is left of it,
+ * `explain` names the requests, and the mended bank passes.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * Exploration finds planted bugs, and by the shortest way: each is built into the simulator, explored within small bounds, and must break
- * the rule named here after exactly so many steps. The same bounds without the bug must break none.
+ * Exploration finds planted bugs, and by the shortest way: each is built into the simulator,
+ * explored within small bounds, and must break the rule named here after exactly so many steps. The
+ * same bounds without the bug must break none.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

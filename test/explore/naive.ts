@@ -1,6 +1,7 @@
 /**
- * The slow obvious twin of sim/src/explore: breadth first over whole states written out as JSON. No symmetry, no hashing, no memory of steps
- * already made, no shortcuts; and each member's clock really runs, with the timeouts that its seed draws.
+ * The slow obvious twin of sim/src/explore: breadth first over whole states written out as JSON. No
+ * symmetry, no hashing, no memory of steps already made, no shortcuts; and each member's clock
+ * really runs, with the timeouts that its seed draws.
  */
 import {
   defaultConfig,
@@ -31,7 +32,7 @@ interface Naive extends Scene {
   readonly clocks: readonly number[];
 }
 
-// ---------------------------------------------------------------------------------------------------------------- the walk
+// --- the walk
 
 const MAX = 1 << 30;
 const config = {
@@ -100,7 +101,10 @@ function write(disk: Sitter['disk'], persist: Persist): Sitter['disk'] {
 
 export interface NaiveOptions {
   readonly bounds: Bounds;
-  /** Messages may be lost by a step of its own, and steps that change nothing but the messages are taken too. */
+  /**
+   * Messages may be lost by a step of its own, and steps that change nothing but the messages are
+   * taken too.
+   */
   readonly wasteful: boolean;
   readonly onState: (scene: Scene) => void;
 }
@@ -224,14 +228,17 @@ function spend(state: Naive, chance: string): Naive {
   return { ...state, spent: { ...state.spent, [chance]: state.spent[chance]! + 1 } };
 }
 
-// ------------------------------------------------------------------------------------------------------------ the portrait
+// --- the portrait
 
 const TIMES: ReadonlySet<string> = new Set(
   'now electionTimeout electionDeadline drawOrdinal leaderlessTimeouts lastLeaderContact refuseVotesUntil heartbeatDeadline diskCheckAt nextPreferenceAt preferenceBackoff leaseStart roleReason lastContact catchUpTarget catchUpStartedAt caughtUp sentAt issuedAt readRetryAt config seed nextRequest roundStartedAt'.split(
     ' ',
   ),
 );
-/** Numbers that only count what happened at this member: shown by how far they are from the last answered write. */
+/**
+ * Numbers that only count what happened at this member: shown by how far they are from the last
+ * answered write.
+ */
 const SEQS: ReadonlySet<string> = new Set(['seq', 'issuedSeq', 'persistedSeq']);
 const IDS: ReadonlySet<string> = new Set(
   'id votedFor leader durableVotedFor votesGranted incomingVoters outgoingVoters from to vote'.split(
@@ -258,7 +265,9 @@ export function portrait(scene: Scene, renaming: readonly number[] | null): stri
   return [...members.sort(), ...messages, show(scene.spent, name, 0, '')].join('\n');
 }
 
-/** Cores and messages are never changed once they are part of a state, and many states share them. */
+/**
+ * Cores and messages are never changed once they are part of a state, and many states share them.
+ */
 const texts = new WeakMap<object, Map<string, string>>();
 const states = new WeakMap<Raft, RaftState>();
 

@@ -1,6 +1,7 @@
 /**
- * Exploration is only worth what it visits. On tiny bounds it must visit exactly the states that the slow obvious twin visits, up to the names
- * of the members: with symmetry, hashing, remembered steps and clocks set back on one side, and none of them on the other.
+ * Exploration is only worth what it visits. On tiny bounds it must visit exactly the states that
+ * the slow obvious twin visits, up to the names of the members: with symmetry, hashing, remembered
+ * steps and clocks set back on one side, and none of them on the other.
  */
 import { type Bounds, DEFAULT_BOUNDS, Exploration } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * Known answers: the random stream, drawn plans and whole runs, pinned apart from each other so that a difference says which of the three
- * moved. Run by CI on Node 20, 22 and 24 from compiled code. `--write` records new ones (say why in the commit).
+ * Known answers: the random stream, drawn plans and whole runs, pinned apart from each other so
+ * that a difference says which of the three moved. Run by CI on Node 20, 22 and 24 from compiled
+ * code. `--write` records new ones (say why in the commit).
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** Commands of the key-value machine: arbitrary well-formed ones, sketches excepted, over keys so few that they meet; and malformed ones. */
+/**
+ * Commands of the key-value machine: arbitrary well-formed ones, sketches excepted, over keys so
+ * few that they meet; and malformed ones.
+ */
 
 import fc from 'fast-check';
 import {

@@ -1,6 +1,7 @@
 /**
- * Proves: the machine with its state on disk gives the same answers, digests, changes and snapshots as the one in memory, command by command,
- * over any history, wherever it is opened again; and it reads only what it has named.
+ * Proves: the machine with its state on disk gives the same answers, digests, changes and snapshots
+ * as the one in memory, command by command, over any history, wherever it is opened again; and it
+ * reads only what it has named.
  */
 
 import { readFileSync } from 'node:fs';

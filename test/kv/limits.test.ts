@@ -1,6 +1,7 @@
 /**
- * Proves: what one request may make, show or cost is limited and refused by name beyond that; every answer can be carried, however deep in
- * others it stands; a namespace goes in constant time; a cursor over keys misses none; snapshots of format 1 are read.
+ * Proves: what one request may make, show or cost is limited and refused by name beyond that; every
+ * answer can be carried, however deep in others it stands; a namespace goes in constant time; a
+ * cursor over keys misses none; snapshots of format 1 are read.
  */
 
 import fc from 'fast-check';
@@ -44,7 +45,8 @@ describe('answers', () => {
       scan('', 'k1', 1),
     ];
     for (const command of hungry) {
-      // The whole batch is one entry: the first seven reads of it are shown, and nothing large after them.
+      // The whole batch is one entry: the first seven reads of it are shown, and nothing large
+      // after them.
       const steps = [...Array<typeof command>(8).fill(get('', 'k0')), command];
       const answer = machine.apply(transact([], steps), at(2 + hungry.indexOf(command)));
       const last = (answer as Extract<KvResult, { status: 'done' }>).results.at(-1);
@@ -152,7 +154,8 @@ describe('many keys', () => {
   };
 
   test('a namespace goes in constant time', () => {
-    // Removing them one by one takes tens of milliseconds. The best of some: a busy machine may halt one.
+    // Removing them one by one takes tens of milliseconds. The best of some: a busy machine may
+    // halt one.
     const times = [1, 2, 3, 4].map(() => {
       const machine = filled(20_000, 10);
       const started = performance.now();

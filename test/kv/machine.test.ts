@@ -1,7 +1,8 @@
 /**
- * Proves: KvMachine answers as its slow obvious twin does, command by command, over any history of commands, expiry, snapshots that are read
- * while applies go on, and restores; its digest is equal exactly when the state is; malformed commands are answered and change nothing;
- * commands that are said never to make the state larger never do.
+ * Proves: KvMachine answers as its slow obvious twin does, command by command, over any history of
+ * commands, expiry, snapshots that are read while applies go on, and restores; its digest is equal
+ * exactly when the state is; malformed commands are answered and change nothing; commands that are
+ * said never to make the state larger never do.
  */
 
 import fc from 'fast-check';

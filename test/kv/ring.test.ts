@@ -1,6 +1,7 @@
 /**
- * Proves: `continuous` gives uring's placements and relocations (its golden vectors); under both strategies every vnode has exactly one owner
- * and shares are even, and relocations turn the old placement into the new one; `minimal` moves as few vnodes as an even ring allows.
+ * Proves: `continuous` gives uring's placements and relocations (its golden vectors); under both
+ * strategies every vnode has exactly one owner and shares are even, and relocations turn the old
+ * placement into the new one; `minimal` moves as few vnodes as an even ring allows.
  */
 
 import fc from 'fast-check';

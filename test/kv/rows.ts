@@ -1,4 +1,7 @@
-/** Drives a machine as a member does whose state is on disk, over the member's own rows and a small database. */
+/**
+ * Drives a machine as a member does whose state is on disk, over the member's own rows and a small
+ * database.
+ */
 import { KvMachine, type KvResult } from 'seedraft/kv';
 import type { Row, RowBatch, RowStore } from 'seedraft/replica';
 import { RowReads } from '../../packages/replica/src/rows/row-reads.ts';

@@ -1,7 +1,8 @@
 /**
- * Proves: HyperLogLogs estimate within the stated error and merge to the sketch of the union; Bloom filters deny nothing that was added, are
- * wrong no more often than asked for, grow or refuse beyond their capacity, and merge; both survive snapshots byte for byte, are
- * refused where something else is, and their bytes are those of known answers.
+ * Proves: HyperLogLogs estimate within the stated error and merge to the sketch of the union; Bloom
+ * filters deny nothing that was added, are wrong no more often than asked for, grow or refuse
+ * beyond their capacity, and merge; both survive snapshots byte for byte, are refused where
+ * something else is, and their bytes are those of known answers.
  */
 
 import fc from 'fast-check';
@@ -53,7 +54,8 @@ function addAll(
 }
 
 describe('HyperLogLog', () => {
-  // The standard error is 0.81 %: all these sets within four of them, unless the hash is bad. Linear up to 1,024 registers.
+  // The standard error is 0.81 %: all these sets within four of them, unless the hash is bad.
+  // Linear up to 1,024 registers.
   test.each([1, 2, 10, 100, 1000, 3000, 20_000, 100_000])('%i elements within 3.3 percent', (n) => {
     for (const salt of n > 5000 ? [''] : ['', 'user:', 'é\u0000']) {
       const machine = new Machine();

@@ -1,6 +1,7 @@
 /**
- * Proves: a watcher hears exactly the changes of what it watches, in order, whoever else watches, comes and goes; watching changes neither
- * answers nor state; what expired is told with the index of the entry that moved time.
+ * Proves: a watcher hears exactly the changes of what it watches, in order, whoever else watches,
+ * comes and goes; watching changes neither answers nor state; what expired is told with the index
+ * of the entry that moved time.
  */
 
 import fc from 'fast-check';

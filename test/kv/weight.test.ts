@@ -1,10 +1,14 @@
 /**
- * Proves: the size that the state limit is judged by is what the state takes in memory, for the smallest values as for large ones.
+ * Proves: the size that the state limit is judged by is what the state takes in memory, for the
+ * smallest values as for large ones.
  */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 
-/** Fills machines in a process of its own, and prints what a full collection leaves of each beside what the machine says. */
+/**
+ * Fills machines in a process of its own, and prints what a full collection leaves of each beside
+ * what the machine says.
+ */
 const MEASURED = `
   import { KvMachine, put } from 'seedraft/kv';
   const used = () => {

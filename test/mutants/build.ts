@@ -30,7 +30,10 @@ function planting(patched: ReadonlyMap<string, string>): Plugin {
   };
 }
 
-/** Bundles the program at `entry` into `outfile`, an ES module, with these mutants in it (none: the clean house). */
+/**
+ * Bundles the program at `entry` into `outfile`, an ES module, with these mutants in it (none: the
+ * clean house).
+ */
 export async function buildWith(
   mutants: readonly Planted[],
   entry: string,

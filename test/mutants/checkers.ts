@@ -1,6 +1,7 @@
 /**
- * Bugs planted in what judges. A wrong judge of histories must contradict a golden history or claim (test/check), a person's verdict; a
- * blinded rule must miss the bug that it has caught before. A judge that passes what is bad would make every other test worthless.
+ * Bugs planted in what judges. A wrong judge of histories must contradict a golden history or claim
+ * (test/check), a person's verdict; a blinded rule must miss the bug that it has caught before. A
+ * judge that passes what is bad would make every other test worthless.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -51,7 +52,7 @@ export async function tryChecker(id: string, folder: string): Promise<Sentence> 
   return { id, title: judge.title, caught: by.length > 0, by, seconds };
 }
 
-// ------------------------------------------------------------------------------------------------------- judges of histories
+// --- judges of histories
 
 export async function court(planted: readonly Planted[], folder: string): Promise<Court> {
   const file = path.join(folder, `${planted[0]?.id ?? 'clean'}.mjs`);
@@ -59,7 +60,10 @@ export async function court(planted: readonly Planted[], folder: string): Promis
   return (await import(/* @vite-ignore */ pathToFileURL(file).href)) as Court;
 }
 
-/** The golden histories and claims on which this court does not say what it should; to throw is not to say it. */
+/**
+ * The golden histories and claims on which this court does not say what it should; to throw is not
+ * to say it.
+ */
 export function contradicted(judges: Court): string[] {
   const histories = readGoldens().filter((golden) => !agreesOn(judges, golden));
   const claims = readClaims().filter(([, claim]) => verdictOn(judges, claim) !== claim.expect);
@@ -102,12 +106,15 @@ function verdictOn(judges: Court, { history, maxSteps }: Claim): string {
   }
 }
 
-// ------------------------------------------------------------------------------------------------------------- blinded rules
+// --- blinded rules
 
 /** Seeds within which the rule must find the bug. */
 const SEEDS = seedRange(1, 20);
 
-/** With its judge blinded, the planted bug must not be found where it was found: else the patch blinds nothing. */
+/**
+ * With its judge blinded, the planted bug must not be found where it was found: else the patch
+ * blinds nothing.
+ */
 async function overlooked(blinding: Blinding, folder: string): Promise<string[]> {
   const { mutant: id, rule, scenario } = blinding.golden;
   const mutant = MUTANTS.find((known) => known.id === id);

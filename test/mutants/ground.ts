@@ -1,4 +1,7 @@
-/** A hunting ground: a process that runs the house with bugs planted in it, asked one task at a time. No thread, since some bugs end V8 itself. */
+/**
+ * A hunting ground: a process that runs the house with bugs planted in it, asked one task at a
+ * time. No thread, since some bugs end V8 itself.
+ */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

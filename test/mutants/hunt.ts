@@ -1,6 +1,7 @@
 /**
- * Runs in a process of its own, bundled with a mutant (or with none): scenarios under seeds until the expected rule fires, one hunt at a time as the
- * program asks. Also shrinks what it found, in the world in which the bug lives.
+ * Runs in a process of its own, bundled with a mutant (or with none): scenarios under seeds until
+ * the expected rule fires, one hunt at a time as the program asks. Also shrinks what it found, in
+ * the world in which the bug lives.
  */
 import { parseScenario, shrinkRun } from 'seedraft';
 import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
@@ -14,7 +15,10 @@ export interface Place {
 
 export interface HuntTask {
   readonly type: 'hunt';
-  /** Any of these is what is looked for. Null: nothing may be found, and a run that is not judged counts as a find (the clean house). `any`: whatever ends a campaign. */
+  /**
+   * Any of these is what is looked for. Null: nothing may be found, and a run that is not judged
+   * counts as a find (the clean house). `any`: whatever ends a campaign.
+   */
   readonly rules: readonly string[] | 'any' | null;
   /** Only these rules watch (beside linearizability and the liveness phase); absent: all. */
   readonly only?: readonly string[];
@@ -81,7 +85,10 @@ function planOf(scenario: string, text: string, seed: string): Plan {
   return scenarioToPlan(loaded.scenario, seed);
 }
 
-/** A crash of the simulator breaks no rule; and the clean house must pass, not merely fail to be judged. */
+/**
+ * A crash of the simulator breaks no rule; and the clean house must pass, not merely fail to be
+ * judged.
+ */
 function verdictOf({ rules }: HuntTask, result: RunResult): string | null {
   if (result.verdict === 'error') return 'ERROR';
   if (rules === null && result.verdict === 'inconclusive') return 'INCONCLUSIVE';

@@ -1,12 +1,15 @@
 /**
- * The trial of one mutant: hunted in the swarm with every rule watching, in the scenarios that tell its story, and once more in the swarm
- * with only those rules that look from outside. Under several roots (disjoint ranges of seeds) the figures are medians.
+ * The trial of one mutant: hunted in the swarm with every rule watching, in the scenarios that tell
+ * its story, and once more in the swarm with only those rules that look from outside. Under several
+ * roots (disjoint ranges of seeds) the figures are medians.
  */
 import { Ground, place, seedRange } from './ground.ts';
 import type { HuntResult, Place, Shrunk } from './hunt.ts';
 import { type Mutant, SEEDS } from './mutant.ts';
 
-/** What needs no theory of Raft; linearizability and the liveness phase judge from outside as well. */
+/**
+ * What needs no theory of Raft; linearizability and the liveness phase judge from outside as well.
+ */
 const OUTSIDE: readonly string[] = ['S1', 'S5', 'S16', 'S21'];
 const FROM_OUTSIDE = [...OUTSIDE, 'LIN', 'L1', 'L2', 'L3', 'L4', 'L5', 'L6', 'L7'];
 /** Seeds of each scenario, a root; a story is scripted, so few differ. */
@@ -50,7 +53,9 @@ export interface Row {
   readonly seconds: number;
   readonly sentence: string | null;
   readonly otherRules: Readonly<Record<string, number>>;
-  /** The clean house under the killing seeds, and in the shrunk failure; null: nothing to compare. */
+  /**
+   * The clean house under the killing seeds, and in the shrunk failure; null: nothing to compare.
+   */
   readonly cleanPasses: boolean | null;
   readonly swarm: Column | null;
   readonly scenarios: Column | null;
@@ -200,7 +205,10 @@ async function shrinkLeast(
   return least;
 }
 
-/** As a scenario file like any other, by the same rule. That it passes without the bug is the clean house's to say. */
+/**
+ * As a scenario file like any other, by the same rule. That it passes without the bug is the clean
+ * house's to say.
+ */
 async function assertFails(ground: Ground, mutant: Mutant, { kept }: Shrunk): Promise<void> {
   const { found } = await ground.hunt({ rules: [mutant.expectedRule], places: [kept] });
   if (found === null)

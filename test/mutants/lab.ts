@@ -1,4 +1,7 @@
-/** Bundled with a mutant, a whole laboratory in which it lives: what is found and shrunk there must be gone outside. */
+/**
+ * Bundled with a mutant, a whole laboratory in which it lives: what is found and shrunk there must
+ * be gone outside.
+ */
 
 export { shrinkRun } from 'seedraft';
 export * from 'seedraft/sim';

@@ -1,7 +1,8 @@
 /**
- * `npm run mutants -- [ID...]`: plants each bug, hunts it, and demands that it dies by its expected rule within its budget while the clean
- * house passes the killing seeds; that each bug planted in a judge (CHECK-...) is caught, and each of a program by its test. Exit 1 when one gets away.
- * See docs/development.md, Planted bugs.
+ * `npm run mutants -- [ID...]`: plants each bug, hunts it, and demands that it dies by its expected
+ * rule within its budget while the clean house passes the killing seeds; that each bug planted in a
+ * judge (CHECK-...) is caught, and each of a program by its test. Exit 1 when one gets away. See
+ * docs/development.md, Planted bugs.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

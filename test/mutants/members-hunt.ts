@@ -1,4 +1,7 @@
-/** A thread that hunts one bug by seeds of `seedraft fuzz members`, and answers with the rule that was broken first. */
+/**
+ * A thread that hunts one bug by seeds of `seedraft fuzz members`, and answers with the rule that
+ * was broken first.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import members from '#members/config';
 import { membersWith } from './members.ts';

@@ -1,4 +1,7 @@
-/** Whole members with their clients, as `seedraft fuzz members` runs them, with a bug planted in their source or without. */
+/**
+ * Whole members with their clients, as `seedraft fuzz members` runs them, with a bug planted in
+ * their source or without.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Plugin } from 'esbuild';

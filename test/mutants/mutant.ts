@@ -1,7 +1,8 @@
 /**
- * A planted bug: a small patch of a source file, kept outside the rooms, never a switch in shipped code. `find` must occur exactly once in
- * the file, so that a patch that no longer applies is an error, not a survivor. In a mutant what replaces it must too, so that it can be taken out
- * again, and what comes of it must compile: a condition that never holds, where a line would go.
+ * A planted bug: a small patch of a source file, kept outside the rooms, never a switch in shipped
+ * code. `find` must occur exactly once in the file, so that a patch that no longer applies is an
+ * error, not a survivor. In a mutant what replaces it must too, so that it can be taken out again,
+ * and what comes of it must compile: a condition that never holds, where a line would go.
  */
 export interface Patch {
   /** Patched file, from the top of the house. */
@@ -15,7 +16,10 @@ export interface Patch {
 export interface Planted extends Patch {
   readonly id: string;
   readonly title: string;
-  /** Where the bug needs more than one place: a call and what it calls, or an assertion that has to look away. */
+  /**
+   * Where the bug needs more than one place: a call and what it calls, or an assertion that has to
+   * look away.
+   */
   readonly also?: readonly Patch[];
 }
 
@@ -34,7 +38,10 @@ export interface Mutant extends Planted {
 /** A bug between sockets, files and clients: a test of running programs must fail with it. */
 export interface ProgramMutant extends Planted {
   readonly test: { readonly file: string; readonly name: string };
-  /** The rule of `seedraft fuzz members` that finds it too; absent: what it needs is not simulated there. */
+  /**
+   * The rule of `seedraft fuzz members` that finds it too; absent: what it needs is not simulated
+   * there.
+   */
   readonly rule?: string;
 }
 
@@ -51,7 +58,10 @@ export function reversed<P extends Planted>(mutant: P): P {
   return { ...mutant, ...first, also };
 }
 
-/** The text of `file` with whatever the mutant changes there. Throws when a patch does not apply exactly once. */
+/**
+ * The text of `file` with whatever the mutant changes there. Throws when a patch does not apply
+ * exactly once.
+ */
 export function applyMutant(mutant: Planted, file: string, text: string): string {
   return patchesOf(mutant)
     .filter((patch) => patch.file === file)

@@ -1,4 +1,7 @@
-/** All planted bugs, in the order of the list that every reader of Raft post-mortems knows (M1 to M35), then those with names. */
+/**
+ * All planted bugs, in the order of the list that every reader of Raft post-mortems knows (M1 to
+ * M35), then those with names.
+ */
 import type { Mutant } from './mutant.ts';
 import { clients } from './planted/clients.ts';
 import { disks } from './planted/disks.ts';

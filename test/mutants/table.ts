@@ -1,4 +1,7 @@
-/** How the outcome of the trials is shown: a line each as they end, one object for machines, and the tables in Markdown. */
+/**
+ * How the outcome of the trials is shown: a line each as they end, one object for machines, and the
+ * tables in Markdown.
+ */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { CHECKER_IDS, type Sentence } from './checkers.ts';
 import type { Shrunk } from './hunt.ts';
@@ -143,8 +146,9 @@ const MARKS = {
 } as const;
 
 /**
- * Into a file that has the marks only what stands between them changes, line by line: who was not tried this time stays as it is, and so does
- * a cell about which nothing is known this time. The head that stands there says which columns are wanted. Any other file becomes the tables.
+ * Into a file that has the marks only what stands between them changes, line by line: who was not
+ * tried this time stays as it is, and so does a cell about which nothing is known this time. The
+ * head that stands there says which columns are wanted. Any other file becomes the tables.
  */
 export function saveTable(
   file: string,
@@ -169,7 +173,10 @@ export function saveTable(
   writeFileSync(file, text);
 }
 
-/** The old table with the lines of the new one, in the order of the house; what the house no longer knows is gone. */
+/**
+ * The old table with the lines of the new one, in the order of the house; what the house no longer
+ * knows is gone.
+ */
 function merged(old: string, table: string): string {
   const fresh = tableOf(table);
   const former = tableOf(old);

@@ -1,4 +1,6 @@
-/** What the compiler says of files with bugs planted in them, each from memory: nothing is written. */
+/**
+ * What the compiler says of files with bugs planted in them, each from memory: nothing is written.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import ts from 'typescript';
@@ -22,7 +24,9 @@ export class TypeChecker {
     this.#service = ts.createLanguageService(this.#host(leniency));
   }
 
-  /** In the files that these bugs change, in the form `file: message`. No two may change one file. */
+  /**
+   * In the files that these bugs change, in the form `file: message`. No two may change one file.
+   */
   errorsWith(...planted: readonly Planted[]): string[] {
     this.#patched.clear();
     for (const bug of planted) {

@@ -1,6 +1,7 @@
 /**
- * Bugs of programs: between sockets, files and clients. Their tests are run in a copy of the house as in any house: they compile first, and start the
- * command as users do. Or whole members on simulated machines look for them.
+ * Bugs of programs: between sockets, files and clients. Their tests are run in a copy of the house
+ * as in any house: they compile first, and start the command as users do. Or whole members on
+ * simulated machines look for them.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,7 +25,10 @@ export const MEMBER_IDS: readonly string[] = PROGRAMS.filter(({ rule }) => rule 
   ({ id }) => id,
 );
 
-/** The bug is caught when its test fails with it. That the test passes without it is what `npm test` says. */
+/**
+ * The bug is caught when its test fails with it. That the test passes without it is what `npm test`
+ * says.
+ */
 export async function tryProgram(id: string, folder: string): Promise<Sentence> {
   return await trial(id, async (mutant) => {
     const copy = path.join(folder, id);
@@ -70,7 +74,8 @@ function copyHouse(copy: string): void {
         preserveTimestamps: true,
       });
   }
-  // The house's own name is a link that leads into whichever copy it stands in; other packages are the same for every copy.
+  // The house's own name is a link that leads into whichever copy it stands in; other packages are
+  // the same for every copy.
   const modules = path.join(ROOT, 'node_modules');
   mkdirSync(path.join(copy, 'node_modules'));
   for (const name of readdirSync(modules)) {

@@ -1,4 +1,7 @@
-/** Addresses that mean something else to whoever reads them are refused when a member is made, and named when it is there already. */
+/**
+ * Addresses that mean something else to whoever reads them are refused when a member is made, and
+ * named when it is there already.
+ */
 import { type FirstMember, type NodeOptions, startNode } from 'seedraft/node';
 import { afterEach, describe, expect, test } from 'vitest';
 import { doubtfulAddresses } from '../../packages/node/src/join/advertised-addresses.ts';

@@ -1,4 +1,7 @@
-/** Backups over real sockets: whole and of one moment though writes go on; for admins; one at a time; and who does not read holds nobody up for long. */
+/**
+ * Backups over real sockets: whole and of one moment though writes go on; for admins; one at a
+ * time; and who does not read holds nobody up for long.
+ */
 import { type Backup, openBackup } from 'seedraft/client';
 import { crc32c } from 'seedraft/codec';
 import { put } from 'seedraft/kv';

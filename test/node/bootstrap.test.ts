@@ -1,4 +1,7 @@
-/** A new cluster begins when every first member has been up once; who is missing is said, and nobody votes before. */
+/**
+ * A new cluster begins when every first member has been up once; who is missing is said, and nobody
+ * votes before.
+ */
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster } from './cluster.ts';
 

@@ -1,4 +1,7 @@
-/** The client port: what a client may do, what it is told, and that no client, however bad, harms the member or another client. */
+/**
+ * The client port: what a client may do, what it is told, and that no client, however bad, harms
+ * the member or another client.
+ */
 import { get, KvMachine, put, watch } from 'seedraft/kv';
 import type { RunningNode } from 'seedraft/node';
 import { encodeClient, encodeFrame, FRAME_KIND } from 'seedraft/wire';

@@ -1,4 +1,7 @@
-/** Three members in one process over real TCP: they elect, commit, hand over, stop and come back; what was acknowledged stays. */
+/**
+ * Three members in one process over real TCP: they elect, commit, hand over, stop and come back;
+ * what was acknowledged stays.
+ */
 import { readFileSync } from 'node:fs';
 import { get, KvMachine, put } from 'seedraft/kv';
 import type { ApplyContext } from 'seedraft/replica';

@@ -1,4 +1,7 @@
-/** Real members in one process, on real sockets and free ports, over directories in memory. Waits for what happens, never for time. */
+/**
+ * Real members in one process, on real sockets and free ports, over directories in memory. Waits
+ * for what happens, never for time.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -122,7 +125,10 @@ export class NodeCluster {
     for (const waiter of [...this.#waiters]) waiter();
   }
 
-  /** Resolves with what `look` finds, looked for again after each event, and now and then for what makes no event. */
+  /**
+   * Resolves with what `look` finds, looked for again after each event, and now and then for what
+   * makes no event.
+   */
   until<T>(
     what: string,
     look: () => T | null | undefined | false | Promise<T | false>,
@@ -169,7 +175,10 @@ export class NodeCluster {
     );
   }
 
-  /** One that leads and has committed what it held when first looked at, and so an entry of its term; others may write meanwhile. */
+  /**
+   * One that leads and has committed what it held when first looked at, and so an entry of its
+   * term; others may write meanwhile.
+   */
   leader(): Promise<RunningNode> {
     const held = new Map<string, number>();
     return this.until('a leader', () =>
@@ -215,8 +224,8 @@ export class NodeCluster {
 }
 
 /**
- * Starts a member, also at a port that one of this process has just left: until a process that another test begins runs its own program, it holds whatever this
- * one had open.
+ * Starts a member, also at a port that one of this process has just left: until a process that
+ * another test begins runs its own program, it holds whatever this one had open.
  */
 export async function startAgain(options: NodeOptions): Promise<Starting> {
   for (let tries = 0; ; tries += 1) {

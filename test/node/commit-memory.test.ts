@@ -1,4 +1,7 @@
-/** What a member remembers of commits outlives it, is never another's, and names what is dropped exactly once. */
+/**
+ * What a member remembers of commits outlives it, is never another's, and names what is dropped
+ * exactly once.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

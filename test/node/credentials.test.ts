@@ -1,6 +1,8 @@
 /**
- * Certificates and tokens that are replaced while members run. Proves: what cannot be used changes nothing, at no port and in no dial; what can holds for all
- * of them at once; TLS 1.2 is refused before and after; strangers are told why they are not let in; tokens count for connections that are open.
+ * Certificates and tokens that are replaced while members run. Proves: what cannot be used changes
+ * nothing, at no port and in no dial; what can holds for all of them at once; TLS 1.2 is refused
+ * before and after; strangers are told why they are not let in; tokens count for connections that
+ * are open.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
- * Real partitions, by packet filters between network namespaces: members as shipped write on, and find each other again. A short form of `npm run soak -- cuts`; a
- * machine without namespaces skips it and says why, SEEDRAFT_REQUIRE=netns makes that a failure.
+ * Real partitions, by packet filters between network namespaces: members as shipped write on, and
+ * find each other again. A short form of `npm run soak -- cuts`; a machine without namespaces skips
+ * it and says why, SEEDRAFT_REQUIRE=netns makes that a failure.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

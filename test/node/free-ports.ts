@@ -1,7 +1,8 @@
 /**
- * Ports for what must know its port before it listens. Below those that the system gives to whoever dials, for one of these could be taken
- * before it is used, or while its member is stopped; and each process that tests beside others, or was started by one that does, has a range
- * of its own: it listens on the first port of it for as long as it lives.
+ * Ports for what must know its port before it listens. Below those that the system gives to whoever
+ * dials, for one of these could be taken before it is used, or while its member is stopped; and
+ * each process that tests beside others, or was started by one that does, has a range of its own:
+ * it listens on the first port of it for as long as it lives.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
@@ -9,7 +10,10 @@ import { createServer, type Server } from 'node:net';
 const HOST = '127.0.0.1';
 const FIRST = 10_000;
 const COUNT = 1500;
-/** Above them the product looks for ports of its own (packages/seedraft/src/server/local-cluster/free-ports.ts). */
+/**
+ * Above them the product looks for ports of its own
+ * (packages/seedraft/src/server/local-cluster/free-ports.ts).
+ */
 const RANGES = 8;
 
 let range: Promise<number> | undefined;

@@ -1,4 +1,7 @@
-/** Joining: an id from the cluster's log, the same one after a crash in the middle, a learner that catches up and becomes a voter. */
+/**
+ * Joining: an id from the cluster's log, the same one after a crash in the middle, a learner that
+ * catches up and becomes a voter.
+ */
 
 import { startNode } from 'seedraft/node';
 import { HIGHEST_LEVEL } from 'seedraft/replica';

@@ -1,4 +1,7 @@
-/** A member says why no leader is known only once that has lasted for longer than elections take; then it names the members that are missing. */
+/**
+ * A member says why no leader is known only once that has lasted for longer than elections take;
+ * then it names the members that are missing.
+ */
 import type { Member } from 'seedraft/core';
 import { expect, test } from 'vitest';
 import { Leaderless, type Seen } from '../../packages/node/src/health/leaderless.ts';

@@ -1,4 +1,7 @@
-/** A start knows for how long earlier ones, with other settings, may have promised to vote for nobody else. */
+/**
+ * A start knows for how long earlier ones, with other settings, may have promised to vote for
+ * nobody else.
+ */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** Proves: with `raiseLevelAfter` the feature level rises by itself on all members, once all are there. */
+/**
+ * Proves: with `raiseLevelAfter` the feature level rises by itself on all members, once all are
+ * there.
+ */
 import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster } from './cluster.ts';

@@ -1,4 +1,7 @@
-/** Members over real directories: stopped and started again they are who they were; a directory serves one process; nothing is made unasked. */
+/**
+ * Members over real directories: stopped and started again they are who they were; a directory
+ * serves one process; nothing is made unasked.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

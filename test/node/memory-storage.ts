@@ -1,4 +1,7 @@
-/** A data directory in memory, over the store's own logic: completions come on later turns, a crash loses what was not durable. */
+/**
+ * A data directory in memory, over the store's own logic: completions come on later turns, a crash
+ * loses what was not durable.
+ */
 import type { Configuration } from 'seedraft/core';
 import type { Identity, Made, Opening, Storage } from 'seedraft/node';
 import type { RecoveredMember, Store } from 'seedraft/replica';
@@ -122,7 +125,9 @@ class Settling {
     };
   }
 
-  /** Whatever the store answers at once is answered a turn later all the same: calls are put off. */
+  /**
+   * Whatever the store answers at once is answered a turn later all the same: calls are put off.
+   */
   later(store: MemberStore): Store {
     const put = (call: () => void) => {
       setImmediate(() => {

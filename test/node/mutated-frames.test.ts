@@ -1,6 +1,7 @@
 /**
- * Two thousand mutated frames at both ports of a running member (`npm run soak -- frames` fires a million): each ends in a verdict, a client at
- * work notices nothing, and nothing stays behind, in the data or in memory.
+ * Two thousand mutated frames at both ports of a running member (`npm run soak -- frames` fires a
+ * million): each ends in a verdict, a client at work notices nothing, and nothing stays behind, in
+ * the data or in memory.
  */
 import { get, put } from 'seedraft/kv';
 import { afterEach, expect, test } from 'vitest';
@@ -17,7 +18,10 @@ const TOKENS = [
   { token: 'shot', role: 'write' },
 ] as const;
 const SHOTS = 2000;
-/** Each way in which bytes can be no message of a protocol; TRUNCATED and TRAILING are none of a stream. */
+/**
+ * Each way in which bytes can be no message of a protocol; TRUNCATED and TRAILING are none of a
+ * stream.
+ */
 const FLAWS = [
   'BAD_MAGIC',
   'BAD_VERSION',

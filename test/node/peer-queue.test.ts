@@ -1,4 +1,7 @@
-/** What waits for a peer: urgent messages overtake chunks, order is kept within each, and neither bytes nor messages exceed their bounds. */
+/**
+ * What waits for a peer: urgent messages overtake chunks, order is kept within each, and neither
+ * bytes nor messages exceed their bounds.
+ */
 
 import fc from 'fast-check';
 import type { MemberMessage } from 'seedraft/replica';

@@ -1,5 +1,6 @@
 /**
- * The peer port: members authenticate, strangers and the wrong ones are told why and never listened to, a slow or lost peer hurts nobody else.
+ * The peer port: members authenticate, strangers and the wrong ones are told why and never listened
+ * to, a slow or lost peer hurts nobody else.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -250,7 +251,10 @@ describe('who may talk', () => {
   });
 });
 
-/** A peer's port, by hand: it speaks the versions it is told, and notes how it was dialled and what came then. */
+/**
+ * A peer's port, by hand: it speaks the versions it is told, and notes how it was dialled and what
+ * came then.
+ */
 class ListeningPeer {
   versions: readonly number[] = [1];
   /** Handshakes are answered once this has happened. */
@@ -358,7 +362,8 @@ test('a member that returns once more while it is being dialled at its new addre
   await first.closed();
   answer();
   await cluster.event('PeerConnected', ({ id }) => id === 9);
-  // Found again, after another failure at the address in the log: only that proves that it has moved.
+  // Found again, after another failure at the address in the log: only that proves that it has
+  // moved.
   expect(peer.dialled).toHaveLength(2);
   await cluster.until('the log has its new address', () =>
     node.status().configuration.members.some(({ peerAddress }) => peerAddress === address),

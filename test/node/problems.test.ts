@@ -1,4 +1,7 @@
-/** A member's problems: logged once when they begin and once when they are over, and listed as long as they last. */
+/**
+ * A member's problems: logged once when they begin and once when they are over, and listed as long
+ * as they last.
+ */
 import { expect, test } from 'vitest';
 import { eventLog } from '../../packages/node/src/runtime/events.ts';
 import { Problems } from '../../packages/node/src/runtime/problems.ts';

@@ -1,4 +1,6 @@
-/** Stands in front of a port and forwards, until it is told to hold, to cut or to lose what passes. */
+/**
+ * Stands in front of a port and forwards, until it is told to hold, to cut or to lose what passes.
+ */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 

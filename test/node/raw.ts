@@ -1,4 +1,7 @@
-/** The other end of a connection, by hand: sends any bytes, and waits for frames. Knows the protocol only as far as its README says it. */
+/**
+ * The other end of a connection, by hand: sends any bytes, and waits for frames. Knows the protocol
+ * only as far as its README says it.
+ */
 import { connect, type Socket } from 'node:net';
 import {
   type ClientFrame,

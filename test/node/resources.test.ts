@@ -1,6 +1,7 @@
 /**
- * Proves: what runs out is an operator's to see before and while it happens, once each, with the figures and the remedy, and it is told when it is over. The
- * limit of the state follows from the heap; connections of clients leave descriptors for everything else.
+ * Proves: what runs out is an operator's to see before and while it happens, once each, with the
+ * figures and the remedy, and it is told when it is over. The limit of the state follows from the
+ * heap; connections of clients leave descriptors for everything else.
  */
 import { Socket } from 'node:net';
 import { expect, test } from 'vitest';

@@ -1,4 +1,7 @@
-/** A peer is given more time each time it stays silent; once it has answered, its next silence is noticed after two seconds again. */
+/**
+ * A peer is given more time each time it stays silent; once it has answered, its next silence is
+ * noticed after two seconds again.
+ */
 import type { MemberMessage } from 'seedraft/replica';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { SILENCE_MS, Silence } from '../../packages/node/src/peers/silence.ts';

@@ -1,6 +1,6 @@
 /**
- * A network failure drops packets and closes no connection. Connections from before it never bear anything again here, so members follow again only
- * if they dial anew by themselves.
+ * A network failure drops packets and closes no connection. Connections from before it never bear
+ * anything again here, so members follow again only if they dial anew by themselves.
  */
 import { afterEach, expect, test } from 'vitest';
 import { NodeCluster, type Overrides } from './cluster.ts';

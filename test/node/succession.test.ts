@@ -1,4 +1,7 @@
-/** Who takes whose place, by address: a newcomer that of the voter that was there, never one first member that of another. */
+/**
+ * Who takes whose place, by address: a newcomer that of the voter that was there, never one first
+ * member that of another.
+ */
 import type { Member } from 'seedraft/core';
 import { firstConfiguration } from 'seedraft/core';
 import { expect, test } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * What a leader's turn sends must not wait for its own disk (dissertation, 10.2.1): messages are with the sockets before the store hears of the write.
- * What it was asked for it hears in that order, and once.
+ * What a leader's turn sends must not wait for its own disk (dissertation, 10.2.1): messages are
+ * with the sockets before the store hears of the write. What it was asked for it hears in that
+ * order, and once.
  */
 import type { Persist } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';

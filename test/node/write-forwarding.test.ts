@@ -1,4 +1,7 @@
-/** A client is sent to the leader; only one that keeps coming back has its writes passed on, until another member leads. */
+/**
+ * A client is sent to the leader; only one that keeps coming back has its writes passed on, until
+ * another member leads.
+ */
 import { expect, test } from 'vitest';
 import { WriteForwarding } from '../../packages/node/src/clients/write-forwarding.ts';
 

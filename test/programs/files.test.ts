@@ -1,4 +1,7 @@
-/** Files of the project on simulated machines: folders, and files that an operator replaces before a signal. */
+/**
+ * Files of the project on simulated machines: folders, and files that an operator replaces before a
+ * signal.
+ */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,7 @@
 /**
- * Programs of a user's own, from their config to a finding: a client that repeats what was not answered charges an order twice. The same seed gives
- * the same run, a shrunk failure needs one fault, and a config that cannot work is refused with a remedy.
+ * Programs of a user's own, from their config to a finding: a client that repeats what was not
+ * answered charges an order twice. The same seed gives the same run, a shrunk failure needs one
+ * fault, and a config that cannot work is refused with a remedy.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** `seedraft fuzz members`: after failures of the network whole members keep every guarantee, and real bugs of the past break them. */
+/**
+ * `seedraft fuzz members`: after failures of the network whole members keep every guarantee, and
+ * real bugs of the past break them.
+ */
 import { expect, test } from 'vitest';
 import members from '#members/config';
 import { membersWith } from '../mutants/members.ts';

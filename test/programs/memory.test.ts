@@ -1,4 +1,7 @@
-/** Proves: a campaign may have any number of seeds, since nothing of a run is left in memory when it is over. */
+/**
+ * Proves: a campaign may have any number of seeds, since nothing of a run is left in memory when it
+ * is over.
+ */
 import { expect, test } from 'vitest';
 import { isForgotten } from './forgotten.ts';
 import { type Load, simulated } from './simulated.ts';

@@ -1,4 +1,7 @@
-/** Simulated sockets behave as those of the system: each story is told by both, and must be the same, event for event. */
+/**
+ * Simulated sockets behave as those of the system: each story is told by both, and must be the
+ * same, event for event.
+ */
 import realNet from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';

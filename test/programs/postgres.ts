@@ -1,4 +1,7 @@
-/** A new PostgreSQL database for simulated programs. Making its files takes seconds, so a worker does it once, and every run begins with their copy. */
+/**
+ * A new PostgreSQL database for simulated programs. Making its files takes seconds, so a worker
+ * does it once, and every run begins with their copy.
+ */
 import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { PGlite, type PGliteOptions } from '@electric-sql/pglite';

@@ -1,4 +1,7 @@
-/** Ordinary programs with their npm libraries run by seed: the same again each time, and faults reach them as they would in reality. */
+/**
+ * Ordinary programs with their npm libraries run by seed: the same again each time, and faults
+ * reach them as they would in reality.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';

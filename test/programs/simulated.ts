@@ -6,7 +6,10 @@ const scenario = defineScenario({ name: 'programs', workload: { kind: 'none', fo
 
 export type Load = (name: string) => unknown;
 
-/** `programs`: each on a machine of its own, m1, m2, ...; resolves with what they resolve with. `bundle`: sets OWN to what each may use of the product, as `load('.')`. */
+/**
+ * `programs`: each on a machine of its own, m1, m2, ...; resolves with what they resolve with.
+ * `bundle`: sets OWN to what each may use of the product, as `load('.')`.
+ */
 export async function simulated<T>(
   programs: readonly ((load: Load) => Promise<T>)[],
   {

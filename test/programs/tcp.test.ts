@@ -1,4 +1,7 @@
-/** What TCP promises over a network that promises nothing, and how long it keeps silent about a peer that is gone. */
+/**
+ * What TCP promises over a network that promises nothing, and how long it keeps silent about a peer
+ * that is gone.
+ */
 
 import type net from 'node:net';
 import { fc, test as property } from '@fast-check/vitest';

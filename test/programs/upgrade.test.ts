@@ -1,4 +1,7 @@
-/** Rolling upgrades in the simulated world: machines run an earlier version until an operator restarts them. */
+/**
+ * Rolling upgrades in the simulated world: machines run an earlier version until an operator
+ * restarts them.
+ */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';

@@ -1,6 +1,6 @@
 /**
- * A released version's folder, built by test/tools/released.mjs. A machine that cannot build it skips the tests that need it and says why;
- * SEEDRAFT_REQUIRE=released makes that a failure.
+ * A released version's folder, built by test/tools/released.mjs. A machine that cannot build it
+ * skips the tests that need it and says why; SEEDRAFT_REQUIRE=released makes that a failure.
  */
 import { execFile } from 'node:child_process';
 import path from 'node:path';

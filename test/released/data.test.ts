@@ -1,6 +1,7 @@
 /**
- * Proves: what the released version wrote (data/ and released.backup, by commit cd545c3: a snapshot, then a log that changes a key of it) opens whole: its
- * member goes on with every key, and so does a cluster that begins with its backup.
+ * Proves: what the released version wrote (data/ and released.backup, by commit cd545c3: a
+ * snapshot, then a log that changes a key of it) opens whole: its member goes on with every key,
+ * and so does a cluster that begins with its backup.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,4 +1,6 @@
-/** Proves: whatever the released versions export, types included, can still be imported by its name. */
+/**
+ * Proves: whatever the released versions export, types included, can still be imported by its name.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,7 @@
-/** Proves: what a version after this one wrote is refused before anything is made of it, and the version that can read it is named. */
+/**
+ * Proves: what a version after this one wrote is refused before anything is made of it, and the
+ * version that can read it is named.
+ */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** Members of the released version in tests of replicas: its own code, and between it and the others what version 1 of the peer protocol can say. */
+/**
+ * Members of the released version in tests of replicas: its own code, and between it and the others
+ * what version 1 of the peer protocol can say.
+ */
 import { aboutOldMember, type MemberMessage, type Replica } from 'seedraft/replica';
 import { decodePeer, encodePeer, MAX_PAYLOAD_BYTES, type PeerDecoded } from 'seedraft/wire';
 import { importReleased } from './build.ts';

@@ -1,6 +1,7 @@
 /**
- * A run folder of 0.1.0 (run-folder/, written by commit cd545c3; a cut-off leader answers a lease read too late) can be used: its plan runs with
- * today's code, and people are told first that another build recorded it, then whether its rule still breaks. Only a replay needs the old build.
+ * A run folder of 0.1.0 (run-folder/, written by commit cd545c3; a cut-off leader answers a lease
+ * read too late) can be used: its plan runs with today's code, and people are told first that
+ * another build recorded it, then whether its rule still breaks. Only a replay needs the old build.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
- * Proves: below the level that tells them apart, members of the released version and of this one hold the same state after the same log, bit for bit:
- * each entry has the same bytes, the same outcome and the same digest, whatever it says, and a snapshot of either is read by the other.
+ * Proves: below the level that tells them apart, members of the released version and of this one
+ * hold the same state after the same log, bit for bit: each entry has the same bytes, the same
+ * outcome and the same digest, whatever it says, and a snapshot of either is read by the other.
  */
 
 import fc from 'fast-check';

@@ -1,6 +1,7 @@
 /**
- * A cluster that is begun by flags: nobody promises anything before every other first member holds him to his disk, and a disk that comes
- * after a lost one is never founded (swarm seed 558). Over lossy, reordering links, restarts and one lost disk, drawn by fast-check.
+ * A cluster that is begun by flags: nobody promises anything before every other first member holds
+ * him to his disk, and a disk that comes after a lost one is never founded (swarm seed 558). Over
+ * lossy, reordering links, restarts and one lost disk, drawn by fast-check.
  */
 
 import fc from 'fast-check';

@@ -1,4 +1,7 @@
-/** A captured state is of one index, whatever happens meanwhile; it is as new as asked for; and nobody is left recording for one that is not read on. */
+/**
+ * A captured state is of one index, whatever happens meanwhile; it is as new as asked for; and
+ * nobody is left recording for one that is not read on.
+ */
 import { crc32c } from 'seedraft/codec';
 import type { Capture, ClientReply } from 'seedraft/replica';
 import { expect, test } from 'vitest';

@@ -1,4 +1,7 @@
-/** Cluster time never goes back, keeps the pace of the leader's clock, and survives a change of leader between unlike clocks. */
+/**
+ * Cluster time never goes back, keeps the pace of the leader's clock, and survives a change of
+ * leader between unlike clocks.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';

@@ -1,6 +1,7 @@
 /**
- * A tiny driver: replicas over fake ports and a clock that jumps from event to event. Messages take a millisecond, disks half of
- * one, in order, unless a test says otherwise. Not the simulator: no faults but those a test commits by hand.
+ * A tiny driver: replicas over fake ports and a clock that jumps from event to event. Messages take
+ * a millisecond, disks half of one, in order, unless a test says otherwise. Not the simulator: no
+ * faults but those a test commits by hand.
  */
 import { encode } from 'seedraft/codec';
 import type { Configuration, Entry, RaftConfig } from 'seedraft/core';
@@ -57,7 +58,10 @@ export interface ClusterOptions {
   readonly raiseLevelAfter?: number;
   /** Options in which members differ. */
   readonly own?: (id: number, options: ReplicaOptions) => Partial<ReplicaOptions>;
-  /** What members of a lower `build` run. Default: today's code, which acts as if it could do no more. */
+  /**
+   * What members of a lower `build` run. Default: today's code, which acts as if it could do no
+   * more.
+   */
   readonly earlier?: typeof Replica;
 }
 

@@ -1,4 +1,7 @@
-/** What a command entry carries, end to end: every damage is noticed before it is applied, and what cannot be carried is refused early. */
+/**
+ * What a command entry carries, end to end: every damage is noticed before it is applied, and what
+ * cannot be carried is refused early.
+ */
 import { crc32c } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';

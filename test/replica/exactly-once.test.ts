@@ -1,6 +1,7 @@
 /**
- * Random requests, duplicates, crashes, partitions and snapshots against the obvious model: every command of a session runs once, every
- * answer to it is the same, members agree at equal indexes, and a snapshot with its tail is the full replay.
+ * Random requests, duplicates, crashes, partitions and snapshots against the obvious model: every
+ * command of a session runs once, every answer to it is the same, members agree at equal indexes,
+ * and a snapshot with its tail is the full replay.
  */
 import { fc, test } from '@fast-check/vitest';
 import { EMPTY_CONFIGURATION, type Entry } from 'seedraft/core';
@@ -117,7 +118,10 @@ function historyOf(cluster: TestCluster): Entry[] {
   return [...cluster.history.values()].sort((a, b) => a.index - b.index);
 }
 
-/** The same log, applied by the production code from the first entry on, with no snapshot and no restart in between. */
+/**
+ * The same log, applied by the production code from the first entry on, with no snapshot and no
+ * restart in between.
+ */
 function fullReplay(history: readonly Entry[]): { hi: number; lo: number } {
   const state = new ReplicatedState(
     new Ledger(),

@@ -1,5 +1,6 @@
 /**
- * The obvious disk: what was written and answered survives, what was not is lost. Answers come in order, each when the cluster says so.
+ * The obvious disk: what was written and answered survives, what was not is lost. Answers come in
+ * order, each when the cluster says so.
  */
 import type {
   Configuration,

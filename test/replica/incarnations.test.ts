@@ -1,4 +1,7 @@
-/** An id is bound to one data directory: what comes under it from another is refused and counted (M32). */
+/**
+ * An id is bound to one data directory: what comes under it from another is refused and counted
+ * (M32).
+ */
 import { EMPTY_CONFIGURATION, type PeerMessage } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
 import { Incarnations } from '../../packages/replica/src/membership/incarnations.ts';

@@ -1,6 +1,7 @@
 /**
- * A small machine whose every double, lost or reordered execution shows: each command is noted in the state itself.
- * Commands: { add: amount, to: name } -> the new total; { hold: name, until: time } notes a thing that expires at that cluster time.
+ * A small machine whose every double, lost or reordered execution shows: each command is noted in
+ * the state itself. Commands: { add: amount, to: name } -> the new total; { hold: name, until: time
+ * } notes a thing that expires at that cluster time.
  */
 import { Hash64 } from 'seedraft/codec';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
@@ -41,7 +42,10 @@ export class Ledger implements StateMachine {
     return this.totals.get(query as string) ?? 0;
   }
 
-  /** A generator function on purpose: it freezes only when first pulled, which the replica must allow for. */
+  /**
+   * A generator function on purpose: it freezes only when first pulled, which the replica must
+   * allow for.
+   */
   *snapshot(): Iterator<unknown> {
     const totals = [...this.totals];
     const holds = [...this.holds];

@@ -1,7 +1,8 @@
 /**
- * Proves: the cluster's feature level rises only when every member is there and can do more, on request or by itself; it never falls, whatever restarts
- * and snapshots come; a member that cannot do it stops at the entry or the snapshot that needs it, and has applied nothing of it; and at level 1
- * everything is, byte for byte, what the first release wrote.
+ * Proves: the cluster's feature level rises only when every member is there and can do more, on
+ * request or by itself; it never falls, whatever restarts and snapshots come; a member that cannot
+ * do it stops at the entry or the snapshot that needs it, and has applied nothing of it; and at
+ * level 1 everything is, byte for byte, what the first release wrote.
  */
 import { crc32c } from 'seedraft/codec';
 import { HIGHEST_LEVEL } from 'seedraft/replica';
@@ -121,7 +122,10 @@ test.each([
   expect(old.applied.has((raised as { index: number }).index)).toBe(false);
 });
 
-/** Written by the first release, commit cd545c3: a session, its command, a batch, a tick; the snapshot after them, and the digest. */
+/**
+ * Written by the first release, commit cd545c3: a session, its command, a batch, a tick; the
+ * snapshot after them, and the digest.
+ */
 const FIRST = {
   entries: [
     '8701010500000019ea60',

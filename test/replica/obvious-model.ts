@@ -1,6 +1,6 @@
 /**
- * What a log comes to, the slow way: every entry from the first on, decoded by hand, sessions as plain lists, no snapshot, no cleverness.
- * The twin of packages/replica/src/{state,sessions}.ts.
+ * What a log comes to, the slow way: every entry from the first on, decoded by hand, sessions as
+ * plain lists, no snapshot, no cleverness. The twin of packages/replica/src/{state,sessions}.ts.
  */
 import { decodeOrThrow } from 'seedraft/codec';
 import type { Entry } from 'seedraft/core';

@@ -1,4 +1,7 @@
-/** What the core's word on a proposal means to the client, case by case; and that one tick entry is on its way at a time. */
+/**
+ * What the core's word on a proposal means to the client, case by case; and that one tick entry is
+ * on its way at a time.
+ */
 import type { Entry } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
 import { Requests } from '../../packages/replica/src/clients/proposals.ts';

@@ -1,4 +1,7 @@
-/** Reads: linearizable ones wait for the index they were promised, wherever they are asked; stale ones do not wait. */
+/**
+ * Reads: linearizable ones wait for the index they were promised, wherever they are asked; stale
+ * ones do not wait.
+ */
 import { describe, expect, test } from 'vitest';
 import { TestCluster } from './cluster.ts';
 
@@ -49,7 +52,8 @@ describe('reads', () => {
       const leader = cluster.leader();
       const follower = cluster.follower();
       cluster.settle();
-      // The follower is told an index, and the entries up to it are kept from it; then it hears nobody.
+      // The follower is told an index, and the entries up to it are kept from it; then it hears
+      // nobody.
       let isCutOff = false;
       cluster.passes = (message) => {
         if (message.to !== follower) return true;

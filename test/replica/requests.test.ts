@@ -1,4 +1,7 @@
-/** Exactly one reply per request, each outcome mapped, the limits, and sessions end to end through the log. */
+/**
+ * Exactly one reply per request, each outcome mapped, the limits, and sessions end to end through
+ * the log.
+ */
 
 import { expire, type KvCommand, KvMachine, put, remove, transact } from 'seedraft/kv';
 import { MachineError, MemberStopped, refusalMessage } from 'seedraft/replica';

@@ -1,7 +1,9 @@
 /**
- * Proves, over seeded sequences of restarts in which each member returns as the version before or as this one, of commands, snapshots, cuts, changes
- * of voters and orders to raise the feature level: nobody forks; no lease read misses what was acknowledged; the level never falls and rises only when all members are there
- * and can do it; and a member of the version before never applies an entry that it cannot read, but stops.
+ * Proves, over seeded sequences of restarts in which each member returns as the version before or
+ * as this one, of commands, snapshots, cuts, changes of voters and orders to raise the feature
+ * level: nobody forks; no lease read misses what was acknowledged; the level never falls and rises
+ * only when all members are there and can do it; and a member of the version before never applies
+ * an entry that it cannot read, but stops.
  */
 import { HIGHEST_LEVEL, type Replica } from 'seedraft/replica';
 import { expect, test } from 'vitest';

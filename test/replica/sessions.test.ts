@@ -1,4 +1,6 @@
-/** The session table against a slow obvious one, and what its digest and its frozen copy are worth. */
+/**
+ * The session table against a slow obvious one, and what its digest and its frozen copy are worth.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { ExpiryQueue } from '../../packages/replica/src/sessions/expiry.ts';

@@ -1,4 +1,7 @@
-/** The bytes of a snapshot: however they are cut, the same pieces come out, and no more is pulled per turn than one chunk needs. */
+/**
+ * The bytes of a snapshot: however they are cut, the same pieces come out, and no more is pulled
+ * per turn than one chunk needs.
+ */
 
 import { fc, test } from '@fast-check/vitest';
 import { crc32c } from 'seedraft/codec';

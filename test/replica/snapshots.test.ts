@@ -1,4 +1,7 @@
-/** Snapshots: taken by policy a chunk a turn over a frozen state, sent, received, verified, read back; and what happens when disks refuse. */
+/**
+ * Snapshots: taken by policy a chunk a turn over a frozen state, sent, received, verified, read
+ * back; and what happens when disks refuse.
+ */
 import type { RaftConfig } from 'seedraft/core';
 import { MemberStopped } from 'seedraft/replica';
 import { describe, expect, test } from 'vitest';
@@ -271,7 +274,10 @@ describe('starting from one', () => {
 });
 
 describe('between members', () => {
-  /** A follower returns while clients write, and the leader takes one snapshot after another. Returns the ids of those that the follower was sent. */
+  /**
+   * A follower returns while clients write, and the leader takes one snapshot after another.
+   * Returns the ids of those that the follower was sent.
+   */
   function catchUpUnderLoad(storedBytes: number, before: (leader: FakeDisk) => void = () => {}) {
     const snapshot = { everyEntries: 10, everyBytes: 1e9, keep: 0, storedBytes };
     const cluster = new TestCluster({ snapshot, raft: { maxAppendEntries: 16 } });
@@ -481,7 +487,8 @@ describe('between members', () => {
       firstIncomplete: 0,
       command: { add: 1, to: 'x' },
     });
-    // The leader says it is committed; the entry itself does not come, and is gone when the follower hears again.
+    // The leader says it is committed; the entry itself does not come, and is gone when the
+    // follower hears again.
     cluster.run(1000);
     cluster.call(leader, SNAPSHOT);
     expect(cluster.replies.has(asked)).toBe(false);

@@ -1,4 +1,6 @@
-/** On a full disk the same writes are issued again, in order, and none overtakes those that wait. */
+/**
+ * On a full disk the same writes are issued again, in order, and none overtakes those that wait.
+ */
 import type { Persist } from 'seedraft/core';
 import { expect, test } from 'vitest';
 import { Writes } from '../../packages/replica/src/writes.ts';

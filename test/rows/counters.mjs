@@ -1,6 +1,7 @@
 /**
- * A state machine of one's own whose state lies in memory or on disk: named counters, some of which expire. The same code serves both, over rows.
- * Keys: `c` and the name; `t`, the time in 14 hex digits, and the name of a counter that goes then; `z`: totals.
+ * A state machine of one's own whose state lies in memory or on disk: named counters, some of which
+ * expire. The same code serves both, over rows. Keys: `c` and the name; `t`, the time in 14 hex
+ * digits, and the name of a counter that goes then; `z`: totals.
  */
 import { decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
 

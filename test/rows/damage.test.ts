@@ -1,6 +1,7 @@
 /**
- * Proves: a running member whose state on disk is damaged fetches it from the others, in the same process; a cluster of one names the backup it needs. Commands
- * that examine or force a directory see such damage, and lose nothing by it.
+ * Proves: a running member whose state on disk is damaged fetches it from the others, in the same
+ * process; a cluster of one names the backup it needs. Commands that examine or force a directory
+ * see such damage, and lose nothing by it.
  */
 import {
   closeSync,

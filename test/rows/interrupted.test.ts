@@ -1,4 +1,6 @@
-/** Proves: whoever interrupts a backup of a state on disk does no harm to the member that sends it. */
+/**
+ * Proves: whoever interrupts a backup of a state on disk does no harm to the member that sends it.
+ */
 import path from 'node:path';
 import { openBackup } from 'seedraft/client';
 import { put } from 'seedraft/kv';

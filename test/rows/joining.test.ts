@@ -1,6 +1,6 @@
 /**
- * Proves: a member that joins under constant writes needs one snapshot, since the log after it stays on the leader's disk meanwhile, and it votes only when
- * it has applied what it received.
+ * Proves: a member that joins under constant writes needs one snapshot, since the log after it
+ * stays on the leader's disk meanwhile, and it votes only when it has applied what it received.
  */
 import path from 'node:path';
 import { KvMachine, put } from 'seedraft/kv';

@@ -1,5 +1,6 @@
 /**
- * A member that counts until it is killed. First it prints what it finds, then each acknowledged value. Arguments: directory, `memory` or `disk`.
+ * A member that counts until it is killed. First it prints what it finds, then each acknowledged
+ * value. Arguments: directory, `memory` or `disk`.
  */
 import { startNode } from 'seedraft/node';
 import { Counters } from './counters.mjs';

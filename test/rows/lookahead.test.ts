@@ -1,4 +1,7 @@
-/** Proves: the rows that entries name are read before the entries are applied, once, a bounded number of them, and only while rows are missing in memory. */
+/**
+ * Proves: the rows that entries name are read before the entries are applied, once, a bounded
+ * number of them, and only while rows are missing in memory.
+ */
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { expect, test } from 'vitest';

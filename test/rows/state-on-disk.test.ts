@@ -1,7 +1,8 @@
 /**
- * A state on disk, with a state machine of one's own. Proves: nothing acknowledged is lost by kill -9, whatever the member did and whichever way its state
- * moves at the next start; members of both kinds agree; one that is far behind gets a snapshot; the released version refuses the directory; a damaged
- * row is noticed and fetched from the others.
+ * A state on disk, with a state machine of one's own. Proves: nothing acknowledged is lost by kill
+ * -9, whatever the member did and whichever way its state moves at the next start; members of both
+ * kinds agree; one that is far behind gets a snapshot; the released version refuses the directory;
+ * a damaged row is noticed and fetched from the others.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -144,7 +145,10 @@ describe('three members, two of them with their state on disk', () => {
   };
   const agree = () => expect.poll(() => new Set(digests()).size).toBe(1);
 
-  /** Every member has compacted its log beyond what it holds now, which may be after the last answer, and at the latest is as writes go on. */
+  /**
+   * Every member has compacted its log beyond what it holds now, which may be after the last
+   * answer, and at the latest is as writes go on.
+   */
   async function compacted(): Promise<void> {
     const running = nodes.filter((node) => node !== null);
     const last = Math.max(...running.map((node) => node.status().lastIndex));
@@ -217,7 +221,8 @@ describe('three members, two of them with their state on disk', () => {
   it('the released version refuses the directory, which loses nothing by it', async (context) => {
     const released = await releasedBuild();
     if (released === null) return context.skip('the released version is not here');
-    // A snapshot that was written for a follower could still be in force, and the released version could start from it.
+    // A snapshot that was written for a follower could still be in force, and the released version
+    // could start from it.
     await compacted();
     await nodes[1]!.stop();
     nodes[1] = null;

@@ -1,4 +1,6 @@
-/** The counters under the simulator, with clients that read one counter by its key or by a range. */
+/**
+ * The counters under the simulator, with clients that read one counter by its key or by a range.
+ */
 import { defineModel } from 'seedraft/check';
 import { Counters } from './counters.mjs';
 

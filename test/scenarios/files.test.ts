@@ -1,6 +1,7 @@
 /**
- * The shipped scenarios: every file is valid, tells its story in its first lines, and the paper's own come out as the paper says. The other
- * files are run by `seedraft fuzz`; here they would take too long.
+ * The shipped scenarios: every file is valid, tells its story in its first lines, and the paper's
+ * own come out as the paper says. The other files are run by `seedraft fuzz`; here they would take
+ * too long.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,7 @@
-/** Scenario files: what people write becomes the plan's integers; what they get wrong is told with line, column and a hint, and nothing throws. */
+/**
+ * Scenario files: what people write becomes the plan's integers; what they get wrong is told with
+ * line, column and a hint, and nothing throws.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { parseScenario } from 'seedraft';
 import { defineScenario, ScenarioError, scenarioToPlan } from 'seedraft/sim';

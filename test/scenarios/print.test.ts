@@ -1,4 +1,7 @@
-/** A plan printed as a scenario, read again under its seed, is the same plan: what the shrinker hands to people is what it ran. */
+/**
+ * A plan printed as a scenario, read again under its seed, is the same plan: what the shrinker
+ * hands to people is what it ran.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { defineScenario, type Plan, planToScenario, scenarioToPlan } from 'seedraft/sim';
 import { describe, expect } from 'vitest';

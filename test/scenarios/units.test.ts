@@ -1,4 +1,7 @@
-/** Durations and ratios: what is written is what is meant, exactly, and printing is the inverse of reading. */
+/**
+ * Durations and ratios: what is written is what is meant, exactly, and printing is the inverse of
+ * reading.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { formatDuration, formatRatio, parseDuration, parseRatio } from 'seedraft/sim';
 import { expect } from 'vitest';

@@ -1,4 +1,6 @@
-/** Flags: what is accepted means what it says, what is not names the flag and says what it takes. */
+/**
+ * Flags: what is accepted means what it says, what is not names the flag and says what it takes.
+ */
 import { describe, expect, test } from 'vitest';
 import { parseWorkers, seedRange } from '../../packages/seedraft/src/cli/shared/arguments.ts';
 import { parseTime } from '../../packages/seedraft/src/cli/shared/time.ts';

@@ -1,6 +1,7 @@
 /**
- * Scheduled backups of real members in this process, into a store on loopback: by the leader alone, when due and not twice, through a change of leaders and a
- * store that is away; what does not count is made again, and what is not this cluster's is left alone.
+ * Scheduled backups of real members in this process, into a store on loopback: by the leader alone,
+ * when due and not twice, through a change of leaders and a store that is away; what does not count
+ * is made again, and what is not this cluster's is left alone.
  */
 import type { RunningNode } from 'seedraft/node';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';

@@ -1,4 +1,7 @@
-/** What `chaos` takes from a member that is still starting: nothing. Faults choose their targets by it, and one that says only that it starts has no configuration. */
+/**
+ * What `chaos` takes from a member that is still starting: nothing. Faults choose their targets by
+ * it, and one that says only that it starts has no configuration.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,6 +1,7 @@
 /**
- * The nemesis of real processes: its proxies do to bytes what the rules of a link say, its schedule is the seed's, what only the simulator has is
- * refused by name, a lie is found out, and a short run with real members passes and leaves no process behind.
+ * The nemesis of real processes: its proxies do to bytes what the rules of a link say, its schedule
+ * is the seed's, what only the simulator has is refused by name, a lie is found out, and a short
+ * run with real members passes and leaves no process behind.
  */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -304,7 +305,10 @@ describe('the judge', () => {
   });
 });
 
-/** Says that a write was done, also one that was refused: what a protocol does that acknowledges before it has committed. */
+/**
+ * Says that a write was done, also one that was refused: what a protocol does that acknowledges
+ * before it has committed.
+ */
 async function hasty(open: OpenStore, ...where: Parameters<OpenStore>): Promise<Store | null> {
   const store = await open(...where);
   if (store === null) return null;

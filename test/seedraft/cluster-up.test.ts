@@ -1,4 +1,7 @@
-/** A local cluster by hand, as the README shows it: real processes, found by the other verbs without an address, and nothing left behind. */
+/**
+ * A local cluster by hand, as the README shows it: real processes, found by the other verbs without
+ * an address, and nothing left behind.
+ */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';

@@ -1,6 +1,7 @@
 /**
- * The command as a process, on the compiled code: exit codes, what goes to stdout and what to stderr, one JSON object, the line that replays
- * a failure, the same campaign with one worker and several. Everything else is tested in process.
+ * The command as a process, on the compiled code: exit codes, what goes to stdout and what to
+ * stderr, one JSON object, the line that replays a failure, the same campaign with one worker and
+ * several. Everything else is tested in process.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** What other systems' command lines and environments mean here: who the members are, where they are, where the data goes; and what is refused. */
+/**
+ * What other systems' command lines and environments mean here: who the members are, where they
+ * are, where the data goes; and what is refused.
+ */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,4 +1,7 @@
-/** The scripts of `seedraft completion`, in bash as it asks them: they offer what the program has at that place. */
+/**
+ * The scripts of `seedraft completion`, in bash as it asks them: they offer what the program has at
+ * that place.
+ */
 import { execFileSync } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,6 +1,7 @@
 /**
- * The members of deploy/compose.yaml, as processes with the file's own settings: clients on the host reach whoever leads. Only names and ports of containers are
- * replaced by ports of this machine.
+ * The members of deploy/compose.yaml, as processes with the file's own settings: clients on the
+ * host reach whoever leads. Only names and ports of containers are replaced by ports of this
+ * machine.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,7 +1,9 @@
 /**
- * A user's seedraft.config.ts under the command, as a process: found, bundled, run in workers; a planted bug becomes a story; replay takes
- * only the config that the run was of, and names the line that works; every mistake in a config is exit 64 with its file and place. A machine
- * that never returns is given up and named. Results of a protocol are judged by whoever merges them as by whoever ran them.
+ * A user's seedraft.config.ts under the command, as a process: found, bundled, run in workers; a
+ * planted bug becomes a story; replay takes only the config that the run was of, and names the line
+ * that works; every mistake in a config is exit 64 with its file and place. A machine that never
+ * returns is given up and named. Results of a protocol are judged by whoever merges them as by
+ * whoever ran them.
  */
 import { spawn } from 'node:child_process';
 import {
@@ -29,7 +31,10 @@ afterAll(() => rmSync(place, { recursive: true }));
 const seedraft = (cwd: string, ...args: string[]): Promise<Ended> =>
   ended(process.execPath, [BIN, ...args], { cwd });
 
-/** The class of the error that the config of each folder ends in, and what it says; all in one process. */
+/**
+ * The class of the error that the config of each folder ends in, and what it says; all in one
+ * process.
+ */
 async function loadConfigs(...folders: string[]): Promise<unknown[]> {
   const program = fileURLToPath(new URL('load-configs.mjs', import.meta.url));
   const { stdout } = await ended(process.execPath, [program, ...folders], { cwd: place });
@@ -252,7 +257,10 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
   });
 
   describe('in a workspace', () => {
-    /** A repository whose package `shop` has the config, and its other packages in node_modules, as package managers link them. */
+    /**
+     * A repository whose package `shop` has the config, and its other packages in node_modules, as
+     * package managers link them.
+     */
     const workspace = (
       packages: Readonly<Record<string, { readonly manifest?: object; readonly source?: string }>>,
       names: readonly string[] = Object.keys(packages),

@@ -1,6 +1,7 @@
 /**
- * Results of many machines: merged in any order and any number of times they are the campaign that one machine would have run; holes and
- * disagreements are found, and a file that is not what it should be is refused at its line.
+ * Results of many machines: merged in any order and any number of times they are the campaign that
+ * one machine would have run; holes and disagreements are found, and a file that is not what it
+ * should be is refused at its line.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

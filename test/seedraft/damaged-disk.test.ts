@@ -1,6 +1,7 @@
 /**
- * One member, one wrong bit at a time, with real processes and the very lines that it prints. Under a snapshot the bit costs nothing. After it the member waits
- * and says what helps; followed word for word, that brings back everything but the damaged record.
+ * One member, one wrong bit at a time, with real processes and the very lines that it prints. Under
+ * a snapshot the bit costs nothing. After it the member waits and says what helps; followed word
+ * for word, that brings back everything but the damaged record.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

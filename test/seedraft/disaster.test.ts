@@ -1,6 +1,7 @@
 /**
- * An operator's bad days, with real processes and the very lines that the help prints: a backup of a running cluster becomes a new one with the
- * same state; a majority is killed and its disks are gone, and the survivor goes on, joined by new members; the old ones are kept out.
+ * An operator's bad days, with real processes and the very lines that the help prints: a backup of
+ * a running cluster becomes a new one with the same state; a majority is killed and its disks are
+ * gone, and the survivor goes on, joined by new members; the old ones are kept out.
  */
 import { execFile } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -219,7 +220,8 @@ test.each(['memory', 'disk'])(
       expect(await client.kv().get(`k${i}`)).toMatchObject({ value: `v${i}` });
     await client.kv().put('after', 'all');
 
-    // An old member comes back at the address where the new ones know nobody; it speaks to the survivor, which will not hear it.
+    // An old member comes back at the address where the new ones know nobody; it speaks to the
+    // survivor, which will not hear it.
     const back = await serve([
       '--data',
       copyOfSecond,

@@ -1,4 +1,7 @@
-/** A machine that does not let a command work is no fault of the program: one sentence names the place and the remedy, and the exit code is that of a usage error. */
+/**
+ * A machine that does not let a command work is no fault of the program: one sentence names the
+ * place and the remedy, and the exit code is that of a usage error.
+ */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';

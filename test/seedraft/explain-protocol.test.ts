@@ -1,6 +1,7 @@
 /**
- * `explain` of a protocol of one's own: two-phase commit with a planted bug is explained by the very events that make it, and by no other
- * transaction's; a recording is what the run was, in the protocol's own words, and changes nothing; other kinds of failure have their past too.
+ * `explain` of a protocol of one's own: two-phase commit with a planted bug is explained by the
+ * very events that make it, and by no other transaction's; a recording is what the run was, in the
+ * protocol's own words, and changes nothing; other kinds of failure have their past too.
  */
 import {
   cutRecording,
@@ -212,7 +213,10 @@ describe('other failures', () => {
 
 describe('gossip: members send their whole state again and again', () => {
   type Entries = Record<string, { readonly second: number; readonly value: string }>;
-  /** The newest write wins, by whole seconds; of two writes within one second each member keeps what it heard first. */
+  /**
+   * The newest write wins, by whole seconds; of two writes within one second each member keeps what
+   * it heard first.
+   */
   const gossip = defineProtocol<{ type: 'Gossip'; entries: Entries }, Entries>({
     name: 'newest write wins',
     members: [3, 3],

@@ -1,6 +1,7 @@
 /**
- * `seedraft explain`: planted bugs are explained by the very events that make them (each built with its bug, played by a schedule that finds
- * it); a golden explanation, word for word; a log that satisfies what ShiViz demands of vector clocks; refusals that say what to do.
+ * `seedraft explain`: planted bugs are explained by the very events that make them (each built with
+ * its bug, played by a schedule that finds it); a golden explanation, word for word; a log that
+ * satisfies what ShiViz demands of vector clocks; refusals that say what to do.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -173,7 +174,10 @@ describe('a planted bug', () => {
   });
 });
 
-/** As ShiViz does: the first line reads the others, clocks count up by one a host, and whatever a clock knows of has a clock before it. */
+/**
+ * As ShiViz does: the first line reads the others, clocks count up by one a host, and whatever a
+ * clock knows of has a clock before it.
+ */
 function problemsOf(log: string): readonly string[] {
   const [expression = '', separator, ...lines] = log.split('\n');
   const reading = new RegExp(`^${expression}$`);

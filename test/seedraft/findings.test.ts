@@ -1,6 +1,7 @@
 /**
- * What was found is told, whatever becomes of files, terminals and patience: no room for a run folder, results, JUnit XML or the output itself;
- * Ctrl-C while shrinking; sentences that would ring, or give orders to a CI system.
+ * What was found is told, whatever becomes of files, terminals and patience: no room for a run
+ * folder, results, JUnit XML or the output itself; Ctrl-C while shrinking; sentences that would
+ * ring, or give orders to a CI system.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import {
@@ -23,7 +24,10 @@ import { soakTest } from '../tools/soak.ts';
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-findings-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
-/** A protocol that breaks its rule at the 900th event that it looks at, and says so in a sentence that nobody should print as it is. */
+/**
+ * A protocol that breaks its rule at the 900th event that it looks at, and says so in a sentence
+ * that nobody should print as it is.
+ */
 const CONFIG = `
 import { defineConfig, defineProtocol, violation } from 'seedraft';
 
@@ -162,7 +166,10 @@ describe('without room', () => {
 
   soakTest('for results, the verdict is told, and what is missing', async () => {
     const words = ['--results', 'r.ndjson', ...ONE];
-    /** Leaves room in the results file for the line that says which campaign it is, and for nothing more. */
+    /**
+     * Leaves room in the results file for the line that says which campaign it is, and for nothing
+     * more.
+     */
     const fill = async (cwd: string, ...names: string[]): Promise<void> => {
       await seedraft(
         { cwd },

@@ -1,6 +1,7 @@
 /**
- * Two-phase commit of the examples with the bug that its README plants: the coordinator tells its decision before that is durable. A few lines
- * around the member do it, so that nothing has to be copied and compiled.
+ * Two-phase commit of the examples with the bug that its README plants: the coordinator tells its
+ * decision before that is durable. A few lines around the member do it, so that nothing has to be
+ * copied and compiled.
  */
 import {
   type Plan,
@@ -32,7 +33,10 @@ function hastyMember(ports: ProtocolPorts): ProtocolMember {
 export const soundProtocol: Protocol = sound;
 export const hastyProtocol: Protocol = { ...sound, member: hastyMember };
 
-/** What shrinking left: one fault, and a message lost beside it. n2 is told to Abort transaction 2, and n3 was told to Commit it. */
+/**
+ * What shrinking left: one fault, and a message lost beside it. n2 is told to Abort transaction 2,
+ * and n3 was told to Commit it.
+ */
 export function hastyPlan(): Plan {
   const read = readScenario({
     name: 'hasty',

@@ -1,6 +1,7 @@
 /**
- * Whatever a request line contains, a member lives on: odd paths are sent to every HTTP port that it has. The doors are open in this process, so an exception that
- * nobody catches fails the run; each answers in HTTP, and the port for figures knows no path but its own.
+ * Whatever a request line contains, a member lives on: odd paths are sent to every HTTP port that
+ * it has. The doors are open in this process, so an exception that nobody catches fails the run;
+ * each answers in HTTP, and the port for figures knows no path but its own.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';

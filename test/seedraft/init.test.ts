@@ -1,4 +1,7 @@
-/** `seedraft init` as a process: all of its files or none, whatever is in the way, and what was there stays. That they work is tried with the examples. */
+/**
+ * `seedraft init` as a process: all of its files or none, whatever is in the way, and what was
+ * there stays. That they work is tried with the examples.
+ */
 import { spawnSync } from 'node:child_process';
 import {
   lstatSync,

@@ -1,6 +1,7 @@
 /**
- * The pods of deploy/kubernetes.yaml, as processes with the manifest's own arguments: the first start, a restart, a lost volume and a set that grows
- * need no other settings. Only names that a cluster's DNS would know are replaced by ports of this machine.
+ * The pods of deploy/kubernetes.yaml, as processes with the manifest's own arguments: the first
+ * start, a restart, a lost volume and a set that grows need no other settings. Only names that a
+ * cluster's DNS would know are replaced by ports of this machine.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** `kv scan` and `kv watch` as processes, where there are more keys than a member shows at once: page by page, and the hint to go on works word for word. */
+/**
+ * `kv scan` and `kv watch` as processes, where there are more keys than a member shows at once:
+ * page by page, and the hint to go on works word for word.
+ */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';

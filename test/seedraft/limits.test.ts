@@ -1,6 +1,7 @@
 /**
- * Proves: what runs out does not end a member. With a small heap it refuses writes before the heap is full, takes deletions, and starts again under the same
- * heap; idle clients leave it the file descriptors that it needs itself.
+ * Proves: what runs out does not end a member. With a small heap it refuses writes before the heap
+ * is full, takes deletions, and starts again under the same heap; idle clients leave it the file
+ * descriptors that it needs itself.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,6 @@
-/** Proves: `npm run soak -- coverage` counts a line, or a function, only if a part of it has run. */
+/**
+ * Proves: `npm run soak -- coverage` counts a line, or a function, only if a part of it has run.
+ */
 import { expect, test } from 'vitest';
 import { coverageOf } from '../soak/lines/reached.ts';
 

@@ -1,4 +1,7 @@
-/** `seedraft lock` and `seedraft elect` as processes, at a real cluster: one command at a time, its exit code passed on, and who is elected. */
+/**
+ * `seedraft lock` and `seedraft elect` as processes, at a real cluster: one command at a time, its
+ * exit code passed on, and who is elected.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'seedraft/client';

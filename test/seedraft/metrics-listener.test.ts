@@ -1,6 +1,7 @@
 /**
- * The door for those who watch a member is open before there is a member, and says what it waits for: let in by a cluster, or met by all first members. It
- * says that the member is alive whatever the member's own thread is doing, and answers every path.
+ * The door for those who watch a member is open before there is a member, and says what it waits
+ * for: let in by a cluster, or met by all first members. It says that the member is alive whatever
+ * the member's own thread is doing, and answers every path.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,8 @@
 /**
- * Members come back at other addresses, with their data: one by one under load, and all at once. Nobody tells the cluster; the others, the log and clients
- * learn each address from the member itself. With all of them moved, they find each other by names, or one is told where the others are.
+ * Members come back at other addresses, with their data: one by one under load, and all at once.
+ * Nobody tells the cluster; the others, the log and clients learn each address from the member
+ * itself. With all of them moved, they find each other by names, or one is told where the others
+ * are.
  */
 import dns from 'node:dns';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -22,7 +24,10 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** Writes, one after the other. Ends with the number of writes, and with what the longest of them took, ms. */
+/**
+ * Writes, one after the other. Ends with the number of writes, and with what the longest of them
+ * took, ms.
+ */
 function load(client: Client) {
   const seen = { writes: 0, longest: 0 };
   let isOver = false;

@@ -1,4 +1,7 @@
-/** Loaded into a process (node --import) whose names are to lead where the file TEST_HOSTS says at that moment, as a name service would. */
+/**
+ * Loaded into a process (node --import) whose names are to lead where the file TEST_HOSTS says at
+ * that moment, as a name service would.
+ */
 import dns from 'node:dns';
 import { readFileSync } from 'node:fs';
 

@@ -1,7 +1,8 @@
 /**
- * The disk of one member is set back to an old copy. A leader that knows what the member had acknowledged says so. Where none is left, that member and another
- * one that was behind elect a leader without a write that was acknowledged: nobody can prevent it, and the one that still has the write must not drop it in
- * silence.
+ * The disk of one member is set back to an old copy. A leader that knows what the member had
+ * acknowledged says so. Where none is left, that member and another one that was behind elect a
+ * leader without a write that was acknowledged: nobody can prevent it, and the one that still has
+ * the write must not drop it in silence.
  */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -49,7 +50,8 @@ test('a member that must drop committed entries says so as an error, and names t
     folder: root,
     size: 3,
     ports: await memberPorts(3),
-    // What a member had acknowledged is known to its leader alone, which must not lose its place while others start.
+    // What a member had acknowledged is known to its leader alone, which must not lose its place
+    // while others start.
     flags: ['--election-timeout', '1s', '--heartbeat-interval', '60ms'],
     onLine: ({ name }, line) => {
       lines.push(`${name} ${line}`);

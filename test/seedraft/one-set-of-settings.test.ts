@@ -1,4 +1,7 @@
-/** Directories and clusters that do not fit the flags: each start does what was meant, or names the cause and a remedy, which then works word for word. */
+/**
+ * Directories and clusters that do not fit the flags: each start does what was meant, or names the
+ * cause and a remedy, which then works word for word.
+ */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** Files that people hand over mean the same in each encoding that their programs save, or are refused with the place of the first wrong byte. */
+/**
+ * Files that people hand over mean the same in each encoding that their programs save, or are
+ * refused with the place of the first wrong byte.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

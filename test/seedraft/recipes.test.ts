@@ -1,6 +1,8 @@
 /**
- * The lines of the manual's pages for operators, read from there and run as they stand, each recipe on a cluster of its own with tokens, and TLS for members
- * and clients. What an operator sets once, for every command and member, is in the environment. Lines for S3 are proved where there is a store.
+ * The lines of the manual's pages for operators, read from there and run as they stand, each recipe
+ * on a cluster of its own with tokens, and TLS for members and clients. What an operator sets once,
+ * for every command and member, is in the environment. Lines for S3 are proved where there is a
+ * store.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** `seedraft report` and the pages that failures leave: where they are written, what is said about them, and what is refused. */
+/**
+ * `seedraft report` and the pages that failures leave: where they are written, what is said about
+ * them, and what is refused.
+ */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** What CI systems are given: JUnit XML that any parser reads, and workflow commands and Markdown that no text from a run can break out of. */
+/**
+ * What CI systems are given: JUnit XML that any parser reads, and workflow commands and Markdown
+ * that no text from a run can break out of.
+ */
 import { stripVTControlCharacters } from 'node:util';
 import { fc, test as property } from '@fast-check/vitest';
 import { XMLParser, XMLValidator } from 'fast-xml-parser';

@@ -1,6 +1,7 @@
 /**
- * Run folders: what is written is read back, and whatever was done to a folder since (cut, edited, made by another build, garbage of every
- * kind) is a UsageError that names the file; nothing is ever written over.
+ * Run folders: what is written is read back, and whatever was done to a folder since (cut, edited,
+ * made by another build, garbage of every kind) is a UsageError that names the file; nothing is
+ * ever written over.
  */
 import {
   cpSync,

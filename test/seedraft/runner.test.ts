@@ -1,4 +1,7 @@
-/** Units of a campaign: a crash is an error that names its unit, and a run that is not reproduced is found and placed. */
+/**
+ * Units of a campaign: a crash is an error that names its unit, and a run that is not reproduced is
+ * found and placed.
+ */
 import { type Plan, type RunOptions, type RunResult, run } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import {
@@ -71,7 +74,8 @@ describe('running twice', () => {
 
   test('finds what leaks from one run into the next, and the first event that differs', () => {
     let runs = 0;
-    // As if members had drawn from something that outlives a run: every other run is of another seed.
+    // As if members had drawn from something that outlives a run: every other run is of another
+    // seed.
     const leaky = (plan: Plan, options?: RunOptions): RunResult => {
       runs += 1;
       return run(runs % 2 === 1 ? plan : { ...plan, root: [1, 2, 3, 4] }, options);

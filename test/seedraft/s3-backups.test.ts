@@ -1,6 +1,7 @@
 /**
- * Backups as objects, in this process, against a store that checks signatures: whole, or refused with a sentence; of any size in bounded memory; and nothing
- * deleted but what is provably this cluster's, older than what was kept.
+ * Backups as objects, in this process, against a store that checks signatures: whole, or refused
+ * with a sentence; of any size in bounded memory; and nothing deleted but what is provably this
+ * cluster's, older than what was kept.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** `backup`, `backup --check` and `restore` with s3://, as processes, against a store that checks signatures; and without the SDK. */
+/**
+ * `backup`, `backup --check` and `restore` with s3://, as processes, against a store that checks
+ * signatures; and without the SDK.
+ */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,7 +1,8 @@
 /**
- * An S3 store on loopback, as far as backups need one and as strict as AWS where a mistake of ours would show: signatures are made again by the SDK's own
- * signer and compared, bodies are compared with their signed hashes, parts with their numbers, tags and least size. Objects are in memory. It can be taken
- * down, and told to hold, refuse or count what comes.
+ * An S3 store on loopback, as far as backups need one and as strict as AWS where a mistake of ours
+ * would show: signatures are made again by the SDK's own signer and compared, bodies are compared
+ * with their signed hashes, parts with their numbers, tags and least size. Objects are in memory.
+ * It can be taken down, and told to hold, refuse or count what comes.
  */
 import { createHash, createHmac, type Hash, type Hmac, randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -72,7 +73,10 @@ class Sha256 {
   reset(): void {}
 }
 
-/** How lists end at stores that are not AWS: with an empty token, with the same one again and again, or never, though nothing more comes. */
+/**
+ * How lists end at stores that are not AWS: with an empty token, with the same one again and again,
+ * or never, though nothing more comes.
+ */
 export type ListQuirk = 'empty token' | 'repeats' | 'endless' | null;
 
 export class S3Server {

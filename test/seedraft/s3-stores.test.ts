@@ -1,4 +1,7 @@
-/** Stores that are not AWS, and settings in an AWS profile: lists end, whatever their last page looks like; region, endpoint and style of names are the profile's. */
+/**
+ * Stores that are not AWS, and settings in an AWS profile: lists end, whatever their last page
+ * looks like; region, endpoint and style of names are the profile's.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** What people name as a scenario: found by file, folder and shipped name; anything else is a UsageError with the place of each mistake. */
+/**
+ * What people name as a scenario: found by file, folder and shipped name; anything else is a
+ * UsageError with the place of each mistake.
+ */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** Seed ranges and shards: what is written is what is run, and the shards of a range are the range, each seed once. */
+/**
+ * Seed ranges and shards: what is written is what is run, and the shards of a range are the range,
+ * each seed once.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import {

@@ -1,4 +1,7 @@
-/** What `serve` is told: which source wins, and that no mistake in any of them is taken for a default. No process, no socket. */
+/**
+ * What `serve` is told: which source wins, and that no mistake in any of them is taken for a
+ * default. No process, no socket.
+ */
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** Lines to paste: a shell reads back the words that were meant, and a path is as short as it can be. */
+/**
+ * Lines to paste: a shell reads back the words that were meant, and a path is as short as it can
+ * be.
+ */
 import { execFileSync } from 'node:child_process';
 import {
   mkdirSync,
@@ -66,7 +69,10 @@ test.each([
   expect(said).toBe(`${command} run calm: see \`${command} status\`\n`);
 });
 
-/** `npx seedraft status` is what members and clients write, since they do not know how they were installed; the command writes what works here. */
+/**
+ * `npx seedraft status` is what members and clients write, since they do not know how they were
+ * installed; the command writes what works here.
+ */
 test('every message names a command so that it can be pasted', async () => {
   const verbs = (await program(undefined)).commands.map((verb) => verb.name()).join('|');
   const unusable = new RegExp(`.*(?<!npx )\\bseedraft (?!backup(?:'|\\\\n))(?:${verbs})\\b.*`, 'g');

@@ -1,6 +1,7 @@
 /**
- * Shrinking, on planted bugs: what is left still breaks the same rule with the bug in place and passes without it, plan, scenario file and
- * test alike; a budget in runs decides the result; delta debugging leaves nothing that could go.
+ * Shrinking, on planted bugs: what is left still breaks the same rule with the bug in place and
+ * passes without it, plan, scenario file and test alike; a budget in runs decides the result; delta
+ * debugging leaves nothing that could go.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -103,7 +104,8 @@ test('a failure of a disk becomes steps: it does not end with the plan', async (
 });
 
 describe('the budget', () => {
-  // A failure without a bug: what is expected never comes, so any run without a crash of a leader stands for it.
+  // A failure without a bug: what is expected never comes, so any run without a crash of a leader
+  // stands for it.
   const plan = swarm('3');
   const few = (candidate: Plan) =>
     candidate.members.length >= 2 &&
@@ -148,7 +150,10 @@ test('a run that passes, or that expects another failure, has nothing to shrink'
   expect(oracle({ ...plan, expect: 'pass' }, 10_000)).toBeNull();
 });
 
-/** Only the safety phase was stopped early, so that a bug which never comes to rest once healed could have run for two million events. */
+/**
+ * Only the safety phase was stopped early, so that a bug which never comes to rest once healed
+ * could have run for two million events.
+ */
 test('no candidate runs beyond the events that it may take, in the liveness phase neither', () => {
   const story = defineScenario({ name: 'long end', workload: { kind: 'kv', for: '300ms' } });
   const plan = scenarioToPlan(story, '1');
@@ -172,7 +177,10 @@ test('no candidate runs beyond the events that it may take, in the liveness phas
   expect(looksWithin(safety + 5)).toBeLessThan(looksWithin(Infinity));
 });
 
-/** A longest election timeout below the shortest one came of setting knobs back one by one (mutant M14). */
+/**
+ * A longest election timeout below the shortest one came of setting knobs back one by one (mutant
+ * M14).
+ */
 test('whatever knob is set back, the plan can still be said as a scenario', () => {
   let tried = 0;
   for (let seed = 1; seed <= 8; seed += 1) {

@@ -1,6 +1,7 @@
 /**
- * Real members and signals at every moment. Proves: SIGHUP with a half-written certificate changes nothing, and the member reaches others afterwards; SIGHUP
- * and SIGTERM while it waits to join are heeded; a second SIGTERM does not cut a stop short; one bad line of tokens changes nothing.
+ * Real members and signals at every moment. Proves: SIGHUP with a half-written certificate changes
+ * nothing, and the member reaches others afterwards; SIGHUP and SIGTERM while it waits to join are
+ * heeded; a second SIGTERM does not cut a stop short; one bad line of tokens changes nothing.
  */
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,7 @@
 /**
- * What `seedraft status` makes of one look at every member: of a silent one only what the others know is shown, the rest is unknown; and the sentences below
- * are about what is wrong, whether the cluster goes on, and what helps.
+ * What `seedraft status` makes of one look at every member: of a silent one only what the others
+ * know is shown, the rest is unknown; and the sentences below are about what is wrong, whether the
+ * cluster goes on, and what helps.
  */
 import type { Member } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';

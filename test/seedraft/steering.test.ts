@@ -1,4 +1,6 @@
-/** `fuzz --learn` keeps the seeds that reach what others do not, and `fuzz --steer` runs them first. */
+/**
+ * `fuzz --learn` keeps the seeds that reach what others do not, and `fuzz --steer` runs them first.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

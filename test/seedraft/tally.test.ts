@@ -1,4 +1,7 @@
-/** A campaign's figures and hash: the same in any order, additive over shards, and changed by any change of any run. */
+/**
+ * A campaign's figures and hash: the same in any order, additive over shards, and changed by any
+ * change of any run.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { expect } from 'vitest';
 import { CampaignTally } from '../../packages/seedraft/src/testbed/campaign/tally.ts';

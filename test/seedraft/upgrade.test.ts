@@ -1,7 +1,8 @@
 /**
- * Real processes of the released version and of this one in one cluster: it is upgraded one member at a time and taken back, under the load of clients of both
- * versions, and nothing acknowledged is lost. After its feature level was raised, a member of the released version stops and says why. What the released
- * version wrote, directories and backups, opens whole.
+ * Real processes of the released version and of this one in one cluster: it is upgraded one member
+ * at a time and taken back, under the load of clients of both versions, and nothing acknowledged is
+ * lost. After its feature level was raised, a member of the released version stops and says why.
+ * What the released version wrote, directories and backups, opens whole.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

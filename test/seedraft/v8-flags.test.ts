@@ -1,4 +1,7 @@
-/** A member starts on this version of Node without a complaint: its flags are ones that V8 knows, and everything that it prints is its log. */
+/**
+ * A member starts on this version of Node without a complaint: its flags are ones that V8 knows,
+ * and everything that it prints is its log.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** Runs that take long: named after a minute, or soon once nothing else is awaited; given up after the time that one may take; never between two. */
+/**
+ * Runs that take long: named after a minute, or soon once nothing else is awaited; given up after
+ * the time that one may take; never between two.
+ */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import {
   markIn,

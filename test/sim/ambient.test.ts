@@ -1,4 +1,7 @@
-/** Time, chance and figures of the host are refused while a run steps, however a user's code comes by them, and work as always outside of it. */
+/**
+ * Time, chance and figures of the host are refused while a run steps, however a user's code comes
+ * by them, and work as always outside of it.
+ */
 import nodeCrypto, { getRandomValues, randomInt, randomUUID } from 'node:crypto';
 import { freemem } from 'node:os';
 import { hrtime } from 'node:process';

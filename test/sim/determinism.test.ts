@@ -1,6 +1,7 @@
 /**
- * The same plan gives the same run: twice in a row, after other runs, whatever is recorded. And when a run is not deterministic, the report
- * names the first event that differs, or after which members differ: shown on two machines that cheat.
+ * The same plan gives the same run: twice in a row, after other runs, whatever is recorded. And
+ * when a run is not deterministic, the report names the first event that differs, or after which
+ * members differ: shown on two machines that cheat.
  */
 import { KvMachine } from 'seedraft/kv';
 import { firstDivergence, type Plan, type RunOptions, run, runTwice } from 'seedraft/sim';

@@ -1,4 +1,7 @@
-/** The simulated network alone: order, loss, blocks, clogs, capacity, healing, damage to bytes, and that draws are keyed per link. */
+/**
+ * The simulated network alone: order, loss, blocks, clogs, capacity, healing, damage to bytes, and
+ * that draws are keyed per link.
+ */
 import { fc, test as property } from '@fast-check/vitest';
 import type { PeerMessage } from 'seedraft/core';
 import { EventQueue, type Flight, Network, type NetworkKnobs, Randomness } from 'seedraft/sim';

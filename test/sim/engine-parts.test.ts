@@ -1,4 +1,7 @@
-/** The event queue against a sorted list, clocks against exact arithmetic in BigInt, the choice log against what was put in. */
+/**
+ * The event queue against a sorted list, clocks against exact arithmetic in BigInt, the choice log
+ * against what was put in.
+ */
 import { fc, test as property } from '@fast-check/vitest';
 import { ChoiceLog, Clock, decodeChoices, EventQueue, firstDifference } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';

@@ -1,6 +1,7 @@
 /**
- * Whole runs on plain plans: a healthy cluster serves its clients, every door for faults does what it says, and the verdicts are told apart.
- * Faults are injected here by a test's own observer of time, through the world's own doors, not drawn.
+ * Whole runs on plain plans: a healthy cluster serves its clients, every door for faults does what
+ * it says, and the verdicts are told apart. Faults are injected here by a test's own observer of
+ * time, through the world's own doors, not drawn.
  */
 import type { MemberId } from 'seedraft/core';
 import type { StateMachine } from 'seedraft/replica';

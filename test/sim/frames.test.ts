@@ -1,4 +1,7 @@
-/** Frames on simulated streams: they arrive as they were sent, and no frame that breaks the protocol is accepted. */
+/**
+ * Frames on simulated streams: they arrive as they were sent, and no frame that breaks the protocol
+ * is accepted.
+ */
 import { fc, test as property } from '@fast-check/vitest';
 import { encodePeer, readPeerFrame } from 'seedraft/wire';
 import { describe, expect } from 'vitest';

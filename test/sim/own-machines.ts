@@ -1,4 +1,6 @@
-/** A user's system for tests: a register of counters, right, and wrong in each way that has a name. */
+/**
+ * A user's system for tests: a register of counters, right, and wrong in each way that has a name.
+ */
 import { defineModel, type Model } from 'seedraft/check';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';
 import type { OwnClient, OwnSystem } from 'seedraft/sim';

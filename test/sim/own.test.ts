@@ -1,6 +1,7 @@
 /**
- * A user's own machine under the simulator: a right one passes under everything the swarm does, judged by its own model; each way of being
- * wrong is found by a rule that names it; a workload or model that is wrong is a mistake, never a finding; all of it is deterministic.
+ * A user's own machine under the simulator: a right one passes under everything the swarm does,
+ * judged by its own model; each way of being wrong is found by a rule that names it; a workload or
+ * model that is wrong is a mistake, never a finding; all of it is deterministic.
  */
 import { defineModel, type Model } from 'seedraft/check';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';

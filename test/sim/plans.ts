@@ -1,4 +1,7 @@
-/** Plans for the engine's tests, written out: nothing here is drawn, so a test says all that its run does. */
+/**
+ * Plans for the engine's tests, written out: nothing here is drawn, so a test says all that its run
+ * does.
+ */
 import { defaultConfig } from 'seedraft/core';
 import { expandSeed, type FaultPlan, faultNamed, type Plan } from 'seedraft/sim';
 
@@ -78,7 +81,10 @@ export function plainPlan(seed: string, overrides: PlanOverrides = {}): Plan {
   };
 }
 
-/** A planned fault, its parameters as people write them and checked as a scenario's are. Times in microseconds. */
+/**
+ * A planned fault, its parameters as people write them and checked as a scenario's are. Times in
+ * microseconds.
+ */
 export function plannedFault(
   id: number,
   at: number,

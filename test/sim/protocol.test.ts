@@ -1,6 +1,7 @@
 /**
- * Protocols of one's own in the simulator: what is handed to a member and taken from it, what a disk and a crash leave, who is to blame for
- * what is thrown, and that a plan determines a run. The protocol under test is an echo that counts on its disk.
+ * Protocols of one's own in the simulator: what is handed to a member and taken from it, what a
+ * disk and a crash leave, who is to blame for what is thrown, and that a plan determines a run. The
+ * protocol under test is an echo that counts on its disk.
  */
 import { defineModel } from 'seedraft/check';
 import {

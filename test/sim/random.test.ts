@@ -1,4 +1,7 @@
-/** The random stream: pinned by known answers, keyed (no draw moves another), uniform enough, and quick. */
+/**
+ * The random stream: pinned by known answers, keyed (no draw moves another), uniform enough, and
+ * quick.
+ */
 import { fc, test as property } from '@fast-check/vitest';
 import { expandSeed, Randomness, Stream, scale } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';

@@ -1,5 +1,6 @@
 /**
- * A log is repaired by heartbeats alone: in an idle cluster nothing else is sent. Watched here, since liveness mode would not show it: it writes.
+ * A log is repaired by heartbeats alone: in an idle cluster nothing else is sent. Watched here,
+ * since liveness mode would not show it: it writes.
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
@@ -7,7 +8,10 @@ import { type MemberView, type Observer, run, scenarioToPlan } from 'seedraft/si
 import { expect, it } from 'vitest';
 
 const FILE = new URL('../../scenarios/disks/repair-in-silence.yaml', import.meta.url);
-/** In about one seed of four the flipped bit costs entries and leaves the hard state proven; so many seeds are tried for three of them. */
+/**
+ * In about one seed of four the flipped bit costs entries and leaves the hard state proven; so many
+ * seeds are tried for three of them.
+ */
 const SEEDS = 40;
 const REPAIRS = 3;
 /** In microseconds of the run: nobody asks for anything from the first to the last. */

@@ -1,6 +1,7 @@
 /**
- * Schedules: steps are read as they are written; a played schedule is a run like any other (deterministic, judged, traced, hashed); what
- * cannot be played is refused with its place; a recorded run without faults breaks no rule when its time is taken away.
+ * Schedules: steps are read as they are written; a played schedule is a run like any other
+ * (deterministic, judged, traced, hashed); what cannot be played is refused with its place; a
+ * recorded run without faults breaks no rule when its time is taken away.
  */
 import { fc, test } from '@fast-check/vitest';
 import type { Message } from 'seedraft/core';

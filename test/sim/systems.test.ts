@@ -1,6 +1,7 @@
 /**
- * The workloads `ring`, `expiry`, `sketches` and `locks`: the built-in machine passes under what they do, with every kind of operation at work and judged; a
- * machine that expires by a clock of its own, or loses a vnode, is caught, by the rule that is about it.
+ * The workloads `ring`, `expiry`, `sketches` and `locks`: the built-in machine passes under what
+ * they do, with every kind of operation at work and judged; a machine that expires by a clock of
+ * its own, or loses a vnode, is caught, by the rule that is about it.
  */
 import { KvMachine, type KvResult } from 'seedraft/kv';
 import type { ApplyContext, StateMachine } from 'seedraft/replica';

@@ -1,6 +1,7 @@
 /**
- * Members that work in turns do what the real node's driver does: everything that came is carried out at one instant, completions before
- * messages before requests before the tick, and the requests as one call. Off, nothing of it happens; on, the run is as determined as ever.
+ * Members that work in turns do what the real node's driver does: everything that came is carried
+ * out at one instant, completions before messages before requests before the tick, and the requests
+ * as one call. Off, nothing of it happens; on, the run is as determined as ever.
  */
 import type { Message } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';

@@ -1,6 +1,7 @@
 /**
- * Clusters of two versions, upgraded and taken back one by one: the feature level rises in each run, and each has members that were taken back too late
- * and stop over it. Watched here, since a run in which neither came about would pass as well.
+ * Clusters of two versions, upgraded and taken back one by one: the feature level rises in each
+ * run, and each has members that were taken back too late and stop over it. Watched here, since a
+ * run in which neither came about would pass as well.
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';

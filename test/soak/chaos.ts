@@ -1,7 +1,8 @@
 /**
- * `node chaos.js [--kills 200] [--state disk] [--json]`: members of a real cluster killed with SIGKILL under load, again and again, by the command a user types, until so
- * many kills are done on three members and as many on five; then two minutes of everything at once on both. The first run that does not pass ends it
- * with its exit code; what it left is in runs/.
+ * `node chaos.js [--kills 200] [--state disk] [--json]`: members of a real cluster killed with
+ * SIGKILL under load, again and again, by the command a user types, until so many kills are done on
+ * three members and as many on five; then two minutes of everything at once on both. The first run
+ * that does not pass ends it with its exit code; what it left is in runs/.
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';

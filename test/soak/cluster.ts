@@ -1,6 +1,7 @@
 /**
- * A cluster of processes to be measured and killed, here and in tests: node-member.js once for each member, over directories under one temporary root. Whatever happens, at the end
- * of this process none of them is left, nor their directories.
+ * A cluster of processes to be measured and killed, here and in tests: node-member.js once for each
+ * member, over directories under one temporary root. Whatever happens, at the end of this process
+ * none of them is left, nor their directories.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -30,7 +31,9 @@ export interface ClusterOptions {
 export class Cluster {
   readonly members: Member[] = [];
   readonly #root = mkdtempSync(path.join(tmpdir(), 'seedraft-soak-'));
-  /** At once, and whatever became of them: none is left, nor their directories. May be called again. */
+  /**
+   * At once, and whatever became of them: none is left, nor their directories. May be called again.
+   */
   readonly end = (): void => {
     for (const member of this.members) member.kill();
     rmSync(this.#root, { recursive: true, force: true });
@@ -92,7 +95,9 @@ export class Cluster {
     return found!;
   }
 
-  /** Resolves with what all have in common: how far they applied, and the digest of what they hold. */
+  /**
+   * Resolves with what all have in common: how far they applied, and the digest of what they hold.
+   */
   async agreement(): Promise<string> {
     let seen: string[] = [];
     await until('all members hold one state', async () => {
@@ -175,7 +180,9 @@ export class Member {
     });
   }
 
-  /** SIGTERM; rejects when it ends with anything but a clean exit, or has something to say about it. */
+  /**
+   * SIGTERM; rejects when it ends with anything but a clean exit, or has something to say about it.
+   */
   async stop(): Promise<void> {
     const child = this.#child;
     if (child === null) return;

@@ -1,4 +1,7 @@
-/** The built-in machine, which also counts how often each key of the kind `once.…` was written: a write that was applied twice shows here, whatever it was answered. */
+/**
+ * The built-in machine, which also counts how often each key of the kind `once.…` was written: a
+ * write that was applied twice shows here, whatever it was answered.
+ */
 import { KvMachine } from 'seedraft/kv';
 import type { ApplyContext } from 'seedraft/replica';
 

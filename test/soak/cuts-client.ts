@@ -1,6 +1,7 @@
 /**
- * `node cuts-client.js HOST:PORT...`: writes to a cluster, one key after the other, some at a time, and asks each member whom it follows. Says a line of JSON
- * whenever it knows more; at SIGTERM it reads everything back that was acknowledged, and ends.
+ * `node cuts-client.js HOST:PORT...`: writes to a cluster, one key after the other, some at a time,
+ * and asks each member whom it follows. Says a line of JSON whenever it knows more; at SIGTERM it
+ * reads everything back that was acknowledged, and ends.
  */
 import { connect } from 'seedraft/client';
 

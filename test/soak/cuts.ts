@@ -1,7 +1,9 @@
 /**
- * `node cuts.js [--seconds 30,120] [--within 3] [--only WORDS] [--json]`: members as shipped on hosts of their own, whose network is cut while a client on a fourth
- * host writes to all of them. Four cuts, for each of these times: the leader from its peers; the leader hears nobody; nobody hears the leader; nobody hears
- * anybody. Passes when writes go on `--within` so many seconds where a majority remains, when as soon after the end of a cut every member follows one leader again,
+ * `node cuts.js [--seconds 30,120] [--within 3] [--only WORDS] [--json]`: members as shipped on
+ * hosts of their own, whose network is cut while a client on a fourth host writes to all of them.
+ * Four cuts, for each of these times: the leader from its peers; the leader hears nobody; nobody
+ * hears the leader; nobody hears anybody. Passes when writes go on `--within` so many seconds where
+ * a majority remains, when as soon after the end of a cut every member follows one leader again,
  * and when every acknowledged write is there at the end.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -135,7 +137,10 @@ interface Result {
   readonly seconds: number;
   /** ms until a write was acknowledged during the cut; null: none was. */
   readonly writes: number | null;
-  /** ms from the end of the cut until a write was acknowledged, and until all members followed one leader. */
+  /**
+   * ms from the end of the cut until a write was acknowledged, and until all members followed one
+   * leader.
+   */
   readonly writesAgain: number | null;
   readonly followsAgain: number | null;
 }

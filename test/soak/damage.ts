@@ -1,11 +1,13 @@
 /**
- * `node damage.js [--trials 1000] [--seed 1]`: one bit changed on the disks of a cluster of three, and nothing is lost that is intact on any of them. In a
- * third of the trials the bit is in the record of the same entry on two or three members, otherwise anywhere on one. All three are started, as an
- * operator would. While a majority may vote, the whole log must be on a member that can win; else the remedy that they name is applied.
- * In every trial the remedy must bring back each entry that any disk held intact before the start, and name exactly the others.
+ * `node damage.js [--trials 1000] [--seed 1]`: one bit changed on the disks of a cluster of three,
+ * and nothing is lost that is intact on any of them. In a third of the trials the bit is in the
+ * record of the same entry on two or three members, otherwise anywhere on one. All three are
+ * started, as an operator would. While a majority may vote, the whole log must be on a member that
+ * can win; else the remedy that they name is applied. In every trial the remedy must bring back
+ * each entry that any disk held intact before the start, and name exactly the others.
  *
- * What is intact is asked of the bytes themselves, not of recovery: an entry is if its bytes lie in a record that passes its checksums.
- * Exit code 1 and the trial, when one fails.
+ * What is intact is asked of the bytes themselves, not of recovery: an entry is if its bytes lie in
+ * a record that passes its checksums. Exit code 1 and the trial, when one fails.
  */
 import {
   cpSync,

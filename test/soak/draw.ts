@@ -1,4 +1,7 @@
-/** Seeded choices for proofs that try many of something. Not for anything that must be hard to guess. */
+/**
+ * Seeded choices for proofs that try many of something. Not for anything that must be hard to
+ * guess.
+ */
 
 /** A whole number in [0, below). */
 export type Draw = (below: number) => number;

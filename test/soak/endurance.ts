@@ -1,7 +1,9 @@
 /**
- * `node endurance.js [--minutes 10] [--json]`: writes at full speed into a bounded set of keys. One member is stopped for the first half, until the others
- * have compacted what it lacks away, and has to catch up by a snapshot while the writes go on. Memory and disk of each member are sampled every second;
- * passes when neither grows over the second half of the time, and all members end in one state.
+ * `node endurance.js [--minutes 10] [--json]`: writes at full speed into a bounded set of keys. One
+ * member is stopped for the first half, until the others have compacted what it lacks away, and has
+ * to catch up by a snapshot while the writes go on. Memory and disk of each member are sampled
+ * every second; passes when neither grows over the second half of the time, and all members end in
+ * one state.
  */
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -23,7 +25,10 @@ const KEYS = 20_000;
 const VALUE_BYTES = 256;
 const SAMPLE_MS = 1000;
 const PROGRESS_EVERY = 15;
-/** Growth from the third to the last quarter of the time that is still noise: a part of the mean, and bytes. */
+/**
+ * Growth from the third to the last quarter of the time that is still noise: a part of the mean,
+ * and bytes.
+ */
 const NOISE = 0.1;
 const NOISE_BYTES = 8e6;
 

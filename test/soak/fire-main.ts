@@ -1,4 +1,7 @@
-/** fire.ts in a process of its own, so that whoever measures is not kept waiting by it: its options as JSON in argv, how it goes and what came of it as messages. */
+/**
+ * fire.ts in a process of its own, so that whoever measures is not kept waiting by it: its options
+ * as JSON in argv, how it goes and what came of it as messages.
+ */
 import { type FireOptions, fire } from './fire.ts';
 
 export type FireMessage =

@@ -1,7 +1,8 @@
 /**
- * Fires mutated frames at a running member, over many connections at once, and waits for what becomes of each: a reply, a goodbye, a refusal, or the
- * end of the connection. A shot counts once there is such a verdict; silence is an error. Four stations: strangers and welcomed clients at the client
- * port, strangers and proven members at the peer port.
+ * Fires mutated frames at a running member, over many connections at once, and waits for what
+ * becomes of each: a reply, a goodbye, a refusal, or the end of the connection. A shot counts once
+ * there is such a verdict; silence is an error. Four stations: strangers and welcomed clients at
+ * the client port, strangers and proven members at the peer port.
  */
 import { createHmac, randomBytes, scryptSync } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
@@ -42,7 +43,9 @@ export interface Target {
   readonly secret: string;
 }
 
-/** How often each verdict came: `client reply BAD_REQUEST`, `peer refusal VERSION`, `peer closed`. */
+/**
+ * How often each verdict came: `client reply BAD_REQUEST`, `peer refusal VERSION`, `peer closed`.
+ */
 export type Verdicts = Map<string, number>;
 
 export interface FireOptions {
@@ -150,7 +153,7 @@ const STATIONS = {
 
 export type Station = keyof typeof STATIONS;
 
-// ------------------------------------------------------------------------------------------------------------------- clients
+// --- clients
 
 const HELLO = { type: 'hello', version: WIRE_VERSION, client: 'fire' } as const;
 const ASKED = { type: 'Query', mode: 'stale', query: ['get', NAMESPACE, 'nothing'] } as const;
@@ -165,7 +168,10 @@ async function welcomed({ client, clusterId, token }: Target): Promise<Line> {
   return line;
 }
 
-/** A sound request behind the shot: its reply says that the shot was looked at, if nothing else does. */
+/**
+ * A sound request behind the shot: its reply says that the shot was looked at, if nothing else
+ * does.
+ */
 function fireAt(line: Line, { bytes, endsStream }: Shot): Promise<string> {
   if (endsStream) {
     line.end(bytes);
@@ -176,7 +182,7 @@ function fireAt(line: Line, { bytes, endsStream }: Shot): Promise<string> {
   return line.verdict(requestId);
 }
 
-// ------------------------------------------------------------------------------------------------------------------- members
+// --- members
 
 function keyOf({ secret, clusterId }: Target): Uint8Array {
   return scryptSync(secret, clusterId, 32, { N: 16_384, r: 8, p: 1 });
@@ -215,7 +221,7 @@ async function overheard(target: Target, key: Uint8Array): Promise<Uint8Array[]>
   return said;
 }
 
-// --------------------------------------------------------------------------------------------------------------- connections
+// --- connections
 
 class Line {
   readonly #socket: Socket;
@@ -264,7 +270,9 @@ class Line {
     return frame === null ? 'closed' : verdictOf(frame, null)!;
   }
 
-  /** What the member said first, once the connection ended or the request `sentinel` was answered. */
+  /**
+   * What the member said first, once the connection ended or the request `sentinel` was answered.
+   */
   async verdict(sentinel: number | null): Promise<string> {
     let verdict: string | null = null;
     for (;;) {

@@ -1,6 +1,7 @@
 /**
- * The hands of flips.ts, in a process of their own, since what LevelDB does with damaged bytes may end it: for each line
- * `{source, database, file, offset, mask, heard}` a copy of `source` with that byte changed is opened and judged; the answer is a line.
+ * The hands of flips.ts, in a process of their own, since what LevelDB does with damaged bytes may
+ * end it: for each line `{source, database, file, offset, mask, heard}` a copy of `source` with
+ * that byte changed is opened and judged; the answer is a line.
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

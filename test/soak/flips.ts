@@ -1,8 +1,9 @@
 /**
- * `node flips.js [--flips 500] [--seed 1]`: one changed byte in the directory of a stopped member, closed or killed, and nothing lost in
- * silence. Places are drawn evenly from kinds of bytes (all of CURRENT, MANIFEST, WITNESS, IDENTITY; the last three records of the
- * logs; footers, indexes, filters and data of tables), each kind without repetition, as many
- * in the database of the log as in that of a state on disk and its contents. Exit code 1 and the trial, when one fails.
+ * `node flips.js [--flips 500] [--seed 1]`: one changed byte in the directory of a stopped member,
+ * closed or killed, and nothing lost in silence. Places are drawn evenly from kinds of bytes (all
+ * of CURRENT, MANIFEST, WITNESS, IDENTITY; the last three records of the logs; footers, indexes,
+ * filters and data of tables), each kind without repetition, as many in the database of the log as
+ * in that of a state on disk and its contents. Exit code 1 and the trial, when one fails.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -26,7 +27,7 @@ const { values } = parseArgs({
   },
 });
 
-// ------------------------------------------------------------------------------------------------------------------- lives
+// --- lives
 
 interface Member {
   readonly name: string;
@@ -56,7 +57,7 @@ async function stoppedMember(root: string, database: DatabaseName, at = Infinity
   return { name, database, directory, heard };
 }
 
-// ------------------------------------------------------------------------------------------------------------------ trials
+// --- trials
 
 /** Restarted when it dies, which is the worst answer of all. */
 class Hands {

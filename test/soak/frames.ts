@@ -1,7 +1,9 @@
 /**
- * `node frames.js [--frames 1000000] [--seed 1] [--json]`: mutated frames at both ports of the leader of three members, over many connections, while a
- * client writes and reads. Passes when each frame got its verdict, the client noticed nothing, memory stayed bounded, nobody had anything unexpected to
- * say, and all members hold the same state afterwards, also after the one that was fired at was killed and started again.
+ * `node frames.js [--frames 1000000] [--seed 1] [--json]`: mutated frames at both ports of the
+ * leader of three members, over many connections, while a client writes and reads. Passes when each
+ * frame got its verdict, the client noticed nothing, memory stayed bounded, nobody had anything
+ * unexpected to say, and all members hold the same state afterwards, also after the one that was
+ * fired at was killed and started again.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -26,8 +28,9 @@ const TOKENS = [
 ] as const;
 const CONNECTIONS = { clientStrangers: 24, clients: 48, peerStrangers: 24, peers: 8 } as const;
 /**
- * Of JavaScript's own memory, beyond what the member had before the first frame: the log in memory goes up and down below 64 MiB, and much is under way.
- * Resident memory also holds what the allocator keeps of that for later, and files that LevelDB has mapped.
+ * Of JavaScript's own memory, beyond what the member had before the first frame: the log in memory
+ * goes up and down below 64 MiB, and much is under way. Resident memory also holds what the
+ * allocator keeps of that for later, and files that LevelDB has mapped.
  */
 const MEMORY_BOUND = 100e6;
 const RESIDENT_BOUND = 300e6;

@@ -1,6 +1,6 @@
 /**
- * Hosts of one network on this machine: a network namespace each, joined by a bridge that leads nowhere else, with packet filters between them. Needs
- * root, `ip` and `nft`.
+ * Hosts of one network on this machine: a network namespace each, joined by a bridge that leads
+ * nowhere else, with packet filters between them. Needs root, `ip` and `nft`.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 

@@ -1,8 +1,10 @@
 /**
- * `node join.js [--keys 2000000] [--kept DIRECTORY] [--profile FOLDER] [--json]`: three members with a large state on disk, and a new one that joins while 16 clients write. It is
- * killed amid its snapshot. Then members are stopped, and killed when a start has most to recover. Passes when no write waited longer than 300 ms for a new member, every member ran within 5 s of
- * its start, and none had more than 400 MB of memory of its own.
- * `--kept`: the filled members are kept there, and copied from there next time. `--profile`: CPU profiles of the members.
+ * `node join.js [--keys 2000000] [--kept DIRECTORY] [--profile FOLDER] [--json]`: three members
+ * with a large state on disk, and a new one that joins while 16 clients write. It is killed amid
+ * its snapshot. Then members are stopped, and killed when a start has most to recover. Passes when
+ * no write waited longer than 300 ms for a new member, every member ran within 5 s of its start,
+ * and none had more than 400 MB of memory of its own. `--kept`: the filled members are kept there,
+ * and copied from there next time. `--profile`: CPU profiles of the members.
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -232,7 +234,8 @@ async function main(folder: string): Promise<number> {
   const fullest = first[0]!;
   const more = new Writers(client.kv(), { ...writing, writers: 256 });
   await members.written(fullest, ROW_LOG, FULL_ROW_LOG_BYTES);
-  // Otherwise the buffers of the others would overflow now, and their merges take the cores that all members share here.
+  // Otherwise the buffers of the others would overflow now, and their merges take the cores that
+  // all members share here.
   await Promise.all([more.end(), writers.end()]);
   await restart('killed with a full write buffer', fullest, 'SIGKILL');
   for (const one of members.all) await members.caughtUp(one);

@@ -1,6 +1,7 @@
 /**
- * `npm run soak -- libraries [NAME]`: tries libraries that are no development dependencies. Each is installed into a project of its own, whose service and
- * client run twice on simulated machines, and must do the same both times. Prints the table of docs/services.md. Needs a registry of npm.
+ * `npm run soak -- libraries [NAME]`: tries libraries that are no development dependencies. Each is
+ * installed into a project of its own, whose service and client run twice on simulated machines,
+ * and must do the same both times. Prints the table of docs/services.md. Needs a registry of npm.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -1,7 +1,8 @@
 /**
- * A short life of a member over real files, always the same but for when it ends: a few starts, so that tables hold what logs held; groups,
- * terms and votes; snapshots of several chunks, and groups deleted behind them. Whatever is acknowledged is told to a listener at once.
- * Everything is a function of the index, so that whoever looks later knows what must be there.
+ * A short life of a member over real files, always the same but for when it ends: a few starts, so
+ * that tables hold what logs held; groups, terms and votes; snapshots of several chunks, and groups
+ * deleted behind them. Whatever is acknowledged is told to a listener at once. Everything is a
+ * function of the index, so that whoever looks later knows what must be there.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';

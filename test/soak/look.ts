@@ -1,6 +1,7 @@
 /**
- * Opens a directory that somebody damaged and judges what comes back against what was acknowledged: all of it; or the newest hard state and
- * a repair that reaches as far; or a refusal with a sentence. Anything else is a silent loss, and the return value says which.
+ * Opens a directory that somebody damaged and judges what comes back against what was acknowledged:
+ * all of it; or the newest hard state and a repair that reaches as far; or a refusal with a
+ * sentence. Anything else is a silent loss, and the return value says which.
  */
 import type { Recovered } from 'seedraft/core';
 import type { StoreEvents } from 'seedraft/store';

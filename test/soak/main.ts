@@ -1,8 +1,10 @@
 /**
- * `npm run soak [-- NAME | SEEDS] [flags of that proof]`: the long proofs, by the same commands a user types: many swarm seeds, then every shipped
- * scenario, the examples, every planted bug, changed bytes, killed processes, the same heard through every protocol, mutated frames, attacks on other
- * protocols, large snapshots, members that join, endless writes. Each must pass; the first that does not ends it with its exit code. With a name only that one, and what follows
- * it (`--minutes 2`, `--json`) is said to it.
+ * `npm run soak [-- NAME | SEEDS] [flags of that proof]`: the long proofs, by the same commands a
+ * user types: many swarm seeds, then every shipped scenario, the examples, every planted bug,
+ * changed bytes, killed processes, the same heard through every protocol, mutated frames, attacks
+ * on other protocols, large snapshots, members that join, endless writes. Each must pass; the first
+ * that does not ends it with its exit code. With a name only that one, and what follows it
+ * (`--minutes 2`, `--json`) is said to it.
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';

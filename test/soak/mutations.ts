@@ -1,10 +1,12 @@
 /**
- * Frames that nobody sends: sound ones of both protocols, and what is done to them. A mutation breaks the stream (changed, cut, joined or
- * mislabelled bytes, which the checksum or the header shows), keeps the frame sound and spoils what it says (`body`, `command`), or sends it where
- * it does not belong (`replayed`).
+ * Frames that nobody sends: sound ones of both protocols, and what is done to them. A mutation
+ * breaks the stream (changed, cut, joined or mislabelled bytes, which the checksum or the header
+ * shows), keeps the frame sound and spoils what it says (`body`, `command`), or sends it where it
+ * does not belong (`replayed`).
  *
- * Between members a sound message of a proven peer is believed, whatever it says: that is Raft, and no defence against liars. So what a proven peer
- * sends here is always in another's name, and what is left of it after a mutation is too.
+ * Between members a sound message of a proven peer is believed, whatever it says: that is Raft, and
+ * no defence against liars. So what a proven peer sends here is always in another's name, and what
+ * is left of it after a mutation is too.
  */
 import { crc32c, encode } from 'seedraft/codec';
 import type { PeerMessage } from 'seedraft/core';
@@ -62,7 +64,10 @@ export function shoot(draw: Draw, frames: readonly Uint8Array[]): Shot {
   return { mutation, bytes, endsStream: !isBody(mutation) };
 }
 
-/** A sound request whose command or query is none: the state machine's to refuse, and the connection stays. */
+/**
+ * A sound request whose command or query is none: the state machine's to refuse, and the connection
+ * stays.
+ */
 export function spoiltRequest(draw: Draw, requestId: number): Shot {
   const value: unknown[] = Array.from({ length: draw(7) }, () => one(draw, FIELDS));
   if (draw(4) > 0) value[0] = one(draw, ['put', 'cas', 'delete', 'get', 'scan', 'watch']);
@@ -86,7 +91,7 @@ function requestOf(draw: Draw, value: unknown[]): RequestFrame['request'] {
   }
 }
 
-// ---------------------------------------------------------------------------------------------------------------- the stream
+// --- the stream
 
 function spoilStream(draw: Draw, mutation: Mutation, frame: Uint8Array, other: Uint8Array) {
   const bytes = frame.slice();
@@ -129,9 +134,12 @@ function labelled(frame: Uint8Array, length: number): Uint8Array {
   return frame;
 }
 
-// ------------------------------------------------------------------------------------------------------------------ the body
+// --- the body
 
-/** CBOR heads that promise what no frame can hold: strings, texts, lists and maps of up to 2^53 and more, tags, indefinite lengths. */
+/**
+ * CBOR heads that promise what no frame can hold: strings, texts, lists and maps of up to 2^53 and
+ * more, tags, indefinite lengths.
+ */
 const HEADS = [
   [0x5a, 0xff, 0xff, 0xff, 0xff],
   [0x5b, 0, 0x1f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff],
@@ -192,7 +200,7 @@ function spoilBody(draw: Draw, mutation: Mutation, frame: Uint8Array): Uint8Arra
   }
 }
 
-// -------------------------------------------------------------------------------------------------------------- sound frames
+// --- sound frames
 
 /** Where the mutated commands of clients write, if they do. */
 export const NAMESPACE = 'spoilt';
@@ -243,7 +251,10 @@ export function helloFrames(clusterId: string, token: string): Uint8Array[] {
   ];
 }
 
-/** Of a member that introduces itself. `replayed`: what another connection's dialler proved itself with. */
+/**
+ * Of a member that introduces itself. `replayed`: what another connection's dialler proved itself
+ * with.
+ */
 export function introductionFrames(own: Handshake, replayed: readonly Uint8Array[]): Uint8Array[] {
   return [
     encodeHandshake(own),

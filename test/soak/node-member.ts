@@ -1,6 +1,7 @@
 /**
- * One member in a process of its own, to be measured and killed: its options as JSON in argv; a line when it runs, a line when it ends. To a parent
- * that asks over the process's channel it tells its figures.
+ * One member in a process of its own, to be measured and killed: its options as JSON in argv; a
+ * line when it runs, a line when it ends. To a parent that asks over the process's channel it tells
+ * its figures.
  */
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** Where a byte of a member's directory is worth changing: the kinds of bytes that its files are made of. */
+/**
+ * Where a byte of a member's directory is worth changing: the kinds of bytes that its files are
+ * made of.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import {

@@ -1,7 +1,9 @@
 /**
- * `node protocols.js [--only attacks|fuzz|acceptance] [--kills 10] [--idle 1000] [--inputs 100000] [--suites 20] [--short] [--json]`: every protocol that members speak beside
- * their own, under the same attacks, then under malformed input, then uring's acceptance suite on fresh clusters. Passes when each was answered as its protocol says, in time,
- * while others were served, and nothing was lost, done twice or left behind. One input again: `--protocol NAME --seed S --from N --inputs 1`.
+ * `node protocols.js [--only attacks|fuzz|acceptance] [--kills 10] [--idle 1000] [--inputs 100000]
+ * [--suites 20] [--short] [--json]`: every protocol that members speak beside their own, under the
+ * same attacks, then under malformed input, then uring's acceptance suite on fresh clusters. Passes
+ * when each was answered as its protocol says, in time, while others were served, and nothing was
+ * lost, done twice or left behind. One input again: `--protocol NAME --seed S --from N --inputs 1`.
  */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
@@ -54,13 +56,16 @@ function noteAll(attack: string, verdicts: Readonly<Record<string, Verdict>>): v
   for (const [protocol, verdict] of Object.entries(verdicts)) note(attack, protocol, verdict);
 }
 
-/** One protocol after the other; in short all at once, which does not tell whose fault it was that memory grew. */
+/**
+ * One protocol after the other; in short all at once, which does not tell whose fault it was that
+ * memory grew.
+ */
 async function onEach(carryOut: (row: Row) => Promise<void>): Promise<void> {
   if (flags.short) await Promise.all(ROWS_ASKED.map(carryOut));
   else for (const row of ROWS_ASKED) await carryOut(row);
 }
 
-// ------------------------------------------------------------------------------------------------------------------- attacks
+// --- attacks
 
 function scaleOf(): Scale {
   const idleConnections = Math.min(flags.short ? 100 : Number(flags.idle), mostConnections());
@@ -96,9 +101,11 @@ async function attacks(): Promise<void> {
   await cluster.stop();
 }
 
-// ----------------------------------------------------------------------------------------------------------- malformed input
+// --- malformed input
 
-/** At one member, which waits for slow readers less long than others: in short they are proved here. */
+/**
+ * At one member, which waits for slow readers less long than others: in short they are proved here.
+ */
 async function fuzz(): Promise<void> {
   const apiLimits = flags.short ? { stall: 3000, idle: 6000 } : {};
   const cluster = await Cluster.start({ size: 1, protocols: PROTOCOLS, options: { apiLimits } });
@@ -136,7 +143,7 @@ async function volleyAt(cluster: Cluster, row: Row): Promise<Verdict> {
   return { wrong, figures };
 }
 
-// --------------------------------------------------------------------------------------------------------- uring's own suite
+// --- uring's own suite
 
 async function suites(): Promise<void> {
   for (let n = 1; n <= Number(flags.suites); n += 1) {

@@ -1,4 +1,7 @@
-/** How a long proof speaks: progress on stderr while it runs, at the end one line for people, or one JSON object with the same figures. */
+/**
+ * How a long proof speaks: progress on stderr while it runs, at the end one line for people, or one
+ * JSON object with the same figures.
+ */
 
 export class Report {
   readonly #name: string;

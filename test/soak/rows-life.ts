@@ -1,6 +1,7 @@
 /**
- * A cluster of one with the key-value store on disk: a short life with a few starts, and the judgement of what is left of it after damage. Each value is a
- * function of the number of its write.
+ * A cluster of one with the key-value store on disk: a short life with a few starts, and the
+ * judgement of what is left of it after damage. Each value is a function of the number of its
+ * write.
  */
 import { KvMachine } from 'seedraft/kv';
 import { type RunningNode, type Starting, startNode } from 'seedraft/node';
@@ -70,7 +71,10 @@ export async function liveOnRows(
   }
 }
 
-/** Every acknowledged value must be there, unless the member says that its state is lost, and then answers no read. */
+/**
+ * Every acknowledged value must be there, unless the member says that its state is lost, and then
+ * answers no read.
+ */
 export async function lookAtRows(directory: string, heard: Heard): Promise<Look> {
   let warning = '';
   const started = await start(directory, (sentence) => {

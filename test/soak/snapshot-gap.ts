@@ -1,7 +1,9 @@
 /**
- * `node snapshot-gap.js [--megabytes 500] [--rounds 5] [--json]`: a large state is snapshotted by its leader, again and again, while nothing else
- * happens, so that only heartbeats keep the followers quiet; what passes between leader and followers is timed on the wire. Then the same while a
- * follower that was away is sent the whole state. Passes when 99 of 100 gaps stay under half an election timeout, and nobody stood for election.
+ * `node snapshot-gap.js [--megabytes 500] [--rounds 5] [--json]`: a large state is snapshotted by
+ * its leader, again and again, while nothing else happens, so that only heartbeats keep the
+ * followers quiet; what passes between leader and followers is timed on the wire. Then the same
+ * while a follower that was away is sent the whole state. Passes when 99 of 100 gaps stay under
+ * half an election timeout, and nobody stood for election.
  */
 import { parseArgs } from 'node:util';
 import { type Client, connect } from 'seedraft/client';
@@ -22,7 +24,10 @@ const stateBytes = Number(flags.megabytes) * 1e6;
 const rounds = Number(flags.rounds);
 const VALUE_BYTES = 64_000;
 const LOADERS = 8;
-/** By default a snapshot is taken every 32 MB: while so much is written, one after the other. Here it is one on request that counts. */
+/**
+ * By default a snapshot is taken every 32 MB: while so much is written, one after the other. Here
+ * it is one on request that counts.
+ */
 const LARGE = {
   raft: { maxLogBytes: 512e6 },
   snapshot: { everyBytes: 256e6, everyEntries: 1e6 },

@@ -1,6 +1,7 @@
 /**
- * Stands before the port that a member listens on for the others and notes when each message passes, by its sender: what a follower's election timer
- * sees of its leader, and not what the leader believes to have sent.
+ * Stands before the port that a member listens on for the others and notes when each message
+ * passes, by its sender: what a follower's election timer sees of its leader, and not what the
+ * leader believes to have sent.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -50,7 +51,10 @@ export class Wiretap {
   }
 }
 
-/** Frames by their headers alone: checksums are the members' concern. Type and sender are small integers, a byte or three of CBOR each. */
+/**
+ * Frames by their headers alone: checksums are the members' concern. Type and sender are small
+ * integers, a byte or three of CBOR each.
+ */
 class Scanner {
   readonly #onAppend: OnAppend;
   /** The first bytes of the frame that is arriving, and how many of it are still to come. */

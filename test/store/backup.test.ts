@@ -1,6 +1,7 @@
 /**
- * Backups as files, and what is made of them: any changed, missing or added byte is found; a file is there whole or not at all, and never in
- * the place of another; a restored directory opens as a member whose snapshot is the backup, at every crash point nothing or that.
+ * Backups as files, and what is made of them: any changed, missing or added byte is found; a file
+ * is there whole or not at all, and never in the place of another; a restored directory opens as a
+ * member whose snapshot is the backup, at every crash point nothing or that.
  */
 import {
   existsSync,

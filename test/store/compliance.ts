@@ -1,6 +1,7 @@
 /**
- * What every engine must do for the store, whatever it is made of. One suite, run by each engine's own test file; a driver says how to
- * build it, let calls finish, restart it, and take its power away.
+ * What every engine must do for the store, whatever it is made of. One suite, run by each engine's
+ * own test file; a driver says how to build it, let calls finish, restart it, and take its power
+ * away.
  */
 import type { RecoveredMember } from 'seedraft/replica';
 import type { MemberStore } from 'seedraft/store';

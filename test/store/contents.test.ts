@@ -1,6 +1,7 @@
 /**
- * Proves: rows keep their contents while old ones are moved and deleted, whatever is replaced or deleted, and wherever the process ends between two steps of
- * the disk; and the space of contents that no row names comes back.
+ * Proves: rows keep their contents while old ones are moved and deleted, whatever is replaced or
+ * deleted, and wherever the process ends between two steps of the disk; and the space of contents
+ * that no row names comes back.
  */
 import fc from 'fast-check';
 import { type Batch, MemberRows, type Page, type Place, type RowEngine } from 'seedraft/store';

@@ -1,4 +1,7 @@
-/** A short sample of `node test/dist/soak/damage.js`: what one disk of three holds intact is there afterwards, and the rest is named. */
+/**
+ * A short sample of `node test/dist/soak/damage.js`: what one disk of three holds intact is there
+ * afterwards, and the rest is named.
+ */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';

@@ -1,6 +1,7 @@
 /**
- * The last resort: a survivor's directory goes on under a new cluster id as the only voter, with everything its log held and one entry more. At
- * every crash point it is wholly the old member's or wholly the new one's; nothing is done without a decision, nor to a member that runs.
+ * The last resort: a survivor's directory goes on under a new cluster id as the only voter, with
+ * everything its log held and one entry more. At every crash point it is wholly the old member's or
+ * wholly the new one's; nothing is done without a decision, nor to a member that runs.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -17,7 +18,9 @@ afterAll(() => scratch.remove());
 
 const bytes = new Uint8Array(5000).map((_, i) => i & 0xff);
 
-/** Entries 1..30 in terms 1 and 4, a snapshot up to 10, and a member that learned to be a learner. */
+/**
+ * Entries 1..30 in terms 1 and 4, a snapshot up to 10, and a member that learned to be a learner.
+ */
 async function survivor(): Promise<string> {
   const directory = scratch.fresh();
   await createMember(directory);

@@ -1,7 +1,8 @@
 /**
- * Every point at which a real directory's life may end: at each change that creation, joining and repair make to files; killed in the
- * middle of writes; the last logs cut anywhere; a log lost. What was acknowledged is there, or its loss is said; and the simulated
- * LevelDB, given the same writes and the same damage, says the same.
+ * Every point at which a real directory's life may end: at each change that creation, joining and
+ * repair make to files; killed in the middle of writes; the last logs cut anywhere; a log lost.
+ * What was acknowledged is there, or its loss is said; and the simulated LevelDB, given the same
+ * writes and the same damage, says the same.
  */
 import { spawn } from 'node:child_process';
 import {
@@ -251,8 +252,9 @@ describe('the simulated LevelDB and the real one', () => {
   });
 
   /**
-   * A real directory between the switch to a new log and the table that replaces the old one, as a kill would leave it: folders stand
-   * where LevelDB would make that table, so that it gets no further.
+   * A real directory between the switch to a new log and the table that replaces the old one, as a
+   * kill would leave it: folders stand where LevelDB would make that table, so that it gets no
+   * further.
    */
   async function twoLogs(): Promise<{ store: string; last: number }> {
     const directory = scratch.fresh();

@@ -1,6 +1,7 @@
 /**
- * A data directory among others' files, and who may read it: what a volume puts there disturbs neither figures nor a restore; a store that is gone
- * is not taken for a first start; a name is durable before anything written under it is acknowledged.
+ * A data directory among others' files, and who may read it: what a volume puts there disturbs
+ * neither figures nor a restore; a store that is gone is not taken for a first start; a name is
+ * durable before anything written under it is acknowledged.
  */
 import {
   chmodSync,

@@ -1,4 +1,7 @@
-/** A short sample of `node test/dist/soak/flips.js`: changed bytes in directories of closed and killed members, opened by the real thing. */
+/**
+ * A short sample of `node test/dist/soak/flips.js`: changed bytes in directories of closed and
+ * killed members, opened by the real thing.
+ */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';

@@ -1,4 +1,7 @@
-/** What stands between a member and its directory: each is a refusal with a code and a sentence, and the directory is as it was. */
+/**
+ * What stands between a member and its directory: each is a refusal with a code and a sentence, and
+ * the directory is as it was.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

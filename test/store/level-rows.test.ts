@@ -1,6 +1,7 @@
 /**
- * The rows of a state on disk, whatever happens to their files. One changed byte: a start finds the state at one index, whole, or none. Tables are
- * verified while the member runs: damage stops it, and the next start does not use the state.
+ * The rows of a state on disk, whatever happens to their files. One changed byte: a start finds the
+ * state at one index, whole, or none. Tables are verified while the member runs: damage stops it,
+ * and the next start does not use the state.
  */
 import {
   cpSync,
@@ -39,7 +40,10 @@ type State = ReadonlyMap<string, string>;
 
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
-/** Writes `count` batches of changes, and adds the state after each to `states`. `head` says which one it is. */
+/**
+ * Writes `count` batches of changes, and adds the state after each to `states`. `head` says which
+ * one it is.
+ */
 async function change(
   rows: LevelRows,
   count: number,

@@ -1,4 +1,7 @@
-/** The engine over real files and the real LevelDB passes the suite that every engine must pass; power is lost by copying what is there. */
+/**
+ * The engine over real files and the real LevelDB passes the suite that every engine must pass;
+ * power is lost by copying what is there.
+ */
 import { fdatasync } from 'node:fs';
 import { crc32c } from 'seedraft/codec';
 import { afterAll, expect, it } from 'vitest';

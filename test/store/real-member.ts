@@ -1,4 +1,7 @@
-/** A member over real files in a directory of its own: opened, copied as a crash would leave it, opened again. Cleans up after itself. */
+/**
+ * A member over real files in a directory of its own: opened, copied as a crash would leave it,
+ * opened again. Cleans up after itself.
+ */
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * Verdicts, one story each, over the engine in memory: what the witness and the chain prove together, what a repair keeps in mind, and that
- * a newer format is refused with a sentence. (Damage to real bytes is in test/sim/disk.)
+ * Verdicts, one story each, over the engine in memory: what the witness and the chain prove
+ * together, what a repair keeps in mind, and that a newer format is refused with a sentence.
+ * (Damage to real bytes is in test/sim/disk.)
  */
 import { crc32c, utf8Encode } from 'seedraft/codec';
 import type { Persist } from 'seedraft/core';

@@ -1,4 +1,7 @@
-/** A damaged directory names who can bring back what is missing; where nobody can, the command that goes on without it. */
+/**
+ * A damaged directory names who can bring back what is missing; where nobody can, the command that
+ * goes on without it.
+ */
 import { firstConfiguration } from 'seedraft/core';
 import { expect, test } from 'vitest';
 import { remedyFor, remedyOfRepair } from '../../packages/store/src/level/remedy.ts';

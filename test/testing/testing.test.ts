@@ -1,4 +1,7 @@
-/** What other people's tests use: scenarios as tests, matchers, arbitraries. Each is seen to fail over a planted bug, and to say what is needed. */
+/**
+ * What other people's tests use: scenarios as tests, matchers, arbitraries. Each is seen to fail
+ * over a planted bug, and to say what is needed.
+ */
 import { execFile } from 'node:child_process';
 import {
   cpSync,

@@ -1,9 +1,11 @@
 #!/usr/bin/env node
-// `npm run check`: never writes. Format, lint, types, boundaries, dead code, tests; stops at nothing, fails if any failed.
+// `npm run check`: never writes. Format, lint, types, boundaries, dead code, tests; stops at
+// nothing, fails if any failed.
 import { spawnSync } from 'node:child_process';
 
 const steps = [
   ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
+  ['format of comments', 'node', 'test/tools/comments.mjs'],
   ['types', 'tsc', '-b'],
   ['purity and typed rules', 'eslint', '-c', '.config/eslint.config.js', 'packages', 'sim', 'test'],
   ['boundaries', 'depcruise', '-c', '.config/dependency-cruiser.mjs', 'packages', 'sim'],
@@ -15,7 +17,7 @@ const failed = [];
 for (const [name, command, ...args] of steps) {
   if (only.length > 0 && !only.some((word) => name.includes(word))) continue;
   const began = performance.now();
-  const { status } = spawnSync('npx', ['--no-install', command, ...args], { stdio: 'inherit' });
+  const { status } = spawnSync(command, args, { stdio: 'inherit' });
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   console.log(`${status === 0 ? 'ok  ' : 'FAIL'} ${name} (${seconds} s)`);
   if (status !== 0) failed.push(name);

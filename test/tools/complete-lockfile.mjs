@@ -1,6 +1,7 @@
 #!/usr/bin/env node
-// After `npm install`: names in the lockfile every platform's part of a native tool, also those that the registry at hand does not hold
-// (`npm ci` refuses a lockfile that lacks one). Parts for other platforms are never downloaded; no addresses are recorded.
+// After `npm install`: names in the lockfile every platform's part of a native tool, also those
+// that the registry at hand does not hold (`npm ci` refuses a lockfile that lacks one). Parts for
+// other platforms are never downloaded; no addresses are recorded.
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const file = new URL('../../package-lock.json', import.meta.url);
@@ -31,7 +32,10 @@ const CPU = [
   'wasm32',
 ];
 
-/** `@biomejs/cli-linux-x64-musl` -> { os: ['linux'], cpu: ['x64'], libc: ['musl'] }; null when the name tells no platform. */
+/**
+ * `@biomejs/cli-linux-x64-musl` -> { os: ['linux'], cpu: ['x64'], libc: ['musl'] }; null when the
+ * name tells no platform.
+ */
 function platformOf(name) {
   const words = name.split(/[/-]/);
   const os = OS.filter((word) => words.includes(word));

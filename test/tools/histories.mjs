@@ -1,6 +1,7 @@
 /**
- * Compares `seedraft check` with the verdicts of others: `node test/tools/histories.mjs FOLDER...`, after a build. Knows the test data of Knossos
- * (https://github.com/jepsen-io/knossos, `data`) and of Porcupine (https://github.com/anishathalye/porcupine, `test_data` beside `porcupine_test.go`).
+ * Compares `seedraft check` with the verdicts of others: `node test/tools/histories.mjs FOLDER...`,
+ * after a build. Knows the test data of Knossos (https://github.com/jepsen-io/knossos, `data`) and
+ * of Porcupine (https://github.com/anishathalye/porcupine, `test_data` beside `porcupine_test.go`).
  */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -29,7 +30,10 @@ function known(file) {
   return found && { text: fromLog(text()), model: 'cas-register', isLegal: found[1] === 'true' };
 }
 
-/** Porcupine's Jepsen logs. There a `cas` that fails has met another value; other operations that fail are of unknown fate. */
+/**
+ * Porcupine's Jepsen logs. There a `cas` that fails has met another value; other operations that
+ * fail are of unknown fate.
+ */
 function fromLog(log) {
   const lines = log.matchAll(/ - (\d+)\t:(\w+)\t:(\w+)\t(.+)$/gm);
   return Array.from(lines, ([, process, type, f, value]) => {

@@ -1,6 +1,7 @@
 /**
- * `npm run mutants`: compiles the house, then runs the program. A bug that is planted, or taken out, by hand needs no more than the program as it was
- * last compiled: what is planted may not compile, and must come out all the same.
+ * `npm run mutants`: compiles the house, then runs the program. A bug that is planted, or taken
+ * out, by hand needs no more than the program as it was last compiled: what is planted may not
+ * compile, and must come out all the same.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';

@@ -1,4 +1,5 @@
-// The parts of seedraft once were packages of their own. Whoever asks for `@seedraft/core` gets `seedraft/core`: the same modules, once.
+// The parts of seedraft once were packages of their own. Whoever asks for `@seedraft/core` gets
+// `seedraft/core`: the same modules, once.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 

@@ -1,9 +1,10 @@
 #!/usr/bin/env node
-// What users get: the package is packed, looked at by publint and attw, and installed from its tarball into an empty project. There `seedraft
-// init` must give a vitest test that passes, types that check and a config that fuzzes; shipped scenarios must be found; and a program
-// with a member in it must run. Needs a registry (or npm's cache) for the packages of others. `--keep DIR` leaves the tarballs that were tried, to be published.
-// `--with PACKAGE...` only tries the tools beside these versions; `--from DIR` before it takes the
-// tarballs that `--keep` has left.
+// What users get: the package is packed, looked at by publint and attw, and installed from its
+// tarball into an empty project. There `seedraft init` must give a vitest test that passes, types
+// that check and a config that fuzzes; shipped scenarios must be found; and a program with a member
+// in it must run. Needs a registry (or npm's cache) for the packages of others. `--keep DIR` leaves
+// the tarballs that were tried, to be published. `--with PACKAGE...` only tries the tools beside
+// these versions; `--from DIR` before it takes the tarballs that `--keep` has left.
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,
@@ -200,7 +201,8 @@ async function tryTools(packed, others) {
       run(folder, 'tsc', '--noEmit');
     }
     expectText(run(plain, 'vitest', 'run'), /6 passed/);
-    // Whoever checks libraries too has the types of Node, which contradict themselves under the strictest setting.
+    // Whoever checks libraries too has the types of Node, which contradict themselves under the
+    // strictest setting.
     const strange = ['--skipLibCheck', 'false', '--exactOptionalPropertyTypes', 'false'];
     mkdirSync(path.join(project, 'node_modules/@types'), { recursive: true });
     const types = 'node_modules/@types/node';

@@ -73,7 +73,10 @@ function has(commit) {
   }
 }
 
-/** Of the released commit. A shallow clone, as CI services make them, fetches it from where it came from. */
+/**
+ * Of the released commit. A shallow clone, as CI services make them, fetches it from where it came
+ * from.
+ */
 function archive() {
   const isShallow = run(top, 'git', 'rev-parse', '--is-shallow-repository').toString().trim();
   if (!has(COMMIT)) {

@@ -1,6 +1,7 @@
 /**
- * For CI, after tests have failed: runs the failed files again, each alone, unless there are many. Names the tests that then pass, since whatever fails on a
- * busy machine needs a correction too. Fails if a file fails again. Argument: the report of vitest's JSON reporter.
+ * For CI, after tests have failed: runs the failed files again, each alone, unless there are many.
+ * Names the tests that then pass, since whatever fails on a busy machine needs a correction too.
+ * Fails if a file fails again. Argument: the report of vitest's JSON reporter.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -10,7 +11,9 @@ import { fileURLToPath } from 'node:url';
 const MAX_FILES = 3;
 const house = fileURLToPath(new URL('../..', import.meta.url));
 
-/** Empty if vitest did not come to run tests. A file is reported as failed also if no test of it is. */
+/**
+ * Empty if vitest did not come to run tests. A file is reported as failed also if no test of it is.
+ */
 const report = readFileSync(process.argv[2], 'utf8') || '{"testResults":[]}';
 const failed = JSON.parse(report).testResults.filter(({ status }) => status === 'failed');
 if (failed.length === 0 || failed.length > MAX_FILES) {

@@ -3,7 +3,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 type Found<T> = T | null | undefined | false;
 
-/** Resolves with what `look` finds, looked for again and again; throws after two minutes, with what `known` says then. */
+/**
+ * Resolves with what `look` finds, looked for again and again; throws after two minutes, with what
+ * `known` says then.
+ */
 export async function until<T>(
   what: string,
   look: () => Promise<Found<T>> | Found<T>,

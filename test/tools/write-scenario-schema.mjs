@@ -1,4 +1,7 @@
-/** Writes scenarios/schema.json from the schemas that the runner uses. Run after `npm run build` whenever a fault or a knob changed. */
+/**
+ * Writes scenarios/schema.json from the schemas that the runner uses. Run after `npm run build`
+ * whenever a fault or a knob changed.
+ */
 import { writeFileSync } from 'node:fs';
 import { scenarioJsonSchema } from '../../sim/dist/index.js';
 

@@ -1,4 +1,7 @@
-/** Debian's chromium, for tests of pages. A machine without one skips them and says how to get it; SEEDRAFT_REQUIRE=chromium makes that a failure. */
+/**
+ * Debian's chromium, for tests of pages. A machine without one skips them and says how to get it;
+ * SEEDRAFT_REQUIRE=chromium makes that a failure.
+ */
 import { existsSync } from 'node:fs';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
@@ -17,8 +20,8 @@ export function findChromium(): string | null {
 }
 
 /**
- * Of the enclosing `describe`: a browser for it, and a page for each test that must stay silent. Returns the page of the test that runs. `home`: what the addresses that
- * it may ask begin with.
+ * Of the enclosing `describe`: a browser for it, and a page for each test that must stay silent.
+ * Returns the page of the test that runs. `home`: what the addresses that it may ask begin with.
  */
 export function silentPages(executablePath: string, home = () => 'file:'): () => Page {
   let browser: Browser;

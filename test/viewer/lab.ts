@@ -1,4 +1,7 @@
-/** Bundled with a mutant, a laboratory that also records: what is drawn from it must be gone outside. */
+/**
+ * Bundled with a mutant, a laboratory that also records: what is drawn from it must be gone
+ * outside.
+ */
 
 export { shrinkRun } from 'seedraft';
 export * from 'seedraft/sim';

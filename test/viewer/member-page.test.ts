@@ -1,6 +1,7 @@
 /**
- * The page of a member, in a real browser, from real members: who leads, what is wrong and what helps, also while the member starts and while nobody leads. It
- * asks nobody but its member, fits a phone, and programs get it as text.
+ * The page of a member, in a real browser, from real members: who leads, what is wrong and what
+ * helps, also while the member starts and while nobody leads. It asks nobody but its member, fits a
+ * phone, and programs get it as text.
  */
 import { statSync } from 'node:fs';
 import path from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * The pure half of the page, over a recorded run with crashes, a partition, snapshots and clients: what is drawn is what the recording says,
- * at any moment, whatever is filtered out.
+ * The pure half of the page, over a recorded run with crashes, a partition, snapshots and clients:
+ * what is drawn is what the recording says, at any moment, whatever is filtered out.
  */
 import { readScenario, record, relevantPast, scenarioToPlan, stateAt } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';

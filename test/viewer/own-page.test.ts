@@ -1,6 +1,7 @@
 /**
- * The page of a run of a protocol of one's own, in a real browser: its own messages, what each member shows, its disk, the violation with its
- * sentence; nothing of terms and logs; and whatever stands in types, fields, keys and values is text and runs nothing.
+ * The page of a run of a protocol of one's own, in a real browser: its own messages, what each
+ * member shows, its disk, the violation with its sentence; nothing of terms and logs; and whatever
+ * stands in types, fields, keys and values is text and runs nothing.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

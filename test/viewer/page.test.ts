@@ -1,6 +1,7 @@
 /**
- * The page of a run, in a real browser, opened as a file: a planted bug's run, raw and shrunk. Keys move the moment, the violation is told with
- * its rule, lost messages are crossed; whatever stands in keys and values is text and runs nothing; nobody is asked for anything.
+ * The page of a run, in a real browser, opened as a file: a planted bug's run, raw and shrunk. Keys
+ * move the moment, the violation is told with its rule, lost messages are crossed; whatever stands
+ * in keys and values is text and runs nothing; nobody is asked for anything.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

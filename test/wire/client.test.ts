@@ -1,6 +1,6 @@
 /**
- * Proves: every message of the native client protocol survives the wire; ill-typed ones are refused by name; and the test vectors printed
- * in docs/wire-protocol.md are what this code speaks.
+ * Proves: every message of the native client protocol survives the wire; ill-typed ones are refused
+ * by name; and the test vectors printed in docs/wire-protocol.md are what this code speaks.
  */
 import { createHmac, scryptSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';

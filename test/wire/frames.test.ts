@@ -1,6 +1,7 @@
 /**
- * Proves: a stream cut anywhere gives the same frames as its whole frames one by one; every damage of a byte is found; the cap is told from
- * the header alone; no input makes the decoder throw; and what it gives is owned by the receiver.
+ * Proves: a stream cut anywhere gives the same frames as its whole frames one by one; every damage
+ * of a byte is found; the cap is told from the header alone; no input makes the decoder throw; and
+ * what it gives is owned by the receiver.
  */
 
 import fc from 'fast-check';

@@ -1,6 +1,7 @@
 /**
- * Proves: every peer message survives the wire unchanged; a message that no correct member could have sent is refused by name; and no
- * bytes behind a valid checksum make the reader throw or let through something ill-typed.
+ * Proves: every peer message survives the wire unchanged; a message that no correct member could
+ * have sent is refused by name; and no bytes behind a valid checksum make the reader throw or let
+ * through something ill-typed.
  */
 
 import fc from 'fast-check';

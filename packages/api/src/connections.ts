@@ -1,4 +1,7 @@
-/** A dialect that consists of independent connections: each socket becomes one, and a drain ends when the last is closed. */
+/**
+ * A dialect that consists of independent connections: each socket becomes one, and a drain ends
+ * when the last is closed.
+ */
 import type { Socket } from 'node:net';
 import type { Dialect } from './listener.ts';
 

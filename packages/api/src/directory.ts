@@ -1,9 +1,11 @@
 /**
- * The addresses at which members serve a protocol. Each member writes its own address into the replicated state when it begins to serve, so that
- * any member can redirect a client. The configuration has no field for these addresses, and guessing them from port numbers would fail behind a
- * proxy. They are read from this member's own state: a late or missing address costs a detour, but never gives a wrong answer. An address counts
- * only in the cluster and for the data directory that announced it, because a restored backup contains addresses of the old cluster, to which no
- * client may be sent.
+ * The addresses at which members serve a protocol. Each member writes its own address into the
+ * replicated state when it begins to serve, so that any member can redirect a client. The
+ * configuration has no field for these addresses, and guessing them from port numbers would fail
+ * behind a proxy. They are read from this member's own state: a late or missing address costs a
+ * detour, but never gives a wrong answer. An address counts only in the cluster and for the data
+ * directory that announced it, because a restored backup contains addresses of the old cluster, to
+ * which no client may be sent.
  */
 import { get, type KvResult, type KvValue, put, scan } from 'seedraft/kv';
 import type { Gateway } from './gateway.ts';
@@ -70,7 +72,8 @@ export class Directory {
     for (const { key, value } of result.items) {
       const id = Number(key.slice(prefix.length));
       const incarnation = members.get(id)?.incarnation ?? '';
-      // The id is not bound to a data directory yet, so the announcement cannot be attributed to it.
+      // The id is not bound to a data directory yet, so the announcement cannot be attributed to
+      // it.
       if (incarnation === '' || !Array.isArray(value)) continue;
       const address: unknown = value[2];
       if (typeof address !== 'string') continue;

@@ -1,7 +1,9 @@
 /**
- * The interface between a protocol and the member that serves it. It works on every member, whoever leads, and answers have the same meaning for
- * all protocols. Every request ends within its time limit with exactly one reply. A write is applied at most once, and exactly once if the
- * answer is Ok. `Refused` means that it had no effect and never will; `Unknown` means that the outcome is not known.
+ * The interface between a protocol and the member that serves it. It works on every member, whoever
+ * leads, and answers have the same meaning for all protocols. Every request ends within its time
+ * limit with exactly one reply. A write is applied at most once, and exactly once if the answer is
+ * Ok. `Refused` means that it had no effect and never will; `Unknown` means that the outcome is not
+ * known.
  */
 import type { ClientReply, ClientRequest } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
@@ -9,7 +11,9 @@ import type { MemberStatus } from 'seedraft/wire';
 /** A ClientRequest without a session, which this interface manages itself. */
 export type GatewayRequest =
   | { readonly type: 'Command'; readonly command: unknown }
-  /** Commands in one entry: in order, with nothing in between. `Ok.value` is the list of results. */
+  /**
+   * Commands in one entry: in order, with nothing in between. `Ok.value` is the list of results.
+   */
   | { readonly type: 'Batch'; readonly commands: readonly unknown[] }
   | Extract<
       ClientRequest,
@@ -19,8 +23,9 @@ export type GatewayRequest =
 export interface Gateway {
   ask(request: GatewayRequest): Promise<ClientReply>;
   /**
-   * Reports each change that `query` selects, in order, as this member applies it, until the returned function is called. `onLost`: changes were
-   * missed, and no more follow. Null: the state machine does not know this watch. `notify` is called while an entry is applied, and must not
+   * Reports each change that `query` selects, in order, as this member applies it, until the
+   * returned function is called. `onLost`: changes were missed, and no more follow. Null: the state
+   * machine does not know this watch. `notify` is called while an entry is applied, and must not
    * throw.
    */
   watch(
@@ -31,8 +36,9 @@ export interface Gateway {
   /** The current state of this member: members, leader, term, indexes. */
   status(): MemberStatus;
   /**
-   * Calls `notify` with each role that this member takes, and again with its role when the members change, until the returned function is
-   * called. It runs in the middle of the member's work, and must not throw.
+   * Calls `notify` with each role that this member takes, and again with its role when the members
+   * change, until the returned function is called. It runs in the middle of the member's work, and
+   * must not throw.
    */
   onChange(notify: (role: MemberStatus['role']) => void): () => void;
 }
@@ -43,7 +49,10 @@ export interface GatewayHost extends Pick<Gateway, 'watch' | 'status' | 'onChang
 }
 
 export interface GatewayOptions extends Partial<GatewayLimits> {
-  /** Sends changes of membership and transfers to the leader, since members do not forward them. Default: these work only on the leader. */
+  /**
+   * Sends changes of membership and transfers to the leader, since members do not forward them.
+   * Default: these work only on the leader.
+   */
   readonly askLeader?: (request: ClientRequest, within: number) => Promise<ClientReply>;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Received bytes that are not processed yet. Appending copies little more than the new bytes, however small the pieces are. Joining buffers for
- * each piece would let a client that sends byte by byte keep the process busy.
+ * Received bytes that are not processed yet. Appending copies little more than the new bytes,
+ * however small the pieces are. Joining buffers for each piece would let a client that sends byte
+ * by byte keep the process busy.
  */
 export class HeldBytes {
   #held: Buffer = Buffer.alloc(0);

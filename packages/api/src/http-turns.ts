@@ -1,6 +1,7 @@
 /**
- * Handles pipelined requests of a connection one after another, each when the client has received the previous answer, so that unread answers do
- * not pile up. The order is kept, and the number of waiting requests is limited; beyond that, the connection is not read.
+ * Handles pipelined requests of a connection one after another, each when the client has received
+ * the previous answer, so that unread answers do not pile up. The order is kept, and the number of
+ * waiting requests is limited; beyond that, the connection is not read.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -17,7 +18,10 @@ interface Queue {
 export class HttpTurns {
   readonly #queues = new WeakMap<Socket, Queue>();
 
-  /** Runs `work`, which answers the request, when it is its turn; skips it if the connection is closed by then. */
+  /**
+   * Runs `work`, which answers the request, when it is its turn; skips it if the connection is
+   * closed by then.
+   */
   async take(
     { socket }: IncomingMessage,
     response: ServerResponse,

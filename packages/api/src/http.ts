@@ -1,6 +1,6 @@
 /**
- * HTTP for protocols: complete requests in, answers out, and errors in the format of the protocol. The listener passes sockets in, so that one
- * port can serve several protocols.
+ * HTTP for protocols: complete requests in, answers out, and errors in the format of the protocol.
+ * The listener passes sockets in, so that one port can serve several protocols.
  */
 import { isUtf8 } from 'node:buffer';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -57,7 +57,10 @@ export function json(status: number, value: unknown, headers?: HttpAnswer['heade
 const HEADERS_WITHIN_MS = 10_000;
 const REQUEST_WITHIN_MS = 30_000;
 const CHECK_EVERY_MS = 1000;
-/** After an early answer, the rest of the request is read and dropped for this long, because a reset would destroy the answer. */
+/**
+ * After an early answer, the rest of the request is read and dropped for this long, because a reset
+ * would destroy the answer.
+ */
 const LINGER_MS = 1000;
 
 export class HttpDialect implements Dialect {
@@ -240,7 +243,10 @@ function endAfterRequest(request: IncomingMessage, response: ServerResponse): vo
   request.once('end', end).once('close', end).resume();
 }
 
-/** Sends the last answer on a connection that Node's HTTP server no longer handles: from here on, this code must read and close it. */
+/**
+ * Sends the last answer on a connection that Node's HTTP server no longer handles: from here on,
+ * this code must read and close it.
+ */
 function endWith(socket: Duplex, text: string): void {
   const timer = setTimeout(() => socket.destroy(), LINGER_MS);
   socket.once('close', () => clearTimeout(timer));
@@ -277,7 +283,10 @@ async function bodyOf(
   return parts.length === 1 ? parts[0]! : Buffer.concat(parts);
 }
 
-/** Whether the percent-encoded parts of a form or query are UTF-8. A single percent sign stands for itself, as in URLSearchParams. */
+/**
+ * Whether the percent-encoded parts of a form or query are UTF-8. A single percent sign stands for
+ * itself, as in URLSearchParams.
+ */
 export function areEscapesUtf8(form: string): boolean {
   const runs = form.match(/(?:%[0-9a-f]{2})+/gi) ?? [];
   return runs.every((run) => isUtf8(Buffer.from(run.replaceAll('%', ''), 'hex')));

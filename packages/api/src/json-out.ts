@@ -1,4 +1,7 @@
-/** Converts stored values to JSON. Bytes (as written by Redis clients) become text if they are UTF-8, otherwise base64. */
+/**
+ * Converts stored values to JSON. Bytes (as written by Redis clients) become text if they are
+ * UTF-8, otherwise base64.
+ */
 
 /** A replacement for values in JSON.stringify; stored values never contain `undefined`. */
 export function jsonOf(value: unknown): unknown {

@@ -1,11 +1,15 @@
 /**
- * Parses JSON into values that can be stored without a change. Numbers are doubles. Integers that a double cannot represent, numbers that are
- * too large, and bytes that are not UTF-8 would change, so they are refused, and the client can send a string instead.
+ * Parses JSON into values that can be stored without a change. Numbers are doubles. Integers that a
+ * double cannot represent, numbers that are too large, and bytes that are not UTF-8 would change,
+ * so they are refused, and the client can send a string instead.
  */
 import { isUtf8 } from 'node:buffer';
 import type { KvValue } from 'seedraft/kv';
 
-/** Strings match as a whole, so that digits inside them do not count as numbers; a number includes its fraction and exponent. */
+/**
+ * Strings match as a whole, so that digits inside them do not count as numbers; a number includes
+ * its fraction and exponent.
+ */
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?/g;
 
 export type ParsedJson =

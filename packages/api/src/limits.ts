@@ -1,9 +1,15 @@
-/** Limits for the resources that clients can use. They are the same for all protocols, and each port counts separately. */
+/**
+ * Limits for the resources that clients can use. They are the same for all protocols, and each port
+ * counts separately.
+ */
 export interface ApiLimits {
   /** Largest request in bytes; after a larger one, the connection is closed. */
   readonly maxRequestBytes: number;
   readonly maxConnections: number;
-  /** Requests per second from one address. As many may arrive at once after a second without requests. */
+  /**
+   * Requests per second from one address. As many may arrive at once after a second without
+   * requests.
+   */
   readonly requestsPerSecond: number;
   /** Time limits for silent connections, ms: before the first request, and between requests. */
   readonly firstRequest: number;
@@ -12,9 +18,15 @@ export interface ApiLimits {
   readonly stall: number;
   /** While a client has more unread bytes than this, its next request waits. */
   readonly maxBacklogBytes: number;
-  /** A subscriber with more unread bytes than this is disconnected, since pushed messages cannot wait. */
+  /**
+   * A subscriber with more unread bytes than this is disconnected, since pushed messages cannot
+   * wait.
+   */
   readonly maxPushedBytes: number;
-  /** Limit for the unread bytes of all connections. Beyond it, the clients with the most are disconnected. */
+  /**
+   * Limit for the unread bytes of all connections. Beyond it, the clients with the most are
+   * disconnected.
+   */
   readonly maxAllBacklogBytes: number;
 }
 
@@ -30,7 +42,10 @@ export const defaultApiLimits: ApiLimits = Object.freeze({
   maxAllBacklogBytes: 128 * 1024 * 1024,
 });
 
-/** Most addresses that are remembered. The one that was idle longest is dropped, which only resets its limit. */
+/**
+ * Most addresses that are remembered. The one that was idle longest is dropped, which only resets
+ * its limit.
+ */
 const MAX_ADDRESSES = 4096;
 
 /** Limits requests with a token bucket for each address. */

@@ -1,6 +1,7 @@
 /**
- * A port for one protocol. This code counts and limits connections, and the protocol handles their contents. Stopping accepts no further
- * connections, lets open requests finish, and ends within its time limit.
+ * A port for one protocol. This code counts and limits connections, and the protocol handles their
+ * contents. Stopping accepts no further connections, lets open requests finish, and ends within its
+ * time limit.
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import type { ApiLimits } from './limits.ts';
@@ -20,7 +21,10 @@ export interface ApiAddress {
   readonly port: number;
 }
 
-/** Handles connections before the protocol: passes each one on, or another one on top of it (TLS), or closes it. */
+/**
+ * Handles connections before the protocol: passes each one on, or another one on top of it (TLS),
+ * or closes it.
+ */
 export interface Gate {
   accept(socket: Socket): void;
   /** Closes the connections that have not been passed on. */
@@ -36,7 +40,9 @@ export interface ApiListener {
   stop(within: number): Promise<void>;
 }
 
-/** Half-open connections: clients that close their sending side early (`| nc`) still get an answer. */
+/**
+ * Half-open connections: clients that close their sending side early (`| nc`) still get an answer.
+ */
 const OPTIONS = {
   noDelay: true,
   allowHalfOpen: true,
@@ -66,7 +72,8 @@ export async function listen(
       sockets.delete(socket);
       if (sockets.size === 0) clearInterval(looking);
     });
-    // Errors of a connection concern no other one, and must not be fatal before the protocol handles them.
+    // Errors of a connection concern no other one, and must not be fatal before the protocol
+    // handles them.
     socket.on('error', () => {});
     dialect.accept(socket);
   };

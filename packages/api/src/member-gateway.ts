@@ -1,8 +1,9 @@
 /**
- * Implements the interface of protocols (door.ts) over the member's own `request`. The core forwards commands of followers, and reads through
- * the leader. This class waits, within the time limit, until elections, overload and lost answers have passed. A write is repeated only with the
- * same session and sequence. For at-most-once execution, a refused attempt had no effect, but after an Unknown one the outcome stays unknown
- * until an Ok: a later refusal does not change that.
+ * Implements the interface of protocols (door.ts) over the member's own `request`. The core
+ * forwards commands of followers, and reads through the leader. This class waits, within the time
+ * limit, until elections, overload and lost answers have passed. A write is repeated only with the
+ * same session and sequence. For at-most-once execution, a refused attempt had no effect, but after
+ * an Unknown one the outcome stays unknown until an Ok: a later refusal does not change that.
  */
 import { Session, verdictOn } from 'seedraft/client/engine';
 import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
@@ -22,7 +23,10 @@ type Refused = Extract<ClientReply, { type: 'Refused' }>;
 /** In ms of cluster time; far longer than any request is repeated. */
 const SESSION_TIMEOUT = 60_000;
 
-/** Time may change the answer: an election, a handover, back-pressure. A member that serves nobody any more goes on refusing. */
+/**
+ * Time may change the answer: an election, a handover, back-pressure. A member that serves nobody
+ * any more goes on refusing.
+ */
 function isPassing(code: ClientRefusalCode): boolean {
   const verdict = verdictOn(code);
   if (code === 'STOPPED' || code === 'MEMBER_DAMAGED') return false;
@@ -203,7 +207,10 @@ export class MemberGateway implements Gateway {
     return this.#leaderAsk(request, Math.max(1, patience.until - performance.now()));
   }
 
-  /** The reply, or after the time limit an answer without it. `isHarmless`: the request has no effect, whatever happens to it. */
+  /**
+   * The reply, or after the time limit an answer without it. `isHarmless`: the request has no
+   * effect, whatever happens to it.
+   */
   async #within<T>(
     patience: Deadline,
     isHarmless: boolean,

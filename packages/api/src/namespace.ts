@@ -1,9 +1,11 @@
 /**
- * Namespaces of the protocols. Those that begin with a dollar sign are reserved: clients can read them, and change them only through the
- * commands for that purpose.
+ * Namespaces of the protocols. Those that begin with a dollar sign are reserved: clients can read
+ * them, and change them only through the commands for that purpose.
  */
 
-/** Keys of protocols without namespaces. They share one, so that each can read what others wrote. */
+/**
+ * Keys of protocols without namespaces. They share one, so that each can read what others wrote.
+ */
 export const DEFAULT_NAMESPACE = 'default';
 /** Addresses of members by protocol (directory.ts). */
 export const DIRECTORY_NAMESPACE = '$api';

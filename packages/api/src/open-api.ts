@@ -1,4 +1,7 @@
-/** Opens a port for a protocol. There is one dialect per port, and all ports of a member share its session. */
+/**
+ * Opens a port for a protocol. There is one dialect per port, and all ports of a member share its
+ * session.
+ */
 
 import type { Socket } from 'node:net';
 import { Directory } from './directory.ts';
@@ -15,7 +18,10 @@ export interface ApiOptions {
   readonly door: Gateway;
   /** The host that is announced to others, if it differs from the one listened on. */
   readonly advertiseHost?: string;
-  /** All members serve this protocol at their client address from the configuration, so it need not be announced. */
+  /**
+   * All members serve this protocol at their client address from the configuration, so it need not
+   * be announced.
+   */
   readonly isClientAddress?: boolean;
   /** Accepts connections of members and native clients at this port. */
   readonly native?: NativeAccept;
@@ -23,7 +29,10 @@ export interface ApiOptions {
   readonly gate?: OpenGate;
   /** Default: all clients have full access. */
   readonly access?: (token: string) => Access;
-  /** Origins of web pages that have access (`https://host:port`; `*`: all). Default: only pages from this port. */
+  /**
+   * Origins of web pages that have access (`https://host:port`; `*`: all). Default: only pages from
+   * this port.
+   */
   readonly origins?: readonly string[];
   readonly limits?: Partial<ApiLimits>;
   readonly membership?: Membership;
@@ -35,7 +44,9 @@ export interface OpenedApi {
   readonly protocol: ProtocolName;
   /** `host:port`. */
   readonly address: string;
-  /** Accepts no further connections and answers open requests, within `within` ms (default 2000). */
+  /**
+   * Accepts no further connections and answers open requests, within `within` ms (default 2000).
+   */
   stop(within?: number): Promise<void>;
 }
 

@@ -1,15 +1,19 @@
 /**
- * Access of web pages. A browser sends requests of any page to 127.0.0.1 and internal networks, and opens WebSockets there, so a foreign page
- * could write to a cluster that its visitor can reach. The browser names the page's origin (`Origin`, RFC 6454). Pages with another origin than
- * the port's own are refused unless they are listed, and listed ones get the headers that browsers need (Fetch Standard, CORS). Programs send no
- * origin, and are not affected.
+ * Access of web pages. A browser sends requests of any page to 127.0.0.1 and internal networks, and
+ * opens WebSockets there, so a foreign page could write to a cluster that its visitor can reach.
+ * The browser names the page's origin (`Origin`, RFC 6454). Pages with another origin than the
+ * port's own are refused unless they are listed, and listed ones get the headers that browsers need
+ * (Fetch Standard, CORS). Programs send no origin, and are not affected.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
 /** In `ApiContext.origins`: allows all pages. */
 export const ANY_ORIGIN = '*';
 
-/** The text of a refusal, with a remedy. Null: the request comes from no page, a page of this port, or a listed one. */
+/**
+ * The text of a refusal, with a remedy. Null: the request comes from no page, a page of this port,
+ * or a listed one.
+ */
 export function validateOrigin(
   { origin, host }: IncomingHttpHeaders,
   allowed: readonly string[],
@@ -20,7 +24,10 @@ export function validateOrigin(
   return `Web pages of ${origin} have no access: start the member with --api-origin ${origin} to allow them.`;
 }
 
-/** Headers for answers to listed pages; for a preflight request (OPTIONS), allows everything that it asks for. */
+/**
+ * Headers for answers to listed pages; for a preflight request (OPTIONS), allows everything that it
+ * asks for.
+ */
 export function corsHeaders(
   headers: IncomingHttpHeaders,
   allowed: readonly string[],

@@ -1,10 +1,15 @@
-/** The interface of protocols: the context that each one gets, and the functions that it implements. */
+/**
+ * The interface of protocols: the context that each one gets, and the functions that it implements.
+ */
 import type { Gateway } from './gateway.ts';
 import type { ApiLimits, RateGate } from './limits.ts';
 import type { Dialect } from './listener.ts';
 import type { Reason } from './reason.ts';
 
-/** `read`: reads, watches, status. `write`: also commands. `admin`: also changes of members, transfers, snapshots. */
+/**
+ * `read`: reads, watches, status. `write`: also commands. `admin`: also changes of members,
+ * transfers, snapshots.
+ */
 export type Access = 'none' | 'read' | 'write' | 'admin';
 
 export interface ApiContext {
@@ -13,7 +18,10 @@ export interface ApiContext {
   readonly gate: RateGate;
   /** Rights of a client with this token ('': none). */
   access(token: string): Access;
-  /** Origins of web pages that have access, besides those of this port (`http://host:port`); `*`: all. */
+  /**
+   * Origins of web pages that have access, besides those of this port (`http://host:port`); `*`:
+   * all.
+   */
   readonly origins: readonly string[];
   /** This member's address for this protocol, `host:port`, as others reach it. */
   ownAddress(): string;
@@ -23,11 +31,17 @@ export interface ApiContext {
   readonly membership: Membership | null;
   /** Routes for tests; null: disabled. */
   readonly testing: TestingControls | null;
-  /** `doc`: where the documentation and the later code of the original system give different answers on one path, the documented one. */
+  /**
+   * `doc`: where the documentation and the later code of the original system give different answers
+   * on one path, the documented one.
+   */
   readonly answers: 'head' | 'doc';
 }
 
-/** Disconnects the member from the others and connects it again, while the protocol continues to answer. Repeated calls have no effect. */
+/**
+ * Disconnects the member from the others and connects it again, while the protocol continues to
+ * answer. Repeated calls have no effect.
+ */
 export interface TestingControls {
   stop(): Promise<void>;
   start(): Promise<void>;
@@ -40,7 +54,10 @@ export interface Membership {
   add(id: number): Promise<Reason | null>;
   /** Joins the cluster at these addresses. Absent: the member is already in one. */
   join?(endpoints: readonly string[]): Promise<Reason | null>;
-  /** Explains that this member was started without a cluster and has not been told of one. Null: it is in a cluster, or joining. */
+  /**
+   * Explains that this member was started without a cluster and has not been told of one. Null: it
+   * is in a cluster, or joining.
+   */
   waiting?(): Reason | null;
 }
 

@@ -1,4 +1,7 @@
-/** All protocols by name. Each is loaded when a port for it is opened, so that members start without the others. */
+/**
+ * All protocols by name. Each is loaded when a port for it is opened, so that members start without
+ * the others.
+ */
 import type { Protocol } from './protocol.ts';
 
 export const PROTOCOLS = {

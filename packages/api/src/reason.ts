@@ -1,4 +1,7 @@
-/** Describes why a request was not carried out, for all protocols: a code for programs and a sentence for people. */
+/**
+ * Describes why a request was not carried out, for all protocols: a code for programs and a
+ * sentence for people.
+ */
 import type { KvRefused } from 'seedraft/kv';
 import { type ClientReply, refusalMessage } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
@@ -17,7 +20,10 @@ const UNKNOWN: Reason = Object.freeze({
   isDefinite: false,
 });
 
-/** While first members are missing or the disk is full there is no leader, and trying again does not help. The reason then says so. */
+/**
+ * While first members are missing or the disk is full there is no leader, and trying again does not
+ * help. The reason then says so.
+ */
 export function reasonOf(
   reply: Exclude<ClientReply, { type: 'Ok' }>,
   { founding, problems }: Pick<MemberStatus, 'founding' | 'problems'>,

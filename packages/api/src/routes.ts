@@ -11,12 +11,18 @@ export type Handler<C> = (
   request: HttpRequest,
 ) => Promise<HttpAnswer>;
 
-/** By the role that they need, then by method and path: `PUT /store/:key/:value`. A part `:number` only takes positive numbers. */
+/**
+ * By the role that they need, then by method and path: `PUT /store/:key/:value`. A part `:number`
+ * only takes positive numbers.
+ */
 export type Routes<C> = Readonly<
   Record<Exclude<Access, 'none'>, Readonly<Record<string, Handler<C>>>>
 >;
 
-/** `refuse` puts into the protocol's words that there is no route (404), not with this method (405), or not for this client (401). */
+/**
+ * `refuse` puts into the protocol's words that there is no route (404), not with this method (405),
+ * or not for this client (401).
+ */
 export function router<C>(
   routes: Routes<C>,
   refuse: (status: 401 | 404 | 405, sentence: string) => HttpAnswer,

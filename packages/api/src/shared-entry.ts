@@ -1,8 +1,9 @@
 /**
- * Combines writes of several clients in one turn of the event loop into one entry, because an entry has the same cost on every member, however
- * small it is. Each client gets the results of its own commands. If the combined entry is refused, each write is sent alone, so that an invalid
- * one affects no others. Only commands with small answers are combined, since the results of an entry share a limit. Each client has one write
- * in progress, so its writes keep their order.
+ * Combines writes of several clients in one turn of the event loop into one entry, because an entry
+ * has the same cost on every member, however small it is. Each client gets the results of its own
+ * commands. If the combined entry is refused, each write is sent alone, so that an invalid one
+ * affects no others. Only commands with small answers are combined, since the results of an entry
+ * share a limit. Each client has one write in progress, so its writes keep their order.
  */
 import { smallWriteBytes } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';

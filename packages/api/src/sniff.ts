@@ -1,13 +1,17 @@
 /**
- * Serves members, native clients and one other protocol on the same port, as the systems do whose command lines `compat` imitates. The first
- * bytes of a connection tell them apart. Everything that is not a native frame goes to the other protocol, which also answers invalid input in
- * its own format.
+ * Serves members, native clients and one other protocol on the same port, as the systems do whose
+ * command lines `compat` imitates. The first bytes of a connection tell them apart. Everything that
+ * is not a native frame goes to the other protocol, which also answers invalid input in its own
+ * format.
  */
 import type { Socket } from 'node:net';
 import type { ApiLimits } from './limits.ts';
 import type { Dialect } from './listener.ts';
 
-/** First byte of native frames (wire's frame.ts); kinds below 16 are those between members. No other protocol begins with `]`. */
+/**
+ * First byte of native frames (wire's frame.ts); kinds below 16 are those between members. No other
+ * protocol begins with `]`.
+ */
 const MAGIC = 0x5d;
 const KIND_AT = 2;
 const FIRST_CLIENT_KIND = 16;

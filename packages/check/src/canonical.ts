@@ -1,7 +1,8 @@
 /**
- * One text for each plain value, so that equality of inputs, outputs and states is equality of strings.
- * Plain: null, undefined, booleans, numbers, bigints, strings, byte arrays, arrays, sets of elements and string-keyed
- * objects (keys in code-unit order, undefined members left out). -0 is 0, as it is in JSON.
+ * One text for each plain value, so that equality of inputs, outputs and states is equality of
+ * strings. Plain: null, undefined, booleans, numbers, bigints, strings, byte arrays, arrays, sets
+ * of elements and string-keyed objects (keys in code-unit order, undefined members left out). -0 is
+ * 0, as it is in JSON.
  */
 
 /** A list whose order says nothing: equal to a set with the same elements, and to no list. */
@@ -12,7 +13,10 @@ export class ElementSet extends Array<unknown> {
   }
 }
 
-/** Two plain values are equal exactly when their canonical texts are. Throws a TypeError on what is not plain. */
+/**
+ * Two plain values are equal exactly when their canonical texts are. Throws a TypeError on what is
+ * not plain.
+ */
 export function canonical(value: unknown): string {
   switch (typeof value) {
     case 'string':

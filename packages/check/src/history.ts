@@ -1,6 +1,7 @@
 /**
- * What clients saw: invocations and completions in real-time order, and what a judge may say about it.
- * Usable on any history; there is no Raft in this room. Paper: Herlihy and Wing, "Linearizability" (1990).
+ * What clients saw: invocations and completions in real-time order, and what a judge may say about
+ * it. Usable on any history; there is no Raft in this room. Paper: Herlihy and Wing,
+ * "Linearizability" (1990).
  */
 
 /**
@@ -10,15 +11,18 @@
 export type Phase = 'invoke' | 'ok' | 'fail' | 'info';
 
 /**
- * The place the system itself claims for an operation: a log index, and whether the operation is a read
- * *at* that index (after the write there, before the next) or the write itself.
+ * The place the system itself claims for an operation: a log index, and whether the operation is a
+ * read *at* that index (after the write there, before the next) or the write itself.
  */
 export interface ClaimedOrder {
   readonly index: number;
   readonly read: boolean;
 }
 
-/** One line of a history, Jepsen's shape. `time` is in integer nanoseconds or any monotone unit; order in the array is what counts. */
+/**
+ * One line of a history, Jepsen's shape. `time` is in integer nanoseconds or any monotone unit;
+ * order in the array is what counts.
+ */
 export interface HistoryEvent {
   readonly process: number;
   /** The client's name, where the history has names in place of numbers. */
@@ -28,14 +32,20 @@ export interface HistoryEvent {
   readonly f: string;
   /** The input on invoke, the output on ok; null where it does not matter. */
   readonly value: unknown;
-  /** The object that the operation is about, where the history names it beside the value. Operations with different keys are independent. */
+  /**
+   * The object that the operation is about, where the history names it beside the value. Operations
+   * with different keys are independent.
+   */
   readonly key?: unknown;
   readonly time: number;
   /** On a completion, where the system says it took effect; absent if it does not say. */
   readonly witness?: ClaimedOrder;
 }
 
-/** One operation, paired. `returned` is Infinity when its end was never learned (crashed, `info`, or still open). */
+/**
+ * One operation, paired. `returned` is Infinity when its end was never learned (crashed, `info`, or
+ * still open).
+ */
 export interface Operation {
   readonly process: number;
   readonly client?: string;
@@ -44,18 +54,24 @@ export interface Operation {
   readonly input: unknown;
   /** Undefined when the end was never learned. */
   readonly output: unknown;
-  /** Positions in the history: invoked < returned. `a` precedes `b` in real time if a.returned < b.invoked. */
+  /**
+   * Positions in the history: invoked < returned. `a` precedes `b` in real time if a.returned <
+   * b.invoked.
+   */
   readonly invoked: number;
   readonly returned: number;
-  /** The lines of its events in the file that they were read from; null: its end was never learned. */
+  /**
+   * The lines of its events in the file that they were read from; null: its end was never learned.
+   */
   readonly lines?: readonly [invoked: number, returned: number | null];
   /** The order the system itself claims, if it does: used by the witness check only. */
   readonly witness?: ClaimedOrder;
 }
 
 /**
- * A sequential specification. States are values compared by `key`; every method is pure, and depends on
- * nothing of an operation but its `f`, `input` and `output` (answers are cached by these three).
+ * A sequential specification. States are values compared by `key`; every method is pure, and
+ * depends on nothing of an operation but its `f`, `input` and `output` (answers are cached by these
+ * three).
  */
 export interface Model<State = unknown> {
   readonly name: string;
@@ -63,7 +79,10 @@ export interface Model<State = unknown> {
   readonly operations?: readonly string[];
   /** Of one partition, if they begin differently. */
   initial(partition?: string | null): State;
-  /** The state after the operation, or null if `output` (undefined: not known) is impossible in this state. */
+  /**
+   * The state after the operation, or null if `output` (undefined: not known) is impossible in this
+   * state.
+   */
   step(state: State, operation: Operation): State | null;
   /** Equal states have equal keys, different states different ones. */
   key(state: State): string;
@@ -72,13 +91,16 @@ export interface Model<State = unknown> {
   /** Declared read-only: never changes the state whatever its output. */
   isReadOnly(operation: Operation): boolean;
   /**
-   * Declared blind: possible in every state, and the state after it does not depend on the state before
-   * (a write whose output says nothing). Only a hint: it makes histories with many crashed writes cheap.
+   * Declared blind: possible in every state, and the state after it does not depend on the state
+   * before (a write whose output says nothing). Only a hint: it makes histories with many crashed
+   * writes cheap.
    */
   isBlind?(operation: Operation): boolean;
   /** Operations of different partitions are independent; undefined: one partition. */
   partition?(operation: Operation): string;
-  /** A sentence saying why the operation is outside this model's language, or null if it is inside. */
+  /**
+   * A sentence saying why the operation is outside this model's language, or null if it is inside.
+   */
   refuses?(operation: Operation): string | null;
   /** For people: `put x=3 -> ok`. */
   describe?(operation: Operation): string;
@@ -90,7 +112,9 @@ export interface Linearized {
   readonly point: number;
 }
 
-/** What the black-box search says. `unknown` is not a pass: see `isPass` and `settle` in verdict.ts. */
+/**
+ * What the black-box search says. `unknown` is not a pass: see `isPass` and `settle` in verdict.ts.
+ */
 export type Verdict =
   | {
       readonly verdict: 'ok';
@@ -104,9 +128,14 @@ export type Verdict =
       readonly partition: string | null;
       /** The smallest set of operations that is already illegal, in order of invocation. */
       readonly window: readonly Operation[];
-      /** The states possible before the window, for people: no order of the window is legal from any of them. */
+      /**
+       * The states possible before the window, for people: no order of the window is legal from any
+       * of them.
+       */
       readonly before: readonly string[];
-      /** The operation that could not be placed: the first whose return makes the history illegal. */
+      /**
+       * The operation that could not be placed: the first whose return makes the history illegal.
+       */
       readonly blocking: Operation;
       /** The states possible before the blocking operation, for people. */
       readonly states: readonly string[];

@@ -1,4 +1,7 @@
-/** Operations that bear their key in the value: `[key value]`, as Jepsen's independent workloads write them. */
+/**
+ * Operations that bear their key in the value: `[key value]`, as Jepsen's independent workloads
+ * write them.
+ */
 import { equal } from './canonical.ts';
 import type { Operation } from './history.ts';
 
@@ -26,7 +29,10 @@ export function hasKeys(operations: readonly Operation[]): boolean {
   );
 }
 
-/** Takes keys out of the values, so that each is judged by itself. For operations that `mayHaveKeys`. */
+/**
+ * Takes keys out of the values, so that each is judged by itself. For operations that
+ * `mayHaveKeys`.
+ */
 export function splitKeys(operations: readonly Operation[]): readonly Operation[] {
   return operations.map((operation) => {
     const [key, input] = operation.input as Pair;
@@ -36,7 +42,10 @@ export function splitKeys(operations: readonly Operation[]): readonly Operation[
   });
 }
 
-/** Puts keys into the inputs, as the models of key-value stores have them: `{key, value}`, of a cas `{key, expected, value}`. */
+/**
+ * Puts keys into the inputs, as the models of key-value stores have them: `{key, value}`, of a cas
+ * `{key, expected, value}`.
+ */
 export function joinKeys(operations: readonly Operation[]): readonly Operation[] {
   return operations.map(({ key, ...operation }) => {
     const { f, input } = operation;

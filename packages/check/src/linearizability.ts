@@ -1,7 +1,8 @@
 /**
- * The black-box verdict on a whole history: split by partition (linearizability is local: a history is
- * linearizable exactly when each of its objects is), search each, give up only when the steps are spent.
- * Partitions take turns with budgets that double, so that one hard partition cannot hide an illegal easy one.
+ * The black-box verdict on a whole history: split by partition (linearizability is local: a history
+ * is linearizable exactly when each of its objects is), search each, give up only when the steps
+ * are spent. Partitions take turns with budgets that double, so that one hard partition cannot hide
+ * an illegal easy one.
  */
 import { canonical } from './canonical.ts';
 import type { HistoryEvent, Linearized, Model, Operation, Verdict } from './history.ts';
@@ -12,7 +13,10 @@ import { Search, type StrategyName } from './search/search.ts';
 import { explainSearch } from './search/window.ts';
 
 export interface CheckOptions {
-  /** Give up as `unknown` after about so many steps. Default 100 million: some ten seconds, and well under 1 GB. */
+  /**
+   * Give up as `unknown` after about so many steps. Default 100 million: some ten seconds, and well
+   * under 1 GB.
+   */
   readonly maxSteps?: number;
   /** Steps spent on making the window of an illegal history small. Default 2 million. */
   readonly windowSteps?: number;
@@ -33,7 +37,9 @@ interface Partition {
   readonly search: Search;
 }
 
-/** Judges events; a history that cannot be paired is `unknown`, with the first error as the reason. */
+/**
+ * Judges events; a history that cannot be paired is `unknown`, with the first error as the reason.
+ */
 export function checkHistory<S>(
   events: readonly HistoryEvent[],
   model: Model<S>,
@@ -46,7 +52,9 @@ export function checkHistory<S>(
   return { verdict: 'unknown', steps: 0, reason };
 }
 
-/** Judges operations: is there one order of them that respects real time and that the model allows? */
+/**
+ * Judges operations: is there one order of them that respects real time and that the model allows?
+ */
 export function checkLinearizability<S>(
   operations: readonly Operation[],
   model: Model<S>,
@@ -83,7 +91,10 @@ export function partitionOf<S>(operation: Operation, model: Model<S>): string | 
   return part === null ? key : `${key}/${part}`;
 }
 
-/** Why the model cannot judge these operations, or null. An operation it does not know must not look like a violation. */
+/**
+ * Why the model cannot judge these operations, or null. An operation it does not know must not look
+ * like a violation.
+ */
 export function refusal(operations: readonly Operation[], model: Model): string | null {
   const keyed = operations.find(({ key }) => key !== undefined);
   const keyless = keyed && operations.find(({ key }) => key === undefined);
@@ -137,7 +148,10 @@ function exhausted(partition: Partition, steps: number): Verdict {
   return { verdict: 'unknown', steps, reason };
 }
 
-/** One order over all partitions: each operation at the latest invocation among those before it in its own. */
+/**
+ * One order over all partitions: each operation at the latest invocation among those before it in
+ * its own.
+ */
 function linearize(partitions: readonly Partition[]): Linearized[] {
   const all = partitions.flatMap(({ search }) => {
     let point = -Infinity;

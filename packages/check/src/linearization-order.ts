@@ -1,10 +1,12 @@
 /**
- * The witness check: is the order that the system itself claims a legal one? O(n log n), for every run.
- * Claimed order: by log index, a read at index i after the write at i and before i+1, reads at one index by
- * invocation (they commute). It must respect real time, and the model must allow it, partition by partition.
+ * The witness check: is the order that the system itself claims a legal one? O(n log n), for every
+ * run. Claimed order: by log index, a read at index i after the write at i and before i+1, reads at
+ * one index by invocation (they commute). It must respect real time, and the model must allow it,
+ * partition by partition.
  *
- * `ok` is a linearization found, so it implies the black-box `ok`. `illegal` says that the claim is false:
- * the history may still be linearizable in another order, but then the system misreports what it did.
+ * `ok` is a linearization found, so it implies the black-box `ok`. `illegal` says that the claim is
+ * false: the history may still be linearizable in another order, but then the system misreports
+ * what it did.
  */
 import type { ClaimedOrder, Model, Operation } from './history.ts';
 import { partitionOf, refusal } from './linearizability.ts';
@@ -31,7 +33,10 @@ export type ClaimedOrderVerdict =
 
 type Claimed = Operation & { readonly witness: ClaimedOrder };
 
-/** Judges operations by the order they claim. Those that never returned and claim nothing are taken not to have happened. */
+/**
+ * Judges operations by the order they claim. Those that never returned and claim nothing are taken
+ * not to have happened.
+ */
 export function checkClaimedOrder<S>(
   operations: readonly Operation[],
   model: Model<S>,

@@ -1,9 +1,9 @@
 /**
- * Events to operations. Decides what each completion means: `ok` gives an operation its output and its end;
- * `info`, and an operation still open at the end, leave it without either, so it may take effect at any
- * time after its invocation or never; `fail` takes it out of the history, because it certainly did not happen.
- * A history that breaks the rules below is refused whole, with every breach named: judging its remains
- * could turn a broken recorder into a pass.
+ * Events to operations. Decides what each completion means: `ok` gives an operation its output and
+ * its end; `info`, and an operation still open at the end, leave it without either, so it may take
+ * effect at any time after its invocation or never; `fail` takes it out of the history, because it
+ * certainly did not happen. A history that breaks the rules below is refused whole, with every
+ * breach named: judging its remains could turn a broken recorder into a pass.
  */
 import { canonical, equal } from './canonical.ts';
 import type { HistoryEvent, Operation } from './history.ts';
@@ -39,7 +39,10 @@ export type Paired =
   | { readonly ok: true; readonly operations: readonly Operation[] }
   | { readonly ok: false; readonly errors: readonly HistoryError[] };
 
-/** Pairs the events of a history; operations come in order of invocation. `places`: where each event stands in its file. */
+/**
+ * Pairs the events of a history; operations come in order of invocation. `places`: where each event
+ * stands in its file.
+ */
 export function pairHistory(
   events: readonly HistoryEvent[],
   places?: readonly Pick<Place, 'line'>[],
@@ -87,7 +90,8 @@ function pair(
     process: invocation.process,
     f: invocation.f,
     input: invocation.value,
-    // An absent value is null, never undefined: undefined would mean that the output was not learned.
+    // An absent value is null, never undefined: undefined would mean that the output was not
+    // learned.
     output: end === Infinity ? undefined : (completion!.value ?? null),
     invoked,
     returned: end,

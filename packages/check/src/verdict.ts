@@ -1,6 +1,6 @@
 /**
- * Reading a verdict. There are three outcomes and no boolean among them, so that "not illegal" cannot be
- * mistaken for "linearizable": ask `isPass`, or handle all three with `settle`.
+ * Reading a verdict. There are three outcomes and no boolean among them, so that "not illegal"
+ * cannot be mistaken for "linearizable": ask `isPass`, or handle all three with `settle`.
  */
 import type { Model, Operation, Verdict } from './history.ts';
 

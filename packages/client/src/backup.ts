@@ -1,7 +1,8 @@
 /**
- * Backups. Each uses its own connection, since its bytes would delay the answers to all other calls. It does not use the engine, since nothing of it
- * is repeated, ordered or kept: either the backup of one member arrives completely, or a new one is started. The reader sets the pace: while it
- * stores a chunk nothing more is read from the socket, and the member waits.
+ * Backups. Each uses its own connection, since its bytes would delay the answers to all other
+ * calls. It does not use the engine, since nothing of it is repeated, ordered or kept: either the
+ * backup of one member arrives completely, or a new one is started. The reader sets the pace: while
+ * it stores a chunk nothing more is read from the socket, and the member waits.
  */
 import type { Socket } from 'node:net';
 import { crc32c } from 'seedraft/codec';
@@ -28,7 +29,10 @@ import { openSocket, type TlsOptions } from './socket.ts';
 export interface BackupOptions {
   /** Client addresses, `host:port`, tried in this order until one provides a backup. */
   readonly endpoints: readonly string[];
-  /** Default `linearizable`: contains all acknowledged writes. `stale`: the current state of that member, even without a leader. */
+  /**
+   * Default `linearizable`: contains all acknowledged writes. `stale`: the current state of that
+   * member, even without a leader.
+   */
   readonly mode?: ReadMode;
   /** '': any cluster. */
   readonly clusterId?: string;
@@ -46,9 +50,15 @@ export interface Backup {
   readonly about: BackupHeader;
   /** The member that provided it. */
   readonly address: string;
-  /** Can be read once. Ends when the backup is complete and agrees with the member's counts, otherwise throws. */
+  /**
+   * Can be read once. Ends when the backup is complete and agrees with the member's counts,
+   * otherwise throws.
+   */
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** Closes the connection at any point. Until then, or until the end of `chunks`, the member keeps the state of the backup in memory. */
+  /**
+   * Closes the connection at any point. Until then, or until the end of `chunks`, the member keeps
+   * the state of the backup in memory.
+   */
   close(): void;
 }
 
@@ -59,7 +69,10 @@ const PAUSE_MS = 200;
 /** Time limit for a member's welcome. */
 const DIAL_MS = 2000;
 
-/** Rejects with a SeedraftError: the code of the member's refusal, or TIMEOUT, CONNECTION_LOST, BAD_REPLY, ABORTED. */
+/**
+ * Rejects with a SeedraftError: the code of the member's refusal, or TIMEOUT, CONNECTION_LOST,
+ * BAD_REPLY, ABORTED.
+ */
 export async function openBackup(options: BackupOptions): Promise<Backup> {
   const until = performance.now() + (options.timeout ?? 10_000);
   options.endpoints.forEach(assertAddress);
@@ -152,7 +165,10 @@ async function* chunksFrom(
   }
 }
 
-/** Only reads from the socket while a caller waits for the next frame. Without credits, and without the news that members send at any time. */
+/**
+ * Only reads from the socket while a caller waits for the next frame. Without credits, and without
+ * the news that members send at any time.
+ */
 async function* framesFrom(socket: Socket, address: string): AsyncGenerator<ClientFrame, never> {
   const decoder = new FrameDecoder();
   const flawed = ({ reason }: FrameError, came: Frame | FrameError): SeedraftError => {

@@ -1,6 +1,7 @@
 /**
- * The client's public interface: general calls for any state machine (`command`, `query`, `batch`, `watch`), the built-in key-value store (`kv`), and
- * administration (`status`, `members`, `transfer`, `snapshot`). Each method is one call of the engine.
+ * The client's public interface: general calls for any state machine (`command`, `query`, `batch`,
+ * `watch`), the built-in key-value store (`kv`), and administration (`status`, `members`,
+ * `transfer`, `snapshot`). Each method is one call of the engine.
  */
 import type { Configuration, Entry, Member, MemberChange, MemberId } from 'seedraft/core';
 import type { KvValue } from 'seedraft/kv';
@@ -41,15 +42,19 @@ export class Client {
     this.members = new Members(driver);
   }
 
-  /** The built-in key-value store, in a separate namespace. The default is also used by `seedraft kv` and by the protocols of other systems. */
+  /**
+   * The built-in key-value store, in a separate namespace. The default is also used by `seedraft
+   * kv` and by the protocols of other systems.
+   */
   kv(namespace = 'default'): Kv {
     return new Kv(this.#driver, namespace);
   }
 
   /**
-   * Replicates a command and returns the state machine's answer. It is applied exactly once, in spite of lost messages. Calls that are open at the
-   * same time take effect in any order. `apart`: see Ask; only for state machines that never return an index, or commands that do not touch the same
-   * data.
+   * Replicates a command and returns the state machine's answer. It is applied exactly once, in
+   * spite of lost messages. Calls that are open at the same time take effect in any order. `apart`:
+   * see Ask; only for state machines that never return an index, or commands that do not touch the
+   * same data.
    */
   command(value: unknown, options?: CallOptions & { readonly apart?: string }): Promise<unknown> {
     const apart = options?.apart ?? null;
@@ -57,8 +62,8 @@ export class Client {
   }
 
   /**
-   * Several commands as one entry: in order, with no other command in between. Returns an answer for
-   * each. A command that the state machine turns down does not undo the others.
+   * Several commands as one entry: in order, with no other command in between. Returns an answer
+   * for each. A command that the state machine turns down does not undo the others.
    */
   batch(commands: readonly unknown[], options?: CallOptions): Promise<unknown[]> {
     return this.#driver.ask({ type: 'batch', commands }, options, answered<unknown[]>);
@@ -68,7 +73,10 @@ export class Client {
     return this.#driver.ask({ type: 'query', mode, query: value }, options, answered);
   }
 
-  /** Subscribes to the changes that the state machine reports for `query`. Rejects with WATCH_LOST if changes were missed. Leave the loop to end it. */
+  /**
+   * Subscribes to the changes that the state machine reports for `query`. Rejects with WATCH_LOST
+   * if changes were missed. Leave the loop to end it.
+   */
   watch(query: unknown): Watcher {
     return new Watcher(this.#driver, query);
   }
@@ -81,7 +89,10 @@ export class Client {
     return acquire(this.#driver, name, options);
   }
 
-  /** Leader election: waits until this process is elected, and publishes `value` to all others. The same as a lock with a value. */
+  /**
+   * Leader election: waits until this process is elected, and publishes `value` to all others. The
+   * same as a lock with a value.
+   */
   elect(name: string, value: KvValue, options: LockOptions = {}): Promise<Lock> {
     return acquire(this.#driver, name, { ...options, value });
   }
@@ -103,8 +114,9 @@ export class Client {
   }
 
   /**
-   * Enables the features that the version of all members supports, and resolves with the cluster's feature level. Afterwards no member can return to
-   * an older version. Rejects with LEVEL_HELD_BACK and the names of the members that are missing or older.
+   * Enables the features that the version of all members supports, and resolves with the cluster's
+   * feature level. Afterwards no member can return to an older version. Rejects with
+   * LEVEL_HELD_BACK and the names of the members that are missing or older.
    */
   async raiseLevel(options?: CallOptions): Promise<number> {
     const { leaderAddress } = await this.status(options);
@@ -128,7 +140,10 @@ export class Client {
     return this.#driver.ask(ask, options, ({ index }) => index);
   }
 
-  /** The entries of a member's log between two indexes, committed or not, up to the size limit of one answer. For inspecting a log. */
+  /**
+   * The entries of a member's log between two indexes, committed or not, up to the size limit of
+   * one answer. For inspecting a log.
+   */
   entries(
     { from, to }: { readonly from: number; readonly to: number },
     options: AddressOptions = {},
@@ -139,8 +154,8 @@ export class Client {
   }
 
   /**
-   * Accepts no more calls, waits for the open ones, and disconnects. After `within` ms (default: the client's timeout) open calls fail with CLOSED.
-   * Watches end immediately.
+   * Accepts no more calls, waits for the open ones, and disconnects. After `within` ms (default:
+   * the client's timeout) open calls fail with CLOSED. Watches end immediately.
    */
   close(options: { readonly within?: number } = {}): Promise<void> {
     return this.#driver.close(options.within ?? this.#driver.timeout);
@@ -160,9 +175,10 @@ export class Members {
   }
 
   /**
-   * Reserves an id for the member that will run at `peerAddress`: an entry in the log that makes it a learner, for one data directory (`createNode`
-   * with the ticket, `serve --join --id`). An address that already has an id keeps it, unless `lostDisk` is set. ADDRESS_IN_USE if a voter is running
-   * there.
+   * Reserves an id for the member that will run at `peerAddress`: an entry in the log that makes it
+   * a learner, for one data directory (`createNode` with the ticket, `serve --join --id`). An
+   * address that already has an id keeps it, unless `lostDisk` is set. ADDRESS_IN_USE if a voter is
+   * running there.
    */
   requestId(peerAddress: string, options: ReserveOptions = {}): Promise<Ticket> {
     const patience = new Deadline(options, this.#driver.timeout);
@@ -170,22 +186,25 @@ export class Members {
   }
 
   /**
-   * Makes the members with these tickets voters, all of them in one joint change, once each has caught up. Waits for that, and fails with LAGGING
-   * after the timeout.
+   * Makes the members with these tickets voters, all of them in one joint change, once each has
+   * caught up. Waits for that, and fails with LAGGING after the timeout.
    */
   join(tickets: readonly Pick<Ticket, 'reservedId'>[], options: JoinOptions = {}): Promise<void> {
     const patience = new Deadline(options, this.#driver.timeout);
     return join(this.#desk(options), tickets, options, patience);
   }
 
-  /** Leaves a joint configuration that is not left automatically (`stayJoint`, `explicit`); NOT_JOINT if there is none. */
+  /**
+   * Leaves a joint configuration that is not left automatically (`stayJoint`, `explicit`);
+   * NOT_JOINT if there is none.
+   */
   leaveJoint(options?: CallOptions): Promise<void> {
     return this.change([], 'explicit', options);
   }
 
   /**
-   * Resolves with the id of the new member. ADDRESS_IN_USE if a member is recorded there already; INVALID_CHANGE if another member took the id
-   * meanwhile: ask again.
+   * Resolves with the id of the new member. ADDRESS_IN_USE if a member is recorded there already;
+   * INVALID_CHANGE if another member took the id meanwhile: ask again.
    */
   add(member: NewMember, options: CallOptions = {}): Promise<MemberId> {
     return addMember(this.#desk(options), member, new Deadline(options, this.#driver.timeout));
@@ -204,7 +223,10 @@ export class Members {
     return this.change([{ type: 'remove', id }], 'single', options);
   }
 
-  /** Replaces a voter by a learner that has caught up, in one joint change, so that the cluster never has fewer voters than before. */
+  /**
+   * Replaces a voter by a learner that has caught up, in one joint change, so that the cluster
+   * never has fewer voters than before.
+   */
   replace(old: MemberId, learner: MemberId, options?: CallOptions): Promise<void> {
     const changes: MemberChange[] = [
       { type: 'promote', id: learner },

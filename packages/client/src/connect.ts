@@ -1,4 +1,7 @@
-/** Creates a client from options, once a member has accepted it. Only this file defines the default values. */
+/**
+ * Creates a client from options, once a member has accepted it. Only this file defines the default
+ * values.
+ */
 import { Client } from './client.ts';
 import { Driver } from './driver.ts';
 import { assertAddress } from './engine/index.ts';
@@ -12,11 +15,15 @@ export interface Timeouts {
   /** Of one connection, until the member's welcome. Default 2000. */
   readonly dial?: number;
   /**
-   * Default 1000. A member that sends nothing for half of this time while requests are open is silent: requests that can be repeated are also sent to
-   * another one. After three times this value its connection is closed.
+   * Default 1000. A member that sends nothing for half of this time while requests are open is
+   * silent: requests that can be repeated are also sent to another one. After three times this
+   * value its connection is closed.
    */
   readonly silence?: number;
-  /** Of the session for writes, in cluster time: how long a client can be disconnected and still learn the result of an open write. Default 60 000. */
+  /**
+   * Of the session for writes, in cluster time: how long a client can be disconnected and still
+   * learn the result of an open write. Default 60 000.
+   */
   readonly session?: number;
 }
 
@@ -31,23 +38,36 @@ export interface ConnectOptions {
   readonly name?: string;
   /** In ms. */
   readonly timeouts?: Timeouts;
-  /** Delay between attempts to reach the leader after the first few have failed, ms: doubled from `initial` (10) to `max` (100), with jitter. */
+  /**
+   * Delay between attempts to reach the leader after the first few have failed, ms: doubled from
+   * `initial` (10) to `max` (100), with jitter.
+   */
   readonly backoff?: { readonly initial?: number; readonly max?: number };
-  /** Default true. False: writes are sent once, and if the answer is lost the result remains unknown. */
+  /**
+   * Default true. False: writes are sent once, and if the answer is lost the result remains
+   * unknown.
+   */
   readonly exactlyOnce?: boolean;
   /** Maximum number of open calls. Default 16 384. */
   readonly maxCalls?: number;
-  /** Maximum number of waiting commands with different keys that may share one entry; 1: no sharing. Default 64. */
+  /**
+   * Maximum number of waiting commands with different keys that may share one entry; 1: no sharing.
+   * Default 64.
+   */
   readonly maxBatch?: number;
-  /** Maximum size of one request in bytes, which must not exceed the members' limit. Default 8 MiB, as theirs. */
+  /**
+   * Maximum size of one request in bytes, which must not exceed the members' limit. Default 8 MiB,
+   * as theirs.
+   */
   readonly maxRequestBytes?: number;
 }
 
 const MAX_BATCH_BYTES = 64 * 1024;
 
 /**
- * Connects to a cluster. Resolves once a member has accepted the client; rejects with a SeedraftError: UNAUTHORIZED, WRONG_CLUSTER or VERSION if no
- * member accepts it, TIMEOUT if none answered.
+ * Connects to a cluster. Resolves once a member has accepted the client; rejects with a
+ * SeedraftError: UNAUTHORIZED, WRONG_CLUSTER or VERSION if no member accepts it, TIMEOUT if none
+ * answered.
  */
 export async function connect(options: ConnectOptions): Promise<Client> {
   const { endpoints, tls, timeouts = {}, backoff = {} } = options;

@@ -1,6 +1,7 @@
 /**
- * Runs the engine with a real clock, one timer, connections, and a promise for each call. All requests of one turn of the event loop are sent
- * together at its end, including those that callers make after the replies of that turn.
+ * Runs the engine with a real clock, one timer, connections, and a promise for each call. All
+ * requests of one turn of the event loop are sent together at its end, including those that callers
+ * make after the replies of that turn.
  */
 import { type ClientFrame, timerDelay } from 'seedraft/wire';
 import {
@@ -70,8 +71,9 @@ export class Driver {
   }
 
   /**
-   * Resolves with the result of `read` for the answer, or rejects with a SeedraftError or the error that `read` throws. Creates only one promise per
-   * call, since at a hundred thousand calls per second promises dominate the client's cost.
+   * Resolves with the result of `read` for the answer, or rejects with a SeedraftError or the error
+   * that `read` throws. Creates only one promise per call, since at a hundred thousand calls per
+   * second promises dominate the client's cost.
    */
   ask<T>(ask: Ask, options: CallOptions | undefined, read: (answer: Answered) => T): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -96,7 +98,10 @@ export class Driver {
     return () => this.#beforeClose.delete(action);
   }
 
-  /** Resolves when every open call is settled and every connection closed. After `within` ms open calls fail. */
+  /**
+   * Resolves when every open call is settled and every connection closed. After `within` ms open
+   * calls fail.
+   */
   close(within: number): Promise<void> {
     if (this.#engine.isEnded) return Promise.resolve();
     for (const action of this.#beforeClose) action();
@@ -167,7 +172,10 @@ export class Driver {
     for (const ended of this.#onEnded.splice(0)) ended();
   }
 
-  /** A timer that fires too early costs one idle turn; setting it again for each call would cost more. */
+  /**
+   * A timer that fires too early costs one idle turn; setting it again for each call would cost
+   * more.
+   */
   #arm(at: number): void {
     const deadline = this.#engine.deadline(at);
     if (deadline >= this.#timerAt && this.#timerAt > at) return;

@@ -3,8 +3,9 @@ import type { KvRefusalCode } from 'seedraft/kv';
 import type { Failure, FailureCode } from './engine/index.ts';
 
 /**
- * KvRefusalCode: refusals of the built-in state machine. NO_TICKET: the member of the ticket was removed. ADDRESS_IN_USE: a voter is running at the
- * address of the requested ticket, or a member is already recorded at the address of a new one.
+ * KvRefusalCode: refusals of the built-in state machine. NO_TICKET: the member of the ticket was
+ * removed. ADDRESS_IN_USE: a voter is running at the address of the requested ticket, or a member
+ * is already recorded at the address of a new one.
  */
 export type SeedraftErrorCode =
   | FailureCode
@@ -18,8 +19,9 @@ export type SeedraftErrorCode =
   | 'LOCK_RELEASED';
 
 /**
- * A failed call. `message` names the remedy. `outcome` is `not applied` if the call had no effect and never will have one, so it can safely be
- * repeated. `unknown`: it may have had its effect, or may still have it; only reading can tell.
+ * A failed call. `message` names the remedy. `outcome` is `not applied` if the call had no effect
+ * and never will have one, so it can safely be repeated. `unknown`: it may have had its effect, or
+ * may still have it; only reading can tell.
  */
 export class SeedraftError extends Error {
   override readonly name = 'SeedraftError';

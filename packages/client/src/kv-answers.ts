@@ -1,4 +1,7 @@
-/** Converts the answers of the built-in state machine to the results of the methods of `Kv`. Refusals and unexpected answers are thrown. */
+/**
+ * Converts the answers of the built-in state machine to the results of the methods of `Kv`.
+ * Refusals and unexpected answers are thrown.
+ */
 import type { KvCommand, KvResult, KvTransact } from 'seedraft/kv';
 import type { Answered } from './engine/index.ts';
 import { failure, type SeedraftError } from './error.ts';
@@ -25,7 +28,10 @@ type WithoutNamespace<Command> = Command extends readonly [
   ? readonly [Name, ...Rest]
   : never;
 
-/** One step of a batch or transaction: any command except a transaction, without the namespace, which is that of the `Kv`: `['put', 'k', 1]`. */
+/**
+ * One step of a batch or transaction: any command except a transaction, without the namespace,
+ * which is that of the `Kv`: `['put', 'k', 1]`.
+ */
 export type KvStep = WithoutNamespace<Exclude<KvCommand, KvTransact>>;
 
 /** Returns the state machine's answer if it has one of these statuses. */

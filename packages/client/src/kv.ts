@@ -1,6 +1,7 @@
 /**
- * The built-in key-value store as methods. Every method is one command or query of docs/key-value.md. If one throws, the error's `outcome` tells
- * whether it may have had an effect. Commands for different keys that are called in the same turn share a request.
+ * The built-in key-value store as methods. Every method is one command or query of
+ * docs/key-value.md. If one throws, the error's `outcome` tells whether it may have had an effect.
+ * Commands for different keys that are called in the same turn share a request.
  */
 import type {
   BloomOptions,
@@ -35,7 +36,10 @@ import {
 import { keepWatching, type Watcher } from './watch.ts';
 
 export interface ReadOptions extends CallOptions {
-  /** Default `linearizable`. `lease` if the cluster allows it; `stale`: from any member, perhaps an older state. */
+  /**
+   * Default `linearizable`. `lease` if the cluster allows it; `stale`: from any member, perhaps an
+   * older state.
+   */
   readonly mode?: ReadMode;
 }
 
@@ -55,7 +59,10 @@ export type KvEvent =
   /** The key was deleted or has expired. */
   | { readonly type: 'delete'; readonly key: string; readonly index: number };
 
-/** Number of items per page of a complete scan. Such a page fits in a frame with values of some kilobytes. */
+/**
+ * Number of items per page of a complete scan. Such a page fits in a frame with values of some
+ * kilobytes.
+ */
 const PAGE = 1000;
 
 export class Kv {
@@ -90,7 +97,10 @@ export class Kv {
     return this.#write(key, command, options, STORED);
   }
 
-  /** Compare and set: stores `value` only if the key is as expected: absent, with this value, or with this revision. */
+  /**
+   * Compare and set: stores `value` only if the key is as expected: absent, with this value, or
+   * with this revision.
+   */
   cas(
     key: string,
     expected: KvExpectation,
@@ -136,12 +146,18 @@ export class Kv {
     return this.#read(['count', this.namespace], options, countOf);
   }
 
-  /** Everything about a key except its value; null: it does not exist. The remaining time to live does not decrease while there are no writes. */
+  /**
+   * Everything about a key except its value; null: it does not exist. The remaining time to live
+   * does not decrease while there are no writes.
+   */
   describe(key: string, options?: ReadOptions): Promise<KvDescribed | null> {
     return this.#read(['describe', this.namespace, key], options, DESCRIBED);
   }
 
-  /** Keys that begin with `prefix`, in order, after `after`; at most `limit` (default 1000). One consistent view. */
+  /**
+   * Keys that begin with `prefix`, in order, after `after`; at most `limit` (default 1000). One
+   * consistent view.
+   */
   scan(
     prefix = '',
     options: ReadOptions & { readonly limit?: number; readonly after?: string } = {},
@@ -151,25 +167,28 @@ export class Kv {
     return this.#read(query, options, pageOf);
   }
 
-  // -------------------------------------------------------------------------------------------------------- counters and deadlines
+  // --- counters and deadlines
 
   /**
-   * Adds to a 64-bit integer and returns the result; an absent key counts as 0, the expiry does not change. NOT_AN_INTEGER: the value is not an
-   * integer. OVERFLOW: the result would exceed 64 bits.
+   * Adds to a 64-bit integer and returns the result; an absent key counts as 0, the expiry does not
+   * change. NOT_AN_INTEGER: the value is not an integer. OVERFLOW: the result would exceed 64 bits.
    */
   increment(key: string, by: number | bigint = 1, options?: CallOptions): Promise<bigint> {
     const amount = typeof by === 'bigint' ? `${by}` : by;
     return this.#write(key, ['increment', this.namespace, key, amount], options, integerOf);
   }
 
-  /** Appends to a text or to bytes; an absent key counts as empty. Returns the new length in bytes. */
+  /**
+   * Appends to a text or to bytes; an absent key counts as empty. Returns the new length in bytes.
+   */
   append(key: string, tail: string | Uint8Array, options?: CallOptions): Promise<number> {
     return this.#write(key, ['append', this.namespace, key, tail], options, lengthOf);
   }
 
   /**
-   * Expires the key after `ttl` ms of cluster time from now. Null: it does not exist. `when`: only if it has no expiry (`unset`) or one (`set`), or
-   * if the new expiry is `later` or `earlier`; otherwise a conflict.
+   * Expires the key after `ttl` ms of cluster time from now. Null: it does not exist. `when`: only
+   * if it has no expiry (`unset`) or one (`set`), or if the new expiry is `later` or `earlier`;
+   * otherwise a conflict.
    */
   expire(
     key: string,
@@ -196,9 +215,12 @@ export class Kv {
     return this.#write(key, ['persist', this.namespace, key], options, LIVES);
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- sketches
+  // --- sketches
 
-  /** HyperLogLog: estimates the number of distinct elements (standard error 0.81 %), in 16 KiB at most. Returns whether anything changed. */
+  /**
+   * HyperLogLog: estimates the number of distinct elements (standard error 0.81 %), in 16 KiB at
+   * most. Returns whether anything changed.
+   */
   hllAdd(key: string, elements: readonly KvElement[], options?: CallOptions): Promise<boolean> {
     return this.#write(key, ['hllAdd', this.namespace, key, elements], options, changedOf);
   }
@@ -214,7 +236,10 @@ export class Kv {
     return this.#write(null, ['hllMerge', this.namespace, key, sources], options, changedOf);
   }
 
-  /** Creates a Bloom filter; conflict: the key exists. Without this, the first `bloomAdd` creates one for 100 elements at 1 % that can grow. */
+  /**
+   * Creates a Bloom filter; conflict: the key exists. Without this, the first `bloomAdd` creates
+   * one for 100 elements at 1 % that can grow.
+   */
   bloomReserve(
     key: string,
     bloom: BloomOptions,
@@ -223,7 +248,10 @@ export class Kv {
     return this.#write(key, ['bloomReserve', this.namespace, key, bloom], options, STORED);
   }
 
-  /** Returns for each element whether it was certainly new. FULL: a filter of fixed size has no more room. */
+  /**
+   * Returns for each element whether it was certainly new. FULL: a filter of fixed size has no more
+   * room.
+   */
   bloomAdd(
     key: string,
     elements: readonly KvElement[],
@@ -241,7 +269,10 @@ export class Kv {
     return this.#read(['bloomHas', this.namespace, key, elements], options, containedOf);
   }
 
-  /** Merges the sources into `key`. MISMATCH: they were reserved with different options, or can grow. */
+  /**
+   * Merges the sources into `key`. MISMATCH: they were reserved with different options, or can
+   * grow.
+   */
   bloomMerge(key: string, sources: readonly string[], options?: CallOptions): Promise<KvStored> {
     const command = ['bloomMerge', this.namespace, key, sources];
     return this.#write(null, command, options, STORED_ONLY);
@@ -252,14 +283,17 @@ export class Kv {
     return this.#read(['bloomInfo', this.namespace, key], options, BLOOM);
   }
 
-  // ----------------------------------------------------------------------------------------------------------------------- rings
+  // --- rings
 
   /** The assignment of vnodes to nodes. Null: there is no such ring. */
   ring(name: string, options?: ReadOptions): Promise<KvRing | null> {
     return this.#read(['ring', this.namespace, name], options, ringOf);
   }
 
-  /** Creates a ring with `size` vnodes (1 to 16,384), without nodes. Conflict: it exists with another size or strategy. */
+  /**
+   * Creates a ring with `size` vnodes (1 to 16,384), without nodes. Conflict: it exists with
+   * another size or strategy.
+   */
   ringSize(
     name: string,
     size: number,
@@ -270,21 +304,28 @@ export class Kv {
     return this.#write(name, command, options, RING_OR_NOT);
   }
 
-  /** Returns the vnodes that move to the new node; none if it was already in the ring. Null: the ring has no size yet. */
+  /**
+   * Returns the vnodes that move to the new node; none if it was already in the ring. Null: the
+   * ring has no size yet.
+   */
   ringAdd(name: string, node: string, options?: CallOptions): Promise<KvRinged | null> {
     return this.#write(name, ['ringAdd', this.namespace, name, node], options, RING);
   }
 
-  /** Returns the vnodes that move to the other nodes; none if it was not in the ring. Null: the ring has no size yet. */
+  /**
+   * Returns the vnodes that move to the other nodes; none if it was not in the ring. Null: the ring
+   * has no size yet.
+   */
   ringRemove(name: string, node: string, options?: CallOptions): Promise<KvRinged | null> {
     return this.#write(name, ['ringRemove', this.namespace, name, node], options, RING);
   }
 
-  // -------------------------------------------------------------------------------------------------- several at once, and watches
+  // --- several at once, and watches
 
   /**
-   * Executes all steps in order, with no other command in between, if all guards are true (`[key, expected]`, as in `cas`); otherwise none. A refusal
-   * or conflict of a step is a result, and does not undo the others.
+   * Executes all steps in order, with no other command in between, if all guards are true (`[key,
+   * expected]`, as in `cas`); otherwise none. A refusal or conflict of a step is a result, and does
+   * not undo the others.
    */
   transact(
     guards: readonly (readonly [key: string, expected: KvExpectation])[],
@@ -296,8 +337,8 @@ export class Kv {
   }
 
   /**
-   * Executes the steps in one entry, in order, and returns a result for each. A step that is refused
-   * or conflicts does not undo the others.
+   * Executes the steps in one entry, in order, and returns a result for each. A step that is
+   * refused or conflicts does not undo the others.
    */
   batch(steps: readonly KvStep[], options?: CallOptions): Promise<KvResult[]> {
     const commands = this.#commands(steps);
@@ -309,9 +350,9 @@ export class Kv {
   }
 
   /**
-   * Watches the keys that begin with `prefix`, through outages, until the loop is left or the client
-   * is closed: first a `reset` with all existing items, then each change once, in order; another
-   * `reset` whenever changes may have been missed.
+   * Watches the keys that begin with `prefix`, through outages, until the loop is left or the
+   * client is closed: first a `reset` with all existing items, then each change once, in order;
+   * another `reset` whenever changes may have been missed.
    */
   watch(prefix = ''): AsyncGenerator<KvEvent, undefined> {
     const query = ['watch', this.namespace, prefix];
@@ -333,8 +374,8 @@ export class Kv {
   }
 
   /**
-   * Reads all items in pages, each at its own index. `covers` tells whether a change is already included; `since` returns the items that were read at
-   * this index or later.
+   * Reads all items in pages, each at its own index. `covers` tells whether a change is already
+   * included; `since` returns the items that were read at this index or later.
    */
   async #whole(prefix: string) {
     const items: KvItem[] = [];
@@ -388,7 +429,7 @@ function putOptionsOf(options: PutOptions): PutOptions | null {
   return Object.fromEntries(given.map((name) => [name, options[name]]));
 }
 
-// ------------------------------------------------------------------------------------------------------------------------ answers
+// --- answers
 
 const STORED = answeredAs('stored', 'conflict');
 const STORED_ONLY = answeredAs('stored');

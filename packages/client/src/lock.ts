@@ -11,7 +11,9 @@ import type { CallOptions, Driver } from './driver.ts';
 import { failure, type SeedraftError } from './error.ts';
 import { answeredAs, type KvDone, type KvStep, type KvUnmet } from './kv-answers.ts';
 
-/** The holder gives up this fraction of the ttl, since its clock may be slower than the cluster's. */
+/**
+ * The holder gives up this fraction of the ttl, since its clock may be slower than the cluster's.
+ */
 const CLOCK_MARGIN = 0.05;
 /** Fractions of the ttl: the time until a renewal, and between attempts until one is confirmed. */
 const RENEW_AFTER = 1 / 3;

@@ -1,5 +1,6 @@
 /**
- * Connections for the engine, over TCP or TLS. Only this file opens sockets. Frames that are sent in the same turn are written together.
+ * Connections for the engine, over TCP or TLS. Only this file opens sockets. Frames that are sent
+ * in the same turn are written together.
  */
 import net from 'node:net';
 import tls from 'node:tls';

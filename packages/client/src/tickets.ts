@@ -1,8 +1,10 @@
 /**
- * Joining with tickets, as an operator does it (dissertation 4.2.1, section 6): an id is reserved for an address, its member starts as a learner and
- * catches up, and all that have caught up become voters by one joint change. A reservation is a learner without a data directory yet, so the log
- * ensures unique ids: an id is assigned when the entry that contains it is committed, and the core accepts none twice. Every step checks the state
- * before it requests a change, so each can be repeated after a lost answer, and by several callers at once.
+ * Joining with tickets, as an operator does it (dissertation 4.2.1, section 6): an id is reserved
+ * for an address, its member starts as a learner and catches up, and all that have caught up become
+ * voters by one joint change. A reservation is a learner without a data directory yet, so the log
+ * ensures unique ids: an id is assigned when the entry that contains it is committed, and the core
+ * accepts none twice. Every step checks the state before it requests a change, so each can be
+ * repeated after a lost answer, and by several callers at once.
  */
 import type { Configuration, Member, MemberChange, MemberId } from 'seedraft/core';
 import { isConfigurationCommitted, type MemberStatus } from 'seedraft/wire';
@@ -25,12 +27,18 @@ export interface Ticket {
 export interface ReserveOptions extends CallOptions {
   /** Display name; default `n<id>`. */
   readonly name?: string;
-  /** The data of the member at this address is lost: it needs a new id, and its old entry is removed when it joins. */
+  /**
+   * The data of the member at this address is lost: it needs a new id, and its old entry is removed
+   * when it joins.
+   */
   readonly lostDisk?: boolean;
 }
 
 export interface JoinOptions extends CallOptions {
-  /** Remain in the joint configuration until `leaveJoint`. Default: it is left as soon as it is committed. */
+  /**
+   * Remain in the joint configuration until `leaveJoint`. Default: it is left as soon as it is
+   * committed.
+   */
   readonly stayJoint?: boolean;
 }
 
@@ -45,7 +53,10 @@ export interface TicketDesk {
   ): Promise<void>;
 }
 
-/** An address that is known keeps its id, unless its disk was lost. ADDRESS_IN_USE if a voter is running there, which needs no ticket. */
+/**
+ * An address that is known keeps its id, unless its disk was lost. ADDRESS_IN_USE if a voter is
+ * running there, which needs no ticket.
+ */
 export async function requestId(
   desk: TicketDesk,
   peerAddress: string,
@@ -85,8 +96,8 @@ export interface NewMember {
 }
 
 /**
- * Resolves with the id. It protects the addresses as well: any member added since they were checked has taken the next id, so of two concurrent calls
- * for one address one is refused.
+ * Resolves with the id. It protects the addresses as well: any member added since they were checked
+ * has taken the next id, so of two concurrent calls for one address one is refused.
  */
 export async function addMember(
   desk: TicketDesk,
@@ -107,7 +118,9 @@ export async function addMember(
   return id;
 }
 
-/** Resolves when all of them are voters, and (unless `stayJoint`) the joint configuration is left. */
+/**
+ * Resolves when all of them are voters, and (unless `stayJoint`) the joint configuration is left.
+ */
 export async function join(
   desk: TicketDesk,
   tickets: readonly Pick<Ticket, 'reservedId'>[],
@@ -206,7 +219,10 @@ function isName(text: string): boolean {
   return text.trim() === text && text !== '' && text.length <= LONGEST_NAME && !/\p{C}/u.test(text);
 }
 
-/** An id is assigned by the same entry that adds its member, so a member that is missing was removed. */
+/**
+ * An id is assigned by the same entry that adds its member, so a member that is missing was
+ * removed.
+ */
 function refuseRemoved({ members, highestId }: Configuration, ids: readonly MemberId[]): void {
   const gone = ids.find((id) => id <= highestId && !members.some((member) => member.id === id));
   if (gone === undefined) return;
@@ -214,7 +230,9 @@ function refuseRemoved({ members, highestId }: Configuration, ids: readonly Memb
   throw failure('NO_TICKET', reason);
 }
 
-/** The leader's log contains every assigned id; other members, and older views, may not have it yet. */
+/**
+ * The leader's log contains every assigned id; other members, and older views, may not have it yet.
+ */
 async function refuseUnknown(
   desk: TicketDesk,
   { role, leaderAddress, configuration: seen }: MemberStatus,
@@ -231,7 +249,10 @@ async function refuseUnknown(
   throw new NoSuchMember(reason);
 }
 
-/** The entries to remove: where two members have the same address, the earlier one has lost its disk. */
+/**
+ * The entries to remove: where two members have the same address, the earlier one has lost its
+ * disk.
+ */
 function oldPlaces(
   { members }: Configuration,
   joining: readonly Member[],
@@ -241,16 +262,22 @@ function oldPlaces(
     .map(({ id }) => ({ type: 'remove', id }));
 }
 
-// ------------------------------------------------------------------------------------------------------------------- patience
+// --- patience
 
-/** The leader's answer about the request itself, which does not depend on an outdated view. Another attempt would have the same result. */
+/**
+ * The leader's answer about the request itself, which does not depend on an outdated view. Another
+ * attempt would have the same result.
+ */
 class NoSuchMember extends SeedraftError {
   constructor(reason: string) {
     super('UNKNOWN_MEMBER', `UNKNOWN_MEMBER: ${reason}`, 'not applied');
   }
 }
 
-/** Errors that the next attempt may not have: a concurrent change, a learner that lags, a lost answer, an outdated view of the members. */
+/**
+ * Errors that the next attempt may not have: a concurrent change, a learner that lags, a lost
+ * answer, an outdated view of the members.
+ */
 const PASSING: ReadonlySet<SeedraftErrorCode> = new Set<SeedraftErrorCode>([
   ...(['CHANGE_IN_FLIGHT', 'LAGGING', 'INVALID_CHANGE', 'UNKNOWN_MEMBER'] as const),
   ...(['CONNECTION_LOST', 'UNKNOWN_OUTCOME'] as const),
@@ -269,12 +296,18 @@ export class Deadline {
     this.#signal = signal;
   }
 
-  /** The time limit for one call. Learning the result of a change is worth a second more than allowed. */
+  /**
+   * The time limit for one call. Learning the result of a change is worth a second more than
+   * allowed.
+   */
   left(): number {
     return Math.max(LAST_CALL_MS, this.#until - performance.now());
   }
 
-  /** Repeats `step` until it returns a value; `undefined`: try again. After the time limit, throws the last error. */
+  /**
+   * Repeats `step` until it returns a value; `undefined`: try again. After the time limit, throws
+   * the last error.
+   */
   async until<T>(step: (within: number) => Promise<T | undefined>): Promise<T> {
     let last = new SeedraftError('TIMEOUT', 'TIMEOUT: the members were not there yet.', 'unknown');
     for (;;) {

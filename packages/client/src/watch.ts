@@ -1,6 +1,7 @@
 /**
- * A watch as an async iterator. Events are buffered until the loop reads them, up to a limit. Beyond it the watch fails as lost, since a loop that is
- * too slow would otherwise use unlimited memory.
+ * A watch as an async iterator. Events are buffered until the loop reads them, up to a limit.
+ * Beyond it the watch fails as lost, since a loop that is too slow would otherwise use unlimited
+ * memory.
  */
 import type { Driver } from './driver.ts';
 import type { Outcome } from './engine/index.ts';
@@ -37,7 +38,10 @@ export class Watcher implements AsyncIterableIterator<WatchEvent> {
     return this;
   }
 
-  /** The first event has the value null: all changes by entries after its index will follow. Rejects with WATCH_LOST if changes were missed. */
+  /**
+   * The first event has the value null: all changes by entries after its index will follow. Rejects
+   * with WATCH_LOST if changes were missed.
+   */
   async next(): Promise<IteratorResult<WatchEvent, undefined>> {
     while (this.#taken === this.#kept.length) {
       if (this.#end === 'done') return { done: true, value: undefined };

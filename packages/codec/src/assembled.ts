@@ -1,7 +1,8 @@
 /**
- * WebAssembly versions of the two hottest loops, CRC32C and the 64-bit hash. They load words where JavaScript loads single bytes with an index
- * check, and are four times as fast. crc32c.ts and hash64.ts define the algorithms, and compute short inputs, remainders and everything on
- * platforms without WebAssembly; the results are the same.
+ * WebAssembly versions of the two hottest loops, CRC32C and the 64-bit hash. They load words where
+ * JavaScript loads single bytes with an index check, and are four times as fast. crc32c.ts and
+ * hash64.ts define the algorithms, and compute short inputs, remainders and everything on platforms
+ * without WebAssembly; the results are the same.
  *
  * The memory is one page: the tables, then the piece that is being read.
  */
@@ -20,7 +21,10 @@ interface Exports {
   fold(at: number, end: number, hi: number, lo: number): number;
 }
 
-/** Bytes that one step of the CRC consumes, one for each table. More are hardly faster, and do not fit into the L1 cache. */
+/**
+ * Bytes that one step of the CRC consumes, one for each table. More are hardly faster, and do not
+ * fit into the L1 cache.
+ */
 export const STEP = tables.length;
 /** Inputs shorter than this are faster in JavaScript, because of the cost of the call. */
 export const WORTHWHILE = 64;
@@ -45,7 +49,10 @@ class Assembled {
     }
   }
 
-  /** Continues the CRC remainder (without the complements at both ends) over bytes[from, to), whose length is a multiple of STEP. */
+  /**
+   * Continues the CRC remainder (without the complements at both ends) over bytes[from, to), whose
+   * length is a multiple of STEP.
+   */
   crc(bytes: Uint8Array, from: number, to: number, crc: number): number {
     let result = crc;
     for (let at = from; at < to; at += PIECE_BYTES) {
@@ -55,7 +62,10 @@ class Assembled {
     return result;
   }
 
-  /** Continues both lanes over bytes[from, to), whose length is a multiple of 4. Returns the upper lane; `lower` holds the other one. */
+  /**
+   * Continues both lanes over bytes[from, to), whose length is a multiple of 4. Returns the upper
+   * lane; `lower` holds the other one.
+   */
   fold(bytes: Uint8Array, from: number, to: number, hi: number, lo: number): number {
     let upper = hi;
     this.#words.setInt32(PIECE, lo, true);
@@ -72,7 +82,8 @@ class Assembled {
 
   /** Copies the next piece into memory, and returns where it ends. */
   #load(bytes: Uint8Array, from: number, to: number): number {
-    // Copying a whole array needs no view. The view would cost more than copying a few bytes too many.
+    // Copying a whole array needs no view. The view would cost more than copying a few bytes too
+    // many.
     if (from === 0 && bytes.length <= PIECE_BYTES) {
       this.#memory.set(bytes, PIECE);
       return PIECE + to;
@@ -83,7 +94,7 @@ class Assembled {
   }
 }
 
-// ------------------------------------------------------------------------------------------------------------- the instructions
+// --- the instructions
 
 const I32 = 0x7f;
 const [AND, XOR, SHIFT_LEFT, SHIFT_RIGHT, ROTATE_LEFT] = [0x71, 0x73, 0x74, 0x76, 0x77];
@@ -104,7 +115,10 @@ const untilEnd = (step: number): number[] => {
   return [...next, ...get(1), IS_BELOW, ...AGAIN_IF, END];
 };
 
-/** Function (at, end, crc). Each byte of a step has its own table, chosen by the number of bytes that follow it in the step. */
+/**
+ * Function (at, end, crc). Each byte of a step has its own table, chosen by the number of bytes
+ * that follow it in the step.
+ */
 function crcCode(): number[] {
   const words = Array.from({ length: STEP / 4 }, (_, n) => n);
   const loads = words.flatMap((n) => [
@@ -150,7 +164,7 @@ function foldCode(): number[] {
   return [...LOOP, ...upper, ...lower, ...untilEnd(4), ...give, END];
 }
 
-// ------------------------------------------------------------------------------------------------------------------ the module
+// --- the module
 
 /** Null if WebAssembly is missing or forbidden. */
 export const assembled = make();

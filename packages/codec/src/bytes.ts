@@ -1,27 +1,37 @@
 /**
- * Allocation of the byte arrays that this package returns. V8 keeps arrays of up to 64 bytes on its heap; a larger one needs memory from the
- * operating system, which takes a microsecond or two (measured: 1.5 us against 0.1 us for 100 bytes), and most messages and entries are just
- * above that limit. So arrays of medium size are cut from shared blocks, and never overlap. The cost: an array that is kept alive keeps its
- * block of 8 KiB alive.
+ * Allocation of the byte arrays that this package returns. V8 keeps arrays of up to 64 bytes on its
+ * heap; a larger one needs memory from the operating system, which takes a microsecond or two
+ * (measured: 1.5 us against 0.1 us for 100 bytes), and most messages and entries are just above
+ * that limit. So arrays of medium size are cut from shared blocks, and never overlap. The cost: an
+ * array that is kept alive keeps its block of 8 KiB alive.
  */
 
 const ON_HEAP = 64;
 const BLOCK = 8192;
-/** Above this size a shared block would be mostly waste, and allocating is cheap compared with copying. */
+/**
+ * Above this size a shared block would be mostly waste, and allocating is cheap compared with
+ * copying.
+ */
 export const LARGEST = 1024;
 
-/** From this length on, copying natively is faster than a loop, although a part of an array needs a view first. */
+/**
+ * From this length on, copying natively is faster than a loop, although a part of an array needs a
+ * view first.
+ */
 const LOOPED = 40;
 const WHOLE = 8;
 
 let block = new ArrayBuffer(BLOCK);
 let used = 0;
-// Copies have blocks of their own: encoded bytes are often kept (entries, values), copies out of messages seldom, and in common blocks the few
-// would keep the many alive.
+// Copies have blocks of their own: encoded bytes are often kept (entries, values), copies out of
+// messages seldom, and in common blocks the few would keep the many alive.
 let copies = new ArrayBuffer(BLOCK);
 let usedByCopies = 0;
 
-/** Returns zeroed bytes. Their `buffer` may be larger and shared, so use byteOffset, and never transfer it. */
+/**
+ * Returns zeroed bytes. Their `buffer` may be larger and shared, so use byteOffset, and never
+ * transfer it.
+ */
 export function allocate(length: number): Uint8Array {
   return length <= ON_HEAP ? new Uint8Array(length) : allocateOffHeap(length);
 }
@@ -46,7 +56,10 @@ export function offHeap(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** Copies source[from, to) into a plain Uint8Array, whatever subclass `source` is: the `slice` of a Buffer would be a view. */
+/**
+ * Copies source[from, to) into a plain Uint8Array, whatever subclass `source` is: the `slice` of a
+ * Buffer would be a view.
+ */
 export function copyBytes(source: Uint8Array, from = 0, to = source.length): Uint8Array {
   const length = to - from;
   if (length > LARGEST) {
@@ -70,8 +83,9 @@ function allocateForCopy(length: number): Uint8Array {
 }
 
 /**
- * Copies source[from, to) to target[at, ...). Measured: 3 ns per byte in a loop, 35 ns for a whole array, 110 ns for a part, which needs a view;
- * and a view of a small array makes V8 move its bytes off the heap, which takes a microsecond.
+ * Copies source[from, to) to target[at, ...). Measured: 3 ns per byte in a loop, 35 ns for a whole
+ * array, 110 ns for a part, which needs a view; and a view of a small array makes V8 move its bytes
+ * off the heap, which takes a microsecond.
  */
 export function copyInto(
   target: Uint8Array,

@@ -1,4 +1,7 @@
-/** The tables of CRC32C. Table k gives the effect of a byte on the remainder when k bytes follow it, so that many bytes can be looked up at once. */
+/**
+ * The tables of CRC32C. Table k gives the effect of a byte on the remainder when k bytes follow it,
+ * so that many bytes can be looked up at once.
+ */
 
 /** 0x1EDC6F41 in reflected form. */
 export const POLYNOMIAL = 0x82f63b78;

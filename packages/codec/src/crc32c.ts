@@ -1,7 +1,8 @@
 /**
- * CRC32C (Castagnoli), the checksum of entries, frames, groups and snapshots. It detects every burst of up to 32 bits and every error of up to
- * three bits. TCP's own checksum is a 16-bit sum, which misses reordered and doubly damaged words. A step covers eight bytes with eight tables,
- * or sixteen with sixteen in WebAssembly (assembled.ts).
+ * CRC32C (Castagnoli), the checksum of entries, frames, groups and snapshots. It detects every
+ * burst of up to 32 bits and every error of up to three bits. TCP's own checksum is a 16-bit sum,
+ * which misses reordered and doubly damaged words. A step covers eight bytes with eight tables, or
+ * sixteen with sixteen in WebAssembly (assembled.ts).
  */
 import { assembled, STEP, WORTHWHILE } from './assembled.ts';
 import { POLYNOMIAL, tables } from './crc-tables.ts';
@@ -17,7 +18,10 @@ const [t0, t1, t2, t3, t4, t5, t6, t7] = tables as [
   Uint32Array,
 ];
 
-/** The CRC32C of bytes[from, to), an unsigned 32-bit integer. `seed` continues an earlier one: crc32c(b, crc32c(a)) is the CRC of a followed by b. */
+/**
+ * The CRC32C of bytes[from, to), an unsigned 32-bit integer. `seed` continues an earlier one:
+ * crc32c(b, crc32c(a)) is the CRC of a followed by b.
+ */
 export function crc32c(bytes: Uint8Array, seed = 0, from = 0, to = bytes.length): number {
   let crc = ~seed;
   let i = from;
@@ -63,8 +67,8 @@ function multiply(a: number, b: number): number {
 }
 
 /**
- * The value to XOR the CRC32C of some bytes with when one byte changes by XOR with `difference` and `following` bytes come after it. CRCs are
- * linear, so the other bytes need not be read again.
+ * The value to XOR the CRC32C of some bytes with when one byte changes by XOR with `difference` and
+ * `following` bytes come after it. CRCs are linear, so the other bytes need not be read again.
  */
 export function crc32cChange(difference: number, following: number): number {
   let change: number = t0[difference & 0xff]!;

@@ -1,8 +1,10 @@
 /**
- * Decodes bytes into values, strictly and in one pass. Untrusted input is read by this decoder and not by cbor-x, whose decoder would need a
- * validating pass before it (docs/design.md, Encoding); tests compare the two. Invariants: no BigInt, undefined or class instance comes out, nor
- * an object with a prototype chosen by the input; byte strings are copies unless views are asked for; no allocation exceeds what the remaining
- * bytes can fill; the nesting limit is the same on all engines.
+ * Decodes bytes into values, strictly and in one pass. Untrusted input is read by this decoder and
+ * not by cbor-x, whose decoder would need a validating pass before it (docs/design.md, Encoding);
+ * tests compare the two. Invariants: no BigInt, undefined or class instance comes out, nor an
+ * object with a prototype chosen by the input; byte strings are copies unless views are asked for;
+ * no allocation exceeds what the remaining bytes can fill; the nesting limit is the same on all
+ * engines.
  */
 import { copyBytes } from './bytes.ts';
 import { MAX_DEPTH } from './encode.ts';
@@ -11,7 +13,10 @@ import { asciiDecode, utf8Decode } from './text.ts';
 
 export type Decoded = { readonly ok: true; readonly value: unknown } | Refused;
 
-/** Decodes one value that takes all bytes from offset `from` on. Byte strings are copied, so the input may be reused at once. */
+/**
+ * Decodes one value that takes all bytes from offset `from` on. Byte strings are copied, so the
+ * input may be reused at once.
+ */
 export function decode(bytes: Uint8Array, from = 0): Decoded {
   return attempt(bytes, from, false);
 }
@@ -21,7 +26,10 @@ export function decodeShared(bytes: Uint8Array, from = 0): Decoded {
   return attempt(bytes, from, true);
 }
 
-/** Like `decode`, but throws CodecError. For bytes that were checked before, where a failure is a broken invariant. */
+/**
+ * Like `decode`, but throws CodecError. For bytes that were checked before, where a failure is a
+ * broken invariant.
+ */
 export function decodeOrThrow(bytes: Uint8Array): unknown {
   return readAll(bytes, 0, false);
 }
@@ -34,7 +42,8 @@ function attempt(bytes: Uint8Array, from: number, shared: boolean): Decoded {
   }
 }
 
-// The cursor is module-level for speed. Decoding is synchronous and calls no code of the caller, so it is never re-entered.
+// The cursor is module-level for speed. Decoding is synchronous and calls no code of the caller, so
+// it is never re-entered.
 const EMPTY = new Uint8Array(0);
 let source: Uint8Array = EMPTY;
 let position = 0;
@@ -148,7 +157,10 @@ function readText(length: number): string {
   return text;
 }
 
-/** Refuses a count beyond the remaining bytes before memory is allocated for it: every element takes at least one byte. */
+/**
+ * Refuses a count beyond the remaining bytes before memory is allocated for it: every element takes
+ * at least one byte.
+ */
 function enter(count: number, bytesEach: number): void {
   if (count * bytesEach > source.length - position) throw truncated();
   if (++depth > MAX_DEPTH) {
@@ -161,10 +173,12 @@ const TUPLE = 16;
 
 function readArray(count: number): unknown[] {
   enter(count, 1);
-  // Tuples get their exact length: V8 would give an array that grows by elements room for 17. Longer arrays grow.
+  // Tuples get their exact length: V8 would give an array that grows by elements room for 17.
+  // Longer arrays grow.
   const array: unknown[] = count <= TUPLE ? new Array(count) : [];
-  // V8 stores an array that holds only numbers as doubles once one of them is large, and every number read from it (indexes, terms) is then a
-  // double wherever it is stored. A non-number element prevents that.
+  // V8 stores an array that holds only numbers as doubles once one of them is large, and every
+  // number read from it (indexes, terms) is then a double wherever it is stored. A non-number
+  // element prevents that.
   if (count > 0) array[0] = null;
   for (let i = 0; i < count; i += 1) array[i] = read();
   depth -= 1;
@@ -186,7 +200,10 @@ function readObject(count: number): Record<string, unknown> {
   return object;
 }
 
-/** Defines a property even for names like `__proto__`, whose assignment would change the prototype. JSON.parse does the same. */
+/**
+ * Defines a property even for names like `__proto__`, whose assignment would change the prototype.
+ * JSON.parse does the same.
+ */
 function defineOwn(object: object, key: string, value: unknown): void {
   const isPlain = { writable: true, enumerable: true, configurable: true };
   Object.defineProperty(object, key, { value, ...isPlain });

@@ -1,31 +1,41 @@
 /**
- * Encodes values as bytes, deterministically: a value has the same bytes on every engine. This is the core deterministic encoding of RFC 8949,
- * section 4.2.1 (shortest lengths, sorted map keys, no indefinite items), with one exception: all numbers other than integers in [-2^32, 2^32)
- * are 64-bit floats. The result is a plain Uint8Array that shares its bytes with nothing else, so it may be kept, sent or compared.
+ * Encodes values as bytes, deterministically: a value has the same bytes on every engine. This is
+ * the core deterministic encoding of RFC 8949, section 4.2.1 (shortest lengths, sorted map keys, no
+ * indefinite items), with one exception: all numbers other than integers in [-2^32, 2^32) are
+ * 64-bit floats. The result is a plain Uint8Array that shares its bytes with nothing else, so it
+ * may be kept, sent or compared.
  */
 import { allocate, copyInto, LARGEST } from './bytes.ts';
 import { CodecError, type Refused, refusalOf } from './error.ts';
 import { isWellFormed, utf8Encode, utf8Length } from './text.ts';
 
-/** Deepest nesting, for encoding and decoding: far above any message, far below the stack limit of any engine. */
+/**
+ * Deepest nesting, for encoding and decoding: far above any message, far below the stack limit of
+ * any engine.
+ */
 export const MAX_DEPTH = 64;
 
 /**
- * Encodes a value. Throws CodecError for values outside the data model: undefined, functions, symbols, bigints, class instances, NaN and
- * infinities, lone surrogates, cycles, and nesting deeper than MAX_DEPTH.
+ * Encodes a value. Throws CodecError for values outside the data model: undefined, functions,
+ * symbols, bigints, class instances, NaN and infinities, lone surrogates, cycles, and nesting
+ * deeper than MAX_DEPTH.
  */
 export function encode(value: unknown): Uint8Array {
   return encodeAfter(0, value);
 }
 
-/** Like `encode`, with `headroom` zero bytes in front, where a frame header can be written without another copy. */
+/**
+ * Like `encode`, with `headroom` zero bytes in front, where a frame header can be written without
+ * another copy.
+ */
 export function encodeAfter(headroom: number, value: unknown): Uint8Array {
   return encodeBy(headroom, putValue, value);
 }
 
 /**
- * Encodes what `writer` writes of `subject` with the `put…` functions: one value, field by field, for callers that know its shape. This avoids
- * building an array and testing the type of each field. `writer` must not call other encoding functions.
+ * Encodes what `writer` writes of `subject` with the `put…` functions: one value, field by field,
+ * for callers that know its shape. This avoids building an array and testing the type of each
+ * field. `writer` must not call other encoding functions.
  */
 export function encodeBy<T>(
   headroom: number,
@@ -63,11 +73,14 @@ export function tryEncode(
   }
 }
 
-/** Large enough for a full batch of entries: allocating it again each time costs more than keeping it. */
+/**
+ * Large enough for a full batch of entries: allocating it again each time costs more than keeping
+ * it.
+ */
 const KEPT = 1 << 19;
 
-// Every value is written to this slab before its bytes are copied out. Encoding is synchronous. A getter or Proxy of the caller that encodes
-// while it is being encoded would corrupt the result.
+// Every value is written to this slab before its bytes are copied out. Encoding is synchronous. A
+// getter or Proxy of the caller that encodes while it is being encoded would corrupt the result.
 let target = new Uint8Array(KEPT);
 let position = 0;
 let depth = 0;
@@ -103,7 +116,8 @@ export function putValue(value: unknown): void {
     write(value);
   } catch (thrown) {
     if (thrown instanceof CodecError) throw thrown;
-    // A getter or Proxy of the caller: its error must not end the member or client that carries the value.
+    // A getter or Proxy of the caller: its error must not end the member or client that carries the
+    // value.
     const cause = thrown instanceof Error ? `: ${thrown.message}` : '';
     throw new CodecError('UNSUPPORTED', `reading the value throws an error${cause}`);
   }
@@ -122,7 +136,10 @@ function grow(needed: number): void {
   target = larger;
 }
 
-/** Never write `target[reserve(1)] = ...`: it evaluates `target` before the slab grows, and writes to the old one. */
+/**
+ * Never write `target[reserve(1)] = ...`: it evaluates `target` before the slab grows, and writes
+ * to the old one.
+ */
 function writeByte(byte: number): void {
   const at = reserve(1);
   target[at] = byte;
@@ -198,8 +215,9 @@ function writeNumber(value: number): void {
 function writeText(text: string): void {
   const length = text.length;
   if (length <= 256) {
-    // Assumes ASCII first, since nearly every short text is: its bytes are then its units, and the platform's encoder, whose call takes a
-    // microsecond, is not needed. If that was wrong, the bytes written so far are discarded.
+    // Assumes ASCII first, since nearly every short text is: its bytes are then its units, and the
+    // platform's encoder, whose call takes a microsecond, is not needed. If that was wrong, the
+    // bytes written so far are discarded.
     const before = position;
     writeHead(3, length);
     const at = reserve(length);
@@ -261,13 +279,19 @@ function writeRecord(record: Record<string, unknown>): void {
   }
 }
 
-/** An order of keys as it arrived, and sorted. Messages and results have few shapes, so the sorted order is remembered. */
+/**
+ * An order of keys as it arrived, and sorted. Messages and results have few shapes, so the sorted
+ * order is remembered.
+ */
 interface Order {
   readonly given: readonly string[];
   readonly sorted: readonly string[];
 }
 
-/** Number of slots (a power of two), of keys per list and of units per list: this bounds the memory for remembered orders. */
+/**
+ * Number of slots (a power of two), of keys per list and of units per list: this bounds the memory
+ * for remembered orders.
+ */
 const SLOTS = 32;
 const MAX_KEYS = 16;
 const LONGEST_KEY = 32;
@@ -281,7 +305,8 @@ function inOrder(keys: string[]): readonly string[] {
   if (known !== null && isSame(known.given, keys)) return known.sorted;
   let isSorted = true;
   for (let i = 1; i < count && isSorted; i += 1) isSorted = compareKeys(keys[i - 1]!, keys[i]!) < 0;
-  // JavaScript lists integer-like keys first and the others in order of insertion, so the hash needs a sorted list.
+  // JavaScript lists integer-like keys first and the others in order of insertion, so the hash
+  // needs a sorted list.
   const sorted = isSorted ? keys : [...keys].sort(compareKeys);
   if (count <= MAX_KEYS && keys.every((key) => key.length <= LONGEST_KEY)) {
     orders[slot] = { given: keys, sorted };
@@ -295,14 +320,17 @@ function isSame(some: readonly string[], others: readonly string[]): boolean {
   return true;
 }
 
-/** The RFC's order of map keys, bytewise by their encoding: by UTF-8 length, then by code points. */
+/**
+ * The RFC's order of map keys, bytewise by their encoding: by UTF-8 length, then by code points.
+ */
 export function compareKeys(a: string, b: string): number {
   const byLength = utf8Length(a) - utf8Length(b);
   if (byLength !== 0) return byLength;
   for (let i = 0; i < a.length && i < b.length; i += 1) {
     const x = a.charCodeAt(i);
     const y = b.charCodeAt(i);
-    // In UTF-8, surrogate pairs (code points above U+FFFF) sort after U+E000..U+FFFF, although their UTF-16 units are smaller.
+    // In UTF-8, surrogate pairs (code points above U+FFFF) sort after U+E000..U+FFFF, although
+    // their UTF-16 units are smaller.
     if (x !== y) return x >= 0xd800 && y >= 0xd800 ? lift(x) - lift(y) : x - y;
   }
   return a.length - b.length;

@@ -1,8 +1,12 @@
-/** Reasons why a value cannot be encoded, or bytes cannot be decoded. The codes are stable, so programs may branch on them; the reason is for people. */
+/**
+ * Reasons why a value cannot be encoded, or bytes cannot be decoded. The codes are stable, so
+ * programs may branch on them; the reason is for people.
+ */
 
 /**
- * When encoding: UNSUPPORTED (outside the data model), UNDEFINED, NOT_FINITE, TOO_DEEP (or cyclic), BAD_TEXT (a lone surrogate). When decoding:
- * TRUNCATED, TRAILING (more than one item), MALFORMED (not well-formed CBOR), UNSUPPORTED (tags, undefined, indefinite lengths), UNSAFE_INTEGER,
+ * When encoding: UNSUPPORTED (outside the data model), UNDEFINED, NOT_FINITE, TOO_DEEP (or cyclic),
+ * BAD_TEXT (a lone surrogate). When decoding: TRUNCATED, TRAILING (more than one item), MALFORMED
+ * (not well-formed CBOR), UNSUPPORTED (tags, undefined, indefinite lengths), UNSAFE_INTEGER,
  * NOT_FINITE, BAD_TEXT (not UTF-8), BAD_KEY, DUPLICATE_KEY, TOO_DEEP.
  */
 export type CodecCode =
@@ -18,7 +22,10 @@ export type CodecCode =
   | 'TRAILING'
   | 'MALFORMED';
 
-/** Thrown by `encode` and `decodeOrThrow`; the other functions return the same two fields as a value. */
+/**
+ * Thrown by `encode` and `decodeOrThrow`; the other functions return the same two fields as a
+ * value.
+ */
 export class CodecError extends Error {
   readonly code: CodecCode;
 
@@ -35,7 +42,10 @@ export interface Refused {
   readonly reason: string;
 }
 
-/** Converts an error that was thrown while encoding or decoding into a refusal. Any other error is a broken invariant, and is thrown again. */
+/**
+ * Converts an error that was thrown while encoding or decoding into a refusal. Any other error is a
+ * broken invariant, and is thrown again.
+ */
 export function refusalOf(thrown: unknown): Refused {
   if (thrown instanceof CodecError) return { ok: false, code: thrown.code, reason: thrown.message };
   throw thrown;

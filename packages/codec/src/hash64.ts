@@ -1,10 +1,12 @@
 /**
- * A fast 64-bit hash in two 32-bit lanes, for digests and hash chains. It is not cryptographic: it detects differences, not attackers. It uses
- * no BigInt and no platform functions, only Math.imul, rotations and XOR, so the result is the same on every engine. Known-answer tests fix the
- * values, since recorded runs are compared across versions.
+ * A fast 64-bit hash in two 32-bit lanes, for digests and hash chains. It is not cryptographic: it
+ * detects differences, not attackers. It uses no BigInt and no platform functions, only Math.imul,
+ * rotations and XOR, so the result is the same on every engine. Known-answer tests fix the values,
+ * since recorded runs are compared across versions.
  *
- * Each 32-bit word is scrambled twice with different odd constants and folded into both lanes. Each fold is a bijection, so a change of one word
- * changes both lanes. The length of each part is folded in at its end, so that the boundaries between parts matter.
+ * Each 32-bit word is scrambled twice with different odd constants and folded into both lanes. Each
+ * fold is a bijection, so a change of one word changes both lanes. The length of each part is
+ * folded in at its end, so that the boundaries between parts matter.
  */
 import { assembled, WORTHWHILE } from './assembled.ts';
 
@@ -46,7 +48,10 @@ export class Hash64 {
     return this;
   }
 
-  /** Adds a number of any size: a small integer as itself, any other number by the bits of its double. 0 and -0 are equal. */
+  /**
+   * Adds a number of any size: a small integer as itself, any other number by the bits of its
+   * double. 0 and -0 are equal.
+   */
   number(value: number): this {
     if (value >>> 0 === value) return this.word(value).word(1);
     if (Number.isSafeInteger(value)) {
@@ -70,7 +75,8 @@ export class Hash64 {
   /** Adds bytes: four per word, little-endian, then the length. */
   bytes(bytes: Uint8Array): this {
     const length = bytes.length;
-    // Same as `word`, with the lanes in local variables, because inputs here are hundreds of bytes long.
+    // Same as `word`, with the lanes in local variables, because inputs here are hundreds of bytes
+    // long.
     let hi = this.#hi;
     let lo = this.#lo;
     let i = 0;
@@ -103,7 +109,10 @@ export class Hash64 {
     return avalanche((this.#hi + this.#lo) | 0);
   }
 
-  /** The lower lane. The two lanes together are a bijection of the state, so finishing adds no collisions. */
+  /**
+   * The lower lane. The two lanes together are a bijection of the state, so finishing adds no
+   * collisions.
+   */
   get lo(): number {
     return avalanche(this.#lo ^ this.hi);
   }
@@ -129,7 +138,10 @@ export function hexOf(word: number): string {
 
 const shared = new Hash64();
 
-/** Hashes bytes or a text. A text is hashed by its UTF-16 units, so its hash differs from that of its UTF-8 bytes. `seed` continues a chain. */
+/**
+ * Hashes bytes or a text. A text is hashed by its UTF-16 units, so its hash differs from that of
+ * its UTF-8 bytes. `seed` continues a chain.
+ */
 export function hash64(input: Uint8Array | string, seed?: Digest): Digest {
   shared.reset(seed?.hi, seed?.lo);
   if (typeof input === 'string') shared.text(input);

@@ -1,6 +1,6 @@
 /**
- * UTF-8. TextEncoder and TextDecoder exist in Node and in every browser, but not in `lib ES2023`. The parts needed are declared here, so that
- * the pure packages need neither DOM nor Node types.
+ * UTF-8. TextEncoder and TextDecoder exist in Node and in every browser, but not in `lib ES2023`.
+ * The parts needed are declared here, so that the pure packages need neither DOM nor Node types.
  */
 
 declare const TextEncoder: new () => { encode(text: string): Uint8Array };
@@ -27,7 +27,10 @@ export function utf8Decode(bytes: Uint8Array): string | null {
   }
 }
 
-/** Decodes bytes[from, to) as ASCII; null if a byte is not ASCII. For short texts this is faster than the platform's decoder. */
+/**
+ * Decodes bytes[from, to) as ASCII; null if a byte is not ASCII. For short texts this is faster
+ * than the platform's decoder.
+ */
 export function asciiDecode(bytes: Uint8Array, from = 0, to = bytes.length): string | null {
   const length = to - from;
   if (length > MET_BEFORE_LENGTH) return assembled(bytes, from, to);
@@ -46,8 +49,9 @@ export function asciiDecode(bytes: Uint8Array, from = 0, to = bytes.length): str
 }
 
 /**
- * Cache of short texts that were decoded last, by the hash of their bytes. Names of commands, fields and keys return with every message; a
- * cached text needs no allocation, and its own hash is already computed for lookups.
+ * Cache of short texts that were decoded last, by the hash of their bytes. Names of commands,
+ * fields and keys return with every message; a cached text needs no allocation, and its own hash is
+ * already computed for lookups.
  */
 const MET_BEFORE_LENGTH = 32;
 const MET_BEFORE_SHIFT = 22;

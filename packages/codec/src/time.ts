@@ -1,4 +1,6 @@
-/** Times as people write them, `250us` or `1.5h`: the one grammar of flags, settings and scenarios. */
+/**
+ * Times as people write them, `250us` or `1.5h`: the one grammar of flags, settings and scenarios.
+ */
 
 /** By unit, from the smallest on. */
 export const MICROS: Readonly<Record<string, number>> = {

@@ -1,5 +1,6 @@
 /**
- * Changes to a member's own log, for every role: append and truncate. Keeps the log, the stack of configurations and durableIndex consistent.
+ * Changes to a member's own log, for every role: append and truncate. Keeps the log, the stack of
+ * configurations and durableIndex consistent.
  */
 import type { Configuration } from './configuration.ts';
 import { entrySize } from './log.ts';
@@ -32,7 +33,10 @@ export function appendOwnEntry(
   return index;
 }
 
-/** F2 RS.L.1, second half: a new leader's empty entry. Committing it also commits all entries before it. */
+/**
+ * F2 RS.L.1, second half: a new leader's empty entry. Committing it also commits all entries before
+ * it.
+ */
 export function appendNoop(raft: RaftState): Index {
   return appendOwnEntry(raft, 'noop', NO_DATA, 0, null);
 }
@@ -59,8 +63,9 @@ export function truncateLog(raft: RaftState, index: Index): void {
 }
 
 /**
- * The log changed after `index`, so no write issued before may make anything after it durable. This goes by seq, not by (index, term): an entry that
- * was overwritten and then returned is not durable because of its first write.
+ * The log changed after `index`, so no write issued before may make anything after it durable. This
+ * goes by seq, not by (index, term): an entry that was overwritten and then returned is not durable
+ * because of its first write.
  */
 export function capDurable(raft: RaftState, index: Index): void {
   if (raft.durableIndex > index) raft.durableIndex = index;

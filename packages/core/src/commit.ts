@@ -1,6 +1,7 @@
 /**
  * commitIndex, and the entries that are delivered to the state machine (sections 5.3, 5.4.2).
- * Invariants: commitIndex only grows; an entry is delivered once per boot, in order, and only when it is committed *and* durable here.
+ * Invariants: commitIndex only grows; an entry is delivered once per boot, in order, and only when
+ * it is committed *and* durable here.
  */
 import type { Index } from './message.ts';
 import { event } from './outbox.ts';
@@ -8,8 +9,9 @@ import type { RaftState } from './state.ts';
 import { configurationIndexInForce, quorumOf, refreshElectable } from './tracker.ts';
 
 /**
- * F2 RS.L.4: if a majority's matchIndex reaches N > commitIndex and log[N].term is the current term, commitIndex = N. An entry of an older term is
- * never committed by counting (Figure 8), but together with an entry of this term.
+ * F2 RS.L.4: if a majority's matchIndex reaches N > commitIndex and log[N].term is the current
+ * term, commitIndex = N. An entry of an older term is never committed by counting (Figure 8), but
+ * together with an entry of this term.
  */
 export function commitByCounting(raft: RaftState): void {
   const index = quorumOf(raft, 'matchIndex');
@@ -34,7 +36,10 @@ function releaseUncommittedBytes(raft: RaftState, index: Index): void {
   event(raft, { type: 'LowWater', uncommittedBytes: raft.uncommittedBytes });
 }
 
-/** F2 RS.A.1: if commitIndex > lastApplied, apply log[lastApplied + 1..]. Here, entries are delivered once they are also durable. */
+/**
+ * F2 RS.A.1: if commitIndex > lastApplied, apply log[lastApplied + 1..]. Here, entries are
+ * delivered once they are also durable.
+ */
 export function deliverCommitted(raft: RaftState): void {
   const deliverable = Math.min(raft.commitIndex, raft.durableIndex);
   if (deliverable <= raft.deliveredIndex) return;

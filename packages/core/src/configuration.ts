@@ -1,19 +1,29 @@
 /**
- * Cluster configurations: the members, and which of them vote. A configuration is data in the log; the latest one in the log is in force, committed
- * or not (dissertation 4.1). Single-server and joint changes use the same type.
+ * Cluster configurations: the members, and which of them vote. A configuration is data in the log;
+ * the latest one in the log is in force, committed or not (dissertation 4.1). Single-server and
+ * joint changes use the same type.
  */
 
-/** A positive safe integer. The log records the highest id (`highestId`), so that none is assigned twice. */
+/**
+ * A positive safe integer. The log records the highest id (`highestId`), so that none is assigned
+ * twice.
+ */
 export type MemberId = number;
 
 export interface Member {
   readonly id: MemberId;
-  /** 32 hex digits that identify the data directory of this member; '' until the member is first heard. */
+  /**
+   * 32 hex digits that identify the data directory of this member; '' until the member is first
+   * heard.
+   */
   readonly incarnation: string;
   readonly name: string;
   readonly peerAddress: string;
   readonly clientAddress: string;
-  /** A voter of the incoming configuration, or a learner. `leaving`: a voter only in `outgoing`, dropped when the joint configuration is left. */
+  /**
+   * A voter of the incoming configuration, or a learner. `leaving`: a voter only in `outgoing`,
+   * dropped when the joint configuration is left.
+   */
   readonly role: 'voter' | 'learner' | 'leaving';
   /** Members with a higher priority are preferred as leader; 0 is the default. */
   readonly priority: number;
@@ -26,9 +36,15 @@ export interface Configuration {
   readonly members: readonly Member[];
   /** In a joint configuration: the voters of the old configuration, sorted. Null otherwise. */
   readonly outgoing: readonly MemberId[] | null;
-  /** In a joint configuration: the leader itself proposes to leave it once the joint entry is committed. */
+  /**
+   * In a joint configuration: the leader itself proposes to leave it once the joint entry is
+   * committed.
+   */
   readonly autoLeave: boolean;
-  /** The highest id that this log ever assigned to a member; the next one is above it. The id of a removed member is never used again. */
+  /**
+   * The highest id that this log ever assigned to a member; the next one is above it. The id of a
+   * removed member is never used again.
+   */
   readonly highestId: MemberId;
 }
 
@@ -61,7 +77,10 @@ export function memberOf(configuration: Configuration, id: MemberId): Member | u
   return undefined;
 }
 
-/** Copies a member with another role or incarnation. All fields are written out, since spreads create objects of many shapes, which are slow to read. */
+/**
+ * Copies a member with another role or incarnation. All fields are written out, since spreads
+ * create objects of many shapes, which are slow to read.
+ */
 export function changedMember(
   member: Member,
   change:
@@ -92,7 +111,10 @@ const MAX_MEMBERS = 128;
 
 export type ChangeRefusal = 'INVALID_CHANGE' | 'UNKNOWN_MEMBER' | 'NOT_JOINT';
 
-/** Adds or removes at most one voter, so that old and new majorities overlap (dissertation 4.1). Learners and updates are not limited. */
+/**
+ * Adds or removes at most one voter, so that old and new majorities overlap (dissertation 4.1).
+ * Learners and updates are not limited.
+ */
 export function changeSingle(
   configuration: Configuration,
   changes: readonly MemberChange[],
@@ -116,7 +138,8 @@ export function enterJoint(
 ): Configuration | ChangeRefusal {
   const next = applyChanges(configuration, changes, incomingVoters(configuration), autoLeave);
   if (typeof next === 'string') return next;
-  // A list of changes that demotes and then removes would leave an outgoing voter that receives no entries.
+  // A list of changes that demotes and then removes would leave an outgoing voter that receives no
+  // entries.
   const fed = next.outgoing?.every((id) => memberOf(next, id) !== undefined) ?? true;
   return fed && incomingVoters(next).length > 0 ? next : 'INVALID_CHANGE';
 }
@@ -128,7 +151,10 @@ export function leaveJoint(configuration: Configuration): Configuration | Change
   return { members, outgoing: null, autoLeave: false, highestId: configuration.highestId };
 }
 
-/** Applies the changes one after the other. If `outgoing` is not null, the result is a joint configuration, which keeps removed voters until it is left. */
+/**
+ * Applies the changes one after the other. If `outgoing` is not null, the result is a joint
+ * configuration, which keeps removed voters until it is left.
+ */
 function applyChanges(
   configuration: Configuration,
   changes: readonly MemberChange[],

@@ -1,6 +1,7 @@
 /**
- * A 64-bit digest of plain data in two 32-bit lanes, without BigInt. Every value is tagged with its kind and length, so that different shapes do not
- * collide. Not cryptographic: it distinguishes states, but does not resist an attacker.
+ * A 64-bit digest of plain data in two 32-bit lanes, without BigInt. Every value is tagged with its
+ * kind and length, so that different shapes do not collide. Not cryptographic: it distinguishes
+ * states, but does not resist an attacker.
  */
 
 import type { Entry } from './message.ts';
@@ -91,7 +92,10 @@ export function finish(lanes: Lanes): Digest {
   return { hi: lanes.hi >>> 0, lo: lanes.lo >>> 0 };
 }
 
-/** Cached digests of large immutable values that occur repeatedly: configurations and snapshot metadata. */
+/**
+ * Cached digests of large immutable values that occur repeatedly: configurations and snapshot
+ * metadata.
+ */
 const known = new WeakMap<object, Digest>();
 
 /** Like digestOf, but cached by identity: only for immutable values. */

@@ -1,6 +1,7 @@
 /**
  * Writes to disk: what a completed write makes true, and what a slow, full or broken disk means.
- * Invariants: `durable*` only describe completed writes; a held message is sent after its write (by seq) and in its own term, or never.
+ * Invariants: `durable*` only describe completed writes; a held message is sent after its write (by
+ * seq) and in its own term, or never.
  */
 
 import { assert } from './invariants.ts';
@@ -34,7 +35,10 @@ export function issuePersist(raft: RaftState): Persist | null {
   return raft.repairBegins ? { ...persist, repairUntil: raft.repairUntil } : persist;
 }
 
-/** Every write up to `seq` is durable: updates the durable state and sends the messages that waited for it. */
+/**
+ * Every write up to `seq` is durable: updates the durable state and sends the messages that waited
+ * for it.
+ */
 export function notePersisted(raft: RaftState, seq: number): void {
   assert(seq <= raft.issuedSeq, 'local', 'the driver answered a persist that was never issued');
   if (seq <= raft.persistedSeq) return;
@@ -54,7 +58,10 @@ export function notePersisted(raft: RaftState, seq: number): void {
   raft.commitCheckDue = true;
 }
 
-/** Sends the messages that are due. Of several append acknowledgements that become due together, only the last is needed. */
+/**
+ * Sends the messages that are due. Of several append acknowledgements that become due together,
+ * only the last is needed.
+ */
 function releaseHeld(raft: RaftState): void {
   const held = raft.held;
   let due = 0;
@@ -70,7 +77,10 @@ function releaseHeld(raft: RaftState): void {
   dropFirst(held, due);
 }
 
-/** Almost always removes all items, which are few. Popping keeps the array's memory, while setting its length does not. */
+/**
+ * Almost always removes all items, which are few. Popping keeps the array's memory, while setting
+ * its length does not.
+ */
 function dropFirst(list: unknown[], count: number): void {
   if (count === list.length) while (list.length > 0) list.pop();
   else if (count > 0) list.splice(0, count);
@@ -90,28 +100,38 @@ function isCoveredBy(message: HeldMessage['message'], next: HeldMessage['message
 }
 
 /**
- * NO_SPACE: the writes remain outstanding, new proposals are refused, reads continue; the driver writes the same effects again, in order, and answers
- * Persisted. After any other error it is unknown what reached the disk, and a retry could report lost data as durable, so this member stops
- * permanently.
+ * NO_SPACE: the writes remain outstanding, new proposals are refused, reads continue; the driver
+ * writes the same effects again, in order, and answers Persisted. After any other error it is
+ * unknown what reached the disk, and a retry could report lost data as durable, so this member
+ * stops permanently.
  */
 export function notePersistFailed(raft: RaftState, failure: PersistFailed): void {
   if (failure.code === 'NO_SPACE') raft.diskFull = true;
   else raft.stopped = true;
 }
 
-/** The time at which the oldest outstanding write has taken an election timeout; Infinity: no write is outstanding. */
+/**
+ * The time at which the oldest outstanding write has taken an election timeout; Infinity: no write
+ * is outstanding.
+ */
 export function slowDiskDeadline(raft: RaftState): number {
   if (raft.outstanding.length === 0) return Infinity;
   const { issuedAt } = raft.outstanding[0]!;
   return issuedAt + raft.config.electionTimeoutMax;
 }
 
-/** Whether a full or slow disk keeps this member from sending anything in its term, which has to be durable first. */
+/**
+ * Whether a full or slow disk keeps this member from sending anything in its term, which has to be
+ * durable first.
+ */
 export function isSilenced(raft: RaftState): boolean {
   return raft.durableTerm !== raft.currentTerm && (raft.diskFull || isDiskSlow(raft));
 }
 
-/** Whether a write has taken longer than an election timeout. Such a member should not lead, or become leader. */
+/**
+ * Whether a write has taken longer than an election timeout. Such a member should not lead, or
+ * become leader.
+ */
 export function isDiskSlow(raft: RaftState): boolean {
   return raft.now >= slowDiskDeadline(raft);
 }

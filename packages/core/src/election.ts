@@ -1,6 +1,7 @@
 /**
- * Leader election (sections 5.2, 5.4.1; dissertation 3.10, 4.2.3, 9.6): PreVote, RequestVote, stickiness.
- * Invariants: one vote per term, durable before it is sent; only for a log at least as up to date; PreVote changes nothing durable.
+ * Leader election (sections 5.2, 5.4.1; dissertation 3.10, 4.2.3, 9.6): PreVote, RequestVote,
+ * stickiness. Invariants: one vote per term, durable before it is sent; only for a log at least as
+ * up to date; PreVote changes nothing durable.
  */
 import { type MemberId, memberOf } from './configuration.ts';
 import { isDiskSlow } from './durability.ts';
@@ -29,7 +30,8 @@ import { configurationInForce, isQuorumGranted, isVoterInForce } from './tracker
 export function onElectionTimeout(raft: RaftState): void {
   raft.leaderlessTimeouts += 1;
   if (raft.role === 'candidate' && raft.durableTerm !== raft.currentTerm) {
-    // The requests of this candidate have not been sent yet. On a slow disk, a new term would only delay them further.
+    // The requests of this candidate have not been sent yet. On a slow disk, a new term would only
+    // delay them further.
     resetElectionTimer(raft);
     return;
   }
@@ -41,7 +43,10 @@ export function onElectionTimeout(raft: RaftState): void {
   startElection(raft, 'the election timeout elapsed');
 }
 
-/** Starts an election on an operator's order. If a lease relies on this member's promise to its leader, the election waits until the promise expires. */
+/**
+ * Starts an election on an operator's order. If a lease relies on this member's promise to its
+ * leader, the election waits until the promise expires.
+ */
 export function handleCampaign(raft: RaftState): void {
   if (raft.role === 'leader' || !mayCampaign(raft)) return;
   const promisedUntil = raft.config.leaseReads
@@ -55,10 +60,11 @@ export function handleCampaign(raft: RaftState): void {
 }
 
 /**
- * A leader whose process has ended will not be heard again, so followers do not have to wait for the full election timeout. Each waits for about a
- * heartbeat, so that the others can notice it too and the candidacies are spread out. The evidence may be false (a firewall that answers for a leader
- * behind it). Therefore it does not override a lease, and is ignored without PreVote, which lets a majority object. The next message of the leader
- * cancels it (hearLeader).
+ * A leader whose process has ended will not be heard again, so followers do not have to wait for
+ * the full election timeout. Each waits for about a heartbeat, so that the others can notice it too
+ * and the candidacies are spread out. The evidence may be false (a firewall that answers for a
+ * leader behind it). Therefore it does not override a lease, and is ignored without PreVote, which
+ * lets a majority object. The next message of the leader cancels it (hearLeader).
  */
 export function handlePeerDown(raft: RaftState, id: MemberId): void {
   const { leaseReads, preVote, heartbeatInterval } = raft.config;
@@ -77,7 +83,10 @@ export function handlePeerDown(raft: RaftState, id: MemberId): void {
   raft.electionDeadline = Math.min(raft.electionDeadline, raft.now + wait);
 }
 
-/** Whether this member may start an election by itself: not as a learner, and not while it is unfit to lead. */
+/**
+ * Whether this member may start an election by itself: not as a learner, and not while it is unfit
+ * to lead.
+ */
 export function mayCampaign(raft: RaftState): boolean {
   return raft.electable && isFit(raft);
 }
@@ -88,9 +97,10 @@ function isFit(raft: RaftState): boolean {
 }
 
 /**
- * The sender counts this member among the voters. If this member's own, later log says that it is a learner, it never starts an election by itself,
- * and has to refuse its vote, although perhaps nobody can win without it. In that case it becomes a candidate too. It does not
- * count a vote of its own, and hands over leadership once it has committed.
+ * The sender counts this member among the voters. If this member's own, later log says that it is a
+ * learner, it never starts an election by itself, and has to refuse its vote, although perhaps
+ * nobody can win without it. In that case it becomes a candidate too. It does not count a vote of
+ * its own, and hands over leadership once it has committed.
  */
 function isInTheWay(
   raft: RaftState,
@@ -123,7 +133,10 @@ function preCampaign(raft: RaftState, reason: string): void {
   if (isVoterInForce(raft)) countPreVote(raft, raft.id);
 }
 
-/** F2 RS.C.1, requests: one RequestVote to every voter. They are sent once the term and the candidate's own vote are durable. */
+/**
+ * F2 RS.C.1, requests: one RequestVote to every voter. They are sent once the term and the
+ * candidate's own vote are durable.
+ */
 export function campaign(raft: RaftState, transfer: boolean, reason: string): void {
   becomeCandidate(raft, reason);
   const { lastIndex, lastTerm } = raft.log;
@@ -149,7 +162,10 @@ function voterIds(raft: RaftState): readonly MemberId[] {
   return ids.sort((a, b) => a - b);
 }
 
-/** A candidate's own vote counts once it is durable, like any vote, and only if it is a voter in its latest configuration. */
+/**
+ * A candidate's own vote counts once it is durable, like any vote, and only if it is a voter in its
+ * latest configuration.
+ */
 export function countOwnVote(raft: RaftState): void {
   if (raft.role !== 'candidate' || raft.durableTerm !== raft.currentTerm) return;
   if (raft.durableVotedFor !== raft.id || !isVoterInForce(raft)) return;
@@ -169,9 +185,11 @@ function countPreVote(raft: RaftState, from: MemberId): void {
 }
 
 /**
- * Vote stickiness: a member that heard a leader recently ignores other candidates (dissertation 4.2.3). Only with CheckQuorum, which guarantees that
- * a leader without a majority steps down. It depends on time alone: a lease relies on this promise, and a higher term from another message must not
- * cancel it. It also holds while a lease that this member supported before its restart may still be valid.
+ * Vote stickiness: a member that heard a leader recently ignores other candidates (dissertation
+ * 4.2.3). Only with CheckQuorum, which guarantees that a leader without a majority steps down. It
+ * depends on time alone: a lease relies on this promise, and a higher term from another message
+ * must not cancel it. It also holds while a lease that this member supported before its restart may
+ * still be valid.
  */
 export function isSticky(raft: RaftState): boolean {
   if (raft.now < raft.refuseVotesUntil) return true;
@@ -179,10 +197,11 @@ export function isSticky(raft: RaftState): boolean {
 }
 
 /**
- * Whether the candidate seems to have been removed. A removed member never receives the entry that removes it, so it starts elections for ever
- * (dissertation 4.2.3). Its log lacks that entry and cannot win this member's vote, but without PreVote and CheckQuorum its terms would still depose
- * one leader after another. While there is no leader its terms do count: members that do not know of the removal have adopted them, and refuse
- * candidates of older terms.
+ * Whether the candidate seems to have been removed. A removed member never receives the entry that
+ * removes it, so it starts elections for ever (dissertation 4.2.3). Its log lacks that entry and
+ * cannot win this member's vote, but without PreVote and CheckQuorum its terms would still depose
+ * one leader after another. While there is no leader its terms do count: members that do not know
+ * of the removal have adopted them, and refuse candidates of older terms.
  */
 export function isFromRemoved(
   raft: RaftState,
@@ -201,8 +220,9 @@ function isBoundToALeader(raft: RaftState): boolean {
 }
 
 /**
- * Handles a RequestVote of this term (older ones were refused and newer ones adopted before). Stickiness is checked again, since the term may have
- * come with another message, and a promise to the leader of an older term is still binding.
+ * Handles a RequestVote of this term (older ones were refused and newer ones adopted before).
+ * Stickiness is checked again, since the term may have come with another message, and a promise to
+ * the leader of an older term is still binding.
  */
 export function handleRequestVote(raft: RaftState, rpc: RequestVote): void {
   const bound = !rpc.transfer && isSticky(raft);
@@ -227,9 +247,10 @@ function hasMore(raft: RaftState, { lastLogIndex, lastLogTerm }: RequestVote): b
 const LONGEST_GIVING_WAY = 8;
 
 /**
- * If a better candidate is refused because it asks too late, this member waits as if it had voted for it. Otherwise members that do not know the latest
- * configuration, and cannot win, may be the first to campaign in every term. The wait grows while no leader is elected, since the other one may have a
- * longer timeout.
+ * If a better candidate is refused because it asks too late, this member waits as if it had voted
+ * for it. Otherwise members that do not know the latest configuration, and cannot win, may be the
+ * first to campaign in every term. The wait grows while no leader is elected, since the other one
+ * may have a longer timeout.
  */
 function giveWay(raft: RaftState, rpc: RequestVote): void {
   if (raft.leader !== 0 || !hasMore(raft, rpc)) return;
@@ -251,7 +272,10 @@ function mayVoteFor(raft: RaftState, candidate: MemberId): boolean {
   return raft.votedFor === 0 || raft.votedFor === candidate;
 }
 
-/** F2 RV.2, second half (section 5.4.1): the candidate's last entry has a later term, or the same term and an index at least as high. */
+/**
+ * F2 RV.2, second half (section 5.4.1): the candidate's last entry has a later term, or the same
+ * term and an index at least as high.
+ */
 function isUpToDate(raft: RaftState, lastLogIndex: Index, lastLogTerm: Term): boolean {
   const { lastIndex, lastTerm } = raft.log;
   if (lastLogTerm !== lastTerm) return lastLogTerm > lastTerm;
@@ -287,7 +311,10 @@ export function handleRequestVoteReply(raft: RaftState, rpc: RequestVoteReply): 
   countVote(raft, rpc.from);
 }
 
-/** Dissertation 9.6: would this member vote for `from` in `rpc.term`? The request does not change any state here. */
+/**
+ * Dissertation 9.6: would this member vote for `from` in `rpc.term`? The request does not change
+ * any state here.
+ */
 export function handlePreVote(raft: RaftState, rpc: PreVote): void {
   const voteGranted =
     rpc.term > raft.currentTerm &&

@@ -1,6 +1,7 @@
 /**
- * A leader's heartbeats (section 5.2), and CheckQuorum (dissertation 6.2): a leader that has not heard a majority for an election timeout steps down,
- * so that stickiness does not keep its term alive.
+ * A leader's heartbeats (section 5.2), and CheckQuorum (dissertation 6.2): a leader that has not
+ * heard a majority for an election timeout steps down, so that stickiness does not keep its term
+ * alive.
  */
 
 import { beginRound, confirmRounds } from './read.ts';
@@ -10,7 +11,10 @@ import type { RaftState } from './state.ts';
 import { quorumOf } from './tracker.ts';
 import { considerPreferredLeader } from './transfer.ts';
 
-/** F2 RS.L.1: heartbeats during idle periods prevent election timeouts. First checks whether this leader still has a quorum. */
+/**
+ * F2 RS.L.1: heartbeats during idle periods prevent election timeouts. First checks whether this
+ * leader still has a quorum.
+ */
 export function onHeartbeatTimeout(raft: RaftState): void {
   if (raft.config.checkQuorum && hasLostQuorum(raft)) {
     becomeFollower(raft, raft.currentTerm, 0, 'a majority fell silent');

@@ -1,6 +1,7 @@
 /**
- * Invariants of one member, checked after every step: of its state (basic), and between the states before and after (delta). Always enabled, O(1) per
- * step. `rule` is the id of the cluster rule to which the invariant belongs (S8, S9, ...), or `local` if the driver broke the contract. If one
+ * Invariants of one member, checked after every step: of its state (basic), and between the states
+ * before and after (delta). Always enabled, O(1) per step. `rule` is the id of the cluster rule to
+ * which the invariant belongs (S8, S9, ...), or `local` if the driver broke the contract. If one
  * throws, the member must be stopped, and the effects of this step must be discarded.
  */
 import type { RaftState } from './state.ts';

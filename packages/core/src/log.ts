@@ -1,6 +1,7 @@
 /**
- * The uncompacted part of the log, in memory, and a table of its terms (section 5.3). Everything at or before `baseIndex` is compacted.
- * Invariants: indexes are contiguous from baseIndex + 1; terms never decrease; `runTerms`/`runStarts` list each term once, with its first index.
+ * The uncompacted part of the log, in memory, and a table of its terms (section 5.3). Everything at
+ * or before `baseIndex` is compacted. Invariants: indexes are contiguous from baseIndex + 1; terms
+ * never decrease; `runTerms`/`runStarts` list each term once, with its first index.
  */
 import { type Digest, digestOfEntry, finish, Lanes } from './digest.ts';
 import { assert } from './invariants.ts';
@@ -15,7 +16,9 @@ export interface LogView {
   readonly lastTerm: Term;
   /** The entry, or undefined if it is compacted or does not exist. */
   entryAt(index: Index): Entry | undefined;
-  /** The term at index; 0 at index 0; undefined when unknown (compacted away, or beyond the end). */
+  /**
+   * The term at index; 0 at index 0; undefined when unknown (compacted away, or beyond the end).
+   */
   termAt(index: Index): Term | undefined;
 }
 
@@ -43,11 +46,17 @@ export class Log implements LogView {
   runStarts: Index[] = [];
   /** Size of the last batch that batchEnd measured. */
   batchBytes = 0;
-  /** The last slice returned, so that followers at the same index, and the local write, share one array. */
+  /**
+   * The last slice returned, so that followers at the same index, and the local write, share one
+   * array.
+   */
   #sliceFrom = 0;
   #slice: readonly Entry[] = NO_ENTRIES;
 
-  /** Digests of the first entries (hi, lo, hi, lo, ...) and their sums. They are needed rarely, and only extended then. */
+  /**
+   * Digests of the first entries (hi, lo, hi, lo, ...) and their sums. They are needed rarely, and
+   * only extended then.
+   */
   #digests: number[] = [];
   #sumHi = 0;
   #sumLo = 0;
@@ -80,7 +89,10 @@ export class Log implements LogView {
     return this.entryAt(index)?.term;
   }
 
-  /** Whether the driver can send entries from `index` on, and knows the term before them, although they are no longer in memory. */
+  /**
+   * Whether the driver can send entries from `index` on, and knows the term before them, although
+   * they are no longer in memory.
+   */
   isStored(index: Index): boolean {
     return this.storedFrom > 0 && index > this.storedFrom && index <= this.baseIndex;
   }
@@ -147,8 +159,9 @@ export class Log implements LogView {
   }
 
   /**
-   * The last index <= `index` whose term is <= `term`, according to the table of terms. Terms below the base are unknown: then the result is `index`
-   * itself, or the index before the base, so that the caller can see that it is outside of the log.
+   * The last index <= `index` whose term is <= `term`, according to the table of terms. Terms below
+   * the base are unknown: then the result is `index` itself, or the index before the base, so that
+   * the caller can see that it is outside of the log.
    */
   lastIndexWithTermAtMost(index: Index, term: Term): Index {
     const bound = Math.min(index, this.lastIndex);
@@ -178,13 +191,18 @@ export class Log implements LogView {
     return this.#slice;
   }
 
-  /** `entries`, which were just appended, are an immutable array that `slice` may return as it is. */
+  /**
+   * `entries`, which were just appended, are an immutable array that `slice` may return as it is.
+   */
   shareSlice(entries: readonly Entry[]): void {
     this.#slice = entries;
     this.#sliceFrom = entries[0]!.index;
   }
 
-  /** The last index of a batch that starts at `from`, within both limits; at least one entry. Sets `batchBytes` to its size. */
+  /**
+   * The last index of a batch that starts at `from`, within both limits; at least one entry. Sets
+   * `batchBytes` to its size.
+   */
   batchEnd(from: Index, maxEntries: number, maxBytes: number): Index {
     const last = Math.min(this.lastIndex, from + maxEntries - 1);
     let bytes = 0;
@@ -207,7 +225,10 @@ export class Log implements LogView {
     return bytes;
   }
 
-  /** The digest of base and entries. It is a sum over entries, so appending, truncating and compacting cost only as much as the entries they affect. */
+  /**
+   * The digest of base and entries. It is a sum over entries, so appending, truncating and
+   * compacting cost only as much as the entries they affect.
+   */
   digest(): Digest {
     for (let i = this.#digests.length / 2; i < this.entries.length; i += 1) {
       const { hi, lo } = digestOfEntry(this.entries[i]!);

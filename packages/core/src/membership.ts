@@ -1,7 +1,8 @@
 /**
- * Cluster membership changes (section 6; dissertation ch. 4): single-server and joint, learners first, one change in flight.
- * Invariants: no change before the term's first commit nor while another is uncommitted or joint; any two configurations that can be in
- * force at once share a member in every pair of quorums; a removed leader never counts itself.
+ * Cluster membership changes (section 6; dissertation ch. 4): single-server and joint, learners
+ * first, one change in flight. Invariants: no change before the term's first commit nor while
+ * another is uncommitted or joint; any two configurations that can be in force at once share a
+ * member in every pair of quorums; a removed leader never counts itself.
  */
 import { appendConfiguration } from './append.ts';
 import {
@@ -25,8 +26,9 @@ import {
 import { handOver } from './transfer.ts';
 
 /**
- * A change is an entry, and is answered like any proposal. A change that leaves its joint configuration automatically is answered with the entry that
- * leaves it, since only then can the removed members be stopped.
+ * A change is an entry, and is answered like any proposal. A change that leaves its joint
+ * configuration automatically is answered with the entry that leaves it, since only then can the
+ * removed members be stopped.
  */
 export function handleChangeMembership(raft: RaftState, order: ChangeMembership): void {
   const refusal = refusalOfChange(raft);
@@ -44,7 +46,10 @@ export function handleChangeMembership(raft: RaftState, order: ChangeMembership)
   else raft.jointChange = { id: order.id, index, term: raft.currentTerm, origin: 0 };
 }
 
-/** Leadership is lost during a joint change. Its first entry may be committed; then the next leader continues the change. */
+/**
+ * Leadership is lost during a joint change. Its first entry may be committed; then the next leader
+ * continues the change.
+ */
 export function endJointChange(raft: RaftState): void {
   const { id, index, term } = raft.jointChange!;
   raft.jointChange = null;
@@ -56,8 +61,8 @@ function refusalOfChange(raft: RaftState): RefusalCode | null {
   if (raft.role !== 'leader') return raft.leader === 0 ? 'NO_LEADER' : 'NOT_LEADER';
   if (raft.transfer !== null) return 'TRANSFERRING';
   if (raft.diskFull) return 'NO_SPACE';
-  // Prevents the bug of single-server changes that was found in 2015: without this check, a change by an earlier leader may still be committed beside
-  // this one, with disjoint majorities.
+  // Prevents the bug of single-server changes that was found in 2015: without this check, a change
+  // by an earlier leader may still be committed beside this one, with disjoint majorities.
   if (raft.commitIndex < raft.termStartIndex) return 'NO_COMMIT_IN_TERM';
   return isChangeInFlight(raft) ? 'CHANGE_IN_FLIGHT' : null;
 }
@@ -82,11 +87,11 @@ function isLagging(raft: RaftState, change: MemberChange & { readonly type: 'pro
   return progress !== null && !isCaughtUp(raft, progress);
 }
 
-// ------------------------------------------------------------------------------------------------------------ catching up
+// --- catching up
 
 /**
- * Dissertation 4.2.1: replication to a new member in rounds, each up to the end of the log when it began. Once a round takes less than an election
- * timeout, the remaining gap is small enough.
+ * Dissertation 4.2.1: replication to a new member in rounds, each up to the end of the log when it
+ * began. Once a round takes less than an election timeout, the remaining gap is small enough.
  */
 export function noteCatchUp(raft: RaftState, progress: Progress): void {
   if (progress.matchIndex < progress.catchUpTarget) return;
@@ -116,11 +121,11 @@ export function promoteCaughtUpLearner(raft: RaftState): void {
   }
 }
 
-// ---------------------------------------------------------------------------------------------------------- after a commit
+// --- after a commit
 
 /**
- * The leader leaves a committed joint configuration, even if another leader entered it. Not during a transfer: the target would start its election
- * without this entry, and lose (dissertation 3.10).
+ * The leader leaves a committed joint configuration, even if another leader entered it. Not during
+ * a transfer: the target would start its election without this entry, and lose (dissertation 3.10).
  */
 export function leaveCommittedJoint(raft: RaftState): void {
   const configuration = configurationInForce(raft);
@@ -134,7 +139,10 @@ export function leaveCommittedJoint(raft: RaftState): void {
   raft.jointChange = null;
 }
 
-/** Dissertation 4.2.2: a leader that is no longer a voter leads until the change is committed, then steps down and hands over to a successor. */
+/**
+ * Dissertation 4.2.2: a leader that is no longer a voter leads until the change is committed, then
+ * steps down and hands over to a successor.
+ */
 export function stepDownIfRemoved(raft: RaftState): void {
   if (isVoterInForce(raft) || isChangeInFlight(raft)) return;
   handOver(raft, 'removed from the voters');

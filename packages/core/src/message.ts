@@ -1,8 +1,9 @@
 /**
- * Inputs and outputs of the core. This file contains only types; the rules are in the files named after them. The whole life of a member is a list of
- * `Message`s, which can be logged, replayed and hashed. Every message has `at`, the member's own monotonic clock in integer milliseconds, read by the
- * driver immediately before the step; it never decreases. Objects passed in or out are immutable: the core, the network and the store share entries
- * and payloads by reference.
+ * Inputs and outputs of the core. This file contains only types; the rules are in the files named
+ * after them. The whole life of a member is a list of `Message`s, which can be logged, replayed and
+ * hashed. Every message has `at`, the member's own monotonic clock in integer milliseconds, read by
+ * the driver immediately before the step; it never decreases. Objects passed in or out are
+ * immutable: the core, the network and the store share entries and payloads by reference.
  */
 import type { Configuration, MemberChange, MemberId } from './configuration.ts';
 import type { Limits } from './options.ts';
@@ -16,8 +17,9 @@ export type Index = number;
 export type Term = number;
 
 /**
- * One log entry. `command` contains opaque bytes; `noop` starts a term; `configuration` contains the membership that is in force from this index on.
- * `checksum` is the proposer's end-to-end CRC32C of `data`: the core only passes it on, the store and the replica verify it.
+ * One log entry. `command` contains opaque bytes; `noop` starts a term; `configuration` contains
+ * the membership that is in force from this index on. `checksum` is the proposer's end-to-end
+ * CRC32C of `data`: the core only passes it on, the store and the replica verify it.
  */
 export interface Entry {
   readonly index: Index;
@@ -37,9 +39,15 @@ export interface HardState {
   readonly votedFor: MemberId;
 }
 
-/** Describes a snapshot (Figure 13), without its bytes. `configuration` is the one at lastIncludedIndex. */
+/**
+ * Describes a snapshot (Figure 13), without its bytes. `configuration` is the one at
+ * lastIncludedIndex.
+ */
 export interface SnapshotMetadata {
-  /** Identifies the exact bytes: two snapshots with the same id are byte-identical, so a transfer can be resumed by another leader. */
+  /**
+   * Identifies the exact bytes: two snapshots with the same id are byte-identical, so a transfer
+   * can be resumed by another leader.
+   */
   readonly id: string;
   readonly lastIncludedIndex: Index;
   readonly lastIncludedTerm: Term;
@@ -52,7 +60,7 @@ export interface SnapshotMetadata {
   readonly checksum: number;
 }
 
-// ---------------------------------------------------------------------------------------------------------------- peer to peer
+// --- peer to peer
 
 interface Rpc {
   readonly from: MemberId;
@@ -63,12 +71,15 @@ interface Rpc {
 /** Messages by which a leader replicates its log. */
 interface Feed extends Rpc {
   /**
-   * Set while the receiver lacks entries up to here that it acknowledged in this term: its disk was set back to an older state, which it cannot
-   * detect by itself.
+   * Set while the receiver lacks entries up to here that it acknowledged in this term: its disk was
+   * set back to an older state, which it cannot detect by itself.
    */
   readonly repairUntil?: Index;
 }
-/** Figure 2. `transfer` is set if TimeoutNow caused the election: then vote stickiness does not apply (dissertation 3.10, 4.2.3). */
+/**
+ * Figure 2. `transfer` is set if TimeoutNow caused the election: then vote stickiness does not
+ * apply (dissertation 3.10, 4.2.3).
+ */
 export interface RequestVote extends Rpc {
   readonly type: 'RequestVote';
   readonly lastLogIndex: Index;
@@ -90,7 +101,10 @@ export interface PreVoteReply extends Rpc {
   readonly type: 'PreVoteReply';
   readonly voteGranted: boolean;
 }
-/** Figure 2; without entries it is a heartbeat. `round` is the leader's counter for ReadIndex and CheckQuorum; the reply repeats it. */
+/**
+ * Figure 2; without entries it is a heartbeat. `round` is the leader's counter for ReadIndex and
+ * CheckQuorum; the reply repeats it.
+ */
 export interface AppendEntries extends Feed {
   readonly type: 'AppendEntries';
   readonly prevLogIndex: Index;
@@ -98,14 +112,18 @@ export interface AppendEntries extends Feed {
   readonly entries: readonly Entry[];
   readonly leaderCommit: Index;
   readonly round: number;
-  /** Not for the wire: the driver first reads prevLogTerm and the entries after prevLogIndex from the disk, since the log in memory begins later. */
+  /**
+   * Not for the wire: the driver first reads prevLogTerm and the entries after prevLogIndex from
+   * the disk, since the log in memory begins later.
+   */
   readonly stored?: true;
 }
 /**
  * `matchIndex`: on success, the last index known to be durable here and identical to the leader's.
- * In a refusal, `conflictIndex`/`conflictTerm` tell the leader where to continue (section 5.3's optimisation): the last index here, before the
- * refused one, whose term is at most prevLogTerm, and its term. A member under repair refuses even entries that it appends; conflictIndex is then its
- * last appended index, and not before rejectedIndex.
+ * In a refusal, `conflictIndex`/`conflictTerm` tell the leader where to continue (section 5.3's
+ * optimisation): the last index here, before the refused one, whose term is at most prevLogTerm,
+ * and its term. A member under repair refuses even entries that it appends; conflictIndex is then
+ * its last appended index, and not before rejectedIndex.
  */
 export interface AppendEntriesReply extends Rpc {
   readonly type: 'AppendEntriesReply';
@@ -119,12 +137,16 @@ export interface AppendEntriesReply extends Rpc {
   /** The follower's own lastIndex, for catch-up rounds and status. */
   readonly lastIndex: Index;
   /**
-   * Milliseconds of true time, counted from the arrival of the request, for which this member votes for nobody else. It is computed from the member's
-   * own settings, and its clock drift is already subtracted. 0: no promise, so no lease may rely on it.
+   * Milliseconds of true time, counted from the arrival of the request, for which this member votes
+   * for nobody else. It is computed from the member's own settings, and its clock drift is already
+   * subtracted. 0: no promise, so no lease may rely on it.
    */
   readonly promise: number;
 }
-/** Figure 13. The core emits it with `data` null; the replica fills in bytes [offset, offset + length) of the snapshot from the store. */
+/**
+ * Figure 13. The core emits it with `data` null; the replica fills in bytes [offset, offset +
+ * length) of the snapshot from the store.
+ */
 export interface InstallSnapshot extends Feed {
   readonly type: 'InstallSnapshot';
   readonly snapshot: SnapshotMetadata;
@@ -134,8 +156,8 @@ export interface InstallSnapshot extends Feed {
   readonly round: number;
 }
 /**
- * `offset`: the number of leading bytes of `snapshotId` that are durable here; the leader continues from it. `installed` once the snapshot is durable
- * and in force.
+ * `offset`: the number of leading bytes of `snapshotId` that are durable here; the leader continues
+ * from it. `installed` once the snapshot is durable and in force.
  */
 export interface InstallSnapshotReply extends Rpc {
   readonly type: 'InstallSnapshotReply';
@@ -150,12 +172,16 @@ export interface InstallSnapshotReply extends Rpc {
 export interface TimeoutNow extends Rpc {
   readonly type: 'TimeoutNow';
 }
-/** Refuses a TimeoutNow with the reason, so that the leader does not have to wait for its deadline. */
+/**
+ * Refuses a TimeoutNow with the reason, so that the leader does not have to wait for its deadline.
+ */
 export interface TimeoutNowReply extends Rpc {
   readonly type: 'TimeoutNowReply';
   readonly reason: RefusalCode;
 }
-/** A follower or learner asks for a read index (dissertation 6.4); `id` is the sender's own counter. */
+/**
+ * A follower or learner asks for a read index (dissertation 6.4); `id` is the sender's own counter.
+ */
 export interface ReadIndex extends Rpc {
   readonly type: 'ReadIndex';
   readonly id: number;
@@ -199,7 +225,7 @@ export type PeerMessage =
   | ForwardProposal
   | ForwardProposalReply;
 
-// -------------------------------------------------------------------------------------------------------------- into the core
+// --- into the core
 
 interface Local {
   /** The member's own monotonic clock, integer milliseconds, never decreasing. */
@@ -214,7 +240,10 @@ export interface Receive extends Local {
 export interface Tick extends Local {
   readonly type: 'Tick';
 }
-/** One opaque command to replicate. `id` is chosen by the driver, unique in this boot, > 0; exactly one final `Reply` has it. */
+/**
+ * One opaque command to replicate. `id` is chosen by the driver, unique in this boot, > 0; exactly
+ * one final `Reply` has it.
+ */
 export interface Proposal {
   readonly id: number;
   readonly data: Uint8Array;
@@ -225,7 +254,10 @@ export interface Propose extends Local {
   readonly type: 'Propose';
   readonly proposals: readonly Proposal[];
 }
-/** Requests an index that, once applied, makes a local read linearizable. `lease` only if configured (dissertation 6.4.1). */
+/**
+ * Requests an index that, once applied, makes a local read linearizable. `lease` only if configured
+ * (dissertation 6.4.1).
+ */
 export interface Read extends Local {
   readonly type: 'Read';
   readonly id: number;
@@ -236,7 +268,10 @@ export interface ChangeMembership extends Local {
   readonly type: 'ChangeMembership';
   readonly id: number;
   readonly changes: readonly MemberChange[];
-  /** `single`: at most one voter changes. `joint`: enter joint, leave automatically. `explicit`: enter joint, wait for the empty change. */
+  /**
+   * `single`: at most one voter changes. `joint`: enter joint, leave automatically. `explicit`:
+   * enter joint, wait for the empty change.
+   */
   readonly mode: 'single' | 'joint' | 'explicit';
 }
 /** Transfers leadership to `target` (0: the best match). */
@@ -250,8 +285,8 @@ export interface Campaign extends Local {
   readonly type: 'Campaign';
 }
 /**
- * The driver has evidence that the process of member `id` has ended: its connection broke, and nothing listens at its address. The evidence may be
- * wrong; the reaction to it is safe anyway.
+ * The driver has evidence that the process of member `id` has ended: its connection broke, and
+ * nothing listens at its address. The evidence may be wrong; the reaction to it is safe anyway.
  */
 export interface PeerDown extends Local {
   readonly type: 'PeerDown';
@@ -262,7 +297,10 @@ export interface Persisted extends Local {
   readonly type: 'Persisted';
   readonly seq: number;
 }
-/** `NO_SPACE`: nothing of seq or later was written; the driver repeats the write when told to retry. Any other code must stop the member. */
+/**
+ * `NO_SPACE`: nothing of seq or later was written; the driver repeats the write when told to retry.
+ * Any other code must stop the member.
+ */
 export interface PersistFailed extends Local {
   readonly type: 'PersistFailed';
   readonly seq: number;
@@ -273,7 +311,10 @@ export interface Applied extends Local {
   readonly type: 'Applied';
   readonly index: Index;
 }
-/** Every byte of an incoming snapshot up to `offset` is stored; `complete` once the checksum of the whole snapshot was verified. */
+/**
+ * Every byte of an incoming snapshot up to `offset` is stored; `complete` once the checksum of the
+ * whole snapshot was verified.
+ */
 export interface SnapshotStored extends Local {
   readonly type: 'SnapshotStored';
   readonly snapshotId: string;
@@ -282,20 +323,35 @@ export interface SnapshotStored extends Local {
   /** How the complete snapshot is stored, if not as it was sent. */
   readonly stored?: SnapshotMetadata;
 }
-/** A snapshot could not be read (to send it) or failed its checksum (when received): the transfer starts again. */
+/**
+ * A snapshot could not be read (to send it) or failed its checksum (when received): the transfer
+ * starts again.
+ */
 export interface SnapshotUnavailable extends Local {
   readonly type: 'SnapshotUnavailable';
   readonly snapshotId: string;
 }
-/** A local snapshot is durable: the log up to its lastIncludedIndex may be dropped, and followers that are far behind get this snapshot. */
+/**
+ * A local snapshot is durable: the log up to its lastIncludedIndex may be dropped, and followers
+ * that are far behind get this snapshot.
+ */
 export interface Compact extends Local {
   readonly type: 'Compact';
   readonly snapshot: SnapshotMetadata;
-  /** Number of entries at or before lastIncludedIndex to keep for followers that are slightly behind. */
+  /**
+   * Number of entries at or before lastIncludedIndex to keep for followers that are slightly
+   * behind.
+   */
   readonly keep: number;
-  /** The driver can still read entries from here on from the disk. Default: none before the log in memory. */
+  /**
+   * The driver can still read entries from here on from the disk. Default: none before the log in
+   * memory.
+   */
   readonly storedFrom?: Index;
-  /** Delivered entries up to here leave the memory too, although the snapshot does not contain them: the driver can read them from the disk. */
+  /**
+   * Delivered entries up to here leave the memory too, although the snapshot does not contain them:
+   * the driver can read them from the disk.
+   */
   readonly unloadTo?: Index;
   /**
    * The snapshot lies beyond the end of the log and replaces it, as a received one would: a
@@ -305,8 +361,8 @@ export interface Compact extends Local {
 }
 
 /**
- * Changes limits at runtime: windows, batches, back-pressure. Timeouts, PreVote, CheckQuorum and leases are fixed for a boot, since other members
- * rely on them.
+ * Changes limits at runtime: windows, batches, back-pressure. Timeouts, PreVote, CheckQuorum and
+ * leases are fixed for a boot, since other members rely on them.
  */
 export interface Resize extends Local {
   readonly type: 'Resize';
@@ -331,11 +387,13 @@ export type Message =
   | Compact
   | Resize;
 
-// ------------------------------------------------------------------------------------------------------------ out of the core
+// --- out of the core
 
 /**
- * A write that must become durable, in order of `seq`, atomically, and be answered with `Persisted{seq}`. Order inside: install `snapshot` (drop the
- * whole log except for entries after it that are in `entries`), drop entries at or after `truncateFrom` (0: none), append `entries`, set `hardState`.
+ * A write that must become durable, in order of `seq`, atomically, and be answered with
+ * `Persisted{seq}`. Order inside: install `snapshot` (drop the whole log except for entries after
+ * it that are in `entries`), drop entries at or after `truncateFrom` (0: none), append `entries`,
+ * set `hardState`.
  */
 export interface Persist {
   readonly seq: number;
@@ -348,14 +406,20 @@ export interface Persist {
   readonly repairUntil?: Index;
 }
 
-/** A chunk of an incoming snapshot to store; answered with SnapshotStored (or SnapshotUnavailable). Offset 0 starts from the beginning. */
+/**
+ * A chunk of an incoming snapshot to store; answered with SnapshotStored (or SnapshotUnavailable).
+ * Offset 0 starts from the beginning.
+ */
 export interface SnapshotChunk {
   readonly snapshot: SnapshotMetadata;
   readonly offset: number;
   readonly data: Uint8Array;
 }
 
-/** committed: durable and decided. rejected: not appended by any member. superseded: known to be overwritten. unknown: may or may not be committed. */
+/**
+ * committed: durable and decided. rejected: not appended by any member. superseded: known to be
+ * overwritten. unknown: may or may not be committed.
+ */
 export type ProposalOutcome =
   | { readonly outcome: 'committed'; readonly index: Index; readonly term: Term }
   | { readonly outcome: 'rejected'; readonly code: RefusalCode; readonly leader: MemberId }
@@ -370,7 +434,10 @@ export type TransferOutcome =
   | { readonly outcome: 'transferred'; readonly to: MemberId }
   | { readonly outcome: 'rejected'; readonly code: RefusalCode; readonly leader: MemberId };
 
-/** The single final result of a Proposal, Read, ChangeMembership (a proposal too) or TransferLeadership. */
+/**
+ * The single final result of a Proposal, Read, ChangeMembership (a proposal too) or
+ * TransferLeadership.
+ */
 export type Reply =
   | { readonly type: 'ProposalReply'; readonly id: number; readonly result: ProposalOutcome }
   | { readonly type: 'ReadReply'; readonly id: number; readonly result: ReadOutcome }
@@ -407,7 +474,9 @@ export type Event =
 
 /** All outputs of one step. Empty lists are shared and frozen. */
 export interface Effects {
-  /** May be sent immediately; the core has already held back messages that have to wait for a write. */
+  /**
+   * May be sent immediately; the core has already held back messages that have to wait for a write.
+   */
   readonly messages: readonly PeerMessage[];
   readonly persist: Persist | null;
   /** Entries that are now committed *and* durable here, in order, each exactly once per boot. */

@@ -4,7 +4,10 @@
 import type { Configuration, MemberId } from './configuration.ts';
 import type { Entry, HardState, Index, SnapshotMetadata } from './message.ts';
 
-/** Settings. Times are integer milliseconds of the member's own clock, sizes are bytes. `defaultConfig` contains safe values. */
+/**
+ * Settings. Times are integer milliseconds of the member's own clock, sizes are bytes.
+ * `defaultConfig` contains safe values.
+ */
 export interface RaftConfig {
   /** A timeout is drawn once per wait, uniformly from [min, max]. */
   readonly electionTimeoutMin: number;
@@ -12,7 +15,10 @@ export interface RaftConfig {
   readonly heartbeatInterval: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
-  /** Opt-in. A lease lasts for as long as a majority has promised to vote for nobody else, each member by its own settings (lease.ts). */
+  /**
+   * Opt-in. A lease lasts for as long as a majority has promised to vote for nobody else, each
+   * member by its own settings (lease.ts).
+   */
   readonly leaseReads: boolean;
   /** Assumed limit of the relative rate error of any member's clock: 0.001 = 1000 ppm. */
   readonly clockDriftBound: number;
@@ -26,7 +32,9 @@ export interface RaftConfig {
   /** Limit for the uncompacted part of the log in memory. */
   readonly maxLogBytes: number;
   readonly snapshotChunkBytes: number;
-  /** Promote learners that have caught up, except for those that were demoted at feature level 2. */
+  /**
+   * Promote learners that have caught up, except for those that were demoted at feature level 2.
+   */
   readonly autoPromote: boolean;
   readonly forwardProposals: boolean;
   readonly maxForwardHops: number;
@@ -46,25 +54,41 @@ export type Limits = Pick<
   | 'snapshotChunkBytes'
 >;
 
-/** The durable state from which a member starts. A new member has term 0, vote 0, no entries, and the bootstrap configuration. */
+/**
+ * The durable state from which a member starts. A new member has term 0, vote 0, no entries, and
+ * the bootstrap configuration.
+ */
 export interface Recovered {
   readonly hardState: HardState;
-  /** Replaces everything up to its lastIncludedIndex; null: the log starts at 1, with `configuration`. */
+  /**
+   * Replaces everything up to its lastIncludedIndex; null: the log starts at 1, with
+   * `configuration`.
+   */
   readonly snapshot: SnapshotMetadata | null;
-  /** Contiguous, from lastIncludedIndex + 1 (or earlier, if entries before the snapshot's end were kept). */
+  /**
+   * Contiguous, from lastIncludedIndex + 1 (or earlier, if entries before the snapshot's end were
+   * kept).
+   */
   readonly entries: readonly Entry[];
-  /** The bootstrap configuration (index 0); without members for a member that joins. Ignored if `snapshot` is set. */
+  /**
+   * The bootstrap configuration (index 0); without members for a member that joins. Ignored if
+   * `snapshot` is set.
+   */
   readonly configuration: Configuration;
-  /** The state machine already contains everything up to here (= the snapshot's lastIncludedIndex, or 0). */
+  /**
+   * The state machine already contains everything up to here (= the snapshot's lastIncludedIndex,
+   * or 0).
+   */
   readonly applied: Index;
   /**
-   * Set while entries known to have been durable are missing (the store reports "damaged"): no vote and no acknowledgement until the log reaches both
-   * this index and a leader's commitIndex. 0 otherwise.
+   * Set while entries known to have been durable are missing (the store reports "damaged"): no vote
+   * and no acknowledgement until the log reaches both this index and a leader's commitIndex. 0
+   * otherwise.
    */
   readonly repairUntil: Index;
   /**
-   * Milliseconds for which earlier boots may have promised to vote for nobody else: the longest electionTimeoutMin that they had with leases.
-   * Default: the promise that this boot would make.
+   * Milliseconds for which earlier boots may have promised to vote for nobody else: the longest
+   * electionTimeoutMin that they had with leases. Default: the promise that this boot would make.
    */
   readonly promised?: number;
 }
@@ -102,7 +126,10 @@ export const defaultConfig: RaftConfig = Object.freeze({
   transferTimeout: 2000,
 });
 
-/** The time in milliseconds for which a client's request may wait for another member before it is answered anyway. */
+/**
+ * The time in milliseconds for which a client's request may wait for another member before it is
+ * answered anyway.
+ */
 export function patience(config: RaftConfig): number {
   return 2 * config.electionTimeoutMax;
 }

@@ -1,7 +1,7 @@
 /**
- * Collects the effects of a step. Only this file decides whether a message may be sent now or is held until a write is durable ("respond after
- * updating stable storage", Figure 2).
- * Invariant: no message is sent in a term that is not durable here.
+ * Collects the effects of a step. Only this file decides whether a message may be sent now or is
+ * held until a write is durable ("respond after updating stable storage", Figure 2). Invariant: no
+ * message is sent in a term that is not durable here.
  */
 import type {
   Effects,
@@ -45,8 +45,9 @@ export function send(raft: RaftState, message: PeerMessage): void {
 }
 
 /**
- * Sends `message` when all writes so far, including the one of this step, are durable, if the term is still the same then. On a full disk a write may
- * wait for ever, so of several held messages with the same purpose only the latest is kept.
+ * Sends `message` when all writes so far, including the one of this step, are durable, if the term
+ * is still the same then. On a full disk a write may wait for ever, so of several held messages
+ * with the same purpose only the latest is kept.
  */
 export function hold(raft: RaftState, message: PeerMessage): void {
   const seq = raft.issuedSeq + (isDirty(raft) ? 1 : 0);

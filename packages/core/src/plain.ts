@@ -1,5 +1,6 @@
 /**
- * The state as plain data, to be copied, saved, restored and hashed. This iterates over RaftState's fields, so that a new field cannot be forgotten.
+ * The state as plain data, to be copied, saved, restored and hashed. This iterates over RaftState's
+ * fields, so that a new field cannot be forgotten.
  */
 import { type Digest, digestOfImmutable, finish, Lanes } from './digest.ts';
 import { Log } from './log.ts';
@@ -22,7 +23,10 @@ export function forkState(raft: RaftState): RaftState {
   return copy;
 }
 
-/** Can be cloned by structuredClone. Shares immutable records with the state, so the result must not be changed either. */
+/**
+ * Can be cloned by structuredClone. Shares immutable records with the state, so the result must not
+ * be changed either.
+ */
 export function plainState(raft: RaftState): unknown {
   const plain: Fields = {};
   for (const [key, value] of Object.entries(raft)) {
@@ -54,8 +58,8 @@ export function restoreState(plain: unknown): RaftState {
 }
 
 /**
- * Equal digests mean equal behaviour from here on. Fields are hashed in their fixed order; large values are digested incrementally (log) or once
- * (immutable values).
+ * Equal digests mean equal behaviour from here on. Fields are hashed in their fixed order; large
+ * values are digested incrementally (log) or once (immutable values).
  */
 export function digestState(raft: RaftState): Digest {
   const lanes = new Lanes();

@@ -1,7 +1,8 @@
 /**
- * A leader's knowledge about one follower: nextIndex and matchIndex (Figure 2), the mode of replication (probe, replicate, snapshot), and the window
- * of messages in flight.
- * Invariants: matchIndex only grows in a term, unless the follower itself proves that it lost its log; nextIndex > matchIndex.
+ * A leader's knowledge about one follower: nextIndex and matchIndex (Figure 2), the mode of
+ * replication (probe, replicate, snapshot), and the window of messages in flight. Invariants:
+ * matchIndex only grows in a term, unless the follower itself proves that it lost its log;
+ * nextIndex > matchIndex.
  */
 import type { MemberId } from './configuration.ts';
 import type { Index, SnapshotMetadata } from './message.ts';
@@ -9,8 +10,8 @@ import type { Index, SnapshotMetadata } from './message.ts';
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
 /**
- * The message without entries that is due: none; a round (with prevLogIndex where the logs must match); a heartbeat (at nextIndex - 1, which detects
- * lost messages).
+ * The message without entries that is due: none; a round (with prevLogIndex where the logs must
+ * match); a heartbeat (at nextIndex - 1, which detects lost messages).
  */
 export type Beat = 'none' | 'round' | 'heartbeat';
 
@@ -27,17 +28,26 @@ export class Progress {
   /** The time at which the follower was last heard in this term. */
   lastContact: number;
   /**
-   * Leases (lease.ts): the round whose answer is awaited (0: none), the time at which it began, and the time until which the follower votes for
-   * nobody else.
+   * Leases (lease.ts): the round whose answer is awaited (0: none), the time at which it began, and
+   * the time until which the follower votes for nobody else.
    */
   timedRound = 0;
   timedAt = 0;
   promisedUntil = 0;
-  /** The newest round whose answer made the leader go back or move on in a snapshot: answers to older ones say nothing about what it has sent since. */
+  /**
+   * The newest round whose answer made the leader go back or move on in a snapshot: answers to
+   * older ones say nothing about what it has sent since.
+   */
   refusedRound = 0;
-  /** The leader's round when matchIndex last grew: a refusal in a later round proves that the follower lost entries. */
+  /**
+   * The leader's round when matchIndex last grew: a refusal in a later round proves that the
+   * follower lost entries.
+   */
   matchRound = 0;
-  /** Entries up to here were acknowledged in this term and lost. Messages to the follower say so until they are restored. */
+  /**
+   * Entries up to here were acknowledged in this term and lost. Messages to the follower say so
+   * until they are restored.
+   */
   lostUntil: Index = 0;
   /** The highest leaderCommit on which the follower can have acted. */
   commitSent: Index = 0;

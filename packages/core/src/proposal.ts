@@ -1,7 +1,8 @@
 /**
- * Client commands (Figure 2, "Rules for Servers, Leaders"): append, refuse with a reason, or forward to the leader; and the single final result of
- * each.
- * Invariants: an id is answered exactly once; `rejected` only if no member appended it; `superseded` only if another entry is committed in its place.
+ * Client commands (Figure 2, "Rules for Servers, Leaders"): append, refuse with a reason, or
+ * forward to the leader; and the single final result of each. Invariants: an id is answered exactly
+ * once; `rejected` only if no member appended it; `superseded` only if another entry is committed
+ * in its place.
  */
 import { appendOwnEntry } from './append.ts';
 import { advanceCommitIndex } from './commit.ts';
@@ -113,9 +114,10 @@ function proposeElsewhere(raft: RaftState, id: number, data: Uint8Array, checksu
 }
 
 /**
- * Handles a command forwarded by a follower. Only the leader of the sender's own term accepts it: a term has only one leader, so neither a duplicated
- * message nor an outdated hint can execute it twice. `rejected` is only sent if no copy can have been accepted: for a term that this member led since
- * its last boot. Otherwise it does not answer, and the sender reports the result as unknown.
+ * Handles a command forwarded by a follower. Only the leader of the sender's own term accepts it: a
+ * term has only one leader, so neither a duplicated message nor an outdated hint can execute it
+ * twice. `rejected` is only sent if no copy can have been accepted: for a term that this member led
+ * since its last boot. Otherwise it does not answer, and the sender reports the result as unknown.
  */
 export function handleForwardProposal(raft: RaftState, rpc: ForwardProposal): void {
   if (rpc.term !== raft.ledTerm || !isFirstSeen(raft, rpc)) return;
@@ -125,7 +127,10 @@ export function handleForwardProposal(raft: RaftState, rpc: ForwardProposal): vo
   else proposeHere(raft, rpc.id, rpc.from, rpc.data, rpc.checksum);
 }
 
-/** A repeated or reordered request gets no answer: the result of the first copy counts, and the sender reports a lost one as unknown. */
+/**
+ * A repeated or reordered request gets no answer: the result of the first copy counts, and the
+ * sender reports a lost one as unknown.
+ */
 function isFirstSeen(raft: RaftState, rpc: ForwardProposal): boolean {
   const boot = Math.floor(rpc.id / REQUESTS_PER_BOOT);
   const at = raft.forwardSeen.findIndex((seen) => seen.from === rpc.from && seen.boot === boot);
@@ -149,15 +154,19 @@ export function handleForwardProposalReply(raft: RaftState, rpc: ForwardProposal
 }
 
 /**
- * If this log has an entry of the same term at the committed index, that entry and all before it are committed (Log Matching, 5.3). Without this, a
- * client's answer would wait for the next heartbeat to repeat what the leader has just reported.
+ * If this log has an entry of the same term at the committed index, that entry and all before it
+ * are committed (Log Matching, 5.3). Without this, a client's answer would wait for the next
+ * heartbeat to repeat what the leader has just reported.
  */
 function adoptOutcome(raft: RaftState, outcome: ProposalOutcome): void {
   if (outcome.outcome !== 'committed') return;
   if (raft.log.termAt(outcome.index) === outcome.term) advanceCommitIndex(raft, outcome.index);
 }
 
-/** Ends forwarded proposals whose answer can no longer be relied upon: the leader changed, or it took too long. */
+/**
+ * Ends forwarded proposals whose answer can no longer be relied upon: the leader changed, or it
+ * took too long.
+ */
 export function endForwardedProposals(raft: RaftState): void {
   const changed = raft.forwardTerm !== raft.currentTerm || raft.forwardLeader !== raft.leader;
   const open = raft.forwardedProposals;
@@ -172,8 +181,8 @@ export function endForwardedProposals(raft: RaftState): void {
 }
 
 /**
- * A leader's proposals end as committed when their entries are delivered to the state machine, in log order. With a stuck disk that may never happen,
- * so then they end with what is known.
+ * A leader's proposals end as committed when their entries are delivered to the state machine, in
+ * log order. With a stuck disk that may never happen, so then they end with what is known.
  */
 export function endCommittedProposals(raft: RaftState): void {
   const open = raft.proposals;
@@ -208,8 +217,8 @@ export function endAllProposals(raft: RaftState): void {
 }
 
 /**
- * An entry that was overwritten here may exist on other members and still be committed (Figure 8), so only a different *committed* entry in its place
- * proves that it is lost.
+ * An entry that was overwritten here may exist on other members and still be committed (Figure 8),
+ * so only a different *committed* entry in its place proves that it is lost.
  */
 function outcomeOnLoss(raft: RaftState, open: OpenProposal): ProposalOutcome {
   const { index, term } = open;

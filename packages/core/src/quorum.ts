@@ -1,11 +1,13 @@
 /**
- * Quorums: their size, and the value on which one agrees (Figure 2, "majority"; dissertation 4.3 for joint consensus).
- * Invariant: any two quorums of one voter set share a member. The tests compare this with a slow, simple implementation.
+ * Quorums: their size, and the value on which one agrees (Figure 2, "majority"; dissertation 4.3
+ * for joint consensus). Invariant: any two quorums of one voter set share a member. The tests
+ * compare this with a slow, simple implementation.
  */
 
 /**
- * There are few voters, so insertion sort into a reused buffer is faster than any allocation. A plain array, since values read from a Float64Array
- * are boxed doubles, and so would be commitIndex and everything copied from it.
+ * There are few voters, so insertion sort into a reused buffer is faster than any allocation. A
+ * plain array, since values read from a Float64Array are boxed doubles, and so would be commitIndex
+ * and everything copied from it.
  */
 const scratch: number[] = new Array<number>(256).fill(0);
 
@@ -14,14 +16,18 @@ export function quorumSize(voters: number): number {
   return (voters >> 1) + 1;
 }
 
-/** The buffer in which the values of a voter set are collected before `quorumValue` reads them. Valid until the next step. */
+/**
+ * The buffer in which the values of a voter set are collected before `quorumValue` reads them.
+ * Valid until the next step.
+ */
 export function quorumScratch(): number[] {
   return scratch;
 }
 
 /**
- * The largest value that a majority of the first `count` collected values reaches. For an empty set it is Infinity, so that the minimum over both
- * halves of a joint configuration needs no special case.
+ * The largest value that a majority of the first `count` collected values reaches. For an empty set
+ * it is Infinity, so that the minimum over both halves of a joint configuration needs no special
+ * case.
  */
 export function quorumValue(count: number): number {
   if (count === 0) return Infinity;

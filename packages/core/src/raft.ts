@@ -1,7 +1,7 @@
 /**
- * The state machine of a member, with the single entry point `step`. This file shows which rule handles which message, and in which order a step is
- * completed. The state is in state.ts, each rule in the file named after it.
- * Invariants: invariants.ts, asserted after every step.
+ * The state machine of a member, with the single entry point `step`. This file shows which rule
+ * handles which message, and in which order a step is completed. The state is in state.ts, each
+ * rule in the file named after it. Invariants: invariants.ts, asserted after every step.
  */
 import { commitByCounting, deliverCommitted } from './commit.ts';
 import type { Configuration, MemberId } from './configuration.ts';
@@ -40,8 +40,10 @@ import * as tracker from './tracker.ts';
 import * as transfer from './transfer.ts';
 
 /**
- * One member. Deterministic: the same construction and the same messages give the same effects, on any machine.
- * @throws InvariantError from `step` when an invariant is broken: the member must be stopped and the step's effects discarded.
+ * One member. Deterministic: the same construction and the same messages give the same effects, on
+ * any machine.
+ * @throws InvariantError from `step` when an invariant is broken: the member must be stopped and
+ * the step's effects discarded.
  */
 export class Raft {
   readonly #raft: RaftState;
@@ -107,7 +109,10 @@ export class Raft {
   get log(): LogView {
     return this.#raft.log;
   }
-  /** Above 0: entries that were acknowledged may be missing. This member neither votes nor acknowledges until a leader has restored them. */
+  /**
+   * Above 0: entries that were acknowledged may be missing. This member neither votes nor
+   * acknowledges until a leader has restored them.
+   */
   get repairUntil(): Index {
     return this.#raft.repairUntil;
   }
@@ -115,7 +120,10 @@ export class Raft {
   get snapshot(): SnapshotMetadata | null {
     return this.#raft.snapshot;
   }
-  /** Followers that were heard since `since` still need the entries after this index. Without any: the end of the log. */
+  /**
+   * Followers that were heard since `since` still need the entries after this index. Without any:
+   * the end of the log.
+   */
   neededAfter(since: number): Index {
     return snapshot.neededAfter(this.#raft, since);
   }
@@ -126,7 +134,10 @@ export class Raft {
   get configurationIndex(): Index {
     return tracker.configurationIndexInForce(this.#raft);
   }
-  /** The configuration in force at `index` (not before the log's base) and the index of its entry, as a snapshot taken there contains them. */
+  /**
+   * The configuration in force at `index` (not before the log's base) and the index of its entry,
+   * as a snapshot taken there contains them.
+   */
   configurationAt(index: Index): { readonly index: Index; readonly configuration: Configuration } {
     return tracker.configurationAt(this.#raft, index);
   }
@@ -136,7 +147,10 @@ export class Raft {
     return deadlineOf(this.#raft);
   }
 
-  /** The time at which it starts an election unless it hears a leader before, on its own clock in ms; Infinity: it leads. */
+  /**
+   * The time at which it starts an election unless it hears a leader before, on its own clock in
+   * ms; Infinity: it leads.
+   */
   get electionDeadline(): number {
     return this.#raft.electionDeadline;
   }
@@ -145,11 +159,17 @@ export class Raft {
   fork(): Raft {
     return new Raft(forkState(this.#raft));
   }
-  /** Two 32-bit lanes over the whole state: equal digests mean equal behaviour from here on. Costs O(changes to the log since the last call). */
+  /**
+   * Two 32-bit lanes over the whole state: equal digests mean equal behaviour from here on. Costs
+   * O(changes to the log since the last call).
+   */
   digest(): Digest {
     return digestState(this.#raft);
   }
-  /** Plain data (for structuredClone) from which `restore` recreates the member. Shares immutable records: do not change it. */
+  /**
+   * Plain data (for structuredClone) from which `restore` recreates the member. Shares immutable
+   * records: do not change it.
+   */
   state(): unknown {
     return plainState(this.#raft);
   }
@@ -159,7 +179,7 @@ export class Raft {
   }
 }
 
-// ------------------------------------------------------------------------------------------------------------- input messages
+// --- input messages
 
 function dispatch(raft: RaftState, message: Message): void {
   switch (message.type) {
@@ -337,7 +357,7 @@ function receiveFollowerReply(
   }
 }
 
-// ---------------------------------------------------------------------------------------------------------------------- time
+// --- time
 
 function tick(raft: RaftState): void {
   if (raft.role === 'leader') {
@@ -368,9 +388,12 @@ function deadlineOf(raft: RaftState): number {
   return forwarded === undefined ? deadline : Math.min(deadline, forwarded.expiresAt);
 }
 
-// ------------------------------------------------------------------------------------------------------------- completing a step
+// --- completing a step
 
-/** Completes a step, always in this order: commit, membership changes, transfer, send, deliver, answer. */
+/**
+ * Completes a step, always in this order: commit, membership changes, transfer, send, deliver,
+ * answer.
+ */
 function settle(raft: RaftState): void {
   if (raft.role === 'leader') settleLeader(raft);
   deliverCommitted(raft);
@@ -405,9 +428,11 @@ function settleOutcomes(raft: RaftState): void {
   if (raft.forwardedReads.length > 0) read.endForwardedReads(raft);
 }
 
-// ------------------------------------------------------------------------------------------------------------------- stopped
+// --- stopped
 
-/** After a failed write this member sends nothing, but every request still gets its single answer. */
+/**
+ * After a failed write this member sends nothing, but every request still gets its single answer.
+ */
 function refuseStopped(raft: RaftState, message: Message): void {
   const refused = { outcome: 'rejected', code: 'STOPPED', leader: 0 } as const;
   if (message.type === 'Propose') {

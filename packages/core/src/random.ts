@@ -1,5 +1,6 @@
 /**
- * Keyed randomness: a draw is a pure function of (seed, purpose, ordinal), so no draw can affect another, and a fork draws the same numbers.
+ * Keyed randomness: a draw is a pure function of (seed, purpose, ordinal), so no draw can affect
+ * another, and a fork draws the same numbers.
  */
 
 /** Each purpose is a separate stream; numbers are never reused. */

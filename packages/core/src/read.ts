@@ -1,7 +1,8 @@
 /**
- * Linearizable reads without log entries (section 8; dissertation 6.4): ReadIndex by rounds, leases, reads through followers.
- * Invariants: the index of a read is the commitIndex of a leader that had committed in its term, and a quorum answered a round that began after the
- * read arrived (or a lease was valid); an answer to an older round never confirms a newer one.
+ * Linearizable reads without log entries (section 8; dissertation 6.4): ReadIndex by rounds,
+ * leases, reads through followers. Invariants: the index of a read is the commitIndex of a leader
+ * that had committed in its term, and a quorum answered a round that began after the read arrived
+ * (or a lease was valid); an answer to an older round never confirms a newer one.
  */
 import type { MemberId } from './configuration.ts';
 import { isSilenced } from './durability.ts';
@@ -13,7 +14,10 @@ import { broadcastBeat } from './replication.ts';
 import type { RaftState } from './state.ts';
 import { findProgress, quorumOf } from './tracker.ts';
 
-/** A client of this member wants to read. Without a valid lease, a round of heartbeats confirms the leader. */
+/**
+ * A client of this member wants to read. Without a valid lease, a round of heartbeats confirms the
+ * leader.
+ */
 export function handleRead(raft: RaftState, id: number, mode: 'readIndex' | 'lease'): void {
   if (raft.role !== 'leader') readThroughLeader(raft, id);
   else if (mode === 'lease' && hasCommittedInTerm(raft) && isLeaseValid(raft)) {
@@ -21,9 +25,12 @@ export function handleRead(raft: RaftState, id: number, mode: 'readIndex' | 'lea
   } else queueRead(raft, id, 0);
 }
 
-// ------------------------------------------------------------------------------------------------------------------ leader
+// --- leader
 
-/** Step 1 of dissertation 6.4: before the first commit of its term a leader does not know what is committed. */
+/**
+ * Step 1 of dissertation 6.4: before the first commit of its term a leader does not know what is
+ * committed.
+ */
 function hasCommittedInTerm(raft: RaftState): boolean {
   return raft.commitIndex >= raft.termStartIndex;
 }
@@ -34,7 +41,8 @@ function queueRead(raft: RaftState, id: number, origin: MemberId): void {
     raft.pendingReads.push({ id, origin, index: 0, round: 0, expiresAt });
     return;
   }
-  // If a round is in progress the read has to wait for the next one, since the answers to this one may have been sent before the read arrived.
+  // If a round is in progress the read has to wait for the next one, since the answers to this one
+  // may have been sent before the read arrived.
   const underWay = raft.pendingReads.length > 0 && raft.round > raft.confirmedRound;
   const { commitIndex: index, round } = raft;
   raft.pendingReads.push({ id, origin, index, round: round + 1, expiresAt });
@@ -64,7 +72,9 @@ export function releaseEarlyReads(raft: RaftState): void {
   startReadRound(raft);
 }
 
-/** A quorum has answered some round: all reads that wait for it, or for an older one, are answered. */
+/**
+ * A quorum has answered some round: all reads that wait for it, or for an older one, are answered.
+ */
 export function confirmRounds(raft: RaftState): void {
   if (raft.pendingReads.length === 0) return;
   const confirmed = quorumOf(raft, 'ackedRound');
@@ -96,7 +106,8 @@ function answerRead(raft: RaftState, id: number, origin: MemberId, index: Index)
     return;
   }
   sendReadReply(raft, origin, id, index, null);
-  // A follower serves the read when it has applied `index`. Without this message it would learn that commitIndex a heartbeat later.
+  // A follower serves the read when it has applied `index`. Without this message it would learn
+  // that commitIndex a heartbeat later.
   const progress = findProgress(raft, origin);
   if (progress !== null && progress.commitSent < index && progress.beat === 'none') {
     progress.beat = 'round';
@@ -135,7 +146,10 @@ export function rejectPendingReads(raft: RaftState): void {
   raft.pendingReads = [];
 }
 
-/** A majority may be silent for ever, or unable to commit. Without CheckQuorum the leader stays in office, so its reads need a time limit. */
+/**
+ * A majority may be silent for ever, or unable to commit. Without CheckQuorum the leader stays in
+ * office, so its reads need a time limit.
+ */
 export function expirePendingReads(raft: RaftState): void {
   const reads = raft.pendingReads;
   const code = hasCommittedInTerm(raft) ? 'NO_LEADER' : 'NO_COMMIT_IN_TERM';
@@ -145,7 +159,7 @@ export function expirePendingReads(raft: RaftState): void {
   }
 }
 
-// ---------------------------------------------------------------------------------------------------------------- follower
+// --- follower
 
 /** A follower or learner requests an index for reads of its clients. */
 export function handleReadIndex(raft: RaftState, rpc: ReadIndex): void {
@@ -172,7 +186,10 @@ function readThroughLeader(raft: RaftState, id: number): void {
   askForReadIndex(raft);
 }
 
-/** Repeats the same request if its answer is late. Whichever copy is answered, its index was taken after the reads arrived. */
+/**
+ * Repeats the same request if its answer is late. Whichever copy is answered, its index was taken
+ * after the reads arrived.
+ */
 export function askForReadIndex(raft: RaftState): void {
   // This step lost the leader: there is nobody to ask, and the end of the step rejects these reads.
   if (raft.leader === 0) return;

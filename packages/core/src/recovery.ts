@@ -1,6 +1,7 @@
 /**
- * The first state of a member after a boot, from the contents of its store (Figure 2: persistent state survives, volatile state is initialised).
- * Invariant: nothing counts as durable or committed unless the store says so.
+ * The first state of a member after a boot, from the contents of its store (Figure 2: persistent
+ * state survives, volatile state is initialised). Invariant: nothing counts as durable or committed
+ * unless the store says so.
  */
 import { isVoterIn } from './configuration.ts';
 import { assert } from './invariants.ts';
@@ -42,7 +43,10 @@ function isOnlyVoter({ id, incomingVoters, outgoingVoters }: RaftState): boolean
   return voters.length > 0 && voters.every((voter) => voter === id);
 }
 
-/** The entries after the snapshot. Entries that end before it, or contradict it, are older and are dropped. */
+/**
+ * The entries after the snapshot. Entries that end before it, or contradict it, are older and are
+ * dropped.
+ */
 function recoverLog(recovered: Recovered): Log {
   const { snapshot, entries } = recovered;
   const base = snapshot?.lastIncludedIndex ?? 0;
@@ -57,7 +61,10 @@ function recoverLog(recovered: Recovered): Log {
   return joinLog(recovered, first, base);
 }
 
-/** The term before the first entry is known at 0 and at the snapshot; otherwise the first entry itself becomes the base. */
+/**
+ * The term before the first entry is known at 0 and at the snapshot; otherwise the first entry
+ * itself becomes the base.
+ */
 function joinLog(recovered: Recovered, first: Entry, base: number): Log {
   const atStart = first.index === 1;
   const afterSnapshot = first.index === base + 1;

@@ -1,7 +1,8 @@
 /**
- * Repair of members that lack entries which they acknowledged, because a disk lost them or was set back to an old copy. Recovery detects the first
- * case (Recovered.repairUntil). The second is only known to a leader, which remembers the acknowledgements of its term.
- * Invariant: until the entries are restored, the member neither votes nor acknowledges.
+ * Repair of members that lack entries which they acknowledged, because a disk lost them or was set
+ * back to an old copy. Recovery detects the first case (Recovered.repairUntil). The second is only
+ * known to a leader, which remembers the acknowledgements of its term. Invariant: until the entries
+ * are restored, the member neither votes nor acknowledges.
  */
 import type { MemberId } from './configuration.ts';
 import type { AppendEntries, AppendEntriesReply, Index, InstallSnapshot } from './message.ts';
@@ -9,11 +10,12 @@ import { event } from './outbox.ts';
 import type { Progress } from './progress.ts';
 import type { RaftState } from './state.ts';
 
-// ------------------------------------------------------------------------------------------------------------------ leader
+// --- leader
 
 /**
- * Detects lost entries: a reply shows a log that ends before an acknowledged index, although the message that it answers was sent after that
- * acknowledgement arrived. The lost entries no longer count as matched. False: nothing is lost.
+ * Detects lost entries: a reply shows a log that ends before an acknowledged index, although the
+ * message that it answers was sent after that acknowledgement arrived. The lost entries no longer
+ * count as matched. False: nothing is lost.
  */
 export function noteLoss(raft: RaftState, progress: Progress, rpc: AppendEntriesReply): boolean {
   const { id, matchIndex, matchRound } = progress;
@@ -32,11 +34,11 @@ export function withLoss<M extends AppendEntries | InstallSnapshot>(
   return lostUntil > matchIndex ? { ...message, repairUntil: lostUntil } : message;
 }
 
-// ---------------------------------------------------------------------------------------------------------------- follower
+// --- follower
 
 /**
- * A disk that was set back may also have lost this member's vote in the term. A vote for the leader of the term is harmless; a vote for another
- * candidate could elect a second leader.
+ * A disk that was set back may also have lost this member's vote in the term. A vote for the leader
+ * of the term is harmless; a vote for another candidate could elect a second leader.
  */
 export function beginRepair(raft: RaftState, leader: MemberId, until: Index): void {
   if (until <= Math.max(raft.durableIndex, raft.repairUntil)) return;
@@ -45,7 +47,10 @@ export function beginRepair(raft: RaftState, leader: MemberId, until: Index): vo
   if (raft.votedFor === 0) raft.votedFor = leader;
 }
 
-/** The repair ends when everything that was acknowledged and everything that is committed is durable again. */
+/**
+ * The repair ends when everything that was acknowledged and everything that is committed is durable
+ * again.
+ */
 export function finishRepair(raft: RaftState, leaderCommit: Index): void {
   const whole = Math.min(raft.durableIndex, raft.matchedIndex);
   if (whole >= raft.repairUntil && whole >= leaderCommit) raft.repairUntil = 0;

@@ -1,8 +1,8 @@
 /**
- * Log replication (sections 5.3, 5.5; Figure 2, AppendEntries). A leader sends entries to each follower from nextIndex on, pipelined; a follower
- * checks them, removes conflicts, appends, and acknowledges what is durable.
- * Invariants: a follower's log only changes where it conflicts with the leader's; a committed entry never changes; only durable entries are
- * acknowledged.
+ * Log replication (sections 5.3, 5.5; Figure 2, AppendEntries). A leader sends entries to each
+ * follower from nextIndex on, pipelined; a follower checks them, removes conflicts, appends, and
+ * acknowledges what is durable. Invariants: a follower's log only changes where it conflicts with
+ * the leader's; a committed entry never changes; only durable entries are acknowledged.
  */
 import { appendEntry, truncateLog } from './append.ts';
 import { advanceCommitIndex } from './commit.ts';
@@ -18,9 +18,12 @@ import { isVoterInForce } from './tracker.ts';
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
-// ------------------------------------------------------------------------------------------------------------------ leader
+// --- leader
 
-/** At the end of a step: sends new entries, and continues after acknowledgements, in as few messages as possible. */
+/**
+ * At the end of a step: sends new entries, and continues after acknowledgements, in as few messages
+ * as possible.
+ */
 export function flushAppends(raft: RaftState): void {
   const peers = raft.peers;
   for (let i = 0; i < peers.length; i += 1) {
@@ -32,7 +35,10 @@ export function flushAppends(raft: RaftState): void {
   }
 }
 
-/** F2 RS.L.3: if last log index >= nextIndex, send entries from nextIndex on; here without waiting for earlier answers, within the window. */
+/**
+ * F2 RS.L.3: if last log index >= nextIndex, send entries from nextIndex on; here without waiting
+ * for earlier answers, within the window.
+ */
 function feedReplicate(raft: RaftState, progress: Progress): void {
   const last = raft.log.lastIndex;
   while (progress.nextIndex <= last) {
@@ -62,13 +68,19 @@ function feedProbe(raft: RaftState, progress: Progress): void {
   else progress.beat = 'heartbeat';
 }
 
-/** The follower needs entries that are no longer in memory: they come from the disk or, if they are gone there too, with a snapshot. */
+/**
+ * The follower needs entries that are no longer in memory: they come from the disk or, if they are
+ * gone there too, with a snapshot.
+ */
 function feedCompacted(raft: RaftState, progress: Progress): void {
   if (raft.log.isStored(progress.nextIndex)) sendStoredEntries(raft, progress);
   else startSnapshot(raft, progress);
 }
 
-/** One message at a time, as for chunks of a snapshot. Answers to heartbeats do not count: only the entries themselves move the follower on. */
+/**
+ * One message at a time, as for chunks of a snapshot. Answers to heartbeats do not count: only the
+ * entries themselves move the follower on.
+ */
 function sendStoredEntries(raft: RaftState, progress: Progress): void {
   const { nextIndex } = progress;
   progress.becomeProbe(nextIndex);
@@ -106,10 +118,11 @@ function sendEntries(raft: RaftState, progress: Progress): Index {
 }
 
 /**
- * F2 RS.L.1: heartbeats. A heartbeat has its prevLogIndex at nextIndex - 1, so that a refusal reveals lost messages of the pipeline. A bare round (a
- * read checks whether this member still leads) has it where the logs must match, so that reordering causes no refusal. While a snapshot is being
- * sent, a heartbeat checks whether the follower has the compacted entries by now: then it needs no snapshot, or has installed it and its answer was
- * lost.
+ * F2 RS.L.1: heartbeats. A heartbeat has its prevLogIndex at nextIndex - 1, so that a refusal
+ * reveals lost messages of the pipeline. A bare round (a read checks whether this member still
+ * leads) has it where the logs must match, so that reordering causes no refusal. While a snapshot
+ * is being sent, a heartbeat checks whether the follower has the compacted entries by now: then it
+ * needs no snapshot, or has installed it and its answer was lost.
  */
 function sendBeat(raft: RaftState, progress: Progress): void {
   const prev =
@@ -122,7 +135,10 @@ function heartbeatAnchor(raft: RaftState, progress: Progress): Index {
   return progress.state === 'snapshot' ? raft.log.baseIndex : progress.nextIndex - 1;
 }
 
-/** The prevLogIndex of a message without entries. The term of a compacted entry is unknown; index 0 matches any log. */
+/**
+ * The prevLogIndex of a message without entries. The term of a compacted entry is unknown; index 0
+ * matches any log.
+ */
 function anchor(raft: RaftState, index: Index): Index {
   return index < raft.log.baseIndex ? 0 : index;
 }
@@ -149,12 +165,18 @@ function sendAppendEntries(
   send(raft, withLoss(progress, stored ? { ...message, stored } : message));
 }
 
-/** Marks every follower for a heartbeat (or a bare round) at the end of the step. If entries are sent anyway, they take its place. */
+/**
+ * Marks every follower for a heartbeat (or a bare round) at the end of the step. If entries are
+ * sent anyway, they take its place.
+ */
 export function broadcastBeat(raft: RaftState, beat: 'round' | 'heartbeat'): void {
   for (const progress of raft.peers) if (progress.beat !== 'heartbeat') progress.beat = beat;
 }
 
-/** F2 RS.L.3a / F2 RS.L.3b: success advances matchIndex and nextIndex; inconsistency decreases nextIndex and retries. */
+/**
+ * F2 RS.L.3a / F2 RS.L.3b: success advances matchIndex and nextIndex; inconsistency decreases
+ * nextIndex and retries.
+ */
 export function handleAppendEntriesReply(
   raft: RaftState,
   progress: Progress,
@@ -185,7 +207,10 @@ function acceptAcknowledgement(raft: RaftState, progress: Progress, matchIndex: 
   }
 }
 
-/** F2 RS.L.3b. Only a refusal of the current request counts; a late one would restart the pipeline without need. */
+/**
+ * F2 RS.L.3b. Only a refusal of the current request counts; a late one would restart the pipeline
+ * without need.
+ */
 function acceptRefusal(
   raft: RaftState,
   progress: Progress,
@@ -215,18 +240,24 @@ function acceptRefusal(
   progress.refusedRound = raft.round;
 }
 
-/** The member appends entries but acknowledges none: continues after them, one message at a time, and does not count them. */
+/**
+ * The member appends entries but acknowledges none: continues after them, one message at a time,
+ * and does not count them.
+ */
 function feedUnacknowledging(raft: RaftState, progress: Progress, rpc: AppendEntriesReply): void {
   const { log } = raft;
   const before = progress.nextIndex - 1;
-  // The probe may be lost and its prevLogIndex compacted since. Then heartbeats ask at the anchor, and the answer to one lets the leader continue.
+  // The probe may be lost and its prevLogIndex compacted since. Then heartbeats ask at the anchor,
+  // and the answer to one lets the leader continue.
   const asked = log.isStored(progress.nextIndex) ? before : anchor(raft, before);
   const isAnswer = rpc.rejectedIndex === before || rpc.rejectedIndex === asked;
   if (progress.state === 'probe' && !isAnswer) return;
-  // What it appended came from this leader, so it agrees. Its term may be unknown there, if the member has compacted it.
+  // What it appended came from this leader, so it agrees. Its term may be unknown there, if the
+  // member has compacted it.
   const taken = Math.min(rpc.conflictIndex, log.lastIndex);
   if (progress.state === 'replicate') {
-    // This may be the refusal of a bare round, which refers to matchIndex. Then lastIndex of the reply is a better guess.
+    // This may be the refusal of a bare round, which refers to matchIndex. Then lastIndex of the
+    // reply is a better guess.
     const guess = Math.min(progress.nextIndex - 1, rpc.lastIndex);
     progress.becomeProbe(Math.max(taken, guess, progress.matchIndex) + 1);
   } else if (taken >= progress.nextIndex) progress.becomeProbe(taken + 1);
@@ -237,11 +268,12 @@ function feedUnacknowledging(raft: RaftState, progress: Progress, rpc: AppendEnt
   }
 }
 
-// ---------------------------------------------------------------------------------------------------------------- follower
+// --- follower
 
 /**
- * F2 AE.1: a leader of an older term is refused, and learns the current term from the reply. The reply confirms no round: the sender may have restarted and
- * lead the current term by now, with rounds that it counts anew.
+ * F2 AE.1: a leader of an older term is refused, and learns the current term from the reply. The
+ * reply confirms no round: the sender may have restarted and lead the current term by now, with
+ * rounds that it counts anew.
  */
 export function refuseStaleAppend(raft: RaftState, rpc: AppendEntries): void {
   sendAppendReply(raft, { ...rpc, round: 0 }, false, 0);
@@ -264,7 +296,10 @@ export function handleAppendEntries(raft: RaftState, rpc: AppendEntries): void {
   acknowledge(raft, rpc, lastNewIndex);
 }
 
-/** Indexes without gaps, and terms that neither decrease nor exceed the leader's. Otherwise this message does not come from a correct leader. */
+/**
+ * Indexes without gaps, and terms that neither decrease nor exceed the leader's. Otherwise this
+ * message does not come from a correct leader.
+ */
 function isWellFormed(rpc: AppendEntries): boolean {
   let index = rpc.prevLogIndex;
   let term = rpc.prevLogTerm;
@@ -280,8 +315,9 @@ function isWellFormed(rpc: AppendEntries): boolean {
 }
 
 /**
- * F2 AE.2: reply false if the log has no entry at prevLogIndex whose term is prevLogTerm. Compacted entries are committed, so they match although
- * their terms are unknown, if the entry at the base agrees. A term beyond the end of the log never matches.
+ * F2 AE.2: reply false if the log has no entry at prevLogIndex whose term is prevLogTerm. Compacted
+ * entries are committed, so they match although their terms are unknown, if the entry at the base
+ * agrees. A term beyond the end of the log never matches.
  */
 function matchesPrevious(raft: RaftState, rpc: AppendEntries): boolean {
   const { log } = raft;
@@ -304,7 +340,10 @@ function firstDifference(raft: RaftState, rpc: AppendEntries): number {
   return position;
 }
 
-/** F2 AE.3: deletes an entry that conflicts (same index, other term) and all that follow it; never an entry that agrees. */
+/**
+ * F2 AE.3: deletes an entry that conflicts (same index, other term) and all that follow it; never
+ * an entry that agrees.
+ */
 function deleteConflicting(raft: RaftState, rpc: AppendEntries, firstNew: number): boolean {
   if (firstNew >= rpc.entries.length) return true;
   const index = rpc.prevLogIndex + firstNew + 1;
@@ -322,14 +361,17 @@ function appendNewEntries(raft: RaftState, rpc: AppendEntries, firstNew: number)
   if (firstNew === 0 && entries.length > 0) raft.log.shareSlice(entries);
 }
 
-/** F2 AE.5: if leaderCommit > commitIndex, commitIndex = min(leaderCommit, index of the last new entry). */
+/**
+ * F2 AE.5: if leaderCommit > commitIndex, commitIndex = min(leaderCommit, index of the last new
+ * entry).
+ */
 function adoptLeaderCommit(raft: RaftState, leaderCommit: Index, lastNewIndex: Index): void {
   advanceCommitIndex(raft, Math.min(leaderCommit, lastNewIndex));
 }
 
 /**
- * F2 RS.F.1: respond, but only acknowledge durable entries. The acknowledgement of others waits for their write; the answer to a new round does not,
- * since it is not about entries.
+ * F2 RS.F.1: respond, but only acknowledge durable entries. The acknowledgement of others waits for
+ * their write; the answer to a new round does not, since it is not about entries.
  */
 function acknowledge(raft: RaftState, rpc: AppendEntries, lastNewIndex: Index): void {
   if (raft.repairUntil > 0) {
@@ -351,16 +393,18 @@ function acknowledge(raft: RaftState, rpc: AppendEntries, lastNewIndex: Index): 
 }
 
 /**
- * Dissertation 4.2.1: a new member votes once it has caught up. A leader judges that by acknowledgements, so a learner gives none while its state
- * machine has not applied what was committed before this message, as long as it reads a large snapshot.
+ * Dissertation 4.2.1: a new member votes once it has caught up. A leader judges that by
+ * acknowledgements, so a learner gives none while its state machine has not applied what was
+ * committed before this message, as long as it reads a large snapshot.
  */
 function isCatchingUp(raft: RaftState): boolean {
   return raft.lastApplied < raft.deliveredIndex && !isVoterInForce(raft);
 }
 
 /**
- * A refusal tells the leader where to continue: at the last index before the refused one whose term here is at most prevLogTerm (committed entries
- * cannot conflict). A member that only may not acknowledge refuses the entries that it appended (up to `index`), so its hint is at or after the
+ * A refusal tells the leader where to continue: at the last index before the refused one whose term
+ * here is at most prevLogTerm (committed entries cannot conflict). A member that only may not
+ * acknowledge refuses the entries that it appended (up to `index`), so its hint is at or after the
  * refused index.
  */
 function conflictHint(raft: RaftState, rpc: AppendEntries, index: Index): Index {

@@ -1,6 +1,6 @@
 /**
- * Role changes (Figure 4) and the election timer.
- * Invariants: currentTerm only grows; a new term starts without a vote; state that belongs to a role is cleared when the role ends.
+ * Role changes (Figure 4) and the election timer. Invariants: currentTerm only grows; a new term
+ * starts without a vote; state that belongs to a role is cleared when the role ends.
  */
 import { appendNoop } from './append.ts';
 import { type MemberId, memberOf } from './configuration.ts';
@@ -10,7 +10,9 @@ import { PURPOSE_ELECTION, uniform } from './random.ts';
 import type { RaftState } from './state.ts';
 import { adoptPeers, configurationInForce } from './tracker.ts';
 
-/** F2 RS.A.2: a higher term is adopted, and this member becomes a follower in it, without a vote. */
+/**
+ * F2 RS.A.2: a higher term is adopted, and this member becomes a follower in it, without a vote.
+ */
 export function becomeFollower(
   raft: RaftState,
   term: Term,
@@ -37,7 +39,10 @@ export function becomePreCandidate(raft: RaftState, reason: string): void {
   announce(raft, 'pre-candidate', reason);
 }
 
-/** F2 RS.C.1: increment currentTerm, vote for self, reset the election timer (the requests are sent when the vote is durable). */
+/**
+ * F2 RS.C.1: increment currentTerm, vote for self, reset the election timer (the requests are sent
+ * when the vote is durable).
+ */
 export function becomeCandidate(raft: RaftState, reason: string): void {
   leaveRole(raft);
   raft.role = 'candidate';
@@ -47,7 +52,10 @@ export function becomeCandidate(raft: RaftState, reason: string): void {
   announce(raft, 'candidate', reason);
 }
 
-/** F2 RS.C.2: votes from a majority make a leader. nextIndex and matchIndex are initialised; the no-op is its first entry. */
+/**
+ * F2 RS.C.2: votes from a majority make a leader. nextIndex and matchIndex are initialised; the
+ * no-op is its first entry.
+ */
 export function becomeLeader(raft: RaftState): void {
   leaveRole(raft);
   raft.role = 'leader';
@@ -79,7 +87,10 @@ function enterTerm(raft: RaftState, term: Term, votedFor: MemberId): void {
   raft.leader = 0;
 }
 
-/** Clears the state of the current role, above all the matchIndexes. Open requests are answered at the end of the step. */
+/**
+ * Clears the state of the current role, above all the matchIndexes. Open requests are answered at
+ * the end of the step.
+ */
 function leaveRole(raft: RaftState): void {
   raft.heartbeatDeadline = Infinity;
   raft.peers = [];
@@ -100,8 +111,8 @@ function setLeader(raft: RaftState, leader: MemberId): void {
 }
 
 /**
- * F2 RS.C.3 and the timer half of F2 RS.F.2: a message from a leader of this term arrived. False: it must be ignored (a term cannot have two leaders,
- * so a message from a second one is damaged).
+ * F2 RS.C.3 and the timer half of F2 RS.F.2: a message from a leader of this term arrived. False:
+ * it must be ignored (a term cannot have two leaders, so a message from a second one is damaged).
  */
 export function hearLeader(raft: RaftState, from: MemberId): boolean {
   if (raft.role === 'leader') return false;
@@ -130,14 +141,17 @@ export function resetElectionTimer(raft: RaftState): void {
   waitForElection(raft);
 }
 
-/** An election by this member would also break what earlier boots promised to a leader, for longer perhaps than the present timeout. */
+/**
+ * An election by this member would also break what earlier boots promised to a leader, for longer
+ * perhaps than the present timeout.
+ */
 export function waitForElection(raft: RaftState): void {
   raft.electionDeadline = Math.max(raft.now + raft.electionTimeout, raft.refuseVotesUntil);
 }
 
 /**
- * Members with a lower priority wait longer, but each timeout without a leader halves the difference, so that a failed preferred member does not
- * delay the others for long.
+ * Members with a lower priority wait longer, but each timeout without a leader halves the
+ * difference, so that a failed preferred member does not delay the others for long.
  */
 function priorityHandicap(raft: RaftState): number {
   const members = configurationInForce(raft).members;

@@ -1,8 +1,8 @@
 /**
- * Snapshots (section 7, Figure 13): sending and receiving chunks, installation, compaction. Transfers can be resumed, since equal ids mean equal
- * bytes.
- * Invariants: only a snapshot newer than what is committed here is installed; the log is kept where it agrees with it; an installed snapshot is
- * acknowledged only once durable; entries that were not delivered are not compacted.
+ * Snapshots (section 7, Figure 13): sending and receiving chunks, installation, compaction.
+ * Transfers can be resumed, since equal ids mean equal bytes. Invariants: only a snapshot newer
+ * than what is committed here is installed; the log is kept where it agrees with it; an installed
+ * snapshot is acknowledged only once durable; entries that were not delivered are not compacted.
  */
 import { capDurable } from './append.ts';
 import { advanceCommitIndex } from './commit.ts';
@@ -22,7 +22,7 @@ import { hearLeader } from './role.ts';
 import type { RaftState } from './state.ts';
 import { foldConfigurations, refreshElectable, resetConfigurations } from './tracker.ts';
 
-// ------------------------------------------------------------------------------------------------------------------ leader
+// --- leader
 
 /** The follower needs compacted entries: sends the snapshot, or requests a new one. */
 export function startSnapshot(raft: RaftState, progress: Progress): void {
@@ -81,8 +81,8 @@ function windowEnd({ config }: RaftState, { snapshot, snapshotOffset }: Progress
 }
 
 /**
- * Requests a snapshot when half of the memory for the log is used. After a compaction that freed little, the log has to grow again first; otherwise
- * snapshots would never stop.
+ * Requests a snapshot when half of the memory for the log is used. After a compaction that freed
+ * little, the log has to grow again first; otherwise snapshots would never stop.
  */
 export function watchLogBytes(raft: RaftState): void {
   if (hasRoom(raft)) return;
@@ -97,7 +97,10 @@ export function resendStaleChunks(raft: RaftState, progress: Progress): void {
   sendSnapshotChunks(raft, progress);
 }
 
-/** The follower reports how much of which snapshot it has: continues from there, or returns to entries. */
+/**
+ * The follower reports how much of which snapshot it has: continues from there, or returns to
+ * entries.
+ */
 export function handleInstallSnapshotReply(
   raft: RaftState,
   progress: Progress,
@@ -106,8 +109,8 @@ export function handleInstallSnapshotReply(
   const snapshot = progress.snapshot;
   if (progress.state !== 'snapshot' || rpc.snapshotId !== snapshot?.id) return;
   if (rpc.installed) {
-    // Only sets where to continue, and does not count as an acknowledgement: that comes with the probe that follows (or not, from a member under
-    // repair).
+    // Only sets where to continue, and does not count as an acknowledgement: that comes with the
+    // probe that follows (or not, from a member under repair).
     progress.becomeProbe(Math.max(progress.matchIndex, snapshot.lastIncludedIndex) + 1);
     return;
   }
@@ -118,20 +121,25 @@ export function handleInstallSnapshotReply(
   progress.refusedRound = Math.max(progress.refusedRound, rpc.round);
   progress.sentAt = raft.now;
   if (!isInWindow) progress.snapshotSent = rpc.offset;
-  // With all bytes received but not yet verified, waits for the result, or for the repeated chunk that asks for it.
+  // With all bytes received but not yet verified, waits for the result, or for the repeated chunk
+  // that asks for it.
   if (progress.snapshotSent < windowEnd(raft, progress)) sendSnapshotChunks(raft, progress);
 }
 
 /**
- * Late answers would make the leader repeat chunks. Within one round a follower moves on, or begins again at 0. In a later round any offset counts: what
- * the leader knows may come from a late answer itself, which the follower gave before it began again.
+ * Late answers would make the leader repeat chunks. Within one round a follower moves on, or begins
+ * again at 0. In a later round any offset counts: what the leader knows may come from a late answer
+ * itself, which the follower gave before it began again.
  */
 function isLate({ snapshotOffset, refusedRound }: Progress, rpc: InstallSnapshotReply): boolean {
   if (rpc.offset >= snapshotOffset || rpc.round > refusedRound) return false;
   return rpc.offset > 0 || rpc.round < refusedRound;
 }
 
-/** Either the member's own snapshot cannot be read, and is no longer sent to anyone, or an incoming one failed its checksum, and its sender starts again. */
+/**
+ * Either the member's own snapshot cannot be read, and is no longer sent to anyone, or an incoming
+ * one failed its checksum, and its sender starts again.
+ */
 export function handleSnapshotUnavailable(raft: RaftState, snapshotId: string): void {
   if (raft.snapshot?.id === snapshotId) {
     raft.snapshot = null;
@@ -147,14 +155,19 @@ export function handleSnapshotUnavailable(raft: RaftState, snapshotId: string): 
   }
 }
 
-// ---------------------------------------------------------------------------------------------------------------- follower
+// --- follower
 
-/** F13 IS.1: a leader of an older term is refused immediately, and learns the current term from the reply. */
+/**
+ * F13 IS.1: a leader of an older term is refused immediately, and learns the current term from the
+ * reply.
+ */
 export function refuseStaleSnapshot(raft: RaftState, rpc: InstallSnapshot): void {
   sendSnapshotReply(raft, rpc.from, rpc.snapshot.id, 0, false, 0, 0);
 }
 
-/** InstallSnapshot of this term: F13 IS.2 to IS.5 here, IS.6 to IS.8 when the last byte is stored. */
+/**
+ * InstallSnapshot of this term: F13 IS.2 to IS.5 here, IS.6 to IS.8 when the last byte is stored.
+ */
 export function handleInstallSnapshot(raft: RaftState, rpc: InstallSnapshot): void {
   if (rpc.data === null || rpc.data.length !== rpc.length || !isSane(rpc)) return;
   if (!hearLeader(raft, rpc.from)) return;
@@ -178,8 +191,9 @@ function isSane(rpc: InstallSnapshot): boolean {
 }
 
 /**
- * F13 IS.6: whether everything in the snapshot is here already, either committed or because the log has its last entry (same index and term). Then
- * the log and all that follows in it is kept, and no older state may replace newer state.
+ * F13 IS.6: whether everything in the snapshot is here already, either committed or because the log
+ * has its last entry (same index and term). Then the log and all that follows in it is kept, and no
+ * older state may replace newer state.
  */
 function isCovered(raft: RaftState, snapshot: SnapshotMetadata): boolean {
   const { lastIncludedIndex, lastIncludedTerm } = snapshot;
@@ -189,13 +203,17 @@ function isCovered(raft: RaftState, snapshot: SnapshotMetadata): boolean {
 
 function acknowledgeCovered(raft: RaftState, snapshot: SnapshotMetadata, round: number): void {
   const index = snapshot.lastIncludedIndex;
-  // Log Matching: an equal entry means an equal prefix, and the contents of a snapshot are committed.
+  // Log Matching: an equal entry means an equal prefix, and the contents of a snapshot are
+  // committed.
   advanceCommitIndex(raft, index);
   if (raft.incoming !== null && isCovered(raft, raft.incoming.snapshot)) raft.incoming = null;
   sendSnapshotReply(raft, raft.leader, snapshot.id, snapshot.size, true, index, round);
 }
 
-/** F13 IS.2 to F13 IS.5: offset 0 starts from the beginning, bytes are stored in order, the rest is awaited, an older partial snapshot is dropped. */
+/**
+ * F13 IS.2 to F13 IS.5: offset 0 starts from the beginning, bytes are stored in order, the rest is
+ * awaited, an older partial snapshot is dropped.
+ */
 function acceptChunk(raft: RaftState, rpc: InstallSnapshot): void {
   const { snapshot, offset, data } = rpc;
   const known = raft.incoming;
@@ -213,7 +231,8 @@ function acceptChunk(raft: RaftState, rpc: InstallSnapshot): void {
     raft.outChunk = { snapshot, offset, data: data! };
     return;
   }
-  // A chunk that is repeated while the store is busy is answered by SnapshotStored. Otherwise the reply tells the leader where to continue.
+  // A chunk that is repeated while the store is busy is answered by SnapshotStored. Otherwise the
+  // reply tells the leader where to continue.
   if (incoming.stored === incoming.handedOut) sendOffset(raft, snapshot.id, incoming.stored);
 }
 
@@ -233,7 +252,8 @@ export function handleSnapshotStored(raft: RaftState, stored: SnapshotStored): v
 }
 
 function completeSnapshot(raft: RaftState, snapshot: SnapshotMetadata, stored = snapshot): void {
-  // While the chunks arrived, entries may have come in another way, or this member may have become a leader: newer state is kept.
+  // While the chunks arrived, entries may have come in another way, or this member may have become
+  // a leader: newer state is kept.
   if (!isCovered(raft, snapshot)) {
     if (raft.role !== 'follower') return;
     installSnapshot(raft, stored);
@@ -242,7 +262,10 @@ function completeSnapshot(raft: RaftState, snapshot: SnapshotMetadata, stored = 
   acknowledgeCovered(raft, snapshot, raft.echoedRound);
 }
 
-/** F13 IS.7 and F13 IS.8: discard the entire log, take state and configuration from the snapshot; the persist effect contains it. */
+/**
+ * F13 IS.7 and F13 IS.8: discard the entire log, take state and configuration from the snapshot;
+ * the persist effect contains it.
+ */
 export function installSnapshot(raft: RaftState, snapshot: SnapshotMetadata): void {
   const { lastIncludedIndex, lastIncludedTerm } = snapshot;
   assert(lastIncludedIndex > raft.commitIndex, 'S9', 'a snapshot would replace newer state');
@@ -287,9 +310,12 @@ function sendSnapshotReply(
   else send(raft, message);
 }
 
-// -------------------------------------------------------------------------------------------------------------- compaction
+// --- compaction
 
-/** Section 7: a durable snapshot of applied state allows dropping the log before it, except for entries that slightly slower followers still need. */
+/**
+ * Section 7: a durable snapshot of applied state allows dropping the log before it, except for
+ * entries that slightly slower followers still need.
+ */
 export function handleCompact(raft: RaftState, compact: Compact): void {
   const { snapshot, keep, storedFrom = 0, unloadTo = 0 } = compact;
   const known = raft.snapshot;
@@ -316,7 +342,10 @@ function hasRoom(raft: RaftState): boolean {
   return raft.log.bytes * 2 <= raft.config.maxLogBytes;
 }
 
-/** Followers that were heard since `since` lack the entries after this index, or will when they have the snapshot that is on its way. */
+/**
+ * Followers that were heard since `since` lack the entries after this index, or will when they have
+ * the snapshot that is on its way.
+ */
 export function neededAfter(raft: RaftState, since: number): Index {
   let need = raft.log.lastIndex;
   for (const { lastContact, state, snapshot, nextIndex, matchIndex } of raft.peers) {
@@ -327,7 +356,10 @@ export function neededAfter(raft: RaftState, since: number): Index {
   return need;
 }
 
-/** The last index that all responsive followers have: sending them entries is cheaper than sending a snapshot. */
+/**
+ * The last index that all responsive followers have: sending them entries is cheaper than sending a
+ * snapshot.
+ */
 function slowestNeed(raft: RaftState, index: Index): Index {
   let need = index;
   for (const progress of raft.peers) {

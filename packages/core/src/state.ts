@@ -1,7 +1,8 @@
 /**
- * The complete state of a member, as plain data. The rules are functions over it, in the files named after them; no other file keeps state. Arrays
- * contain immutable records (replaced, never changed), so a copy is a slice; `Log` and `Progress` copy themselves. Fields listed in TRANSIENT exist
- * within one step only and are not part of the state.
+ * The complete state of a member, as plain data. The rules are functions over it, in the files
+ * named after them; no other file keeps state. Arrays contain immutable records (replaced, never
+ * changed), so a copy is a slice; `Log` and `Progress` copy themselves. Fields listed in TRANSIENT
+ * exist within one step only and are not part of the state.
  */
 import type { Configuration, MemberId } from './configuration.ts';
 import { EMPTY_CONFIGURATION } from './configuration.ts';
@@ -22,8 +23,8 @@ import type { Progress } from './progress.ts';
 import { mix, PURPOSE_REQUEST_IDS, type Seed } from './random.ts';
 
 /**
- * A persist effect that is not answered yet. `lastIndex` is the last index that its completion makes durable in the log *as it is now*: truncation
- * lowers it.
+ * A persist effect that is not answered yet. `lastIndex` is the last index that its completion
+ * makes durable in the log *as it is now*: truncation lowers it.
  */
 export interface OutstandingWrite {
   readonly seq: number;
@@ -40,7 +41,10 @@ export interface HeldMessage {
   readonly message: PeerMessage;
 }
 
-/** A proposal in the leader's log that is not answered yet. `origin` 0: proposed here; otherwise the member that forwarded it under `id`. */
+/**
+ * A proposal in the leader's log that is not answered yet. `origin` 0: proposed here; otherwise the
+ * member that forwarded it under `id`.
+ */
 export interface OpenProposal {
   readonly id: number;
   readonly index: Index;
@@ -48,7 +52,10 @@ export interface OpenProposal {
   readonly origin: MemberId;
 }
 
-/** A read that waits at the leader for a round. `index` 0: it waits for the first commit of the term. `origin` as above. */
+/**
+ * A read that waits at the leader for a round. `index` 0: it waits for the first commit of the
+ * term. `origin` as above.
+ */
 export interface PendingRead {
   readonly id: number;
   readonly origin: MemberId;
@@ -71,14 +78,20 @@ export interface ForwardedProposal {
   readonly expiresAt: number;
 }
 
-/** Highest forwarded request per sender and boot, in the term that this member led last, so that a duplicate is not executed twice. */
+/**
+ * Highest forwarded request per sender and boot, in the term that this member led last, so that a
+ * duplicate is not executed twice.
+ */
 export interface ForwardSeen {
   readonly from: MemberId;
   readonly boot: number;
   readonly highest: number;
 }
 
-/** A snapshot being received. `handedOut` bytes were passed to the store, `stored` of them are durable. */
+/**
+ * A snapshot being received. `handedOut` bytes were passed to the store, `stored` of them are
+ * durable.
+ */
 export interface IncomingSnapshot {
   readonly snapshot: SnapshotMetadata;
   readonly handedOut: number;
@@ -99,7 +112,10 @@ export interface Transfer {
 /** The slot of this member itself in a voter list; other slots are positions in `peers`. */
 export const SELF = -1;
 
-/** Request ids of a boot are boot * REQUESTS_PER_BOOT + n, so that those of an earlier boot are not mistaken for current ones. */
+/**
+ * Request ids of a boot are boot * REQUESTS_PER_BOOT + n, so that those of an earlier boot are not
+ * mistaken for current ones.
+ */
 export const REQUESTS_PER_BOOT = 0x200000;
 
 export class RaftState {
@@ -114,7 +130,9 @@ export class RaftState {
   log: Log = new Log(0, 0);
   /** The latest snapshot this member could send. */
   snapshot: SnapshotMetadata | null = null;
-  /** A stack of configurations, from the latest compacted one on, and the indexes of their entries. */
+  /**
+   * A stack of configurations, from the latest compacted one on, and the indexes of their entries.
+   */
   configurations: Configuration[] = [EMPTY_CONFIGURATION];
   configurationIndexes: Index[] = [0];
 
@@ -158,7 +176,9 @@ export class RaftState {
   electionDeadline: number = Infinity;
   /** Number of timeouts drawn so far. */
   drawOrdinal = 0;
-  /** Consecutive election timeouts without a leader, by which the effect of priorities decreases. */
+  /**
+   * Consecutive election timeouts without a leader, by which the effect of priorities decreases.
+   */
   leaderlessTimeouts = 0;
   lastLeaderContact: number = -Infinity;
   /** Leases: promises made before the last boot may still support a lease. */

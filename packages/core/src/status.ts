@@ -1,6 +1,6 @@
 /**
- * The status of a member for people and dashboards: the leader, the progress of all followers, and why this member does not lead. A copy; nothing
- * depends on it.
+ * The status of a member for people and dashboards: the leader, the progress of all followers, and
+ * why this member does not lead. A copy; nothing depends on it.
  */
 import type { Configuration, MemberId } from './configuration.ts';
 import { isDiskSlow } from './durability.ts';
@@ -50,7 +50,10 @@ export interface Status {
   readonly whyNotLeader: string;
   /** Whether it is a voter in a configuration that may be in force. */
   readonly isElectable: boolean;
-  /** The election timeout as drawn, and the part of it that has passed without hearing a leader, in ms; a leader waits for none. */
+  /**
+   * The election timeout as drawn, and the part of it that has passed without hearing a leader, in
+   * ms; a leader waits for none.
+   */
   readonly electionTimeout: number;
   readonly electionElapsed: number;
 }

@@ -1,7 +1,8 @@
 /**
- * The configuration in force: the latest in the log, committed or not (dissertation 4.1), kept as a stack of (index, configuration). Appending
- * pushes, truncation pops, compaction folds into the base, a snapshot replaces it. Also computes the value on which a quorum of it agrees.
- * Invariant: `peers`, voters and slots always belong to the top of the stack.
+ * The configuration in force: the latest in the log, committed or not (dissertation 4.1), kept as a
+ * stack of (index, configuration). Appending pushes, truncation pops, compaction folds into the
+ * base, a snapshot replaces it. Also computes the value on which a quorum of it agrees. Invariant:
+ * `peers`, voters and slots always belong to the top of the stack.
  */
 import { type Configuration, incomingVoters, isVoterIn, type MemberId } from './configuration.ts';
 import type { Index } from './message.ts';
@@ -25,7 +26,10 @@ function positionAt(raft: RaftState, index: Index): number {
   return position;
 }
 
-/** The configuration at `index` and the index of its entry, as a snapshot taken there must contain them. */
+/**
+ * The configuration at `index` and the index of its entry, as a snapshot taken there must contain
+ * them.
+ */
 export function configurationAt(
   raft: RaftState,
   index: Index,
@@ -47,7 +51,9 @@ export function pushConfiguration(
   adoptConfiguration(raft);
 }
 
-/** The log was truncated from `fromIndex` on: configurations in overwritten entries no longer count. */
+/**
+ * The log was truncated from `fromIndex` on: configurations in overwritten entries no longer count.
+ */
 export function popConfigurations(raft: RaftState, fromIndex: Index): void {
   const before = raft.configurationIndexes.length;
   while (configurationIndexInForce(raft) >= fromIndex && raft.configurationIndexes.length > 1) {
@@ -57,7 +63,9 @@ export function popConfigurations(raft: RaftState, fromIndex: Index): void {
   if (raft.configurationIndexes.length !== before) adoptConfiguration(raft);
 }
 
-/** Compaction up to `index`: of all configurations up to there, only the last can still be needed. */
+/**
+ * Compaction up to `index`: of all configurations up to there, only the last can still be needed.
+ */
 export function foldConfigurations(raft: RaftState, index: Index): void {
   const position = positionAt(raft, index);
   raft.configurationIndexes.splice(0, position);
@@ -74,7 +82,10 @@ export function resetConfigurations(
   adoptConfiguration(raft);
 }
 
-/** Recomputes the fields that are derived from the top of the stack. The progress of members that stay is kept. */
+/**
+ * Recomputes the fields that are derived from the top of the stack. The progress of members that
+ * stay is kept.
+ */
 export function adoptConfiguration(raft: RaftState): void {
   const configuration = configurationInForce(raft);
   raft.incomingVoters = incomingVoters(configuration);
@@ -102,14 +113,20 @@ export function adoptPeers(raft: RaftState): void {
   raft.outgoingSlots = raft.outgoingVoters.map((id) => slotOf(raft, id));
 }
 
-/** A voter that is not a member (which only occurs in a damaged configuration) gets a slot past the end, so it never counts as answering. */
+/**
+ * A voter that is not a member (which only occurs in a damaged configuration) gets a slot past the
+ * end, so it never counts as answering.
+ */
 function slotOf(raft: RaftState, id: MemberId): number {
   if (id === raft.id) return SELF;
   const slot = raft.peers.findIndex((progress) => progress.id === id);
   return slot === -1 ? raft.peers.length : slot;
 }
 
-/** A voter in any configuration that may be the committed one may start an election (dissertation 4.2.2); otherwise {1,2} -> {2} can deadlock. */
+/**
+ * A voter in any configuration that may be the committed one may start an election (dissertation
+ * 4.2.2); otherwise {1,2} -> {2} can deadlock.
+ */
 export function refreshElectable(raft: RaftState): void {
   const first = positionAt(raft, raft.commitIndex);
   raft.electable = raft.configurations.some(
@@ -139,7 +156,10 @@ export function isQuorumGranted(raft: RaftState, granted: readonly MemberId[]): 
   );
 }
 
-/** The values that quorums are computed for: matched index, answered round, last contact, and the end of the promise. */
+/**
+ * The values that quorums are computed for: matched index, answered round, last contact, and the
+ * end of the promise.
+ */
 export type Measure = 'matchIndex' | 'ackedRound' | 'lastContact' | 'promisedUntil';
 
 /** The largest value that a majority of each half reaches. */

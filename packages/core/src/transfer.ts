@@ -1,8 +1,9 @@
 /**
- * Leadership transfer (dissertation 3.10): lets the target catch up, then tells it to start an election, or gives up in bounded time. Also how a
- * leader that must step down (removed, stuck disk) hands over.
- * Invariants: a transfer sends TimeoutNow only to a target with the whole log, and the leader appends nothing from then on; the lease ends before
- * TimeoutNow is sent; `transferred` is only reported when the target leads.
+ * Leadership transfer (dissertation 3.10): lets the target catch up, then tells it to start an
+ * election, or gives up in bounded time. Also how a leader that must step down (removed, stuck
+ * disk) hands over. Invariants: a transfer sends TimeoutNow only to a target with the whole log,
+ * and the leader appends nothing from then on; the lease ends before TimeoutNow is sent;
+ * `transferred` is only reported when the target leads.
  */
 import type { MemberId } from './configuration.ts';
 import { isDiskSlow } from './durability.ts';
@@ -25,7 +26,8 @@ export function handleTransferLeadership(raft: RaftState, order: TransferLeaders
     rejectTransfer(raft, order.id, refusal);
     return;
   }
-  // The latest order replaces an earlier one: otherwise a mistyped target would block all writes until the timeout.
+  // The latest order replaces an earlier one: otherwise a mistyped target would block all writes
+  // until the timeout.
   if (raft.transfer !== null) failTransfer(raft, 'TRANSFERRING');
   if (target === raft.id) confirmTransfer(raft, order.id, target);
   else beginTransfer(raft, order.id, target);
@@ -45,7 +47,10 @@ function beginTransfer(raft: RaftState, id: number, target: MemberId): void {
   raft.transfer = { id, term: raft.currentTerm, target, deadline, sentAt: -1 };
 }
 
-/** Sends TimeoutNow once the target has every entry, and repeats it each heartbeat, since it may be lost. No proposal is accepted meanwhile. */
+/**
+ * Sends TimeoutNow once the target has every entry, and repeats it each heartbeat, since it may be
+ * lost. No proposal is accepted meanwhile.
+ */
 export function advanceTransfer(raft: RaftState): void {
   const transfer = raft.transfer!;
   const progress = findProgress(raft, transfer.target);
@@ -63,7 +68,10 @@ export function advanceTransfer(raft: RaftState): void {
   sendTimeoutNow(raft, transfer.target);
 }
 
-/** From here on the target may win in spite of every follower's promise, so leases of this term are no longer valid. */
+/**
+ * From here on the target may win in spite of every follower's promise, so leases of this term are
+ * no longer valid.
+ */
 function sendTimeoutNow(raft: RaftState, to: MemberId): void {
   raft.leaseSurrendered = true;
   send(raft, { type: 'TimeoutNow', from: raft.id, to, term: raft.currentTerm });
@@ -76,7 +84,8 @@ function failTransfer(raft: RaftState, code: RefusalCode): void {
 }
 
 function rejectTransfer(raft: RaftState, id: number, code: RefusalCode): void {
-  // A transfer that the leader started itself (to a preferred leader, or because of a full disk) has no requester.
+  // A transfer that the leader started itself (to a preferred leader, or because of a full disk)
+  // has no requester.
   if (id === 0) return;
   const result = { outcome: 'rejected', code, leader: raft.leader } as const;
   reply(raft, { type: 'TransferReply', id, result });
@@ -86,7 +95,10 @@ function confirmTransfer(raft: RaftState, id: number, to: MemberId): void {
   if (id !== 0) reply(raft, { type: 'TransferReply', id, result: { outcome: 'transferred', to } });
 }
 
-/** Leadership is lost, perhaps to the target. The requester is answered once this member knows the new leader, or when the time is up. */
+/**
+ * Leadership is lost, perhaps to the target. The requester is answered once this member knows the
+ * new leader, or when the time is up.
+ */
 export function endTransfer(raft: RaftState): void {
   const { id, target, deadline } = raft.transfer!;
   const isDecided = raft.leader !== 0 || raft.now >= deadline || raft.stopped;
@@ -98,7 +110,9 @@ export function endTransfer(raft: RaftState): void {
   else rejectTransfer(raft, id, 'NOT_LEADER');
 }
 
-/** The leader's order overrides the promise that this member gave to the same leader, and PreVote. */
+/**
+ * The leader's order overrides the promise that this member gave to the same leader, and PreVote.
+ */
 export function handleTimeoutNow(raft: RaftState, rpc: TimeoutNow): void {
   if (raft.role === 'leader' || raft.role === 'candidate') return;
   const refusal = refusalOfTimeoutNow(raft, rpc);
@@ -128,7 +142,7 @@ export function handleTimeoutNowReply(raft: RaftState, rpc: TimeoutNowReply): vo
   if (raft.transfer.sentAt >= 0) failTransfer(raft, rpc.reason);
 }
 
-// --------------------------------------------------------------------------------------------------------------- hand-over
+// --- hand-over
 
 function isVoter(raft: RaftState, id: MemberId): boolean {
   return raft.incomingVoters.includes(id);
@@ -143,7 +157,10 @@ function priorityOf(raft: RaftState, id: MemberId): number {
   return member?.priority ?? 0;
 }
 
-/** The responsive voter with the highest matchIndex; if equal, the preferred one, then the lowest id. */
+/**
+ * The responsive voter with the highest matchIndex; if equal, the preferred one, then the lowest
+ * id.
+ */
 function bestSuccessor(raft: RaftState): Progress | null {
   let best: Progress | null = null;
   for (const progress of raft.peers) {
@@ -160,8 +177,9 @@ function bestSuccessor(raft: RaftState): Progress | null {
 }
 
 /**
- * Steps down now, and lets the best match start an election without waiting for the election timeout. If its log lacks the last entries, it loses the
- * election to a member that has them, like any candidate.
+ * Steps down now, and lets the best match start an election without waiting for the election
+ * timeout. If its log lacks the last entries, it loses the election to a member that has them, like
+ * any candidate.
  */
 export function handOver(raft: RaftState, reason: string): void {
   const successor = bestSuccessor(raft);
@@ -170,8 +188,9 @@ export function handOver(raft: RaftState, reason: string): void {
 }
 
 /**
- * "No faux leader": a leader whose disk has not completed a write for an election timeout steps down, if there is another voter. With a full disk it
- * can still serve reads, so it offers leadership without stepping down.
+ * "No faux leader": a leader whose disk has not completed a write for an election timeout steps
+ * down, if there is another voter. With a full disk it can still serve reads, so it offers
+ * leadership without stepping down.
  */
 export function onSlowDisk(raft: RaftState): void {
   raft.diskCheckAt = raft.now + raft.config.electionTimeoutMax;
@@ -184,7 +203,10 @@ export function onSlowDisk(raft: RaftState): void {
   if (successor?.matchIndex === raft.log.lastIndex) beginTransfer(raft, 0, successor.id);
 }
 
-/** A member with a higher priority that has caught up gets leadership; each failure doubles the wait before the next attempt. */
+/**
+ * A member with a higher priority that has caught up gets leadership; each failure doubles the wait
+ * before the next attempt.
+ */
 export function considerPreferredLeader(raft: RaftState): void {
   if (raft.transfer !== null || raft.now < raft.nextPreferenceAt) return;
   raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax * raft.preferenceBackoff;

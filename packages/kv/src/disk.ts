@@ -77,7 +77,10 @@ export class KvOnDisk implements MachineOnDisk {
     return this.#table.rangesByHash(namespace, cursor, limit);
   }
 
-  /** Steps may delete or shorten what a later one reads, which then reads further: by as many rows, and as many bytes. */
+  /**
+   * Steps may delete or shorten what a later one reads, which then reads further: by as many rows,
+   * and as many bytes.
+   */
   #rangesOfSteps(steps: readonly Step[]): readonly RowRange[] {
     if (!steps.some(([name]) => READING.has(name))) return [];
     const ranges = [this.#table.rangeOfNew];

@@ -1,6 +1,7 @@
 /**
- * Locks as keys. The value of the key names the holder, and the key expires unless the holder renews it. Each attempt to take a lock uses a new
- * identity, so that writes can be guarded by it: a transaction that applies only while the lock is held. The fencing token is the revision at
+ * Locks as keys. The value of the key names the holder, and the key expires unless the holder
+ * renews it. Each attempt to take a lock uses a new identity, so that writes can be guarded by it:
+ * a transaction that applies only while the lock is held. The fencing token is the revision at
  * which the lock was taken, so each new holder has a greater one.
  *
  * @module seedraft/kv/lock
@@ -25,8 +26,9 @@ export function takeLock(claim: LockClaim, ttl: number): KvPut {
 }
 
 /**
- * The fencing token in the answer to `takeLock`; null if somebody else holds the lock. If the first answer was lost and the attempt is repeated,
- * it finds itself as the holder, which is correct as long as it has not renewed the lock in between.
+ * The fencing token in the answer to `takeLock`; null if somebody else holds the lock. If the first
+ * answer was lost and the attempt is repeated, it finds itself as the holder, which is correct as
+ * long as it has not renewed the lock in between.
  */
 export function tokenOf({ holder }: LockClaim, answer: KvResult): number | null {
   if (answer.status === 'stored') return answer.revision;

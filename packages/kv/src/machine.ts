@@ -1,9 +1,11 @@
 /**
- * The built-in replicated state machine: dispatches commands, runs transactions whose guards hold, and returns refusals as answers.
+ * The built-in replicated state machine: dispatches commands, runs transactions whose guards hold,
+ * and returns refusals as answers.
  *
- * Invariants: it is deterministic, and depends only on the command, the log index and cluster time; keys expire only in `onTime`, so a read at
- * an index gives the same answer on every member; every command gets an answer, however malformed, and a refused one changes nothing; answers
- * never share objects with a client's values.
+ * Invariants: it is deterministic, and depends only on the command, the log index and cluster time;
+ * keys expire only in `onTime`, so a read at an index gives the same answer on every member; every
+ * command gets an answer, however malformed, and a refused one changes nothing; answers never share
+ * objects with a client's values.
  */
 import type { ApplyContext, MachineOnDisk, StateMachine } from 'seedraft/replica';
 import { Answers, MAX_ANSWER_BYTES } from './commands/answers.ts';
@@ -27,7 +29,10 @@ import { meets } from './values/value.ts';
 export interface KvOptions {
   /** Size of keys and values at which a chunk of a snapshot is closed, in bytes. Default 64 KiB. */
   readonly chunkBytes?: number;
-  /** Limit for the items in the answer to one request, in bytes: the same on every member. Default 8 MiB. */
+  /**
+   * Limit for the items in the answer to one request, in bytes: the same on every member. Default 8
+   * MiB.
+   */
   readonly answerBytes?: number;
   /** Sizes for a state on disk. */
   readonly disk?: Partial<DiskTablePolicy>;
@@ -54,7 +59,10 @@ export class KvMachine implements StateMachine {
     return this.#carryOut(command as KvCommand, { keys: this.#keys, answers, context });
   }
 
-  /** Answers a KvQuery, and returns a KvResult for any input. `time`: cluster time, to compute the time until an expiry. */
+  /**
+   * Answers a KvQuery, and returns a KvResult for any input. `time`: cluster time, to compute the
+   * time until an expiry.
+   */
   query(query: unknown, { time }: { readonly time: number } = { time: 0 }): KvResult {
     const flaw = validateQuery(query);
     if (flaw !== null) return flaw;
@@ -71,7 +79,8 @@ export class KvMachine implements StateMachine {
 
   /** A snapshot that is still being read continues over the state that it froze. */
   restore(chunks: Iterable<unknown>): void {
-    // Releases the old state first, so that memory holds only one. A restore that throws ends the member anyway.
+    // Releases the old state first, so that memory holds only one. A restore that throws ends the
+    // member anyway.
     this.#keys.replaceBy(new MemoryTable());
     const table = new MemoryTable();
     const restorer = new Restorer(table);
@@ -131,7 +140,9 @@ export class KvMachine implements StateMachine {
   }
 }
 
-/** Only a Refusal becomes an answer. Any other error is a broken invariant, and stops the member. */
+/**
+ * Only a Refusal becomes an answer. Any other error is a broken invariant, and stops the member.
+ */
 function orRefused(action: () => KvResult): KvResult {
   try {
     return action();

@@ -1,6 +1,7 @@
 /// <reference types="node" preserve="true" />
 /**
- * A member in production: sockets, TLS, timers and a data directory around a replica. Most programs use `createNode` of `seedraft` instead.
+ * A member in production: sockets, TLS, timers and a data directory around a replica. Most programs
+ * use `createNode` of `seedraft` instead.
  *
  * @module seedraft/node
  */

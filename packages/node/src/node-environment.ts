@@ -1,6 +1,7 @@
 /**
- * The environment of a node, which exists before it is a member and until it has stopped: clock and turns, ports, storage, log and problems. A
- * joiner needs it to ask for an id, and the member is built on it.
+ * The environment of a node, which exists before it is a member and until it has stopped: clock and
+ * turns, ports, storage, log and problems. A joiner needs it to ask for an id, and the member is
+ * built on it.
  */
 import type { Socket } from 'node:net';
 import type { StateMachine } from 'seedraft/replica';
@@ -114,7 +115,10 @@ export class NodeEnvironment {
     return null;
   }
 
-  /** Handles connections to a TLS port that fail before the first frame: tells the other side why, and logs it. */
+  /**
+   * Handles connections to a TLS port that fail before the first frame: tells the other side why,
+   * and logs it.
+   */
   #refusals(from: 'peer' | 'client'): Omit<TlsAcceptorOptions, 'material' | 'onSecure'> {
     const refused = ({ remoteAddress = '?', remotePort = 0 }: Socket, reason: string): void =>
       this.log({

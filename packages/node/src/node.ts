@@ -1,6 +1,7 @@
 /**
- * A running member in a process. This file connects the parts, each of which has its own file. A member that cannot continue stops with a report
- * and leaves its data unchanged. Stopping takes at most `limits.stop`, whatever hangs.
+ * A running member in a process. This file connects the parts, each of which has its own file. A
+ * member that cannot continue stops with a report and leaves its data unchanged. Stopping takes at
+ * most `limits.stop`, whatever hangs.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -146,7 +147,7 @@ export class Member implements RunningNode {
     return this.#environment.clientAddress;
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- parts
+  // --- parts
 
   #makePeers(): Peers {
     const { options, settings, clock, log, problems, peerSockets } = this.#environment;
@@ -282,7 +283,7 @@ export class Member implements RunningNode {
     promotion.catch((thrown: unknown) => this.fail(stopReasonOf(thrown), thrown));
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- status
+  // --- status
 
   status(): MemberStatus {
     const { replica } = this.#driver;
@@ -395,12 +396,13 @@ export class Member implements RunningNode {
     return describeBootstrap(founding, raft.configuration);
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- end
+  // --- end
 
   /**
-   * A member without entries that is told that its id is removed or belongs to another one has lost its disk, or was removed before it began,
-   * and must stop. A member with entries believes this only from a majority of the others. A single member is enough to report that another
-   * process runs with the same identity.
+   * A member without entries that is told that its id is removed or belongs to another one has lost
+   * its disk, or was removed before it began, and must stop. A member with entries believes this
+   * only from a majority of the others. A single member is enough to report that another process
+   * runs with the same identity.
    */
   #onRefused(by: MemberId, refusal: PeerRefusal): void {
     if (refusal.code === 'TWO_PROCESSES') {
@@ -466,8 +468,9 @@ export class Member implements RunningNode {
   }
 
   /**
-   * Lets the leader choose the best successor, so that the cluster need not wait for an election timeout. Once the processes of all other voters have
-   * ended there is none: usually all members stop together.
+   * Lets the leader choose the best successor, so that the cluster need not wait for an election
+   * timeout. Once the processes of all other voters have ended there is none: usually all members
+   * stop together.
    */
   async #handOver(within: number): Promise<void> {
     const { role } = this.#driver.replica.raft;

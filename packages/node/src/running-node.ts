@@ -16,29 +16,41 @@ export interface RunningNode {
   readonly peerAddress: string;
   readonly clientAddress: string;
   status(): MemberStatus;
-  /** Sends a request to this member as a client would. The answer is Unknown if the member stops before it has another one. */
+  /**
+   * Sends a request to this member as a client would. The answer is Unknown if the member stops
+   * before it has another one.
+   */
   request(request: ClientRequest): Promise<ClientReply>;
   /**
-   * A backup of the whole state, including everything acknowledged so far. Only one at a time, also counting those of clients (OVERLOADED). It
-   * must be read to its end, or closed.
+   * A backup of the whole state, including everything acknowledged so far. Only one at a time, also
+   * counting those of clients (OVERLOADED). It must be read to its end, or closed.
    */
   backup(): Promise<LocalBackup>;
-  /** Watches changes. `onLost`: changes were missed or the member stopped, and no more follow. Null if the state machine does not know this watch. */
+  /**
+   * Watches changes. `onLost`: changes were missed or the member stopped, and no more follow. Null
+   * if the state machine does not know this watch.
+   */
   watch(query: unknown, notify: Notify, onLost: () => void): (() => void) | null;
   /**
-   * Calls `notify` with each role that this member takes, and again with its role when the members change, until the returned function is
-   * called. `notify` runs in the middle of the member's work, and must not throw.
+   * Calls `notify` with each role that this member takes, and again with its role when the members
+   * change, until the returned function is called. `notify` runs in the middle of the member's
+   * work, and must not throw.
    */
   onChange(notify: (role: MemberStatus['role']) => void): () => void;
   metrics(): Promise<NodeMetrics>;
-  /** False: disconnects this member from the others until it is called with true; clients are still answered. For tests and demonstrations. */
+  /**
+   * False: disconnects this member from the others until it is called with true; clients are still
+   * answered. For tests and demonstrations.
+   */
   takePart(isPart: boolean): void;
   /**
-   * Takes over a plain TCP connection that was accepted elsewhere, and whose first bytes are those of a member or a client (see the frame kinds
-   * in seedraft/wire).
+   * Takes over a plain TCP connection that was accepted elsewhere, and whose first bytes are those
+   * of a member or a client (see the frame kinds in seedraft/wire).
    */
   accept(from: 'peer' | 'client', socket: Socket): void;
-  /** Replaces certificates for new connections: all of them, or none if one cannot be used (throws). */
+  /**
+   * Replaces certificates for new connections: all of them, or none if one cannot be used (throws).
+   */
   reloadTls(material: { readonly peers?: TlsMaterial; readonly clients?: TlsMaterial }): void;
   /** Transfers leadership, waits for open requests, and closes; takes at most `limits.stop`. */
   stop(): Promise<void>;

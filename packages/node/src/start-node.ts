@@ -1,4 +1,7 @@
-/** Starts a member from its options, or returns a refusal. After a refusal nothing stays open or locked. */
+/**
+ * Starts a member from its options, or returns a refusal. After a refusal nothing stays open or
+ * locked.
+ */
 
 import { validateNewMember } from './join/advertised-addresses.ts';
 import { clusterThere, type Joining } from './join/join.ts';

@@ -1,5 +1,6 @@
 /**
- * Defines whole programs to be tested together: services, clusters of seedraft, and the clients that use them.
+ * Defines whole programs to be tested together: services, clusters of seedraft, and the clients
+ * that use them.
  *
  * @module seedraft/programs
  */
@@ -31,8 +32,9 @@ export interface ClusterDefinition {
 }
 
 /**
- * Files and folders by their path on a machine, and where the project has them, relative to the config. Of a list the machine has the first, and gets the
- * next before each signal of an operator, like renewed certificates.
+ * Files and folders by their path on a machine, and where the project has them, relative to the
+ * config. Of a list the machine has the first, and gets the next before each signal of an operator,
+ * like renewed certificates.
  */
 export type Files = Readonly<Record<string, string | readonly string[]>>;
 
@@ -60,11 +62,17 @@ export interface ClusterOptions {
   readonly settings?: ClusterDefinition['settings'];
   /** Files that each member finds on its machine, such as certificates. */
   readonly files?: Files;
-  /** The folder of an earlier version of the package `seedraft`. Members run it until an operator restarts them. */
+  /**
+   * The folder of an earlier version of the package `seedraft`. Members run it until an operator
+   * restarts them.
+   */
   readonly before?: string;
 }
 
-/** Members of a cluster with the built-in key-value store, which clients of seedraft reach at port 7001. */
+/**
+ * Members of a cluster with the built-in key-value store, which clients of seedraft reach at port
+ * 7001.
+ */
 export function cluster({
   members = 3,
   api = {},
@@ -89,11 +97,17 @@ export interface ProgramOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Files that it finds on its machine: `{ '/views': './views' }`. */
   readonly files?: Files;
-  /** The file of an earlier version. Instances run it until an operator restarts them: a rolling upgrade. */
+  /**
+   * The file of an earlier version. Instances run it until an operator restarts them: a rolling
+   * upgrade.
+   */
   readonly before?: string;
 }
 
-/** A service that runs on machines of its own. Others reach it by its name in `programs` (any instance), or by `NAME-1`, `NAME-2`, ... */
+/**
+ * A service that runs on machines of its own. Others reach it by its name in `programs` (any
+ * instance), or by `NAME-1`, `NAME-2`, ...
+ */
 export function program(
   file: string,
   { instances = 1, env = {}, files = {}, before }: ProgramOptions = {},
@@ -101,14 +115,20 @@ export function program(
   return { kind: 'program', file, instances, env, files, ...(before !== undefined && { before }) };
 }
 
-/** An operation of a client, with the result that the client knows of. Times are milliseconds since the start of the run. */
+/**
+ * An operation of a client, with the result that the client knows of. Times are milliseconds since
+ * the start of the run.
+ */
 export interface SeenOperation {
   readonly id: number;
   /** The client's machine, such as `client-1`. */
   readonly client: string;
   readonly name: string;
   readonly input: unknown;
-  /** `failed`: it threw `error`, so it may have had an effect or not, unless the error's own `outcome` is `not applied`. */
+  /**
+   * `failed`: it threw `error`, so it may have had an effect or not, unless the error's own
+   * `outcome` is `not applied`.
+   */
   readonly outcome: 'open' | 'ok' | 'failed';
   /** The value that it returned. */
   readonly output: unknown;
@@ -134,7 +154,10 @@ export interface Seen {
   readonly log: readonly { readonly at: number; readonly program: string; readonly line: string }[];
 }
 
-/** Holds unless it returns `false` or a sentence that says what is wrong, or throws, such as an assertion of `node:assert`. */
+/**
+ * Holds unless it returns `false` or a sentence that says what is wrong, or throws, such as an
+ * assertion of `node:assert`.
+ */
 // biome-ignore lint/suspicious/noConfusingVoidType: a rule made of assertions returns nothing.
 export type ServiceRule = (seen: Seen) => boolean | string | void;
 export type ServiceRules = Readonly<Record<string, ServiceRule>>;
@@ -143,7 +166,10 @@ export type ServiceRules = Readonly<Record<string, ServiceRule>>;
 export interface ProgramsConfig {
   /** By name, which is also their host name. */
   readonly programs: Readonly<Record<string, ProgramDefinition | ClusterDefinition>>;
-  /** A file whose default export is one visit of a client: an asynchronous function, called again and again by each client. */
+  /**
+   * A file whose default export is one visit of a client: an asynchronous function, called again
+   * and again by each client.
+   */
   readonly client: string;
   /** Checked whenever an operation ends or a program exposes something. */
   readonly always?: ServiceRules;
@@ -154,12 +180,15 @@ export interface ProgramsConfig {
   /** Time for `eventually`, in milliseconds. Default 30,000. */
   readonly settles?: number;
   /**
-   * The right answers, as a sequential model: at the end of a run, some order of all operations must explain what clients saw. The name of an operation is
-   * the `f` of the model.
+   * The right answers, as a sequential model: at the end of a run, some order of all operations
+   * must explain what clients saw. The name of an operation is the `f` of the model.
    */
   // biome-ignore lint/suspicious/noExplicitAny: a model's state is its own business, and methods of Model take it back.
   readonly model?: Model<any>;
-  /** The scenarios that `fuzz` runs by default: objects, files relative to the config, or names of shipped scenarios. Default: `swarm`. */
+  /**
+   * The scenarios that `fuzz` runs by default: objects, files relative to the config, or names of
+   * shipped scenarios. Default: `swarm`.
+   */
   readonly scenarios?: readonly (string | Readonly<Record<string, unknown>>)[];
 }
 
@@ -179,8 +208,9 @@ export interface ClientIteration {
 type Action<T> = () => T | Promise<T>;
 
 /**
- * Performs an action of a client, and records what the client saw of it for the rules. Returns the action's result, or `undefined` if it threw: the
- * error is recorded. Outside of a simulation it only performs the action.
+ * Performs an action of a client, and records what the client saw of it for the rules. Returns the
+ * action's result, or `undefined` if it threw: the error is recorded. Outside of a simulation it
+ * only performs the action.
  *
  * @example
  * ```ts

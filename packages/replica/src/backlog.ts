@@ -1,6 +1,7 @@
 /**
- * Committed entries that wait for the state: a snapshot is being read into it, or it waits for rows. They stay in the log. If they take too much memory there,
- * the core gives them up, and they are read back from the disk, a part at a time.
+ * Committed entries that wait for the state: a snapshot is being read into it, or it waits for
+ * rows. They stay in the log. If they take too much memory there, the core gives them up, and they
+ * are read back from the disk, a part at a time.
  */
 import type { Entry, Index } from 'seedraft/core';
 import { logUnreadable } from './contract/stopped.ts';
@@ -32,7 +33,10 @@ export class Backlog {
     return this.#member.state.index >= this.#end;
   }
 
-  /** The entries to apply next, each once the one before it is applied. Those that must be read first follow after `arrived`. */
+  /**
+   * The entries to apply next, each once the one before it is applied. Those that must be read
+   * first follow after `arrived`.
+   */
   *[Symbol.iterator](): Generator<Entry, undefined> {
     for (let next = this.#next(); next !== undefined; next = this.#next()) yield next;
   }

@@ -1,5 +1,6 @@
 /**
- * One member without I/O: `Replica`, and the ports that a driver implements. State machines implement `StateMachine`.
+ * One member without I/O: `Replica`, and the ports that a driver implements. State machines
+ * implement `StateMachine`.
  *
  * @module seedraft/replica
  */

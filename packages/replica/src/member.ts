@@ -1,6 +1,7 @@
 /**
- * The parts that the components of one member share: its core, its replicated state, its ports, and the inbox of the main loop. A component that
- * wants to tell the core something puts it into the inbox. Only the loop (replica.ts) executes steps, one after the other.
+ * The parts that the components of one member share: its core, its replicated state, its ports, and
+ * the inbox of the main loop. A component that wants to tell the core something puts it into the
+ * inbox. Only the loop (replica.ts) executes steps, one after the other.
  */
 import type { Entry, Index, MemberId, Message, Raft, RaftConfig } from 'seedraft/core';
 import type { Meet } from './contract/messages.ts';
@@ -46,7 +47,10 @@ export type RowsInput =
       readonly code: string;
     };
 
-/** Completions of the store that concern snapshots. The core learns only of their consequences, if at all. */
+/**
+ * Completions of the store that concern snapshots. The core learns only of their consequences, if
+ * at all.
+ */
 export type SnapshotInput =
   | {
       readonly type: 'SnapshotWritten';

@@ -1,6 +1,6 @@
 /**
- * Periodic tasks of a member besides Raft itself. It repeats writes that a full disk refused; as a leader it also advances cluster time, binds
- * incarnations and raises the feature level.
+ * Periodic tasks of a member besides Raft itself. It repeats writes that a full disk refused; as a
+ * leader it also advances cluster time, binds incarnations and raises the feature level.
  */
 
 import type { Member } from './member.ts';
@@ -21,7 +21,9 @@ export class PeriodicTasks {
   readonly #tickEntries: TickEntries;
   readonly #jump: IndexJump;
 
-  /** `spacing` limits each task to once per heartbeat, so that none can flood the log or the disk. */
+  /**
+   * `spacing` limits each task to once per heartbeat, so that none can flood the log or the disk.
+   */
   constructor(
     member: Member,
     snapshots: Snapshots,
@@ -77,7 +79,10 @@ export class PeriodicTasks {
     if (state.isComplete) state.disk?.changed(now);
   }
 
-  /** The core finished a proposal. True if it came from one of these tasks; a failed one is proposed again when due. */
+  /**
+   * The core finished a proposal. True if it came from one of these tasks; a failed one is proposed
+   * again when due.
+   */
   ended(id: number): boolean {
     if (this.#jump.ended(id)) return true;
     return this.#tickEntries.ended(id) || this.incarnations.ended(id) || this.raiseLevel.ended(id);

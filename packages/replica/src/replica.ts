@@ -1,9 +1,11 @@
 /**
- * One member without I/O: the core, the replicated state, and the loop that carries out each step (persist, send, answer, apply). The simulator
- * and the production node run this same loop, and differ only in the four ports.
+ * One member without I/O: the core, the replicated state, and the loop that carries out each step
+ * (persist, send, answer, apply). The simulator and the production node run this same loop, and
+ * differ only in the four ports.
  *
- * Every public method puts one input into the loop. An input that arrives while another one is handled (a port that answers at once, a client
- * that sends again from within its reply) waits for its turn, so nothing is re-entered. After a throw the member must not be used any more.
+ * Every public method puts one input into the loop. An input that arrives while another one is
+ * handled (a port that answers at once, a client that sends again from within its reply) waits for
+ * its turn, so nothing is re-entered. After a throw the member must not be used any more.
  */
 import {
   type Configuration,
@@ -63,23 +65,33 @@ export interface ReplicaOptions extends ClientLimits {
   readonly raft: RaftConfig;
   readonly snapshot: SnapshotPolicy;
   readonly recovered: RecoveredMember;
-  /** Four 32-bit words, new at each boot. The core draws random numbers from them, and snapshots are named after them. */
+  /**
+   * Four 32-bit words, new at each boot. The core draws random numbers from them, and snapshots are
+   * named after them.
+   */
   readonly seed: readonly [number, number, number, number];
   readonly at: number;
   readonly machine: StateMachine;
   readonly transport: Transport;
   readonly store: Store;
   /**
-   * The rows of a state on disk. With `isUsed`, the state lies there, and `machine.disk` is needed. Otherwise it is in memory from now on, and the rows
-   * are deleted as soon as it was written elsewhere. Default: the state is and was in memory.
+   * The rows of a state on disk. With `isUsed`, the state lies there, and `machine.disk` is needed.
+   * Otherwise it is in memory from now on, and the rows are deleted as soon as it was written
+   * elsewhere. Default: the state is and was in memory.
    */
   readonly rows?: RowsOptions;
   readonly tracer?: Tracer;
   /** The member stops (STATE_TOO_LARGE) instead of loading a larger state. Default: no limit. */
   readonly capacity?: Capacity;
-  /** Returns the facts that this member announces to its peers, given the configuration in the log at the start. */
+  /**
+   * Returns the facts that this member announces to its peers, given the configuration in the log
+   * at the start.
+   */
   readonly facts?: (logged: Configuration) => ProcessFacts;
-  /** Raises the feature level by itself when every member has supported it for this many ms. Default: only on request. */
+  /**
+   * Raises the feature level by itself when every member has supported it for this many ms.
+   * Default: only on request.
+   */
   readonly raiseLevelAfter?: number;
   /** The highest feature level of this build; lower values simulate an older one. */
   readonly highestLevel?: number;
@@ -106,7 +118,10 @@ export class Replica {
   #busy = false;
   #death: unknown = null;
 
-  /** Starts at once: if there is a snapshot, its first bytes are requested. No port may call a method before the constructor returns. */
+  /**
+   * Starts at once: if there is a snapshot, its first bytes are requested. No port may call a
+   * method before the constructor returns.
+   */
   constructor(options: ReplicaOptions) {
     const { id, raft: config, recovered, seed, at, machine, transport, store, tracer } = options;
     const { highestLevel = HIGHEST_LEVEL, raiseLevelAfter = Infinity } = options;
@@ -176,7 +191,10 @@ export class Replica {
     return this.#state.watches;
   }
 
-  /** The cluster's feature level at appliedIndex. A feature of level N may be used only while this is at least N (levels.ts). */
+  /**
+   * The cluster's feature level at appliedIndex. A feature of level N may be used only while this
+   * is at least N (levels.ts).
+   */
   get level(): number {
     return this.#state.level;
   }
@@ -191,7 +209,10 @@ export class Replica {
     return this.#state.time.now;
   }
 
-  /** Number of peer messages refused because their sender's id is bound to another incarnation (MEMBER_WIPED). */
+  /**
+   * Number of peer messages refused because their sender's id is bound to another incarnation
+   * (MEMBER_WIPED).
+   */
   get refusedMessages(): number {
     return this.#chores.incarnations.refused;
   }
@@ -212,9 +233,12 @@ export class Replica {
     return this.#state.digest();
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- inputs
+  // --- inputs
 
-  /** Receives a peer's message, with the incarnation that its connection proved. It is refused and counted if that is not the one bound to the sender's id. */
+  /**
+   * Receives a peer's message, with the incarnation that its connection proved. It is refused and
+   * counted if that is not the one bound to the sender's id.
+   */
   receive(at: number, incarnation: string, message: MemberMessage): void {
     if (message.type === 'About') {
       this.peers.note(incarnation, message);
@@ -251,7 +275,10 @@ export class Replica {
     this.#enter({ type: 'Campaign', at });
   }
 
-  /** The process of member `id` seems to have ended (see `PeerDown` in the core for the evidence needed). */
+  /**
+   * The process of member `id` seems to have ended (see `PeerDown` in the core for the evidence
+   * needed).
+   */
   peerDown(at: number, id: MemberId): void {
     if (this.#founding.isUnderWay) return;
     this.#enter({ type: 'PeerDown', at, id });
@@ -262,7 +289,10 @@ export class Replica {
     this.#enter({ type: 'Request', at, asked: [{ requestId, request }] });
   }
 
-  /** Handles requests that arrived together, in order. Their commands share one step, and so one write and one message to each follower. */
+  /**
+   * Handles requests that arrived together, in order. Their commands share one step, and so one
+   * write and one message to each follower.
+   */
   requestAll(at: number, asked: readonly AskedRequest[]): void {
     this.#enter({ type: 'Request', at, asked });
   }
@@ -271,7 +301,10 @@ export class Replica {
     this.#enter({ type: 'Persisted', at, seq });
   }
 
-  /** `NO_SPACE`: writes are refused until there is free space again. Any other code throws MemberStopped. */
+  /**
+   * `NO_SPACE`: writes are refused until there is free space again. Any other code throws
+   * MemberStopped.
+   */
   persistFailed(at: number, seq: number, code: string): void {
     this.#enter({ type: 'PersistFailed', at, seq, code });
   }
@@ -288,7 +321,10 @@ export class Replica {
     this.#enter({ type: 'SnapshotRead', at, id, offset, bytes });
   }
 
-  /** Throws MemberStopped if the write failed for a reason beyond this snapshot (see `Store.writeSnapshot`). */
+  /**
+   * Throws MemberStopped if the write failed for a reason beyond this snapshot (see
+   * `Store.writeSnapshot`).
+   */
   snapshotFailed(at: number, id: string, code: string): void {
     this.#enter({ type: 'SnapshotFailed', at, id, code });
   }
@@ -320,7 +356,7 @@ export class Replica {
     this.#enter({ type: 'BootstrapFailed', at, code });
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ the loop
+  // --- the loop
 
   #enter(input: Input): void {
     const { inbox } = this.#member;
@@ -334,7 +370,8 @@ export class Replica {
       this.#handle(input);
       if (inbox.length > 0) {
         for (let i = 0; i < inbox.length; i += 1) this.#handle(inbox[i]!);
-        // Faster than setting the length, which is a call into the engine, in each step that applies entries.
+        // Faster than setting the length, which is a call into the engine, in each step that
+        // applies entries.
         while (inbox.length > 0) inbox.pop();
       }
       if (this.#state.disk !== null) this.#useDisk(this.#state.disk);
@@ -433,7 +470,10 @@ export class Replica {
     this.#chores.doDue(input.at);
   }
 
-  /** Carries out one step of the core. Replies come before commits, because a reply names the index whose result it waits for. */
+  /**
+   * Carries out one step of the core. Replies come before commits, because a reply names the index
+   * whose result it waits for.
+   */
   #step(message: Message): void {
     const effects = this.raft.step(message);
     const { persist, messages, snapshotChunk, replies, commits, events } = effects;
@@ -491,7 +531,10 @@ export class Replica {
     return this.#snapshots.isReady && (disk === null || !(isFull || disk.rows.isHeld));
   }
 
-  /** Figure 2, All Servers: if commitIndex > lastApplied, apply. In log order, each entry once; the requests that wait for it are then answered. */
+  /**
+   * Figure 2, All Servers: if commitIndex > lastApplied, apply. In log order, each entry once; the
+   * requests that wait for it are then answered.
+   */
   #apply(entries: Iterable<Entry>): void {
     const state = this.#state;
     for (const entry of entries) {

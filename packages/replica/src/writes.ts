@@ -1,6 +1,7 @@
 /**
- * Writes to the disk. If the disk is full, neither the failed write nor any later one has been written. The core keeps waiting for them, so they
- * are issued again, in order and at intervals, until there is free space. Any other failure stops the member (replica.ts), because only NO_SPACE
+ * Writes to the disk. If the disk is full, neither the failed write nor any later one has been
+ * written. The core keeps waiting for them, so they are issued again, in order and at intervals,
+ * until there is free space. Any other failure stops the member (replica.ts), because only NO_SPACE
  * guarantees that nothing was written.
  */
 import type { Persist } from 'seedraft/core';
@@ -35,7 +36,9 @@ export class Writes {
     while (outstanding.length > 0 && outstanding[0]!.seq <= seq) outstanding.shift();
   }
 
-  /** The disk is full. Writes that were issued together may each report it; the first report counts. */
+  /**
+   * The disk is full. Writes that were issued together may each report it; the first report counts.
+   */
   failed(at: number): void {
     if (this.#retryAt === Infinity) this.#retryAt = at + this.#spacing;
   }

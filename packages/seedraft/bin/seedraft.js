@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// Only finds the compiled command. Whatever goes wrong on the way is our own failure (70), never a finding.
+// Only finds the compiled command. Whatever goes wrong on the way is our own failure (70), never a
+// finding.
 import { existsSync } from 'node:fs';
 
 const main = new URL('../dist/main.js', import.meta.url);

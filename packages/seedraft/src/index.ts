@@ -1,6 +1,7 @@
 /**
- * Members of a cluster (`createNode`), tests in the simulator (`defineConfig`, `defineProtocol`, `simulate`, `scenarioTests`), and the parts of
- * the command that programs can use: scenario files, run folders, campaigns.
+ * Members of a cluster (`createNode`), tests in the simulator (`defineConfig`, `defineProtocol`,
+ * `simulate`, `scenarioTests`), and the parts of the command that programs can use: scenario files,
+ * run folders, campaigns.
  *
  * @module seedraft
  */

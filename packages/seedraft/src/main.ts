@@ -1,4 +1,7 @@
-/** The command `seedraft`: reads the arguments, runs one subcommand, and ends with its exit code. No other file reads argv. */
+/**
+ * The command `seedraft`: reads the arguments, runs one subcommand, and ends with its exit code. No
+ * other file reads argv.
+ */
 import { CommanderError } from 'commander';
 import pc from 'picocolors';
 import { guardOutput, note, outObject } from './cli/output.ts';

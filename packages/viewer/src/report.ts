@@ -1,5 +1,6 @@
 /**
- * The data of a report page: the runs of a folder (raw, and shrunk if there is one) as recordings. The page needs nothing else.
+ * The data of a report page: the runs of a folder (raw, and shrunk if there is one) as recordings.
+ * The page needs nothing else.
  */
 import type { EventNumber, PackedRecording, Recording } from 'seedraft/sim';
 

@@ -1,6 +1,7 @@
 /**
- * A message between members after the handshake, from version 2 on. It tells at which addresses the sender reached others, if the log has
- * different ones, and whether the sender asks for a sign of life. Raft does not use it.
+ * A message between members after the handshake, from version 2 on. It tells at which addresses the
+ * sender reached others, if the log has different ones, and whether the sender asks for a sign of
+ * life. Raft does not use it.
  */
 
 import { encodeAfter } from 'seedraft/codec';

@@ -1,4 +1,7 @@
-/** The messages with which a member sends a backup (docs/wire-protocol.md): a description of the state, its bytes, and their number. */
+/**
+ * The messages with which a member sends a backup (docs/wire-protocol.md): a description of the
+ * state, its bytes, and their number.
+ */
 import type { BackupHeader } from 'seedraft/replica';
 import * as field from './field.ts';
 import * as shape from './shapes.ts';

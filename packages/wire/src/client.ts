@@ -1,9 +1,10 @@
 /**
- * The native client protocol: hello and welcome, then requests and replies, matched by request ids, in any order, and limited by credits.
- * docs/wire-protocol.md has everything that a client library in another language needs; this file implements the encoding.
+ * The native client protocol: hello and welcome, then requests and replies, matched by request ids,
+ * in any order, and limited by credits. docs/wire-protocol.md has everything that a client library
+ * in another language needs; this file implements the encoding.
  *
- * A decoded message is well-typed whatever the bytes were. Values of commands, queries and results are not checked here, but by the state
- * machine.
+ * A decoded message is well-typed whatever the bytes were. Values of commands, queries and results
+ * are not checked here, but by the state machine.
  */
 import { encodeAfter } from 'seedraft/codec';
 import type { Index, MemberId } from 'seedraft/core';
@@ -19,7 +20,10 @@ import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
 import { type FrameError, flaw } from './validation.ts';
 
-/** Client to member, the first frame. An empty `clusterId` accepts any cluster; an empty `token` means none. */
+/**
+ * Client to member, the first frame. An empty `clusterId` accepts any cluster; an empty `token`
+ * means none.
+ */
 export interface Hello {
   readonly type: 'hello';
   readonly version: number;
@@ -29,7 +33,10 @@ export interface Hello {
   /** The token that authenticates the client, if members require one. */
   readonly token: string;
 }
-/** Member to client, the first frame. `leader` 0: unknown. `credits`: how many requests the client may have open. */
+/**
+ * Member to client, the first frame. `leader` 0: unknown. `credits`: how many requests the client
+ * may have open.
+ */
 export interface Welcome {
   readonly type: 'welcome';
   readonly version: number;
@@ -41,15 +48,21 @@ export interface Welcome {
 }
 /** Requests about the member that receives them. They are never replicated or redirected. */
 export type NodeRequest =
-  /** Sends events for the changes that `query` selects (its form depends on the state machine), until the reply that ends it. */
+  /**
+   * Sends events for the changes that `query` selects (its form depends on the state machine),
+   * until the reply that ends it.
+   */
   | { readonly type: 'Watch'; readonly query: unknown }
   /** The answer is a MemberStatus. */
   | { readonly type: 'Status' }
-  /** The whole replicated state, as events: a BackupHeader, then its bytes. `mode`: how recent the state must be, as for a read. */
+  /**
+   * The whole replicated state, as events: a BackupHeader, then its bytes. `mode`: how recent the
+   * state must be, as for a read.
+   */
   | { readonly type: 'Backup'; readonly mode: ReadMode }
   /**
-   * Entries of the log, committed or not, with indexes from `from` to `to` (both included), as many as exist and fit into one answer. For
-   * inspection, not for replication.
+   * Entries of the log, committed or not, with indexes from `from` to `to` (both included), as many
+   * as exist and fit into one answer. For inspection, not for replication.
    */
   | { readonly type: 'Entries'; readonly from: Index; readonly to: Index }
   | RaiseLevelRequest;
@@ -60,7 +73,10 @@ export interface RequestFrame {
   readonly requestId: number;
   readonly request: ClientRequest | NodeRequest;
 }
-/** Ends the request and returns its credit. `reason` and `leaderAddress` belong to a Refused, and are empty otherwise. */
+/**
+ * Ends the request and returns its credit. `reason` and `leaderAddress` belong to a Refused, and
+ * are empty otherwise.
+ */
 export interface ReplyFrame {
   readonly type: 'reply';
   readonly requestId: number;
@@ -69,9 +85,10 @@ export interface ReplyFrame {
   readonly leaderAddress: string;
 }
 /**
- * Member to client, for the open request `requestId`. For a watch, `value` is a change by the entry at `index`. The first event has the value
- * null: all changes by entries after its `index` will follow. Indexes never decrease. For a backup, `value` is its next part, and `index` that
- * of the state.
+ * Member to client, for the open request `requestId`. For a watch, `value` is a change by the entry
+ * at `index`. The first event has the value null: all changes by entries after its `index` will
+ * follow. Indexes never decrease. For a backup, `value` is its next part, and `index` that of the
+ * state.
  */
 export interface EventFrame {
   readonly type: 'event';
@@ -79,17 +96,26 @@ export interface EventFrame {
   readonly index: Index;
   readonly value: unknown;
 }
-/** Client to member: ends a watch, which is then still answered with a reply. Has no effect on other requests. */
+/**
+ * Client to member: ends a watch, which is then still answered with a reply. Has no effect on other
+ * requests.
+ */
 export interface Cancel {
   readonly type: 'cancel';
   readonly requestId: number;
 }
-/** Member to client: changes the number of requests that the client may have open by `change`, which may be negative. */
+/**
+ * Member to client: changes the number of requests that the client may have open by `change`, which
+ * may be negative.
+ */
 export interface Credit {
   readonly type: 'credit';
   readonly change: number;
 }
-/** The last frame before the sender closes the connection, with the reason. The outcome of open requests is then unknown. */
+/**
+ * The last frame before the sender closes the connection, with the reason. The outcome of open
+ * requests is then unknown.
+ */
 export interface Goodbye {
   readonly type: 'goodbye';
   readonly code: string;
@@ -97,7 +123,8 @@ export interface Goodbye {
 }
 
 /**
- * Member to client, unasked, after the welcome: names the leader and the addresses for clients, whenever this member learns of a change.
+ * Member to client, unasked, after the welcome: names the leader and the addresses for clients,
+ * whenever this member learns of a change.
  *
  * `leader` 0: unknown.
  */
@@ -105,7 +132,9 @@ export interface ClusterNews {
   readonly type: 'cluster';
   readonly leader: MemberId;
   readonly leaderAddress: string;
-  /** Client addresses of the members in the latest configuration; members without one are left out. */
+  /**
+   * Client addresses of the members in the latest configuration; members without one are left out.
+   */
   readonly addresses: readonly string[];
 }
 
@@ -153,7 +182,10 @@ const CLIENT_REFUSALS: Readonly<Record<ClientOnly, true>> = {
   LEVEL_HELD_BACK: true,
 };
 
-/** Encodes a client message as a whole frame. Throws CodecError if a command, query or result is outside the data model, so that its caller can be told. */
+/**
+ * Encodes a client message as a whole frame. Throws CodecError if a command, query or result is
+ * outside the data model, so that its caller can be told.
+ */
 export function encodeClient(message: ClientFrame): Uint8Array {
   return sealFrame(FRAME_KIND[message.type], encodeAfter(HEADER_BYTES, clientTuple(message)));
 }
@@ -164,13 +196,13 @@ export function readClientFrame(
 ): { readonly ok: true; readonly message: ClientFrame } | FrameError {
   const read = READERS[frame.kind];
   if (read === undefined) return flaw('WRONG_KIND', `kind ${frame.kind} is no client message`);
-  // A member encodes the parts of a request that it keeps again, so views are safe. A client may keep its answer, which must not keep the whole
-  // payload alive.
+  // A member encodes the parts of a request that it keeps again, so views are safe. A client may
+  // keep its answer, which must not keep the whole payload alive.
   if (frame.kind === FRAME_KIND.request) return field.readShared(frame.payload, read);
   return field.readMessage(frame.payload, read);
 }
 
-// ------------------------------------------------------------------------------------------------------------------- writing
+// --- writing
 
 function clientTuple(m: ClientFrame): unknown[] {
   switch (m.type) {
@@ -195,7 +227,9 @@ function clientTuple(m: ClientFrame): unknown[] {
   }
 }
 
-/** Builds a single array for speed: a busy member creates two hundred thousand of these per second. */
+/**
+ * Builds a single array for speed: a busy member creates two hundred thousand of these per second.
+ */
 function requestTuple(id: number, request: RequestFrame['request']): unknown[] {
   const n = REQUESTS.indexOf(request.type);
   switch (request.type) {
@@ -242,7 +276,7 @@ function replyTuple({ requestId: id, reply, reason, leaderAddress }: ReplyFrame)
   }
 }
 
-// ------------------------------------------------------------------------------------------------------------------- reading
+// --- reading
 
 const READERS: Readonly<Record<number, (value: unknown) => ClientFrame>> = {
   [FRAME_KIND.hello]: (value) => {

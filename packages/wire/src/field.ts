@@ -1,6 +1,7 @@
 /**
- * Readers for tuples with fixed positions and untrusted contents. Each returns a value of its type or throws BadField, which `readMessage`
- * converts to a flaw. Throwing keeps the readers of messages simple.
+ * Readers for tuples with fixed positions and untrusted contents. Each returns a value of its type
+ * or throws BadField, which `readMessage` converts to a flaw. Throwing keeps the readers of
+ * messages simple.
  */
 import { type Decoded, decode, decodeShared } from 'seedraft/codec';
 import { type FrameError, flaw } from './validation.ts';
@@ -12,7 +13,10 @@ export function refuse(reason: string): never {
   throw new BadField(reason);
 }
 
-/** Reads the message in a payload, beginning at `from`, or returns a flaw. Never throws for invalid bytes, and copies byte strings. */
+/**
+ * Reads the message in a payload, beginning at `from`, or returns a flaw. Never throws for invalid
+ * bytes, and copies byte strings.
+ */
 export function readMessage<M>(
   payload: Uint8Array,
   read: (value: unknown) => M,
@@ -21,7 +25,10 @@ export function readMessage<M>(
   return judge(decode(payload, from), read);
 }
 
-/** Like `readMessage`, but byte strings in the message are views of the payload, which must not be written to again. */
+/**
+ * Like `readMessage`, but byte strings in the message are views of the payload, which must not be
+ * written to again.
+ */
 export function readShared<M>(
   payload: Uint8Array,
   read: (value: unknown) => M,

@@ -1,4 +1,6 @@
-/** Recognises other protocols by their first bytes, to tell people that they used the wrong port. */
+/**
+ * Recognises other protocols by their first bytes, to tell people that they used the wrong port.
+ */
 
 const BEGINNINGS: readonly (readonly [RegExp, string])[] = [
   [/^(HTTP\/|(GET|HEAD|POST|PUT|DELETE|OPTIONS|PATCH|CONNECT) )/, 'HTTP'],

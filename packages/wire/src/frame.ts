@@ -1,10 +1,11 @@
 /**
- * Frames separate the messages in a stream of bytes, and detect damage. The peer protocol and the client protocol both use them.
+ * Frames separate the messages in a stream of bytes, and detect damage. The peer protocol and the
+ * client protocol both use them.
  *
  *   0 magic 0x5D | 1 version | 2 kind | 3 reserved, 0 | 4-7 payload length | 8-11 CRC32C of bytes 0-7 and the payload | 12 payload
  *
- * All integers are big-endian. The length is checked against the limit before memory is allocated, and the payload is used only after its
- * checksum was verified. No input makes this code throw.
+ * All integers are big-endian. The length is checked against the limit before memory is allocated,
+ * and the payload is used only after its checksum was verified. No input makes this code throw.
  */
 import { allocate, allocateOffHeap, copyBytes, copyInto, crc32c } from 'seedraft/codec';
 import { foreignProtocol } from './foreign.ts';
@@ -43,7 +44,10 @@ export interface Frame {
   readonly payload: Uint8Array;
 }
 
-/** Writes the header into `frame`, whose first HEADER_BYTES are free and whose rest is the payload. Returns `frame`. */
+/**
+ * Writes the header into `frame`, whose first HEADER_BYTES are free and whose rest is the payload.
+ * Returns `frame`.
+ */
 export function sealFrame(kind: number, frame: Uint8Array): Uint8Array {
   frame[0] = MAGIC;
   frame[1] = WIRE_VERSION;
@@ -70,8 +74,9 @@ export function decodeFrame(bytes: Uint8Array, maxPayload = MAX_PAYLOAD_BYTES): 
 }
 
 /**
- * The reason why `bytes` are not exactly one intact frame, or null. If null, its kind is kindOf(bytes), and its payload begins at HEADER_BYTES.
- * For readers that copy the parts that they keep.
+ * The reason why `bytes` are not exactly one intact frame, or null. If null, its kind is
+ * kindOf(bytes), and its payload begins at HEADER_BYTES. For readers that copy the parts that they
+ * keep.
  */
 export function validateFrame(
   bytes: Uint8Array,
@@ -87,10 +92,16 @@ export function validateFrame(
 
 export const kindOf = (frame: Uint8Array): number => frame[2]!;
 
-/** Splits a stream into frames, however the network divided it. After a flaw all further input is refused, because the start of the next frame is unknown. */
+/**
+ * Splits a stream into frames, however the network divided it. After a flaw all further input is
+ * refused, because the start of the next frame is unknown.
+ */
 export class FrameDecoder {
   #maxPayload: number;
-  /** Bytes [0, #length) of an unfinished frame. The buffer grows with the bytes received, not with the length in a header. */
+  /**
+   * Bytes [0, #length) of an unfinished frame. The buffer grows with the bytes received, not with
+   * the length in a header.
+   */
   #held: Uint8Array = EMPTY;
   #length = 0;
   #flaw: FrameError | null = null;
@@ -104,7 +115,10 @@ export class FrameDecoder {
     this.#maxPayload = maxPayload;
   }
 
-  /** Returns the frames that `chunk` completed, in order, and the flaw that ended the stream, if any. `chunk` may be reused afterwards. */
+  /**
+   * Returns the frames that `chunk` completed, in order, and the flaw that ended the stream, if
+   * any. `chunk` may be reused afterwards.
+   */
   push(chunk: Uint8Array): { readonly frames: readonly Frame[]; readonly flaw: FrameError | null } {
     const frames: Frame[] = [];
     if (this.#flaw !== null) return { frames, flaw: this.#flaw };
@@ -152,7 +166,9 @@ export class FrameDecoder {
 
 const EMPTY = new Uint8Array(0);
 
-/** The flaw in the header at `from`, as far as it has arrived; TRUNCATED if there is none so far. */
+/**
+ * The flaw in the header at `from`, as far as it has arrived; TRUNCATED if there is none so far.
+ */
 function validateHeader(
   bytes: Uint8Array,
   from: number,

@@ -1,9 +1,11 @@
 /**
- * The handshake between two members: handshake frames, a proof of the shared secret, or a refusal. The member that connected speaks first;
- * docs/wire-protocol.md defines the order and who may refuse when.
+ * The handshake between two members: handshake frames, a proof of the shared secret, or a refusal.
+ * The member that connected speaks first; docs/wire-protocol.md defines the order and who may
+ * refuse when.
  *
- * A handshake names one data directory (id and incarnation) of one cluster. A proof covers both handshakes, including their nonces, and the
- * direction, so that it cannot be replayed, reflected or used on another connection. The driver computes the HMAC-SHA-256 over `proofInput`.
+ * A handshake names one data directory (id and incarnation) of one cluster. A proof covers both
+ * handshakes, including their nonces, and the direction, so that it cannot be replayed, reflected
+ * or used on another connection. The driver computes the HMAC-SHA-256 over `proofInput`.
  */
 import { encodeAfter } from 'seedraft/codec';
 import type { MemberId } from 'seedraft/core';
@@ -12,7 +14,10 @@ import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
 import { type FrameError, flaw } from './validation.ts';
 
-/** Versions of the peer protocol. Version 2 adds About, and `promise` in AppendEntriesReply. Frames and the client protocol use WIRE_VERSION. */
+/**
+ * Versions of the peer protocol. Version 2 adds About, and `promise` in AppendEntriesReply. Frames
+ * and the client protocol use WIRE_VERSION.
+ */
 export const OLDEST_PEER_VERSION = 1;
 export const NEWEST_PEER_VERSION = 2;
 
@@ -20,7 +25,10 @@ export const NEWEST_PEER_VERSION = 2;
 export const AUTHENTICATIONS = ['open', 'secret', 'tls'] as const;
 export type Authentication = (typeof AUTHENTICATIONS)[number];
 
-/** The first frame in each direction of a connection between members. It names the sender and its data directory. */
+/**
+ * The first frame in each direction of a connection between members. It names the sender and its
+ * data directory.
+ */
 export interface Handshake {
   /** Version of the peer protocol, chosen by the member that connected; the answer has the same. */
   readonly version: number;
@@ -28,7 +36,9 @@ export interface Handshake {
   readonly id: MemberId;
   /** 32 hex digits. */
   readonly incarnation: string;
-  /** The sender's address for members, in case the receiver's configuration does not contain it yet. */
+  /**
+   * The sender's address for members, in case the receiver's configuration does not contain it yet.
+   */
   readonly address: string;
   readonly authentication: Authentication;
   /** 32 new random bytes if `authentication` is `secret`; otherwise empty. */
@@ -39,10 +49,11 @@ export const NONCE_BYTES = 32;
 const MAC_BYTES = 32;
 
 /**
- * Reasons why a member refuses another one. WRONG_CLUSTER: another cluster id. WRONG_MEMBER: another member listens at the address. VERSION: no
- * common version. UNAUTHENTICATED: a missing or wrong proof. MEMBER_WIPED: the id is bound to another data directory. UNKNOWN_MEMBER: the id was
- * removed, or the cluster began without it. NOT_READY: the member is still starting. TWO_PROCESSES: another process runs as this member; not
- * used in version 1.
+ * Reasons why a member refuses another one. WRONG_CLUSTER: another cluster id. WRONG_MEMBER:
+ * another member listens at the address. VERSION: no common version. UNAUTHENTICATED: a missing or
+ * wrong proof. MEMBER_WIPED: the id is bound to another data directory. UNKNOWN_MEMBER: the id was
+ * removed, or the cluster began without it. NOT_READY: the member is still starting. TWO_PROCESSES:
+ * another process runs as this member; not used in version 1.
  */
 export const PEER_REFUSALS = [
   'WRONG_CLUSTER',
@@ -70,7 +81,9 @@ export function encodeHandshake(handshake: Handshake): Uint8Array {
   return sealFrame(FRAME_KIND.handshake, encodeAfter(HEADER_BYTES, tuple));
 }
 
-/** Accepts any version of the peer protocol: the caller may want to send a refusal before it closes. */
+/**
+ * Accepts any version of the peer protocol: the caller may want to send a refusal before it closes.
+ */
 export function readHandshakeFrame(
   frame: Frame,
 ): { readonly ok: true; readonly message: Handshake } | FrameError {
@@ -101,8 +114,9 @@ function readHandshake(value: unknown): Handshake {
 }
 
 /**
- * The input of the HMAC-SHA-256 of a proof: one byte for its sender (1: the member that connected, 2: the one that accepted), then the length (4
- * bytes, big-endian) and the bytes of the connecting member's handshake payload, then those of the accepting member's.
+ * The input of the HMAC-SHA-256 of a proof: one byte for its sender (1: the member that connected,
+ * 2: the one that accepted), then the length (4 bytes, big-endian) and the bytes of the connecting
+ * member's handshake payload, then those of the accepting member's.
  */
 export function proofInput(
   prover: 'dialler' | 'acceptor',

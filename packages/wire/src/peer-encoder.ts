@@ -1,6 +1,8 @@
 /**
- * Encodes a leader's messages. The same entries usually go to all followers at once, in messages that differ only in the receiver's id. They are
- * encoded and summed once, and for the other followers that byte and the checksum are changed in a copy. The result equals that of `encodePeer`.
+ * Encodes a leader's messages. The same entries usually go to all followers at once, in messages
+ * that differ only in the receiver's id. They are encoded and summed once, and for the other
+ * followers that byte and the checksum are changed in a copy. The result equals that of
+ * `encodePeer`.
  */
 import { copyBytes, crc32cChange } from 'seedraft/codec';
 import type { AppendEntries } from 'seedraft/core';
@@ -10,8 +12,8 @@ import { NEWEST_PEER_VERSION } from './handshake.ts';
 import { encodePeer, ONE_BYTE_IDS, TO_OFFSET } from './peer.ts';
 
 /**
- * One encoder serves all peers of a member, since an AppendEntries without repairUntil is the same in all versions of the protocol. The returned frames must
- * not be written to.
+ * One encoder serves all peers of a member, since an AppendEntries without repairUntil is the same
+ * in all versions of the protocol. The returned frames must not be written to.
  */
 export class PeerEncoder {
   #last: AppendEntries | null = null;

@@ -1,9 +1,11 @@
 /**
- * The peer protocol: the fourteen messages of the core, and the replica's Meet and About, as tuples [type, from, to, term, ...fields]. Each is
- * one frame of kind `peer`, after the handshake (handshake.ts). docs/wire-protocol.md lists all fields.
+ * The peer protocol: the fourteen messages of the core, and the replica's Meet and About, as tuples
+ * [type, from, to, term, ...fields]. Each is one frame of kind `peer`, after the handshake
+ * (handshake.ts). docs/wire-protocol.md lists all fields.
  *
- * Whatever the bytes, a decoded message is well-typed and possible: safe integers, ids > 0, entries contiguous from prevLogIndex + 1, terms that
- * never decrease, valid configurations. Whether a *correct* peer would send it is judged by the core.
+ * Whatever the bytes, a decoded message is well-typed and possible: safe integers, ids > 0, entries
+ * contiguous from prevLogIndex + 1, terms that never decrease, valid configurations. Whether a
+ * *correct* peer would send it is judged by the core.
  */
 import { encodeBy, putFlag, putList, putNumber, putValue } from 'seedraft/codec';
 import {
@@ -52,13 +54,19 @@ const NUMBER = Object.fromEntries(PEER_TYPES.map((type, i) => [type, i + 1])) as
   Record<MemberMessage['type'], number>
 >;
 
-/** Ids below this take one byte. The receiver's id, third in the tuple, then has this offset in the frame: header, list, type, from, to. */
+/**
+ * Ids below this take one byte. The receiver's id, third in the tuple, then has this offset in the
+ * frame: header, list, type, from, to.
+ */
 export const ONE_BYTE_IDS = 24;
 export const TO_OFFSET = HEADER_BYTES + 3;
 
 export type PeerDecoded = { readonly ok: true; readonly message: MemberMessage } | FrameError;
 
-/** Encodes a message as a whole frame. An InstallSnapshot must already contain its bytes. `version`: that of the connection, from its handshakes. */
+/**
+ * Encodes a message as a whole frame. An InstallSnapshot must already contain its bytes. `version`:
+ * that of the connection, from its handshakes.
+ */
 export function encodePeer(message: MemberMessage, version = NEWEST_PEER_VERSION): Uint8Array {
   const put = version === 1 ? putOldPeer : putPeer;
   return sealFrame(FRAME_KIND.peer, encodeBy(HEADER_BYTES, put, message));
@@ -76,7 +84,10 @@ export function decodePeer(
   return field.readMessage(bytes, version === 1 ? readOldPeer : readPeer, HEADER_BYTES);
 }
 
-/** Decodes a frame from a FrameDecoder. The bytes of entries are views of the payload, since they are released together anyway. */
+/**
+ * Decodes a frame from a FrameDecoder. The bytes of entries are views of the payload, since they
+ * are released together anyway.
+ */
 export function readPeerFrame(
   { kind, payload }: Frame,
   version = NEWEST_PEER_VERSION,
@@ -89,7 +100,7 @@ function wrongKind(kind: number): FrameError {
   return flaw('WRONG_KIND', `kind ${kind} is no peer message`);
 }
 
-// ------------------------------------------------------------------------------------------------------------------- writing
+// --- writing
 
 /** Frequent messages are written field by field for speed. */
 function putPeer(m: MemberMessage): void {
@@ -220,9 +231,12 @@ function installTuple(m: InstallSnapshot): unknown[] {
   return m.repairUntil === undefined ? tuple : [...tuple, m.repairUntil];
 }
 
-// ------------------------------------------------------------------------------------------------------------------- reading
+// --- reading
 
-/** Length of the tuple for each type, without `repairUntil` and `limit`; version 1 has other types and lengths. */
+/**
+ * Length of the tuple for each type, without `repairUntil` and `limit`; version 1 has other types
+ * and lengths.
+ */
 const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10];
 const OLD_LENGTHS: readonly number[] = LENGTHS.slice(0, 15).with(5, 11);
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);

@@ -1,6 +1,7 @@
 /**
- * Tuples that several messages of both protocols contain: entries, configurations, snapshots, refusals, outcomes. The readers check the
- * properties on which every member relies: sorted members, known roles, terms that never decrease.
+ * Tuples that several messages of both protocols contain: entries, configurations, snapshots,
+ * refusals, outcomes. The readers check the properties on which every member relies: sorted
+ * members, known roles, terms that never decrease.
  */
 import { putBytes, putList, putNumber, putValue } from 'seedraft/codec';
 import type {
@@ -16,7 +17,9 @@ import * as field from './field.ts';
 
 const EMPTY = new Uint8Array(0);
 
-/** `demoted` is a learner that was demoted for good; members below feature level 2 cannot read it. */
+/**
+ * `demoted` is a learner that was demoted for good; members below feature level 2 cannot read it.
+ */
 const ROLES = ['voter', 'learner', 'leaving', 'demoted'] as const;
 export const ENTRY_KINDS = ['command', 'noop', 'configuration'] as const;
 const CHANGES = ['add', 'promote', 'demote', 'remove', 'update'] as const;
@@ -95,8 +98,8 @@ export function configurationTuple(configuration: Configuration): unknown[] {
 }
 
 /**
- * Checks that members and outgoing voters ascend without duplicates, that outgoing voters are members, that `leaving` occurs only while joint,
- * and that no id is above `highestId`.
+ * Checks that members and outgoing voters ascend without duplicates, that outgoing voters are
+ * members, that `leaving` occurs only while joint, and that no id is above `highestId`.
  */
 export function readConfiguration(value: unknown): Configuration {
   const t = field.tuple(value, 4, 'configuration');

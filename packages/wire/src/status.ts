@@ -1,6 +1,7 @@
 /**
- * The status of a member, as an object with named fields, since people and dashboards read it. All of it may be outdated a moment later. It is
- * sent as the value of an Ok; fields may be added, and readers ignore unknown ones.
+ * The status of a member, as an object with named fields, since people and dashboards read it. All
+ * of it may be outdated a moment later. It is sent as the value of an Ok; fields may be added, and
+ * readers ignore unknown ones.
  */
 import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
 
@@ -8,7 +9,9 @@ import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
 export interface Problem {
   /** `PROBLEMS` in seedraft/node lists the known codes; a newer member may send others. */
   readonly code: string;
-  /** Distinguishes problems with the same code: the id of a member, a file; '' if there is only one. */
+  /**
+   * Distinguishes problems with the same code: the id of a member, a file; '' if there is only one.
+   */
   readonly subject: string;
   /** The cause, then the remedy. */
   readonly sentence: string;
@@ -22,7 +25,10 @@ export interface MemberStatus {
   readonly name: string;
   readonly incarnation: string;
   readonly version: string;
-  /** The cluster's feature level (replica's levels.ts). Undefined, like the next two fields, for a member of version 0.1.0, whose level is 1. */
+  /**
+   * The cluster's feature level (replica's levels.ts). Undefined, like the next two fields, for a
+   * member of version 0.1.0, whose level is 1.
+   */
   readonly level?: number;
   /** The highest feature level that this member's version supports. */
   readonly highestLevel?: number;
@@ -47,11 +53,17 @@ export interface MemberStatus {
   readonly stateBytes: number;
   /** Describes damage to this member's data; null: none. */
   readonly damaged: string | null;
-  /** Explains why this first member may not vote yet; null: the founding of the cluster does not prevent it. */
+  /**
+   * Explains why this first member may not vote yet; null: the founding of the cluster does not
+   * prevent it.
+   */
   readonly founding: string | null;
   /** Address of its status page, `host:port`; '' or undefined: none, or a member of 0.1.0. */
   readonly httpAddress?: string;
-  /** Its problems, the oldest first; undefined for a member of 0.1.0, which reports only `damaged` and `founding`. */
+  /**
+   * Its problems, the oldest first; undefined for a member of 0.1.0, which reports only `damaged`
+   * and `founding`.
+   */
   readonly problems?: readonly Problem[];
   readonly configuration: Configuration;
   /** Index of the entry that holds the configuration; undefined for a member of 0.1.0. */
@@ -60,14 +72,20 @@ export interface MemberStatus {
   readonly progress: readonly MemberProgress[];
   /** The member is a voter in a configuration that may be in force. */
   readonly isElectable: boolean;
-  /** The current random election timeout, and the time since a leader was last heard, ms; 0 on the leader. */
+  /**
+   * The current random election timeout, and the time since a leader was last heard, ms; 0 on the
+   * leader.
+   */
   readonly electionTimeout: number;
   readonly electionElapsed: number;
   /** ms since the member started. */
   readonly uptime: number;
 }
 
-/** An uncommitted configuration may be lost with its leader, so decisions about members need a committed one. */
+/**
+ * An uncommitted configuration may be lost with its leader, so decisions about members need a
+ * committed one.
+ */
 export function isConfigurationCommitted(
   status: Pick<MemberStatus, 'configurationIndex' | 'lastIndex' | 'commitIndex'>,
 ): boolean {

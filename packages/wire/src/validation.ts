@@ -1,9 +1,14 @@
-/** Errors in received bytes, as values. The owner of the connection must close it, since the start of the next frame is unknown after a bad one. */
+/**
+ * Errors in received bytes, as values. The owner of the connection must close it, since the start
+ * of the next frame is unknown after a bad one.
+ */
 
 /**
- * BAD_MAGIC: another protocol. BAD_VERSION: a newer peer. BAD_HEADER: a reserved byte is set. TOO_LARGE: above the limit, detected before memory
- * is allocated. BAD_CHECKSUM: damaged in transit. TRUNCATED, TRAILING: not exactly one frame. WRONG_KIND: an intact frame of an unexpected kind.
- * BAD_PAYLOAD: intact bytes that are not CBOR of our data model. BAD_MESSAGE: a field out of its range.
+ * BAD_MAGIC: another protocol. BAD_VERSION: a newer peer. BAD_HEADER: a reserved byte is set.
+ * TOO_LARGE: above the limit, detected before memory is allocated. BAD_CHECKSUM: damaged in
+ * transit. TRUNCATED, TRAILING: not exactly one frame. WRONG_KIND: an intact frame of an unexpected
+ * kind. BAD_PAYLOAD: intact bytes that are not CBOR of our data model. BAD_MESSAGE: a field out of
+ * its range.
  */
 export type FrameErrorCode =
   | 'BAD_MAGIC'

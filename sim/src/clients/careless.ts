@@ -5,7 +5,9 @@ import type { Submission } from './connection.ts';
 
 type Request = Submission['request'];
 
-/** A copy of `request` with one field that it cannot have, chosen by `word`; null: there is none. */
+/**
+ * A copy of `request` with one field that it cannot have, chosen by `word`; null: there is none.
+ */
 export function malformed(request: Request, word: number): Request | null {
   const wrong = FIELDS[request.type as keyof typeof FIELDS];
   if (wrong === undefined || ('sequence' in request && request.sessionId === 0)) return null;

@@ -20,7 +20,10 @@ export interface Client {
   /** Decides when a watch begins and ends; null: this client does not watch. */
   readonly watching: Stream | null;
   token: number;
-  /** Increased after each `info`: Jepsen's rule that a process with an unknown outcome must not continue. */
+  /**
+   * Increased after each `info`: Jepsen's rule that a process with an unknown outcome must not
+   * continue.
+   */
   process: number;
   /** The client asks only these members, and never gives up; null: an ordinary client. */
   readonly core: readonly MemberId[] | null;

@@ -1,6 +1,8 @@
 /**
- * Client processes: each has one open operation at a time, which the engine of the production client submits (driver.ts). The result is one of: ok,
- * fail (certainly no effect), info (unknown for ever). Arrival times are drawn in advance, so a slow answer reduces the load only by its own delay.
+ * Client processes: each has one open operation at a time, which the engine of the production
+ * client submits (driver.ts). The result is one of: ok, fail (certainly no effect), info (unknown
+ * for ever). Arrival times are drawn in advance, so a slow answer reduces the load only by its own
+ * delay.
  */
 
 import { isFinal, type Outcome } from 'seedraft/client/engine';
@@ -26,7 +28,9 @@ import { Invocations } from './invocations.ts';
 import { Pace } from './pace.ts';
 import { Watches } from './rules/watches.ts';
 
-/** Clients that come and go use short sessions, and are away for eight times as long as these last. */
+/**
+ * Clients that come and go use short sessions, and are away for eight times as long as these last.
+ */
 const ABSENCE = 12;
 
 /** In ms, as in the production client. Newcomers close unused connections sooner. */
@@ -141,7 +145,8 @@ export class Clients extends Invocations implements ClientHandlers {
       // The others are silent.
       members: [...core, ...members.filter((id) => !core.includes(id))],
       silence: longest,
-      // It notices after half of its patience that a member is silent, and then asks all others at once.
+      // It notices after half of its patience that a member is silent, and then asks all others at
+      // once.
       search: 0.9 * longest,
       // A session that expires within a round trip would be opened again and again.
       sessionTimeout: Math.max(longest, ofSession),
@@ -158,7 +163,7 @@ export class Clients extends Invocations implements ClientHandlers {
     return index % 4 === 3 ? shared + 1 : shared;
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- inputs
+  // --- inputs
 
   wake(index: number, token: number): void {
     const client = this.#clients[index]!;
@@ -198,7 +203,10 @@ export class Clients extends Invocations implements ClientHandlers {
     return driver.isBusy || !this.#retired;
   }
 
-  /** A frame was lost, and with it the connection. The client is told, unless nothing reaches it from there. */
+  /**
+   * A frame was lost, and with it the connection. The client is told, unless nothing reaches it
+   * from there.
+   */
   #lost(message: Submission | Submitted, loss: Loss): void {
     const submission = 'submission' in message ? message.submission : message;
     const { connection, client } = submission;
@@ -223,7 +231,7 @@ export class Clients extends Invocations implements ClientHandlers {
     }
   }
 
-  // ----------------------------------------------------------------------------------------------------------------- operations
+  // --- operations
 
   #invoke(client: Client, intent: Intent): void {
     const { index, process } = client;

@@ -1,6 +1,7 @@
 /**
- * Simulated connections between clients and members, which carry the frames of the production client (docs/wire-protocol.md) as objects. A connection
- * delivers frames in order, or not at all: it breaks at the first frame that is lost. A member that has restarted since resets it.
+ * Simulated connections between clients and members, which carry the frames of the production
+ * client (docs/wire-protocol.md) as objects. A connection delivers frames in order, or not at all:
+ * it breaks at the first frame that is lost. A member that has restarted since resets it.
  */
 
 import type { Index, MemberId, Raft } from 'seedraft/core';
@@ -83,7 +84,10 @@ interface Accepting {
   readonly replica: Replica | null;
 }
 
-/** By the member's id and epoch: usually more than a client needs, sometimes so few that it has to wait. */
+/**
+ * By the member's id and epoch: usually more than a client needs, sometimes so few that it has to
+ * wait.
+ */
 const CREDITS = [1, 2, 64, 64, 64, 64, 64, 64];
 
 /** Of one connection. Some clients begin more, and are refused. */

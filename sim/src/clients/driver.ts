@@ -1,5 +1,7 @@
 /**
- * Runs the engine of the production client over simulated connections, in simulated time, for one or more processes that share it. The engine decides which member to ask, when to ask again, and whether the outcome is known.
+ * Runs the engine of the production client over simulated connections, in simulated time, for one
+ * or more processes that share it. The engine decides which member to ask, when to ask again, and
+ * whether the outcome is known.
  */
 
 import {
@@ -213,7 +215,7 @@ export class ClientDriver implements Port {
     this.turn();
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- inputs
+  // --- inputs
 
   /** A timer is due. */
   wake(token: number): void {
@@ -336,7 +338,7 @@ export class ClientDriver implements Port {
     this.#world.scheduleClient(this.#client, this.#due, TURN);
   }
 
-  // ---------------------------------------------------------------------------------------------------------------------- Port
+  // --- Port
 
   dial(id: number, address: string): void {
     const member = memberAt(address);
@@ -379,7 +381,10 @@ export class ClientDriver implements Port {
     this.#progressRules.loses(this.#now, id);
   }
 
-  /** Notes how the operations of a request are sent, and returns the first one; null: the request is the engine's own. */
+  /**
+   * Notes how the operations of a request are sent, and returns the first one; null: the request is
+   * the engine's own.
+   */
   #note(
     { id, member }: Connection,
     requestId: number,
@@ -419,7 +424,10 @@ export class ClientDriver implements Port {
     return carried;
   }
 
-  /** After refusals a request goes under its old sequence without the writes that were given up: what happens to it does not happen to them. */
+  /**
+   * After refusals a request goes under its old sequence without the writes that were given up:
+   * what happens to it does not happen to them.
+   */
   #forgetLeftOut(unit: Call['unit']): void {
     for (const { call, operation } of this.#givenUp.get(unit) ?? []) {
       if (!unit!.calls.includes(call)) operation.sequence = 0;

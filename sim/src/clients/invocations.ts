@@ -1,6 +1,6 @@
 /**
- * The operations of a Raft cluster's clients from invocation to completion, and the cluster's own information about those whose clients never learned
- * the outcome.
+ * The operations of a Raft cluster's clients from invocation to completion, and the cluster's own
+ * information about those whose clients never learned the outcome.
  */
 
 import type { Operation } from 'seedraft/check';
@@ -28,7 +28,10 @@ export abstract class Invocations implements Observer {
   protected readonly operations: Mutable<Invocation>[] = [];
   protected readonly tally: Tally;
   readonly #setting: Setting;
-  /** The index at which each command of a session was first executed: a duplicate is answered at a later index. */
+  /**
+   * The index at which each command of a session was first executed: a duplicate is answered at a
+   * later index.
+   */
   readonly #executed = new Map<number, number>();
   /** Entries in the order of their index, as first applied by any member. */
   readonly #applied: Entry[] = [];

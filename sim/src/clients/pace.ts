@@ -1,6 +1,7 @@
 /**
- * The schedule of clients: arrival times are drawn in advance around the planned rate, which faults can change temporarily. Each client has one
- * timer. Setting it again makes the old timer's token stale.
+ * The schedule of clients: arrival times are drawn in advance around the planned rate, which faults
+ * can change temporarily. Each client has one timer. Setting it again makes the old timer's token
+ * stale.
  */
 
 import { once } from '../engine/network.ts';
@@ -12,7 +13,10 @@ export interface PacedClient {
   readonly index: number;
   readonly arrival: Stream;
   nextArrival: Micros;
-  /** The client comes only in the first third of each period of this length, and then does three times as much; 0 or undefined: at any time. */
+  /**
+   * The client comes only in the first third of each period of this length, and then does three
+   * times as much; 0 or undefined: at any time.
+   */
   readonly visits?: Micros;
   token: number;
 }
@@ -38,7 +42,10 @@ export class Pace {
     this.#gap = { distribution: 'exponential', minimum: 0, mean };
   }
 
-  /** Waits for the next arrival, drawn from the last one; at rate 0 it waits for a change of the rate. */
+  /**
+   * Waits for the next arrival, drawn from the last one; at rate 0 it waits for a change of the
+   * rate.
+   */
   awaitArrival(client: PacedClient): void {
     this.silence(client);
     if (this.#rate === 0) return;
@@ -66,7 +73,10 @@ export class Pace {
     client.token += 1;
   }
 
-  /** Sets the rate, in ppm of the planned one, and reschedules the `idle` clients; returns a function that restores the previous rate. */
+  /**
+   * Sets the rate, in ppm of the planned one, and reschedules the `idle` clients; returns a
+   * function that restores the previous rate.
+   */
   tune(ratePpm: number, idle: () => Iterable<PacedClient>): () => void {
     const before = this.#rate;
     const set = (rate: number): void => {

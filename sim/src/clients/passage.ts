@@ -14,7 +14,9 @@ export function passedRequest(request: ClientRequest): ClientRequest {
   return (frame as Extract<ClientFrame, { type: 'request' }>).request as ClientRequest;
 }
 
-/** The position of the field that may have any value, or in a credit any number; -1: there is none. */
+/**
+ * The position of the field that may have any value, or in a credit any number; -1: there is none.
+ */
 function freeFieldOf(frame: ClientFrame): number {
   if (frame.type === 'request') return FREE[frame.request.type] ?? -1;
   if (frame.type === 'reply') return frame.reply.type === 'Ok' ? 3 : -1;

@@ -1,12 +1,16 @@
 /**
- * A simulated disk of bytes: the production store over a simulated LevelDB over simulated files. Faults change only bytes, and the production
- * code must notice them. This file decides when things happen, and does not interpret the bytes.
+ * A simulated disk of bytes: the production store over a simulated LevelDB over simulated files.
+ * Faults change only bytes, and the production code must notice them. This file decides when things
+ * happen, and does not interpret the bytes.
  *
- * Two combinations are left out on purpose, since no store on one disk can notice them (docs/design.md, Known limits):
- * - a power loss *and* damage within the last commits, under `durability: default`. So after damage the witness file survives the next crash,
- * and after a crash that lost its last change nothing is damaged until recovery has run. Half of the disks use `paranoid`;
- * - outdated or misplaced sectors together with other damage: older bytes look valid, so the log and the witness file could both return to the
- * same older state. So between two recoveries there is either one fault of this kind, or any number of others.
+ * Two combinations are left out on purpose, since no store on one disk can notice them
+ * (docs/design.md, Known limits):
+ * - a power loss *and* damage within the last commits, under `durability: default`. So after damage
+ *   the witness file survives the next crash, and after a crash that lost its last change nothing
+ *   is damaged until recovery has run. Half of the disks use `paranoid`;
+ * - outdated or misplaced sectors together with other damage: older bytes look valid, so the log
+ *   and the witness file could both return to the same older state. So between two recoveries there
+ *   is either one fault of this kind, or any number of others.
  */
 
 import type { Configuration, Persist, SnapshotMetadata } from 'seedraft/core';
@@ -39,19 +43,24 @@ import { SimulatedRows } from './rows.ts';
 import { StoreEfficiencyRules } from './store-efficiency-rules.ts';
 import { StoreParts } from './store-parts.ts';
 
-/** Delay after which an unsynced change of the witness file is synced, as in the production engine. */
+/**
+ * Delay after which an unsynced change of the witness file is synced, as in the production engine.
+ */
 const TAIL_MARKER_DELAY = 100_000;
 
 /**
- * Sizes of LevelDB's write buffer. The real one has 4 MiB, which no run fills. With small ones LevelDB switches logs, writes tables and merges
- * them all the time, which costs as much as many commits. So most disks have a medium one, and some member of most runs has a small one.
+ * Sizes of LevelDB's write buffer. The real one has 4 MiB, which no run fills. With small ones
+ * LevelDB switches logs, writes tables and merges them all the time, which costs as much as many
+ * commits. So most disks have a medium one, and some member of most runs has a small one.
  */
 const WRITE_BUFFERS: readonly number[] = [1 << 13, 1 << 15, 1 << 17, 1 << 17, 1 << 19, 1 << 19];
 
 /** So small that short runs reach the limits. */
 const BATCHES: BatchPolicy = { groupBytes: 2000, chunkBytes: 2000, deletes: 8, reclaimedChunks: 5 };
 
-/** Groups of files, so that damage affects the few bytes of CURRENT as often as the many of a table. */
+/**
+ * Groups of files, so that damage affects the few bytes of CURRENT as often as the many of a table.
+ */
 const STRATA: readonly ((name: string) => boolean)[] = [
   (name) => name.endsWith('.log'),
   (name) => name.endsWith('.ldb'),
@@ -122,7 +131,7 @@ export class ByteDisk implements Disk, Engine {
     return this.#tainted;
   }
 
-  // ------------------------------------------------------------------------------------------------------- calls of the store
+  // --- calls of the store
 
   persist(write: Persist): void {
     this.#running.persist(this.#isSpoiling ? this.#spoilt(write) : write);
@@ -175,7 +184,7 @@ export class ByteDisk implements Disk, Engine {
     return this.#store;
   }
 
-  // --------------------------------------------------------------------------------------------------------- crash and recovery
+  // --- crash and recovery
 
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void {
     const fate = resolveCrash(how, this.#host, this.#options.knobs);
@@ -223,7 +232,10 @@ export class ByteDisk implements Disk, Engine {
     this.#level = SimulatedLevel.open(this.files, this.#writeBuffer);
   }
 
-  /** Replaces the directory. It is created elsewhere and renamed, so a crash leaves either the old or the new one. */
+  /**
+   * Replaces the directory. It is created elsewhere and renamed, so a crash leaves either the old
+   * or the new one.
+   */
   #format({ puts, witness }: FreshDirectory): void {
     // Reads the values first, since they may lie in files that are about to be deleted.
     const read = puts.map(({ key, value }) => ({ key, value }));
@@ -249,7 +261,7 @@ export class ByteDisk implements Disk, Engine {
     });
   }
 
-  // ------------------------------------------------------------------------------------------------------------ faults
+  // --- faults
 
   heal(latency: number): void {
     this.#transientFault.heal(latency);
@@ -301,7 +313,10 @@ export class ByteDisk implements Disk, Engine {
     return true;
   }
 
-  /** Writing the damaged value again has the effect of a merge. No other write may be on its way then, or this sync would be its sync too. */
+  /**
+   * Writing the damaged value again has the effect of a merge. No other write may be on its way
+   * then, or this sync would be its sync too.
+   */
   #rotRecord(): boolean {
     if (this.#level === null || this.pending) return false;
     const keys = [...this.#level.keys()];
@@ -335,7 +350,7 @@ export class ByteDisk implements Disk, Engine {
     return stratum[this.#host.draw('disk/file') % stratum.length]!;
   }
 
-  // ------------------------------------------------------------------------------------------------- calls of the storage engine
+  // --- calls of the storage engine
 
   write(token: number, batch: Batch): void {
     const failure = this.#transientFault.takeWriteFailure();
@@ -400,7 +415,10 @@ export class ByteDisk implements Disk, Engine {
     });
   }
 
-  /** The simulated LevelDB frees space in its own time, but what is still needed must not be compacted again and again. */
+  /**
+   * The simulated LevelDB frees space in its own time, but what is still needed must not be
+   * compacted again and again.
+   */
   reclaim(first: string, last: string): void {
     this.#efficiencyRules.reclaims(first, last);
     const [kept] = this.#live.keys(first, last);

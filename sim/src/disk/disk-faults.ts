@@ -1,6 +1,7 @@
 /**
- * Faults that slow down or stop a disk without damaging it: latency, stalls, a full disk, and reported errors. Both kinds of disk use this
- * class. It loses no bytes by itself; each disk decides what remains of a failed write or fsync.
+ * Faults that slow down or stop a disk without damaging it: latency, stalls, a full disk, and
+ * reported errors. Both kinds of disk use this class. It loses no bytes by itself; each disk
+ * decides what remains of a failed write or fsync.
  */
 
 import type { DiskFault } from '../plan/observer.ts';
@@ -41,7 +42,10 @@ export class TransientFault {
     return this.#scaled(sampleLatency(this.#knobs.read, this.#host.draw('disk/read')));
   }
 
-  /** During a stall, stores `action` until its end and returns true; the caller must then do nothing. */
+  /**
+   * During a stall, stores `action` until its end and returns true; the caller must then do
+   * nothing.
+   */
   holds(action: () => void): boolean {
     if (this.#stalls === 0) return false;
     this.#waiting.push(action);

@@ -1,6 +1,7 @@
 /**
- * The interface of a simulated member's disk. There are two kinds: `object` stores objects by reference, which is fast, and `bytes` runs the
- * production store over a simulated LevelDB, so that the production code must detect damaged bytes.
+ * The interface of a simulated member's disk. There are two kinds: `object` stores objects by
+ * reference, which is fast, and `bytes` runs the production store over a simulated LevelDB, so that
+ * the production code must detect damaged bytes.
  */
 
 import type { RecoveredMember, RowStore, Store } from 'seedraft/replica';
@@ -9,7 +10,10 @@ import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { DiskKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 
-/** The functions of the simulated world that a disk needs. Completions become events. Scheduled actions are dropped when the member crashes. */
+/**
+ * The functions of the simulated world that a disk needs. Completions become events. Scheduled
+ * actions are dropped when the member crashes.
+ */
 export interface DiskHost extends StoreEvents {
   /** Runs `action` after this many simulated microseconds. */
   after(delay: number, action: () => void): void;
@@ -35,7 +39,10 @@ export const DISK_FAULT_MESSAGES = {
 /** The result of recovery. `damaged`: the sentence names file, offset and the missing entries. */
 export type Recovery =
   | { readonly outcome: 'intact'; readonly member: RecoveredMember }
-  /** The newest hard state is proven, but entries are missing: the member starts with its id and `repairUntil`. */
+  /**
+   * The newest hard state is proven, but entries are missing: the member starts with its id and
+   * `repairUntil`.
+   */
   | { readonly outcome: 'repairable'; readonly member: RecoveredMember; readonly sentence: string }
   /** The member must join again with a new id. */
   | { readonly outcome: 'damaged'; readonly sentence: string };
@@ -44,17 +51,24 @@ export interface Disk extends Store {
   /** The rows of a state on disk; null unless the plan has members with one. */
   openRows?(): RowStore | null;
   readonly rowStep: RowStep | null;
-  /** Ends the process or the power supply: work in progress is lost, and unsynced data is kept, dropped or torn. */
+  /**
+   * Ends the process or the power supply: work in progress is lost, and unsynced data is kept,
+   * dropped or torn.
+   */
   crash(how: 'kept' | 'dropped' | 'torn' | 'drawn'): void;
   /** Reads everything back with the production code. Called once before each boot. */
   recover(): Recovery;
-  /** Copies what is durable now. The returned function sets the disk back to the copy, between `crash` and `recover`. Absent if there are no bytes. */
+  /**
+   * Copies what is durable now. The returned function sets the disk back to the copy, between
+   * `crash` and `recover`. Absent if there are no bytes.
+   */
   copy?(): () => void;
   /** Injects a fault; false if there was nothing to apply it to. */
   inject(fault: DiskFault): boolean;
   /**
-   * For the liveness phase: from now on, every operation takes at most `latency` (the world accelerates those in progress), and there are no
-   * stalls, full disks or errors. Damaged bytes stay damaged.
+   * For the liveness phase: from now on, every operation takes at most `latency` (the world
+   * accelerates those in progress), and there are no stalls, full disks or errors. Damaged bytes
+   * stay damaged.
    */
   heal?(latency: Micros): void;
   /** Whether a write is in progress; crashes are then more likely. */

@@ -1,11 +1,12 @@
 /**
- * Simulated files: the cache, which programs see, and the platter, which survives a crash. They differ until an fsync. Disk damage changes bytes
- * here, and is never reported.
+ * Simulated files: the cache, which programs see, and the platter, which survives a crash. They
+ * differ until an fsync. Disk damage changes bytes here, and is never reported.
  *
- * A write reaches the cache at once, and the platter by an fsync, in sectors of 512 bytes that are each written completely or not at all.
- * Creating, renaming and deleting files are recorded in a separate journal, which only `syncNames` commits, in order. This follows POSIX: the
- * bytes of a synced file whose name is not durable are lost. A crash keeps, drops or tears unsynced bytes, and keeps a prefix of the journal.
- * Bytes that were never written are zeros.
+ * A write reaches the cache at once, and the platter by an fsync, in sectors of 512 bytes that are
+ * each written completely or not at all. Creating, renaming and deleting files are recorded in a
+ * separate journal, which only `syncNames` commits, in order. This follows POSIX: the bytes of a
+ * synced file whose name is not durable are lost. A crash keeps, drops or tears unsynced bytes, and
+ * keeps a prefix of the journal. Bytes that were never written are zeros.
  */
 import { copyInto } from 'seedraft/codec';
 import type { Directory } from 'seedraft/store';
@@ -41,7 +42,10 @@ class Inode {
     this.#soil(offset, end);
   }
 
-  /** Marks bytes as dirty. A write that begins in or directly after a dirty extent extends it, so that repeated writes to one place remain one extent. */
+  /**
+   * Marks bytes as dirty. A write that begins in or directly after a dirty extent extends it, so
+   * that repeated writes to one place remain one extent.
+   */
   #soil(from: number, to: number): void {
     for (const extent of this.dirty) {
       if (from < extent.from || from > extent.to) continue;
@@ -110,7 +114,10 @@ type DirectoryChange =
 /** Number of overwritten sectors that are remembered for outdated reads. */
 const HISTORY = 32;
 
-/** The bytes of a sector before its last write. One object is reused for many sectors, since nearly all are dropped unread. */
+/**
+ * The bytes of a sector before its last write. One object is reused for many sectors, since nearly
+ * all are dropped unread.
+ */
 class PastSector {
   inode: Inode;
   sector = 0;
@@ -148,7 +155,7 @@ export class SimulatedFiles implements Directory {
     this.#draw = draw;
   }
 
-  // ----------------------------------------------------------------------------------------------------------- file operations
+  // --- file operations
 
   list(): readonly string[] {
     return [...this.#names.keys()].sort();
@@ -271,8 +278,8 @@ export class SimulatedFiles implements Directory {
   }
 
   /**
-   * What a power loss at this moment would leave of the files that `isPart` selects. The answer puts
-   * it back in the place of all such files.
+   * What a power loss at this moment would leave of the files that `isPart` selects. The answer
+   * puts it back in the place of all such files.
    */
   copy(isPart?: (name: string) => boolean): () => void {
     const files = [...this.#durableNames]
@@ -302,7 +309,7 @@ export class SimulatedFiles implements Directory {
     return (this.#names.get(name)?.dirty.length ?? 0) > 0;
   }
 
-  // --------------------------------------------------------------------------------------------------------------- crashes
+  // --- crashes
 
   crash(fateOf: (name: string) => Fate): void {
     const fates = new Map<Inode, Fate>();
@@ -331,7 +338,7 @@ export class SimulatedFiles implements Directory {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------------------------- damage
+  // --- damage
 
   /** Flips one bit on the platter, in a file that `pick` selects from those with bytes. */
   rot(pick: (names: readonly string[]) => string | null): boolean {

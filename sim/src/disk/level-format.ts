@@ -1,6 +1,7 @@
 /**
- * Writes LevelDB's formats as LevelDB does: log framing, write batches, version edits, and sorted tables (uncompressed).
- * packages/store/src/leveldb-reader reads these formats, both here and from the real LevelDB.
+ * Writes LevelDB's formats as LevelDB does: log framing, write batches, version edits, and sorted
+ * tables (uncompressed). packages/store/src/leveldb-reader reads these formats, both here and from
+ * the real LevelDB.
  */
 import { copyInto, crc32c, utf8Encode } from 'seedraft/codec';
 import {
@@ -226,7 +227,9 @@ interface BlockHandle {
   readonly size: number;
 }
 
-/** Builds a sorted table from at least one row. Rows are in order of key, newest first within a key. */
+/**
+ * Builds a sorted table from at least one row. Rows are in order of key, newest first within a key.
+ */
 export function buildTable(number: number, level: number, rows: readonly TableRow[]): BuiltTable {
   const file = new ByteWriter();
   const handles: BlockHandle[] = [];

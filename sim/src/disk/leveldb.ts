@@ -1,10 +1,12 @@
 /**
- * A simulated LevelDB over simulated files. It writes real bytes in the real formats, and has the properties by which the real one loses data.
- * Batches go to a write-ahead log. A full memtable starts a new log, and the old one is closed *without* fsync. The memtable then becomes a
- * table, which the MANIFEST records. Tables are merged *without* verifying checksums, so damaged bytes get valid new ones, and values are read
- * unverified.
+ * A simulated LevelDB over simulated files. It writes real bytes in the real formats, and has the
+ * properties by which the real one loses data. Batches go to a write-ahead log. A full memtable
+ * starts a new log, and the old one is closed *without* fsync. The memtable then becomes a table,
+ * which the MANIFEST records. Tables are merged *without* verifying checksums, so damaged bytes get
+ * valid new ones, and values are read unverified.
  *
- * Background work is a list of steps that the owner executes one at a time, so that a crash can occur between any two.
+ * Background work is a list of steps that the owner executes one at a time, so that a crash can
+ * occur between any two.
  */
 
 import { utf8Decode, utf8Encode } from 'seedraft/codec';
@@ -69,7 +71,8 @@ export type LevelFiles = Pick<
   | 'syncNames'
 >;
 
-// Shared buffers for bytes on their way to a log. The file copies them within the call, so all disks can use the same ones.
+// Shared buffers for bytes on their way to a log. The file copies them within the call, so all
+// disks can use the same ones.
 const batchBytes = new ByteWriter();
 const logBytes = new ByteWriter();
 
@@ -106,7 +109,10 @@ export class SimulatedLevel {
     return level;
   }
 
-  /** Opens the database like LevelDB: converts logs to a table, and starts a new log and a new MANIFEST. The files were verified before. */
+  /**
+   * Opens the database like LevelDB: converts logs to a table, and starts a new log and a new
+   * MANIFEST. The files were verified before.
+   */
   static open(files: LevelFiles, writeBuffer: number): SimulatedLevel {
     const level = new SimulatedLevel(files, writeBuffer);
     const current = utf8Decode(readWhole(files, CURRENT_FILE).bytes)!.trim();
@@ -241,12 +247,13 @@ export class SimulatedLevel {
     }
   }
 
-  // ------------------------------------------------------------------------------------------------------- switching logs
+  // --- switching logs
 
   #switchLogIfFull(): void {
     if (this.#memtableBytes < this.#writeBuffer || this.#steps.length > 0) return;
     const old = this.#logName;
-    // The old log is closed, not synced. So its cached bytes may be lost, although later ones in the new log are not.
+    // The old log is closed, not synced. So its cached bytes may be lost, although later ones in
+    // the new log are not.
     this.#beginLog();
     const rows = newestOfEach([...this.#memtable.values()]);
     this.#immutable = this.#memtable;
@@ -255,7 +262,10 @@ export class SimulatedLevel {
     this.#schedule(0, rows, [], [old]);
   }
 
-  /** Plans these steps: write a table of `rows`, record it in the MANIFEST and remove `inputs` there, then delete unnecessary files. */
+  /**
+   * Plans these steps: write a table of `rows`, record it in the MANIFEST and remove `inputs`
+   * there, then delete unnecessary files.
+   */
   #schedule(
     level: number,
     rows: readonly TableRow[],
@@ -283,8 +293,8 @@ export class SimulatedLevel {
   }
 
   /**
-   * Merges level 0, and every lower level for which the result is too large, into one table. Like LevelDB, it does not verify the bytes that it
-   * reads, and writes them with new checksums.
+   * Merges level 0, and every lower level for which the result is too large, into one table. Like
+   * LevelDB, it does not verify the bytes that it reads, and writes them with new checksums.
    */
   #mergeIfDeep(): void {
     if (this.#tables.filter((table) => table.level === 0).length < MERGE_AT) return;
@@ -310,7 +320,7 @@ export class SimulatedLevel {
     this.#schedule(depth, rows, inputs, []);
   }
 
-  // ----------------------------------------------------------------------------------------------------------------- files
+  // --- files
 
   #writeTable(table: BuiltTable): void {
     const name = tableName(table.number);
@@ -347,7 +357,10 @@ export class SimulatedLevel {
     this.#files.create(this.#logName);
   }
 
-  /** Starts a new log and a new MANIFEST with the whole version, switches CURRENT by a rename, and deletes `obsolete` files. */
+  /**
+   * Starts a new log and a new MANIFEST with the whole version, switches CURRENT by a rename, and
+   * deletes `obsolete` files.
+   */
   #begin(obsolete: readonly string[], rows: readonly TableRow[]): void {
     const manifest = this.#nextFile++;
     if (rows.length > 0) {

@@ -1,9 +1,11 @@
 /**
- * A simulated disk that stores objects by reference, without encoding them. It has the order, grouping and durability of the real store: one
- * fsync at a time, later operations form the next group, and a crash keeps or loses the current group as a whole. It supports all faults but
- * damage to bytes, for which it returns false.
+ * A simulated disk that stores objects by reference, without encoding them. It has the order,
+ * grouping and durability of the real store: one fsync at a time, later operations form the next
+ * group, and a crash keeps or loses the current group as a whole. It supports all faults but damage
+ * to bytes, for which it returns false.
  *
- * Invariants: when an operation completes, all earlier ones are durable; recovery returns exactly the durable state.
+ * Invariants: when an operation completes, all earlier ones are durable; recovery returns exactly
+ * the durable state.
  */
 
 import type {

@@ -1,6 +1,6 @@
 /**
- * The rows of a state on disk on a simulated disk: the production code over a table that stores objects, or over a simulated LevelDB. This file decides
- * when things happen.
+ * The rows of a state on disk on a simulated disk: the production code over a table that stores
+ * objects, or over a simulated LevelDB. This file decides when things happen.
  */
 import type { RecoveredMember, RowStore } from 'seedraft/replica';
 import {
@@ -198,8 +198,8 @@ export class SimulatedRows implements RowEngine {
   }
 
   /**
-   * Copies a part of the state; null: the state is not here. The answer sets it back, and says false
-   * if the rows were deleted since: new ones have another folder, and do not meet the copy.
+   * Copies a part of the state; null: the state is not here. The answer sets it back, and says
+   * false if the rows were deleted since: new ones have another folder, and do not meet the copy.
    */
   copyPart(part: StorePart): (() => boolean) | null {
     if (this.#table.get(HEAD_KEY) === null) return null;
@@ -262,7 +262,7 @@ export class SimulatedRows implements RowEngine {
     };
   }
 
-  // ----------------------------------------------------------------------------------------------------------- calls of the store
+  // --- calls of the store
 
   get(key: string): Uint8Array | null {
     const value = this.#table.get(key);

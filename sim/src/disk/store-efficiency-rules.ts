@@ -1,6 +1,7 @@
 /**
- * What the production store asks of its storage engine in one boot. Waste loses no data, so no other rule notices it: the store syncs only with a reason
- * (S25), and gives back the space of what it no longer needs (S22).
+ * What the production store asks of its storage engine in one boot. Waste loses no data, so no
+ * other rule notices it: the store syncs only with a reason (S25), and gives back the space of what
+ * it no longer needs (S22).
  */
 import type { HardState, Index } from 'seedraft/core';
 import {
@@ -12,7 +13,10 @@ import {
 } from 'seedraft/store';
 import { Violation } from '../plan/observer.ts';
 
-/** Deleted groups of one batch that are worth a word to the engine, and the batches without deletions after which it must have come. */
+/**
+ * Deleted groups of one batch that are worth a word to the engine, and the batches without
+ * deletions after which it must have come.
+ */
 const RECLAIMED = 4;
 const TIMEOUT = 2;
 
@@ -24,7 +28,10 @@ export class StoreEfficiencyRules {
   readonly #chunks = new Map<string, Set<string>>();
   readonly #dropped = new Set<string>();
   readonly #deletedChunks = new Set<string>();
-  /** Batches without deletions since groups were deleted of which the engine has not heard; -1: there are none. */
+  /**
+   * Batches without deletions since groups were deleted of which the engine has not heard; -1:
+   * there are none.
+   */
   #unreported = -1;
   #sealing: { readonly id: string; readonly compactTo: Index } | null = null;
   /** The next batch must give up the groups before this one. */
@@ -108,7 +115,10 @@ export class StoreEfficiencyRules {
     throw broken('S25', 'syncs its witness file, although term and vote are the same');
   }
 
-  /** The engine compacts the range at once, and writes wait meanwhile. Chunks that were deleted earlier may lie in between. */
+  /**
+   * The engine compacts the range at once, and writes wait meanwhile. Chunks that were deleted
+   * earlier may lie in between.
+   */
   reclaims(first: string, last: string): void {
     if (parseKey(first)?.kind === 'group') this.#unreported = -1;
     const chunks = [...this.#deletedChunks].filter((key) => key >= first && key <= last);

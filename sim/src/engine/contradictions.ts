@@ -1,4 +1,7 @@
-/** Messages between members whose fields are well-typed, and exclude each other. The production decoder refuses them. */
+/**
+ * Messages between members whose fields are well-typed, and exclude each other. The production
+ * decoder refuses them.
+ */
 import { PEER_TYPES } from 'seedraft/wire';
 
 type Type = (typeof PEER_TYPES)[number];

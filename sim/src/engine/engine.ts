@@ -1,10 +1,12 @@
 /**
- * The engine of a simulation: virtual time, event queue, processes, and the network between them. It passes inputs to processes and collects
- * their outputs, independently of any protocol. Subclasses define the processes, the part of their state that is hashed, and the reaction to
+ * The engine of a simulation: virtual time, event queue, processes, and the network between them.
+ * It passes inputs to processes and collects their outputs, independently of any protocol.
+ * Subclasses define the processes, the part of their state that is hashed, and the reaction to
  * errors: world.ts for a Raft cluster, protocol/world.ts for a user's own protocol.
  *
- * The engine is single-threaded and synchronous: an event ends before the next one begins. All randomness depends on keys (random.ts), so a plan
- * determines its run. An event is an input that a process, a client or a fault executes; cancelled ones do not count.
+ * The engine is single-threaded and synchronous: an event ends before the next one begins. All
+ * randomness depends on keys (random.ts), so a plan determines its run. An event is an input that a
+ * process, a client or a fault executes; cancelled ones do not count.
  */
 
 import { type Observer, Violation } from '../plan/observer.ts';
@@ -52,7 +54,10 @@ export interface EngineOptions {
   readonly plan: Plan;
   readonly wire: Wire;
   readonly keepChoices: boolean;
-  /** After each event in [from, to), records the digest of every process, to find where two runs differ. */
+  /**
+   * After each event in [from, to), records the digest of every process, to find where two runs
+   * differ.
+   */
   readonly digests?: readonly [number, number] | undefined;
 }
 
@@ -81,9 +86,15 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   clients: ClientHandlers | null = null;
   /** The process whose code is running. Errors are attributed to it. */
   acting: P | null = null;
-  /** Above 0 while simulator code runs within a process's step; errors are then attributed to the simulator. */
+  /**
+   * Above 0 while simulator code runs within a process's step; errors are then attributed to the
+   * simulator.
+   */
   hosting = 0;
-  /** The run ends here as inconclusive. Lifted after the safety phase, since each liveness rule has its own limit. */
+  /**
+   * The run ends here as inconclusive. Lifted after the safety phase, since each liveness rule has
+   * its own limit.
+   */
   timeLimit: Micros;
   /** Raised after the safety phase, which cancels all actions that faults have postponed. */
   faultEpoch = 0;
@@ -119,14 +130,16 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   protected abstract mixState(final: boolean): void;
   /** The state of a process as text; null if it has none. */
   protected abstract digestOf(process: P): string | null;
-  /** A process threw an error that is not the simulator's. Throws a Violation, or stops the process. */
+  /**
+   * A process threw an error that is not the simulator's. Throws a Violation, or stops the process.
+   */
   protected abstract processFailed(process: P, thrown: unknown): void;
 
   protected attach(observers: readonly Observer[]): void {
     this.observers = new Observers(observers);
   }
 
-  // ---------------------------------------------------------------------------------------------------------------- scheduling
+  // --- scheduling
 
   launch(flight: Flight, at: Micros): void {
     this.#queue.push(at, FLIGHT, 0, 0, flight);
@@ -140,7 +153,10 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   scheduleDisk(member: P, delay: Micros, action: () => void): void {
     this.#queue.push(this.now + Math.max(0, delay), DISK, member.id, member.epoch, action);
   }
-  /** Ends all operations of the member's disk within `latency`, since a healed disk must not have slow ones left. */
+  /**
+   * Ends all operations of the member's disk within `latency`, since a healed disk must not have
+   * slow ones left.
+   */
   hastenDisk(member: P, latency: Micros): void {
     this.#queue.hasten(DISK, member.id, this.now + latency);
   }
@@ -154,8 +170,8 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
   }
 
   /**
-   * A disk operation has completed. Within an action of the disk, the replica is told when that action has ended; if the disk answered within a
-   * step, in a new event at the same time.
+   * A disk operation has completed. Within an action of the disk, the replica is told when that
+   * action has ended; if the disk answered within a step, in a new event at the same time.
    */
   completed(member: P, kind: number, ordinal: number, item: unknown): void {
     const completion: Completion = { kind, ordinal, item };
@@ -172,11 +188,12 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     this.#watchers = [];
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ the loop
+  // --- the loop
 
   /**
-   * Runs events until the wait is over, and returns whether its condition was met; the time is then the end of the wait. Null: the events of one
-   * step are done. Throws Violation, LimitReached, or errors of the simulator.
+   * Runs events until the wait is over, and returns whether its condition was met; the time is then
+   * the end of the wait. Null: the events of one step are done. Throws Violation, LimitReached, or
+   * errors of the simulator.
    */
   advance(wait: Wait): boolean | null {
     for (;;) {
@@ -292,7 +309,7 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     this.stepped();
   }
 
-  // ---------------------------------------------------------------------------------------------------------------- book-keeping
+  // --- book-keeping
 
   /** Called at the start of each event. */
   executed(kind: number, a: number, b: number, ordinal: number): void {
@@ -339,7 +356,10 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     for (const observer of this.observers.fault) observer.onFault(fault, phase, sentence);
   }
 
-  /** Adds the state of processes to the hash, to notice differences that never appeared in a message. */
+  /**
+   * Adds the state of processes to the hash, to notice differences that never appeared in a
+   * message.
+   */
   #checkpoint(): void {
     try {
       this.mixState(false);
@@ -348,7 +368,10 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     }
   }
 
-  /** Ends the run: adds the final state to the hash, with a checkpoint. Throws a Violation if a member cannot provide its state. */
+  /**
+   * Ends the run: adds the final state to the hash, with a checkpoint. Throws a Violation if a
+   * member cannot provide its state.
+   */
   finish(): void {
     for (const [name, count] of Object.entries(this.network.counts)) {
       this.notes.set(`network:${name}`, count);

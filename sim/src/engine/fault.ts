@@ -1,6 +1,7 @@
 /**
- * The interface of a fault. Each fault is a file in faults/ with a name, a description of what recovery must remain possible, a schema for its
- * parameters, a function that draws them from a seed, and inject/heal. faults/index.ts lists all faults, for `--help`, the random selection, and
+ * The interface of a fault. Each fault is a file in faults/ with a name, a description of what
+ * recovery must remain possible, a schema for its parameters, a function that draws them from a
+ * seed, and inject/heal. faults/index.ts lists all faults, for `--help`, the random selection, and
  * the check that each one occurs.
  */
 
@@ -27,30 +28,48 @@ export type FaultGroup =
 export const CLIENTS = 0;
 
 /**
- * The actions that faults can use in any simulation. Each returned function undoes its action, and may be called repeatedly. RaftFaultWorld adds
- * those that need a Raft cluster.
+ * The actions that faults can use in any simulation. Each returned function undoes its action, and
+ * may be called repeatedly. RaftFaultWorld adds those that need a Raft cluster.
  */
 export interface FaultWorld extends WorldView {
-  /** Running or paused members that currently count, in order of id; in Raft, those of the latest committed configuration and later ones. */
+  /**
+   * Running or paused members that currently count, in order of id; in Raft, those of the latest
+   * committed configuration and later ones.
+   */
   readonly current: readonly MemberView[];
-  /** Members that count for majorities, including stopped ones but not those with lost disks, in order of id. */
+  /**
+   * Members that count for majorities, including stopped ones but not those with lost disks, in
+   * order of id.
+   */
   readonly voters: readonly MemberView[];
   /** Null if there is no leader, or the protocol has none. */
   leader(): MemberView | null;
-  /** Drops messages from -> to (only `types`, if given). The endpoint CLIENTS stands for all clients. Several blocks can overlap. */
+  /**
+   * Drops messages from -> to (only `types`, if given). The endpoint CLIENTS stands for all
+   * clients. Several blocks can overlap.
+   */
   block(from: MemberId, to: MemberId, types?: readonly string[]): () => void;
-  /** Overrides settings of one link, or of all (null, null). Overrides can overlap, and the latest one counts. */
+  /**
+   * Overrides settings of one link, or of all (null, null). Overrides can overlap, and the latest
+   * one counts.
+   */
   tune(from: MemberId | null, to: MemberId | null, knobs: Partial<NetworkKnobs>): () => void;
   /** Holds messages on the link until this is undone, then delivers them in order. */
   clog(from: MemberId, to: MemberId): () => void;
   crash(id: MemberId, disk: 'kept' | 'dropped' | 'torn' | 'drawn'): void;
-  /** Starts the member from its disk. If that is damaged, the member stays down, and later joins with a new id. */
+  /**
+   * Starts the member from its disk. If that is damaged, the member stays down, and later joins
+   * with a new id.
+   */
   restart(id: MemberId): void;
   /** Afterwards, timers fire in a burst, and waiting messages are handled. */
   pause(id: MemberId): () => void;
   /** Each step of the member takes this much longer. */
   slow(id: MemberId, delay: Micros): () => void;
-  /** Restarts with the old id and flags on an empty disk. A Raft member must refuse this (MEMBER_WIPED). */
+  /**
+   * Restarts with the old id and flags on an empty disk. A Raft member must refuse this
+   * (MEMBER_WIPED).
+   */
   amnesia(id: MemberId): void;
   clockStep(id: MemberId, forward: Micros): void;
   /** Sets the rate error in ppm. */
@@ -60,7 +79,10 @@ export interface FaultWorld extends WorldView {
   disk(id: MemberId, fault: DiskFault): boolean;
   /** Runs an action later, also if members crash before. */
   after(delay: Micros, action: () => void): void;
-  /** Runs `action` when the predicate first holds after a step of any member, within `within`; otherwise runs `otherwise`. */
+  /**
+   * Runs `action` when the predicate first holds after a step of any member, within `within`;
+   * otherwise runs `otherwise`.
+   */
   when(predicate: () => boolean, within: Micros, action: () => void, otherwise?: () => void): void;
   /** Begins a fault of the user's own system at this member. Undefined: this system has none. */
   strike?(id: MemberId, fault: string): () => void;
@@ -70,21 +92,38 @@ export interface FaultWorld extends WorldView {
   tuneClients(ratePpm: number): () => void;
   /** Reports the effect of a postponed part of a fault, with the classes that it counts for. */
   report(fault: string, sentence: string, classes: readonly string[]): void;
-  /** Whether this member's disk may be damaged or lost now. False if recovery would become impossible (atlas.ts). */
+  /**
+   * Whether this member's disk may be damaged or lost now. False if recovery would become
+   * impossible (atlas.ts).
+   */
   permits(id: MemberId): boolean;
-  /** Members whose disk is damaged or lost and not repaired yet (atlas.ts). Changes of the membership must not rely on them. */
+  /**
+   * Members whose disk is damaged or lost and not repaired yet (atlas.ts). Changes of the
+   * membership must not rely on them.
+   */
   readonly impaired: readonly MemberId[];
 }
 
-/** Actions that need a Raft cluster: for the groups `raft` and `membership`, and for replaced disks. */
+/**
+ * Actions that need a Raft cluster: for the groups `raft` and `membership`, and for replaced disks.
+ */
 export interface RaftFaultWorld extends FaultWorld {
-  /** Crashes the member and deletes its disk. The id never answers again; after `rejoinAfter`, a new member asks to join as a learner. */
+  /**
+   * Crashes the member and deletes its disk. The id never answers again; after `rejoinAfter`, a new
+   * member asks to join as a learner.
+   */
   wipe(id: MemberId, rejoinAfter: Micros): void;
-  /** Copies the disk, sets it back to the copy after `age`, and restarts the member. False if there are no bytes to copy. */
+  /**
+   * Copies the disk, sets it back to the copy after `age`, and restarts the member. False if there
+   * are no bytes to copy.
+   */
   setBack(id: MemberId, age: Micros): boolean;
   /** Starts a new, empty member that is in no configuration, and returns its id. */
   spawn(): MemberId;
-  /** Sends an operator's request to the leader, and repeats it until the outcome is known or 5 s have passed. The outcomes are counted. */
+  /**
+   * Sends an operator's request to the leader, and repeats it until the outcome is known or 5 s
+   * have passed. The outcomes are counted.
+   */
   changeMembership(changes: readonly MemberChange[], mode: 'single' | 'joint' | 'explicit'): void;
   ask(id: MemberId, request: ClientRequest): void;
   /** Asks from within the member's process, so that no frame has checked the request. */
@@ -97,13 +136,16 @@ export interface RaftFaultWorld extends FaultWorld {
 }
 
 /**
- * The result of `inject`: a function that heals the fault (called at the end of its window, or in the liveness phase for its members, or never),
- * and a description.
+ * The result of `inject`: a function that heals the fault (called at the end of its window, or in
+ * the liveness phase for its members, or never), and a description.
  */
 export interface Injected {
   readonly sentence: string;
   readonly heal?: () => void;
-  /** The classes for which this counts; default: the fault's name. Empty: it counts later, through `report`. */
+  /**
+   * The classes for which this counts; default: the fault's name. Empty: it counts later, through
+   * `report`.
+   */
   readonly classes?: readonly string[];
 }
 
@@ -115,14 +157,21 @@ export interface Fault<Given = Record<string, unknown>, W extends FaultWorld = F
   readonly summary: string;
   /** Accepts durations and ratios with units, and returns integers in microseconds and ppm. */
   readonly schema: ZodType<Given>;
-  /** The parameter that may be given directly: `crash: leader` stands for `crash: { target: leader }`. */
+  /**
+   * The parameter that may be given directly: `crash: leader` stands for `crash: { target: leader
+   * }`.
+   */
   readonly subject?: string;
   /**
-   * Variants that are enabled and counted separately, as the classes `name:variant`. Default: one class with the fault's name. The random
-   * selection enables classes, and the check for missing faults counts them (index.ts, FAULT_CLASSES).
+   * Variants that are enabled and counted separately, as the classes `name:variant`. Default: one
+   * class with the fault's name. The random selection enables classes, and the check for missing
+   * faults counts them (index.ts, FAULT_CLASSES).
    */
   readonly variants?: readonly string[];
-  /** Shortest and longest random duration, in microseconds. Absent: the fault needs no healing, or ends by itself. */
+  /**
+   * Shortest and longest random duration, in microseconds. Absent: the fault needs no healing, or
+   * ends by itself.
+   */
   readonly window?: readonly [number, number];
   /** Draws random parameters in the plan's form, for one variant if there are any. */
   draw(draw: Draw, variant?: string): Given;

@@ -1,6 +1,8 @@
 /**
- * The way of a frame through a connection: the production decoder reads it from a stream of bytes that arrives in pieces. In runs with bytes, members and
- * clients receive only what came out of it, and the rules of this file hold: what arrives is what was sent, and what no correct program sends is refused.
+ * The way of a frame through a connection: the production decoder reads it from a stream of bytes
+ * that arrives in pieces. In runs with bytes, members and clients receive only what came out of it,
+ * and the rules of this file hold: what arrives is what was sent, and what no correct program sends
+ * is refused.
  */
 import { allocate, copyBytes, decodeOrThrow, encodeAfter } from 'seedraft/codec';
 import { type Frame, FrameDecoder, type FrameError, HEADER_BYTES, sealFrame } from 'seedraft/wire';
@@ -14,8 +16,9 @@ const CHECKSUM_AT = 8;
 const UNKNOWN = 64;
 
 /**
- * The frame that a receiver reads from these bytes, whose limit is as large as the frame. Small frames are sent twice: one piece of the stream then has the
- * end of the first and the beginning of the second.
+ * The frame that a receiver reads from these bytes, whose limit is as large as the frame. Small
+ * frames are sent twice: one piece of the stream then has the end of the first and the beginning of
+ * the second.
  */
 export function fromStream(bytes: Uint8Array): Frame | FrameError {
   const decoder = new FrameDecoder(Math.max(0, bytes.length - HEADER_BYTES));
@@ -44,7 +47,10 @@ function joined(one: Uint8Array, other: Uint8Array): Uint8Array {
 /** What a receiver reads from a frame. */
 export type Read<M> = { readonly ok: true; readonly message: M } | FrameError;
 
-/** A message after its way through a stream. It must be the same, and the receiver must refuse a similar frame that nobody may send. `free`: see misspoken. */
+/**
+ * A message after its way through a stream. It must be the same, and the receiver must refuse a
+ * similar frame that nobody may send. `free`: see misspoken.
+ */
 export function arrived<M>(
   sent: M,
   bytes: Uint8Array,
@@ -73,8 +79,9 @@ function broken(sent: unknown, what: string): Violation {
 }
 
 /**
- * An undamaged frame that no correct program sends: of an unknown kind, with one field too many, or with one that cannot have its value. `free`: the field
- * that may have any value; -1: there is none.
+ * An undamaged frame that no correct program sends: of an unknown kind, with one field too many, or
+ * with one that cannot have its value. `free`: the field that may have any value; -1: there is
+ * none.
  */
 export function misspoken(frame: Uint8Array, word: number, free = -1): Uint8Array {
   const message = [...fieldsOf(frame)];

@@ -1,7 +1,8 @@
 /**
- * Runs planned faults, and implements their effects on network, processes and clocks for any simulation. Subclasses add further effects, and
- * resolve targets such as `leader`: nemesis.ts for a Raft cluster, protocol/nemesis.ts for a user's own protocol. Each undo function may be
- * called repeatedly, and has no effect on members that have crashed, restarted or left since.
+ * Runs planned faults, and implements their effects on network, processes and clocks for any
+ * simulation. Subclasses add further effects, and resolve targets such as `leader`: nemesis.ts for
+ * a Raft cluster, protocol/nemesis.ts for a user's own protocol. Each undo function may be called
+ * repeatedly, and has no effect on members that have crashed, restarted or left since.
  */
 
 import type { MemberId } from 'seedraft/core';
@@ -69,7 +70,7 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     this.#engine.tell(fault, sentence);
   }
 
-  // ---------------------------------------------------------------------------------------------------------------- observation
+  // --- observation
 
   get now(): Micros {
     return this.#engine.now;
@@ -81,7 +82,7 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     return this.#engine.member(id);
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- network
+  // --- network
 
   block(from: MemberId, to: MemberId, types?: readonly string[]): () => void {
     return this.#engine.network.block(from, to, types);
@@ -93,7 +94,7 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     return this.#engine.network.clog(from, to);
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- process
+  // --- process
 
   pause(id: MemberId): () => void {
     const member = this.#engine.member(id);
@@ -115,7 +116,7 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     });
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- clocks
+  // --- clocks
 
   clockStep(id: MemberId, forward: Micros): void {
     const member = this.#engine.member(id);
@@ -144,7 +145,7 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
     });
   }
 
-  // ----------------------------------------------------------------------------------------------------------------------- time
+  // --- time
 
   after(delay: Micros, action: () => void): void {
     this.#engine.defer(delay, EventKind.Later, 0, action);

@@ -1,6 +1,7 @@
 /**
- * One direction between two endpoints: its settings, random draws, blocks, and messages in transit. network.ts uses them. The draws for a
- * message depend on (link, type, ordinal): the streams here belong to the link, and `Flight.key` provides the rest.
+ * One direction between two endpoints: its settings, random draws, blocks, and messages in transit.
+ * network.ts uses them. The draws for a message depend on (link, type, ordinal): the streams here
+ * belong to the link, and `Flight.key` provides the rest.
  */
 
 import type { PeerMessage } from 'seedraft/core';
@@ -8,7 +9,10 @@ import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Randomness, Stream } from '../time/random.ts';
 
-/** Endpoints of clients are numbered from here; those of members are below, and 0 stands for all clients. */
+/**
+ * Endpoints of clients are numbered from here; those of members are below, and 0 stands for all
+ * clients.
+ */
 export const CLIENT_BASE = 0x10000;
 
 /** Messages between the members of a Raft cluster. Their numbers are part of the keys of draws. */

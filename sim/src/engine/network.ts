@@ -1,10 +1,13 @@
 /**
- * The simulated network: one link per direction and pair of endpoints, each with its own settings, random draws and losses.
+ * The simulated network: one link per direction and pair of endpoints, each with its own settings,
+ * random draws and losses.
  *
- * Messages between members behave like datagrams: they may be lost, duplicated, reordered, truncated or changed, and Raft must tolerate that.
- * Messages of clients behave like those on a connection: late or lost, but never duplicated or changed, since only commands in a session may be
- * repeated. Random draws depend on (link, type, ordinal), so the fate of the 7th AppendEntries on 2->3 depends on nothing else. The production
- * decoder must refuse changed frames. In runs without encoded messages, a changed frame counts as lost.
+ * Messages between members behave like datagrams: they may be lost, duplicated, reordered,
+ * truncated or changed, and Raft must tolerate that. Messages of clients behave like those on a
+ * connection: late or lost, but never duplicated or changed, since only commands in a session may
+ * be repeated. Random draws depend on (link, type, ordinal), so the fate of the 7th AppendEntries
+ * on 2->3 depends on nothing else. The production decoder must refuse changed frames. In runs
+ * without encoded messages, a changed frame counts as lost.
  */
 
 import type { MemberId } from 'seedraft/core';
@@ -110,7 +113,10 @@ export class Network {
     this.#members.push(id);
   }
 
-  /** Creates links between a client and a member, in both directions. For clients of the plan, `addMember` does this. */
+  /**
+   * Creates links between a client and a member, in both directions. For clients of the plan,
+   * `addMember` does this.
+   */
   addClient(client: number, id: MemberId): void {
     const endpoint = CLIENT_BASE + client;
     for (const [from, to] of [
@@ -124,7 +130,7 @@ export class Network {
     }
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- sending
+  // --- sending
 
   sendPeer(from: MemberId, incarnation: string, message: MemberMessage): void {
     this.send(from, message.to, message.type, incarnation, message);
@@ -211,7 +217,10 @@ export class Network {
     this.#launch(copy, knobs, flight.link!.copyDelays, flight.key);
   }
 
-  /** Changes or truncates the frame. True: the message is lost at once, since this run has no frames. */
+  /**
+   * Changes or truncates the frame. True: the message is lost at once, since this run has no
+   * frames.
+   */
   #damaged(flight: Flight, knobs: NetworkKnobs): boolean {
     const link = flight.link!;
     const key = flight.key;
@@ -257,11 +266,11 @@ export class Network {
     this.#leave(victim);
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ arriving
+  // --- arriving
 
   /**
-   * Called when a flight is due. True: it arrives, and its `message` is set. False: it is held, lost or refused. After handling the message, the
-   * world returns the flight with `recycle`.
+   * Called when a flight is due. True: it arrives, and its `message` is set. False: it is held,
+   * lost or refused. After handling the message, the world returns the flight with `recycle`.
    */
   arrive(flight: Flight): boolean {
     const link = flight.link!;
@@ -340,7 +349,7 @@ export class Network {
     }
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- faults
+  // --- faults
 
   /** Drops messages until this is undone, including those in transit that would arrive before. */
   block(from: number, to: number, types: readonly string[] | undefined): () => void {
@@ -379,7 +388,10 @@ export class Network {
     });
   }
 
-  /** Links between these endpoints (0: the clients) work permanently: without loss or reordering, and with a uniform latency in [latency / 2, latency]. */
+  /**
+   * Links between these endpoints (0: the clients) work permanently: without loss or reordering,
+   * and with a uniform latency in [latency / 2, latency].
+   */
   heal(endpoints: readonly number[], latency: Micros): void {
     const calm = overridden(this.#planned, {
       latency: {
@@ -484,7 +496,10 @@ function clientKey(from: number, to: number): number {
   return from * 0x200000 + to;
 }
 
-/** Written out for speed: every message reads eight of these fields, and a spread would create objects with different hidden classes. */
+/**
+ * Written out for speed: every message reads eight of these fields, and a spread would create
+ * objects with different hidden classes.
+ */
 function overridden(knobs: NetworkKnobs, by: Partial<NetworkKnobs>): NetworkKnobs {
   const { distribution, minimum, mean } = by.latency ?? knobs.latency;
   return {

@@ -1,9 +1,11 @@
 /**
- * A simulated process: an inbox, a clock with one pending tick, and delays (paused, slow, or collecting inputs for a turn). It decides when an
- * input is handled; subclasses handle it: a Raft replica in member.ts, a user's own protocol in protocol/.
+ * A simulated process: an inbox, a clock with one pending tick, and delays (paused, slow, or
+ * collecting inputs for a turn). It decides when an input is handled; subclasses handle it: a Raft
+ * replica in member.ts, a user's own protocol in protocol/.
  *
- * Inputs are handled in the order in which they arrived, unless a turn orders them (turn.ts). Volatile state belongs to one epoch, from boot to
- * crash, and everything that an older epoch scheduled is ignored.
+ * Inputs are handled in the order in which they arrived, unless a turn orders them (turn.ts).
+ * Volatile state belongs to one epoch, from boot to crash, and everything that an older epoch
+ * scheduled is ignored.
  */
 
 import { EventKind } from '../time/choices.ts';
@@ -13,7 +15,10 @@ import type { Flight } from './link.ts';
 import type { Network } from './network.ts';
 import { isRequest, stepsOfTurn, type Waiting } from './turn.ts';
 
-/** The functions of the simulated world that a process needs: a world with time (engine.ts), or one without (steps/). */
+/**
+ * The functions of the simulated world that a process needs: a world with time (engine.ts), or one
+ * without (steps/).
+ */
 export interface ProcessWorld {
   readonly now: Micros;
   /** The process whose code is running. */
@@ -42,7 +47,8 @@ export abstract class Process {
   /** See Plan.turn. */
   turn: Micros;
 
-  // The pending tick: its true time, its deadline, and the number of the queued event that belongs to it.
+  // The pending tick: its true time, its deadline, and the number of the queued event that belongs
+  // to it.
   tickAt: Micros = Infinity;
   tickFor = Infinity;
   tickGeneration = 0;
@@ -51,7 +57,10 @@ export abstract class Process {
   #drainAt: Micros = Infinity;
   /** Random durations of turns, created when first needed. */
   #turns: Stream | null = null;
-  /** Inputs that wait because the process is paused, busy, or collecting for a turn. Null: already handled. */
+  /**
+   * Inputs that wait because the process is paused, busy, or collecting for a turn. Null: already
+   * handled.
+   */
   #inbox: (Waiting | null)[] = [];
 
   constructor(world: ProcessWorld, id: number, name: string, time: Clock) {
@@ -64,7 +73,10 @@ export abstract class Process {
 
   /** True from boot to crash. */
   abstract get isRunning(): boolean;
-  /** When the process needs its next tick, by its own clock (ms); Infinity: never. Read only while it runs. */
+  /**
+   * When the process needs its next tick, by its own clock (ms); Infinity: never. Read only while
+   * it runs.
+   */
   abstract get deadline(): number;
   /** Handles one input, including a due tick. Called only while the process runs. */
   protected abstract take(kind: number, a: number, ordinal: number, item: unknown): void;
@@ -107,7 +119,7 @@ export abstract class Process {
     }
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- inputs
+  // --- inputs
 
   /** An input arrived: it is handled now, or after those that wait. */
   input(kind: number, a: number, ordinal: number, item: unknown): void {
@@ -144,7 +156,10 @@ export abstract class Process {
     this.#scheduleDrain();
   }
 
-  /** Handles all waiting inputs in the order of a turn (turn.ts). Inputs that arrive meanwhile belong to the next turn. */
+  /**
+   * Handles all waiting inputs in the order of a turn (turn.ts). Inputs that arrive meanwhile
+   * belong to the next turn.
+   */
   #takeTurn(): void {
     const world = this.#world;
     const { epoch } = this;
@@ -215,7 +230,10 @@ export abstract class Process {
     this.#performed();
   }
 
-  /** In a turn, several steps follow each other at once, and a slow process is delayed for each of them. */
+  /**
+   * In a turn, several steps follow each other at once, and a slow process is delayed for each of
+   * them.
+   */
   #performed(): void {
     const world = this.#world;
     world.acting = null;
@@ -226,9 +244,12 @@ export abstract class Process {
     world.stepped();
   }
 
-  // ---------------------------------------------------------------------------------------------------------------------- ticks
+  // --- ticks
 
-  /** Called after each step: schedules a tick for the deadline. If the deadline moved later, the pending tick stays, and checks again. */
+  /**
+   * Called after each step: schedules a tick for the deadline. If the deadline moved later, the
+   * pending tick stays, and checks again.
+   */
   arm(): void {
     if (!this.isRunning) return;
     const { deadline } = this;

@@ -1,4 +1,7 @@
-/** Whole programs as the system of a run. They need the host that runs the simulator, so another package runs them, and returns the results. */
+/**
+ * Whole programs as the system of a run. They need the host that runs the simulator, so another
+ * package runs them, and returns the results.
+ */
 import type { Plan } from '../plan/plan.ts';
 import type { PlayOptions, RunResult } from './result.ts';
 

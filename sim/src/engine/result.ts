@@ -12,7 +12,10 @@ export interface PlayOptions {
   readonly observers?: (world: WorldView) => readonly Observer[];
   /** Ids of the rules to check; default: all. */
   readonly rules?: readonly string[];
-  /** Replaces the built-in key-value state machine, under the same workload; the clients' results are then not checked. */
+  /**
+   * Replaces the built-in key-value state machine, under the same workload; the clients' results
+   * are then not checked.
+   */
   readonly machine?: () => StateMachine;
   readonly record?: {
     readonly choices?: boolean;
@@ -53,7 +56,10 @@ export interface RunResult {
   readonly digests?: readonly string[];
 }
 
-/** `mistake`: the user's workload or model broke its contract, so the run says nothing about the cluster. */
+/**
+ * `mistake`: the user's workload or model broke its contract, so the run says nothing about the
+ * cluster.
+ */
 export type RunVerdict = 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'mistake' | 'error';
 
 /** Events [from, to) are traced. */

@@ -1,6 +1,6 @@
 /**
- * Derives the verdict of a run from the error that ended it, or from its absence. A verdict never claims more than was checked. Errors of the
- * simulator itself are an `error`, and never a finding.
+ * Derives the verdict of a run from the error that ended it, or from its absence. A verdict never
+ * claims more than was checked. Errors of the simulator itself are an `error`, and never a finding.
  */
 
 import { Violation } from '../plan/observer.ts';
@@ -40,7 +40,9 @@ export function inconclusive(reason: string): RunOutcome {
   return { verdict: 'inconclusive', rule: null, sentence: null, reason };
 }
 
-/** A plan may document a known-bad configuration, for which the expected violation counts as passed. */
+/**
+ * A plan may document a known-bad configuration, for which the expected violation counts as passed.
+ */
 export function expected(plan: Plan, ending: RunOutcome): RunOutcome {
   if (plan.expect === 'pass') return ending;
   const { violation } = plan.expect;
@@ -50,7 +52,10 @@ export function expected(plan: Plan, ending: RunOutcome): RunOutcome {
   return { verdict: 'violation', rule: 'EXPECT', sentence, reason: null };
 }
 
-/** The user's workload, model or factory broke its contract, so the run says nothing about the cluster. */
+/**
+ * The user's workload, model or factory broke its contract, so the run says nothing about the
+ * cluster.
+ */
 export class OwnMistake extends Error {
   constructor(sentence: string, cause?: unknown) {
     super(cause === undefined ? sentence : `${sentence} ${describeThrown(cause)}`);

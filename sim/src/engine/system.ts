@@ -1,4 +1,7 @@
-/** The interface between a run and the system under test: a Raft cluster, the same without time, or a user's protocol. */
+/**
+ * The interface between a run and the system under test: a Raft cluster, the same without time, or
+ * a user's protocol.
+ */
 
 import type { Operation } from 'seedraft/check';
 import type { Observer, WorldView } from '../plan/observer.ts';
@@ -15,7 +18,9 @@ export interface Wait {
   readonly isMet: (() => boolean) | null;
 }
 
-/** A phase of a run. It yields each condition for which it waits, and receives whether that was met. */
+/**
+ * A phase of a run. It yields each condition for which it waits, and receives whether that was met.
+ */
 export type Phase<T> = Generator<Wait, T, boolean>;
 
 export interface SystemWorld extends WorldView {
@@ -39,11 +44,14 @@ export interface System {
     finish(): void;
   };
   readonly trace: { readonly lines: readonly string[] } | null;
-  /** Boots the members, schedules the faults and starts the clients. Witnesses see each event before the rules, and observers after them. */
+  /**
+   * Boots the members, schedules the faults and starts the clients. Witnesses see each event before
+   * the rules, and observers after them.
+   */
   start(witnesses: readonly Observer[], observers: readonly Observer[]): void;
   /**
-   * Runs events until the wait is over, and returns whether its condition was met. Null: it is not over, and the host may do other work before
-   * the next call.
+   * Runs events until the wait is over, and returns whether its condition was met. Null: it is not
+   * over, and the host may do other work before the next call.
    */
   advance(wait: Wait): boolean | null;
   /** Ends all faults, and checks that the system recovers as it promises. */

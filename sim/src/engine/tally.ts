@@ -1,4 +1,7 @@
-/** Counts operations, and numbers their beginnings and ends in one common order, which the check of histories uses. */
+/**
+ * Counts operations, and numbers their beginnings and ends in one common order, which the check of
+ * histories uses.
+ */
 
 export interface OperationCounts {
   invoked: number;

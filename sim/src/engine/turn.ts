@@ -1,8 +1,10 @@
 /**
- * A turn, as in the production node (packages/node/src/driver/driver.ts, `Driver.turn`): inputs that arrived since the last turn are handled together.
- * First come the disk's completions, then messages of peers, each as a separate step whose effects are carried out before the next one. Then
- * follow all requests in one call (`Replica.requestAll`), so that their commands share one list of entries, one write, and one message to each
- * follower; at the end comes the tick, if due. Inputs of the same kind keep their order.
+ * A turn, as in the production node (packages/node/src/driver/driver.ts, `Driver.turn`): inputs
+ * that arrived since the last turn are handled together. First come the disk's completions, then
+ * messages of peers, each as a separate step whose effects are carried out before the next one.
+ * Then follow all requests in one call (`Replica.requestAll`), so that their commands share one
+ * list of entries, one write, and one message to each follower; at the end comes the tick, if due.
+ * Inputs of the same kind keep their order.
  */
 import { EventKind } from '../time/choices.ts';
 
@@ -27,7 +29,10 @@ function rankOf(kind: number): number {
   return isMessage ? 1 : 0;
 }
 
-/** Sorts inputs into a turn's order, in place, and groups those that are handled together: all requests, and every other input alone. */
+/**
+ * Sorts inputs into a turn's order, in place, and groups those that are handled together: all
+ * requests, and every other input alone.
+ */
 export function stepsOfTurn(inputs: (Waiting | null)[]): (readonly Waiting[])[] {
   const sorted = inputs as Waiting[];
   sorted.sort((left, right) => rankOf(left.kind) - rankOf(right.kind));

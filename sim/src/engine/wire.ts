@@ -1,4 +1,7 @@
-/** The message types of a run, and their frames if messages are encoded. Raft uses the production codec; each user's protocol has its own (protocol/). */
+/**
+ * The message types of a run, and their frames if messages are encoded. Raft uses the production
+ * codec; each user's protocol has its own (protocol/).
+ */
 import type { MemberMessage } from 'seedraft/replica';
 import { PeerEncoder, readPeerFrame } from 'seedraft/wire';
 import { contradictory } from './contradictions.ts';
@@ -10,14 +13,20 @@ export type Decoded =
   | { readonly ok: false; readonly reason: string };
 
 export interface Wire {
-  /** The order defines the numbers of the types, which are part of the keys of random draws. Includes ClientRequest and ClientReply. */
+  /**
+   * The order defines the numbers of the types, which are part of the keys of random draws.
+   * Includes ClientRequest and ClientReply.
+   */
   readonly types: readonly string[];
   /** Position of a type in `types`; throws for an unknown one. */
   numberOf(type: string): number;
   encode(message: unknown): Uint8Array;
   /** Must refuse every frame that was changed. */
   decode(bytes: Uint8Array): Decoded;
-  /** Makes a frame that no correct member sends; `word` is random. Undefined: frames are only damaged. */
+  /**
+   * Makes a frame that no correct member sends; `word` is random. Undefined: frames are only
+   * damaged.
+   */
   misspoken?(frame: Uint8Array, word: number): Uint8Array;
   /** Whether a message arrived as it was sent. Undefined: its receiver can tell. */
   isSame?(sent: unknown, received: unknown): boolean;

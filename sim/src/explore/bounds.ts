@@ -1,19 +1,31 @@
-/** The bounds of an exploration: a finite cluster, and how often each kind of event may occur. Every state within the bounds is visited. */
+/**
+ * The bounds of an exploration: a finite cluster, and how often each kind of event may occur. Every
+ * state within the bounds is visited.
+ */
 
 export interface Bounds {
-  /** 1..5 voters. They are interchangeable, so states that differ only in their names count once. */
+  /**
+   * 1..5 voters. They are interchangeable, so states that differ only in their names count once.
+   */
   readonly voters: number;
   /** The highest term in which an election may begin. */
   readonly terms: number;
   /** Number of commands that leaders propose, in addition to the no-op of every leader. */
   readonly entries: number;
-  /** Number of crashes, each followed by a restart. The disk keeps none, some or all of the writes in progress. */
+  /**
+   * Number of crashes, each followed by a restart. The disk keeps none, some or all of the writes
+   * in progress.
+   */
   readonly crashes: number;
   /** Number of messages that are delivered twice. */
   readonly duplicates: number;
-  /** Number of ticks of leaders and pre-candidates. Each repeats lost messages, and begins no term. */
+  /**
+   * Number of ticks of leaders and pre-candidates. Each repeats lost messages, and begins no term.
+   */
   readonly heartbeats: number;
-  /** Number of single-server changes: any voter is removed, or one spare member is added as a voter. */
+  /**
+   * Number of single-server changes: any voter is removed, or one spare member is added as a voter.
+   */
   readonly changes: number;
   readonly preVote: boolean;
 }

@@ -1,9 +1,11 @@
 /**
- * Converts the core's state to numbers, without the parts that do not matter. Every field of the state is listed here with its kind. An unknown
- * field stops the exploration, because it could be a time, an id or a number.
+ * Converts the core's state to numbers, without the parts that do not matter. Every field of the
+ * state is listed here with its kind. An unknown field stops the exploration, because it could be a
+ * time, an id or a number.
  *
- * Time (docs/design.md, Exhaustive exploration): after every step, a member's clock is reset to zero and its timers are restarted. Clocks of
- * different members are independent, and every random timeout is the shortest one.
+ * Time (docs/design.md, Exhaustive exploration): after every step, a member's clock is reset to
+ * zero and its timers are restarted. Clocks of different members are independent, and every random
+ * timeout is the shortest one.
  */
 import type { Configuration, MemberId, PeerMessage, Role } from 'seedraft/core';
 import type { Hashes } from './hash.ts';
@@ -13,14 +15,20 @@ import { type Renaming, rename } from './renaming.ts';
 
 type Fields = Record<string, unknown>;
 
-/** ms. The longest time is never reached: no write is slow, and no leader steps down for lack of answers. */
+/**
+ * ms. The longest time is never reached: no write is slow, and no leader steps down for lack of
+ * answers.
+ */
 export const TIMES = {
   electionTimeoutMin: 2,
   electionTimeoutMax: 1 << 30,
   heartbeatInterval: 1,
 } as const;
 
-/** Fields for times, random numbers and texts, with the value to which each is reset after every step. */
+/**
+ * Fields for times, random numbers and texts, with the value to which each is reset after every
+ * step.
+ */
 const RESET: Readonly<Record<string, (role: Role) => unknown>> = {
   now: () => 0,
   electionTimeout: () => TIMES.electionTimeoutMin,
@@ -191,8 +199,9 @@ export class Canonical {
   }
 
   /**
-   * Messages for several members that one step holds back are sent together, so their order has no meaning, and they are sorted.
-   * Acknowledgements keep their positions, because one may cover the next.
+   * Messages for several members that one step holds back are sent together, so their order has no
+   * meaning, and they are sorted. Acknowledgements keep their positions, because one may cover the
+   * next.
    */
   #encodeHeld(words: number[], held: readonly Fields[], seq: number, position: number): void {
     let run: number[][] = [];

@@ -1,6 +1,6 @@
 /**
- * The rules that concern several members: S1, S3, S4, S5, S6, S9, S11 (the leader's part), S15. They check each step, with the current states of
- * the other members and the recorded history.
+ * The rules that concern several members: S1, S3, S4, S5, S6, S9, S11 (the leader's part), S15.
+ * They check each step, with the current states of the other members and the recorded history.
  */
 import type { Configuration, MemberId, PeerMessage } from 'seedraft/core';
 import { Violation } from '../plan/observer.ts';
@@ -79,7 +79,10 @@ function logsMatch({ after, members }: ClusterStep): string | null {
   return null;
 }
 
-/** Describes the highest entry with the same index and term in both logs, if the logs differ up to there. */
+/**
+ * Describes the highest entry with the same index and term in both logs, if the logs differ up to
+ * there.
+ */
 function sameTermAt(one: LogNode, other: LogNode): string | null {
   let left = upTo(one, other.index);
   let right = upTo(other, one.index);
@@ -117,7 +120,10 @@ function electedOnce(step: ClusterStep, history: History): Finding {
   return `${who} with the durable votes of ${names(granted)} only, which is no quorum of ${describe(configuration)}`;
 }
 
-/** The members that voted for it. A received vote was durable when it was sent (S10); its own counts if its disk holds it. */
+/**
+ * The members that voted for it. A received vote was durable when it was sent (S10); its own counts
+ * if its disk holds it.
+ */
 function grantedBy({ before, after, result }: ClusterStep): readonly MemberId[] {
   const { term, id, disk } = after;
   const granted = before.role === 'candidate' && before.term === term ? before.granted.slice() : [];
@@ -159,7 +165,10 @@ function commitsWhatIsCommitted(
   return `n${id} takes index ${known} as committed with ${at(found)}, but the entry committed there is ${at(expected)}`;
 }
 
-/** S6, and S15 as above. A step that commits may also append the next configuration; the previous one counts. */
+/**
+ * S6, and S15 as above. A step that commits may also append the next configuration; the previous
+ * one counts.
+ */
 function durableOnQuorum(step: ClusterStep, entry: LogNode): Finding {
   const { after, members, result, bootstrap } = step;
   const holds: Holds = (id) => {

@@ -1,6 +1,6 @@
 /**
- * Describes a counterexample for people: repeats the moves from the first state, and shows each as a step of a schedule, with the member's
- * actions and its state afterwards.
+ * Describes a counterexample for people: repeats the moves from the first state, and shows each as
+ * a step of a schedule, with the member's actions and its state afterwards.
  */
 import type { Effects, MemberId, Persist } from 'seedraft/core';
 import { formatEntries, formatMessage } from '../raft/trace.ts';

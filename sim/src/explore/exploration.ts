@@ -1,5 +1,6 @@
 /**
- * Visits every state within the bounds, breadth first, so that the first violation found is one of the shortest. The search can be interrupted:
+ * Visits every state within the bounds, breadth first, so that the first violation found is one of
+ * the shortest. The search can be interrupted:
  *
  * `advance` visits a number of states, and the caller checks time and memory between calls.
  */
@@ -32,7 +33,10 @@ export const EXPLORED_RULES: readonly string[] = Array.from({ length: 15 }, (_, 
 
 export interface ExplorationOptions {
   readonly bounds: Bounds;
-  /** Rules to check; other violations are ignored. Default: EXPLORED_RULES, and S22 for errors that a member throws. */
+  /**
+   * Rules to check; other violations are ignored. Default: EXPLORED_RULES, and S22 for errors that
+   * a member throws.
+   */
   readonly rules?: readonly string[];
   /** False: states that differ only in the names of members count separately (for comparisons). */
   readonly symmetry?: boolean;
@@ -242,7 +246,10 @@ export class Exploration {
     return moves;
   }
 
-  /** Builds the row of the next state: the member's new state, and the messages without the delivered one and with those sent. */
+  /**
+   * Builds the row of the next state: the member's new state, and the messages without the
+   * delivered one and with those sent.
+   */
   #build({ after, history, chances, delivered, sent }: Change): number {
     const row = this.#row;
     const successor = this.#successor;
@@ -287,7 +294,10 @@ export class Exploration {
     onState(members, change.history, row.slice(this.#count + 1));
   }
 
-  /** Computes the sum that all next states share: members and messages of the current state, for each renaming. */
+  /**
+   * Computes the sum that all next states share: members and messages of the current state, for
+   * each renaming.
+   */
   #sum(): void {
     const row = this.#row;
     const sums = this.#sums;
@@ -298,7 +308,10 @@ export class Exploration {
     }
   }
 
-  /** The smallest hash over all renamings of the next state, which differs from the current one by `change`. */
+  /**
+   * The smallest hash over all renamings of the next state, which differs from the current one by
+   * `change`.
+   */
   #leastHash(change: Change): { readonly hi: number; readonly lo: number } {
     const { before, after, delivered, sent } = change;
     const sums = this.#successorSums;

@@ -1,6 +1,6 @@
 /**
- * The states at one depth, stored as rows of numbers with different lengths, one after another. They are read once, in the order in which they
- * were written.
+ * The states at one depth, stored as rows of numbers with different lengths, one after another.
+ * They are read once, in the order in which they were written.
  */
 
 const CHUNK = 1 << 18;
@@ -26,7 +26,10 @@ export class Frontier {
     this.rows += 1;
   }
 
-  /** Copies the next row and returns its length; -1: there is none. Releases the memory of rows that were read. */
+  /**
+   * Copies the next row and returns its length; -1: there is none. Releases the memory of rows that
+   * were read.
+   */
   shift(into: Int32Array): number {
     if (this.rows === 0) return -1;
     let chunk = this.#chunks[this.#reading]!;

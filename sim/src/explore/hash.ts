@@ -1,6 +1,7 @@
 /**
- * 64-bit hashes in two 32-bit lanes, for explored states. The hash of a state is the sum of the hashes of its parts, lane by lane, so the order
- * of messages does not matter. Therefore parts are mixed well before they are added.
+ * 64-bit hashes in two 32-bit lanes, for explored states. The hash of a state is the sum of the
+ * hashes of its parts, lane by lane, so the order of messages does not matter. Therefore parts are
+ * mixed well before they are added.
  */
 
 export class Mixer {

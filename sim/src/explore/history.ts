@@ -1,7 +1,8 @@
 /**
- * Facts about the past that the rules need and that no member's state contains: the leader of each term, and the entries that were committed
- * first, with their terms. They are part of a state's identity, since they may decide whether a later step breaks a rule. So they are dropped as
- * soon as no future step can need them (see `settle`), which makes no difference to the result.
+ * Facts about the past that the rules need and that no member's state contains: the leader of each
+ * term, and the entries that were committed first, with their terms. They are part of a state's
+ * identity, since they may decide whether a later step breaks a rule. So they are dropped as soon
+ * as no future step can need them (see `settle`), which makes no difference to the result.
  */
 import type { MemberId, Term } from 'seedraft/core';
 import { type Hashes, hashesOf } from './hash.ts';
@@ -47,8 +48,8 @@ export class Histories {
   }
 
   /**
-   * Drops facts about terms before `term`, in which all elections are over: no leader can conflict with theirs, and every future leader must
-   * have the entries that they committed.
+   * Drops facts about terms before `term`, in which all elections are over: no leader can conflict
+   * with theirs, and every future leader must have the entries that they committed.
    */
   settle(history: History, term: Term): History {
     const known = history.settled[term];

@@ -1,6 +1,7 @@
 /**
- * Logs as paths in a tree: a node stands for an entry and everything before it. Two logs are equal up to an index exactly if they have the same
- * node there. So Log Matching, completeness and durability are comparisons of references.
+ * Logs as paths in a tree: a node stands for an entry and everything before it. Two logs are equal
+ * up to an index exactly if they have the same node there. So Log Matching, completeness and
+ * durability are comparisons of references.
  */
 import type { Configuration, Entry, Index, Term } from 'seedraft/core';
 import { type Hashes, hashesOf } from './hash.ts';

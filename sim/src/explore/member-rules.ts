@@ -1,6 +1,7 @@
 /**
- * The rules that a single member can break: S2, S7, S8, S10, S11 (the follower's part), S12, S13 (PreVote), S14. They have the same meaning as
- * in ../properties. Here each compares one member before and after one step, because an exploration has no history beyond its state.
+ * The rules that a single member can break: S2, S7, S8, S10, S11 (the follower's part), S12, S13
+ * (PreVote), S14. They have the same meaning as in ../properties. Here each compares one member
+ * before and after one step, because an exploration has no history beyond its state.
  */
 import type { Configuration, Entry, PeerMessage, Persist } from 'seedraft/core';
 import { Violation } from '../plan/observer.ts';

@@ -1,4 +1,7 @@
-/** Types for the state of a member in an exploration, its inputs, and the results of a step. The driver (member.ts), the rules and the search use them. */
+/**
+ * Types for the state of a member in an exploration, its inputs, and the results of a step. The
+ * driver (member.ts), the rules and the search use them.
+ */
 import type {
   Configuration,
   Effects,
@@ -37,7 +40,10 @@ export interface MemberState {
   readonly term: Term;
   readonly vote: MemberId;
   readonly commit: number;
-  /** History for the rules: the members that voted for it in its candidacy, and its last acknowledgement. */
+  /**
+   * History for the rules: the members that voted for it in its candidacy, and its last
+   * acknowledgement.
+   */
   readonly granted: readonly MemberId[];
   readonly ackedTerm: Term;
   readonly ackedIndex: number;
@@ -94,7 +100,10 @@ export function isAcknowledgement(
   return rpc.type === 'AppendEntriesReply' && rpc.success && rpc.matchIndex > 0;
 }
 
-/** Says how a rule is broken; or a violation of another rule than the one that was asked, which comes first. */
+/**
+ * Says how a rule is broken; or a violation of another rule than the one that was asked, which
+ * comes first.
+ */
 export type Finding = string | Violation | null;
 export type Report = (rule: string, flaw: Finding) => void;
 

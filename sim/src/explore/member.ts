@@ -1,7 +1,8 @@
 /**
- * One member with the simplest correct driver around its core. Writes to its disk complete in order, each reported by one `persisted` step, and
- * a crash keeps a prefix of them; its state machine applies entries at once. The next state depends only on the member's state and the input, so
- * the core executes each (state, input) once, however often it occurs.
+ * One member with the simplest correct driver around its core. Writes to its disk complete in
+ * order, each reported by one `persisted` step, and a crash keeps a prefix of them; its state
+ * machine applies entries at once. The next state depends only on the member's state and the input,
+ * so the core executes each (state, input) once, however often it occurs.
  */
 import {
   type Configuration,

@@ -1,6 +1,6 @@
 /**
- * Messages in transit. Each different content is stored once, and states refer to it by number. The content is read field by field from the
- * message itself, so new fields are included automatically.
+ * Messages in transit. Each different content is stored once, and states refer to it by number. The
+ * content is read field by field from the message itself, so new fields are included automatically.
  */
 import type { Entry, MemberId, PeerMessage } from 'seedraft/core';
 import { type Hashes, hashesOf } from './hash.ts';
@@ -52,7 +52,10 @@ export class MessageTable {
     return letter;
   }
 
-  /** Type, sender and receiver come first. Only these change under a renaming, together with the entries, which are hashed separately. */
+  /**
+   * Type, sender and receiver come first. Only these change under a renaming, together with the
+   * entries, which are hashed separately.
+   */
   #encode(message: PeerMessage): number[] {
     const type = TYPES.indexOf(message.type);
     if (type < 0) throw new Error(`${message.type} is no message that exploration knows.`);

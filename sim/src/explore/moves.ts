@@ -1,6 +1,7 @@
 /**
- * The possible next events in a state. A state is a row of numbers: the members' states, the history, the numbers of events used, and the
- * messages in transit in ascending order. All moves that the bounds allow are returned.
+ * The possible next events in a state. A state is a row of numbers: the members' states, the
+ * history, the numbers of events used, and the messages in transit in ascending order. All moves
+ * that the bounds allow are returned.
  */
 import type { MemberId, Term } from 'seedraft/core';
 import type { Bounds } from './bounds.ts';
@@ -23,7 +24,10 @@ export type MoveKind = (typeof KINDS)[number];
 export interface Move {
   readonly kind: MoveKind;
   readonly member: MemberId;
-  /** The message, the number of writes that a crash keeps, or the member that a change adds or removes. */
+  /**
+   * The message, the number of writes that a crash keeps, or the member that a change adds or
+   * removes.
+   */
   readonly argument: number;
 }
 
@@ -123,7 +127,10 @@ export class Moves {
 const TICK: Input = { type: 'tick' };
 const PERSISTED: Input = { type: 'persisted' };
 
-/** The lowest term in which this member may still be elected: it is a candidate, or can start a later term, perhaps after a crash. */
+/**
+ * The lowest term in which this member may still be elected: it is a candidate, or can start a
+ * later term, perhaps after a crash.
+ */
 export function leastElection({ role, term, disk }: MemberState): Term {
   return role === 'candidate' && disk.term === term ? term : disk.term + 1;
 }

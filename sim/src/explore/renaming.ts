@@ -1,6 +1,7 @@
 /**
- * Symmetry: the voters of the first configuration are interchangeable, so states that differ only in their names count as one. A state is
- * identified by the smallest hash over all renamings of these voters. The id 0 (none) and members that join later keep their names.
+ * Symmetry: the voters of the first configuration are interchangeable, so states that differ only
+ * in their names count as one. A state is identified by the smallest hash over all renamings of
+ * these voters. The id 0 (none) and members that join later keep their names.
  */
 import type { MemberId } from 'seedraft/core';
 

@@ -1,7 +1,8 @@
 /**
- * The visited states: a set of 64-bit hashes in one typed array with open addressing, and for each state its parent and the move from there, in
- * order of discovery. Two states with the same hash count as one. Among n states this happens with a probability of about n * n / 2^65 (1e6
- * states: 3e-8; 1e8: 3e-4), and would at worst leave the later one unvisited.
+ * The visited states: a set of 64-bit hashes in one typed array with open addressing, and for each
+ * state its parent and the move from there, in order of discovery. Two states with the same hash
+ * count as one. Among n states this happens with a probability of about n * n / 2^65 (1e6 states:
+ * 3e-8; 1e8: 3e-4), and would at worst leave the later one unvisited.
  */
 
 const CHUNK = 1 << 18;

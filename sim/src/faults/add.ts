@@ -1,6 +1,7 @@
 /**
- * A new member joins, as a learner or directly as a voter (which lowers fault tolerance until it has caught up). Must stay recoverable: there is
- * one change at a time, and the old and new quorums intersect.
+ * A new member joins, as a learner or directly as a voter (which lowers fault tolerance until it
+ * has caught up). Must stay recoverable: there is one change at a time, and the old and new quorums
+ * intersect.
  */
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';

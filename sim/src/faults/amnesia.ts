@@ -1,8 +1,10 @@
 /**
- * A classic mistake of operators: a member's disk is lost, and it is started again with its old id and an empty directory. Must stay
- * recoverable: the member must be refused (MEMBER_WIPED) before it can vote or acknowledge anything a second time. The atlas permits this fault
- * only where the complete loss of the disk would be survivable. The only voter of a bootstrap is excluded: its old flags create a cluster of
- * one, which needs no other votes, so no other member could refuse it. That is a known limit, not a safe case.
+ * A classic mistake of operators: a member's disk is lost, and it is started again with its old id
+ * and an empty directory. Must stay recoverable: the member must be refused (MEMBER_WIPED) before
+ * it can vote or acknowledge anything a second time. The atlas permits this fault only where the
+ * complete loss of the disk would be survivable. The only voter of a bootstrap is excluded: its old
+ * flags create a cluster of one, which needs no other votes, so no other member could refuse it.
+ * That is a known limit, not a safe case.
  */
 import { z } from 'zod';
 import { defineFault } from './define.ts';

@@ -1,10 +1,13 @@
 /**
- * The fault atlas decides which disks may be damaged or lost now, so that recovery stays possible and no committed entry can be destroyed.
+ * The fault atlas decides which disks may be damaged or lost now, so that recovery stays possible
+ * and no committed entry can be destroyed.
  *
- * A member is *impaired* from the moment when its disk is damaged or lost until it is intact again: recovery found no damage, or its repair is
- * complete and it votes again. In every configuration that any member has in force (in both halves while joint), fewer than half of the voters
- * may be impaired. The others are then a quorum that holds every committed entry in intact copies, elects a leader, and repairs or replaces the
- * rest. A (term, votedFor) is lost only together with a disk whose id never votes again (docs/design.md, Recovery at a start).
+ * A member is *impaired* from the moment when its disk is damaged or lost until it is intact again:
+ * recovery found no damage, or its repair is complete and it votes again. In every configuration
+ * that any member has in force (in both halves while joint), fewer than half of the voters may be
+ * impaired. The others are then a quorum that holds every committed entry in intact copies, elects
+ * a leader, and repairs or replaces the rest. A (term, votedFor) is lost only together with a disk
+ * whose id never votes again (docs/design.md, Recovery at a start).
  */
 import type { Configuration, Index, MemberId } from 'seedraft/core';
 import type { WorldView } from '../plan/observer.ts';
@@ -50,7 +53,10 @@ export class Atlas {
     this.#repairing.delete(id);
   }
 
-  /** Call it after each boot from the id's own disk: intact (0), or with missing entries up to `repairUntil`. */
+  /**
+   * Call it after each boot from the id's own disk: intact (0), or with missing entries up to
+   * `repairUntil`.
+   */
   recovered(id: MemberId, repairUntil: Index): void {
     if (repairUntil === 0) this.#impaired.delete(id);
     else this.#repairing.set(id, repairUntil);
@@ -78,10 +84,11 @@ export class Atlas {
     const raft = this.#world.member(id).raft;
     const until = this.#repairing.get(id);
     if (raft === null || until === undefined) return false;
-    // The member also waits for the entries that its leader had committed, and does not vote before. So until then, a wiped disk elsewhere could
-    // cost the quorum.
+    // The member also waits for the entries that its leader had committed, and does not vote
+    // before. So until then, a wiped disk elsewhere could cost the quorum.
     if (raft.repairUntil > 0 || raft.commitIndex < until) return false;
-    // The repair is complete on its disk only after a leader has appended a later entry; a restart before that begins it again.
+    // The repair is complete on its disk only after a leader has appended a later entry; a restart
+    // before that begins it again.
     return raft.durableIndex > until;
   }
 }

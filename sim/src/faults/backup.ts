@@ -1,4 +1,7 @@
-/** An operator copies the state of a member while it works. Must stay recoverable: the copy is of one index, and the member goes on. */
+/**
+ * An operator copies the state of a member while it works. Must stay recoverable: the copy is of
+ * one index, and the member goes on.
+ */
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
 import { memberFault } from './define.ts';

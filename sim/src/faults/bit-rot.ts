@@ -1,12 +1,16 @@
 /**
- * A stored bit flips. Checksums must detect it, and a damaged member must not take part until it is repaired or replaced. Must stay recoverable:
- * the atlas permits damage only while the other voters hold a quorum of intact copies.
+ * A stored bit flips. Checksums must detect it, and a damaged member must not take part until it is
+ * repaired or replaced. Must stay recoverable: the atlas permits damage only while the other voters
+ * hold a quorum of intact copies.
  */
 import { damageFault } from './disk-damage.ts';
 
 export const bitRot = damageFault('bit-rot', 'a stored bit flips');
 
-/** LevelDB merges tables without verifying them. Afterwards only the record's own checksum shows the damage. */
+/**
+ * LevelDB merges tables without verifying them. Afterwards only the record's own checksum shows the
+ * damage.
+ */
 export const recordRot = damageFault(
   'record-rot',
   "a bit flips in a record, and LevelDB's checksums do not show it",
@@ -15,7 +19,9 @@ export const recordRot = damageFault(
 /** The member runs on for a while, so that it may read the row itself. */
 export const stateRot = damageFault('state-rot', 'a bit flips in the state on disk', 2_000_000);
 
-/** The member must stop and write nothing, so its disk stays intact, and a restart must find it so. */
+/**
+ * The member must stop and write nothing, so its disk stays intact, and a restart must find it so.
+ */
 export const memoryRot = damageFault(
   'memory-rot',
   'a bit flips in an entry on its way to the disk',

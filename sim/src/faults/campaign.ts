@@ -1,6 +1,6 @@
 /**
- * An operator orders a member to start an election now; voters with a live leader still refuse. Must stay recoverable: nothing is lost, and
- * there is at most one leader per term.
+ * An operator orders a member to start an election now; voters with a live leader still refuse.
+ * Must stay recoverable: nothing is lost, and there is at most one leader per term.
  */
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { memberFault } from './define.ts';

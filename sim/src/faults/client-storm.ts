@@ -1,6 +1,6 @@
 /**
- * Clients send more requests, fewer or none for a while. Must stay recoverable: requests beyond the capacity of the cluster are refused with a
- * reason, and never dropped silently.
+ * Clients send more requests, fewer or none for a while. Must stay recoverable: requests beyond the
+ * capacity of the cluster are refused with a reason, and never dropped silently.
  */
 import { z } from 'zod';
 import { factor } from '../time/units.ts';

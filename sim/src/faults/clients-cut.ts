@@ -1,6 +1,7 @@
 /**
- * Clients cannot reach some members. Answers are lost, so clients must find out the outcome of their commands by repeating them in the same
- * session. Must stay recoverable: only messages are lost, and no operation is executed twice.
+ * Clients cannot reach some members. Answers are lost, so clients must find out the outcome of
+ * their commands by repeating them in the same session. Must stay recoverable: only messages are
+ * lost, and no operation is executed twice.
  */
 import { z } from 'zod';
 import { CLIENTS } from '../engine/fault.ts';

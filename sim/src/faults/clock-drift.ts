@@ -1,6 +1,7 @@
 /**
- * A member's clock runs too fast or too slowly from now on. Must stay recoverable: nothing is lost. Safety never depends on clocks, except for
- * leases within the stated bound: plans that exceed it are marked (`beyondDriftBound`), and their lease reads need not be linearizable.
+ * A member's clock runs too fast or too slowly from now on. Must stay recoverable: nothing is lost.
+ * Safety never depends on clocks, except for leases within the stated bound: plans that exceed it
+ * are marked (`beyondDriftBound`), and their lease reads need not be linearizable.
  */
 import { drift } from '../time/units.ts';
 import { memberFault } from './define.ts';

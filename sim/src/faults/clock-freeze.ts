@@ -1,6 +1,7 @@
 /**
- * A member's clock stands still while the member continues to handle messages. Must stay recoverable: nothing is lost, and its timers do not
- * fire meanwhile. This exceeds the assumptions of leases, so the plan is marked.
+ * A member's clock stands still while the member continues to handle messages. Must stay
+ * recoverable: nothing is lost, and its timers do not fire meanwhile. This exceeds the assumptions
+ * of leases, so the plan is marked.
  */
 import { memberFault } from './define.ts';
 

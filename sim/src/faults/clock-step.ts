@@ -1,6 +1,6 @@
 /**
- * A member's clock jumps forward, never back, since monotonic time stays monotonic. Must stay recoverable: nothing is lost. This exceeds the
- * assumptions of leases, so the plan is marked.
+ * A member's clock jumps forward, never back, since monotonic time stays monotonic. Must stay
+ * recoverable: nothing is lost. This exceeds the assumptions of leases, so the plan is marked.
  */
 import { duration } from '../time/units.ts';
 import { memberFault } from './define.ts';

@@ -1,6 +1,7 @@
 /**
- * Messages on a link wait, and arrive together when it is released, as after a stalled TCP connection. Must stay recoverable: nothing is lost,
- * and late messages of old terms must be harmless.
+ * Messages on a link wait, and arrive together when it is released, as after a stalled TCP
+ * connection. Must stay recoverable: nothing is lost, and late messages of old terms must be
+ * harmless.
  */
 import { z } from 'zod';
 import { defineFault, together } from './define.ts';

@@ -1,6 +1,7 @@
 /**
- * Several operators request changes at the same time, independently of each other. Must stay recoverable: only one change is in progress at a
- * time; the others are refused with a reason, or follow later.
+ * Several operators request changes at the same time, independently of each other. Must stay
+ * recoverable: only one change is in progress at a time; the others are refused with a reason, or
+ * follow later.
  */
 import type { MemberChange } from 'seedraft/core';
 import { z } from 'zod';

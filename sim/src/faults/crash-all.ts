@@ -1,6 +1,7 @@
 /**
- * A power failure of the whole site: every member crashes at once, and they restart one after another. Must stay recoverable: everything
- * acknowledged is durable on a quorum, so the restarted cluster still has it.
+ * A power failure of the whole site: every member crashes at once, and they restart one after
+ * another. Must stay recoverable: everything acknowledged is durable on a quorum, so the restarted
+ * cluster still has it.
  */
 import { z } from 'zod';
 import { duration } from '../time/units.ts';

@@ -1,7 +1,8 @@
 /**
- * A member loses power: volatile state is lost, and unsynced writes are kept, dropped or torn. This happens at a random moment, or in a named
- * situation (sites.ts). Must stay recoverable: everything that the member promised is durable, and it restarts from its own disk after
- * `restart`, or when the fault is healed.
+ * A member loses power: volatile state is lost, and unsynced writes are kept, dropped or torn. This
+ * happens at a random moment, or in a named situation (sites.ts). Must stay recoverable: everything
+ * that the member promised is durable, and it restarts from its own disk after `restart`, or when
+ * the fault is healed.
  */
 
 import { z } from 'zod';
@@ -77,7 +78,8 @@ function crashNow(world: FaultWorld, parameters: FaultParameters, targets: reado
 }
 
 function crashAtSite(world: FaultWorld, parameters: FaultParameters, site: Site, draw: Draw) {
-  // `leader` and `random` are resolved at each step, when the situation may occur; other targets are resolved now.
+  // `leader` and `random` are resolved at each step, when the situation may occur; other targets
+  // are resolved now.
   const word = parameters.target;
   const chosen = word === 'leader' || word === 'random' ? null : resolve(world, word, draw);
   if (chosen?.length === 0) return null;
@@ -106,7 +108,10 @@ function crashAtSite(world: FaultWorld, parameters: FaultParameters, site: Site,
   };
 }
 
-/** In a Raft cluster several members may believe that they lead; for other protocols, the protocol decides. */
+/**
+ * In a Raft cluster several members may believe that they lead; for other protocols, the protocol
+ * decides.
+ */
 function isLeading(world: FaultWorld, member: MemberView): boolean {
   return member.raft === null ? world.leader() === member : member.raft.role === 'leader';
 }

@@ -1,6 +1,7 @@
 /**
- * A voter, possibly the leader, becomes a learner: it continues to receive entries, but no longer counts for quorums. Must stay recoverable:
- * there is one change at a time, and unless the target is named, enough voters remain to tolerate another failure.
+ * A voter, possibly the leader, becomes a learner: it continues to receive entries, but no longer
+ * counts for quorums. Must stay recoverable: there is one change at a time, and unless the target
+ * is named, enough voters remain to tolerate another failure.
  */
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';

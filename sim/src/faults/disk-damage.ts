@@ -1,6 +1,7 @@
 /**
- * Shared code of faults that damage stored bytes. It selects a target that the atlas permits, damages it, and ensures that the damage is read:
- * by a crash and a restart (recovery reads everything with the production code), or by restarting the member after it has stopped itself.
+ * Shared code of faults that damage stored bytes. It selects a target that the atlas permits,
+ * damages it, and ensures that the damage is read: by a crash and a restart (recovery reads
+ * everything with the production code), or by restarting the member after it has stopped itself.
  */
 
 import { z } from 'zod';
@@ -18,7 +19,10 @@ const damageSchema = z.strictObject({
   target: target().default('random'),
   /** Time for the damage to occur before the crash: damage to the next write needs a write. */
   settle: duration().default(0),
-  /** Crashes and restarts after this time, so that recovery reads the damage. Default: the damage stays until something reads it. */
+  /**
+   * Crashes and restarts after this time, so that recovery reads the damage. Default: the damage
+   * stays until something reads it.
+   */
   restart: duration().optional(),
 });
 
@@ -69,7 +73,10 @@ export function injectDamage(
   };
 }
 
-/** Defines a fault that makes the member stop itself when it next uses its disk; it is then restarted. */
+/**
+ * Defines a fault that makes the member stop itself when it next uses its disk; it is then
+ * restarted.
+ */
 export function injectStop(
   world: FaultWorld,
   draw: Draw,

@@ -1,6 +1,7 @@
 /**
- * The next read or write of a disk fails (EIO). The member stops, and is restarted. Must stay recoverable: everything acknowledged is durable,
- * and the failed write was never acknowledged. The atlas must permit this fault, since a member that cannot read its promises counts as damaged.
+ * The next read or write of a disk fails (EIO). The member stops, and is restarted. Must stay
+ * recoverable: everything acknowledged is durable, and the failed write was never acknowledged. The
+ * atlas must permit this fault, since a member that cannot read its promises counts as damaged.
  */
 
 import { z } from 'zod';

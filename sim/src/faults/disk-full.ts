@@ -1,6 +1,7 @@
 /**
- * A disk is full: writes are refused (NO_SPACE), and existing data stays. Must stay recoverable: nothing is lost; reads continue, writes are
- * refused with the reason, and work again when there is free space.
+ * A disk is full: writes are refused (NO_SPACE), and existing data stays. Must stay recoverable:
+ * nothing is lost; reads continue, writes are refused with the reason, and work again when there is
+ * free space.
  */
 import { z } from 'zod';
 import { defineFault } from './define.ts';

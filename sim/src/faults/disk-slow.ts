@@ -1,4 +1,7 @@
-/** All operations of a disk take a multiple of their usual time. Must stay recoverable: nothing is lost, and the other members do not wait for it. */
+/**
+ * All operations of a disk take a multiple of their usual time. Must stay recoverable: nothing is
+ * lost, and the other members do not wait for it.
+ */
 import { z } from 'zod';
 import { memberFault } from './define.ts';
 

@@ -1,6 +1,6 @@
 /**
- * A disk does nothing for a while and then continues: writes are late, but not lost. Must stay recoverable: a leader with a stalled disk must
- * not stay leader for ever ("faux leader").
+ * A disk does nothing for a while and then continues: writes are late, but not lost. Must stay
+ * recoverable: a leader with a stalled disk must not stay leader for ever ("faux leader").
  */
 import { duration } from '../time/units.ts';
 import { memberFault } from './define.ts';

@@ -1,7 +1,8 @@
 /**
- * An fsync fails, and the dirty pages are lost, so a second fsync would falsely succeed. The member must stop, and is restarted. Some time later
- * the power may fail: that does not affect a member that stopped, but reveals the missing data of one that continued. Must stay recoverable:
- * nothing of the failed group was acknowledged, and everything before it is durable.
+ * An fsync fails, and the dirty pages are lost, so a second fsync would falsely succeed. The member
+ * must stop, and is restarted. Some time later the power may fail: that does not affect a member
+ * that stopped, but reveals the missing data of one that continued. Must stay recoverable: nothing
+ * of the failed group was acknowledged, and everything before it is durable.
  */
 import { z } from 'zod';
 import { DISK_FAULT_MESSAGES } from '../disk/disk.ts';

@@ -1,6 +1,7 @@
 /**
- * All messages between the held members and all others wait, and are then delivered in order, as if the whole network had paused. Must stay
- * recoverable: nothing is lost; the members receive many messages of old terms at once.
+ * All messages between the held members and all others wait, and are then delivered in order, as if
+ * the whole network had paused. Must stay recoverable: nothing is lost; the members receive many
+ * messages of old terms at once.
  */
 import { z } from 'zod';
 import { defineFault, together } from './define.ts';

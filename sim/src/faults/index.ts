@@ -1,4 +1,7 @@
-/** The list of all faults. `--help`, scenario files, the random selection and the check for missing faults use it. */
+/**
+ * The list of all faults. `--help`, scenario files, the random selection and the check for missing
+ * faults use it.
+ */
 
 import type { Fault } from '../engine/fault.ts';
 import { add } from './add.ts';
@@ -114,8 +117,8 @@ export function classesOf(fault: Fault): readonly string[] {
 }
 
 /**
- * Conditions of a whole run, as opposed to faults with a duration. They are part of the plan's settings (draw-plan.ts), and are counted from the
- * plan (`knobClassesOf`).
+ * Conditions of a whole run, as opposed to faults with a duration. They are part of the plan's
+ * settings (draw-plan.ts), and are counted from the plan (`knobClassesOf`).
  */
 export const KNOB_GROUPS = {
   latency: 'network',

@@ -1,6 +1,7 @@
 /**
- * The leader crashes in the middle of a joint change. The next leader starts in a joint configuration, and must be able to leave it
- * (dissertation 4.3). Must stay recoverable: the crashed leader restarts from its disk, and both majorities remain.
+ * The leader crashes in the middle of a joint change. The next leader starts in a joint
+ * configuration, and must be able to leave it (dissertation 4.3). Must stay recoverable: the
+ * crashed leader restarts from its disk, and both majorities remain.
  */
 import type { Index } from 'seedraft/core';
 import { z } from 'zod';
@@ -21,7 +22,10 @@ export const interruptJoint = defineFault({
     remove: z.array(target()).default([]),
     demote: z.array(target()).default([]),
     leave: duration().optional(),
-    /** After the joint configuration was committed, and before its end is. Default: as soon as the leader has it. */
+    /**
+     * After the joint configuration was committed, and before its end is. Default: as soon as the
+     * leader has it.
+     */
     when: z.literal('committed').optional(),
     /** Time until the crashed leader restarts. */
     restart: duration().default(1_000_000),

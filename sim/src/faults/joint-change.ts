@@ -1,6 +1,7 @@
 /**
- * Several members change at once through a joint configuration, which is left automatically or by a second order. Must stay recoverable: while
- * joint, every decision needs both majorities, and any next leader can leave it.
+ * Several members change at once through a joint configuration, which is left automatically or by a
+ * second order. Must stay recoverable: while joint, every decision needs both majorities, and any
+ * next leader can leave it.
  */
 
 import type { MemberChange } from 'seedraft/core';
@@ -52,7 +53,10 @@ export function drawJointChange(draw: Draw): FaultParameters {
   };
 }
 
-/** The changes with resolved targets; null if they would change nothing, or remove more voters than they add. */
+/**
+ * The changes with resolved targets; null if they would change nothing, or remove more voters than
+ * they add.
+ */
 export function planJointChange(
   world: RaftFaultWorld,
   parameters: FaultParameters,

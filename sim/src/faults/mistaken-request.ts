@@ -1,6 +1,6 @@
 /**
- * An operator errs: a member is asked for a change of members that is impossible, or for what only a leader can do. Must stay recoverable: the
- * member refuses, and nothing changes.
+ * An operator errs: a member is asked for a change of members that is impossible, or for what only
+ * a leader can do. Must stay recoverable: the member refuses, and nothing changes.
  */
 import type { Member, MemberChange, MemberId } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';

@@ -1,7 +1,7 @@
 /**
- * Worse network conditions for a while: some settings change on one link or on all, in addition to those of the plan. Must stay recoverable:
- * only messages are lost, which Raft repeats; changed and truncated frames must fail their checksum, and count as lost. Healing removes the
- * override.
+ * Worse network conditions for a while: some settings change on one link or on all, in addition to
+ * those of the plan. Must stay recoverable: only messages are lost, which Raft repeats; changed and
+ * truncated frames must fail their checksum, and count as lost. Healing removes the override.
  */
 
 import { z } from 'zod';

@@ -1,6 +1,7 @@
 /**
- * A member's disk is set back to an older copy of itself: all that is on it is intact, and entries that the member acknowledged are missing.
- * Recovery it must leave possible: raft/old-copies.ts sees to it that a leader which remembers them is the first that the member hears; the atlas
+ * A member's disk is set back to an older copy of itself: all that is on it is intact, and entries
+ * that the member acknowledged are missing. Recovery it must leave possible: raft/old-copies.ts
+ * sees to it that a leader which remembers them is the first that the member hears; the atlas
  * permits it only while the other voters hold a quorum of intact copies.
  */
 import { z } from 'zod';

@@ -1,6 +1,6 @@
 /**
- * Actions of an operator, for faults of the membership: naming a member in a configuration, waiting until a learner has caught up, and the usual
- * procedure for replacing a member.
+ * Actions of an operator, for faults of the membership: naming a member in a configuration, waiting
+ * until a learner has caught up, and the usual procedure for replacing a member.
  */
 
 import type { Member, MemberChange, MemberId } from 'seedraft/core';
@@ -27,7 +27,10 @@ export function memberOf(view: MemberView, role: 'voter' | 'learner'): Member {
   };
 }
 
-/** A new, empty member: the one called `name` if it was started before and is in no configuration, otherwise the next one. */
+/**
+ * A new, empty member: the one called `name` if it was started before and is in no configuration,
+ * otherwise the next one.
+ */
 export function newMember(world: RaftFaultWorld, name = 'new'): MemberView {
   const existing = world.members.find(
     (member) =>
@@ -36,7 +39,9 @@ export function newMember(world: RaftFaultWorld, name = 'new'): MemberView {
   return existing ?? world.member(world.spawn());
 }
 
-/** The member's role in the leader's configuration; null if it is not in it, or there is no leader. */
+/**
+ * The member's role in the leader's configuration; null if it is not in it, or there is no leader.
+ */
 export function roleOf(world: RaftFaultWorld, id: MemberId): Member['role'] | null {
   for (const member of world.leader()?.raft?.configuration.members ?? []) {
     if (member.id === id) return member.role;
@@ -45,9 +50,10 @@ export function roleOf(world: RaftFaultWorld, id: MemberId): Member['role'] | nu
 }
 
 /**
- * Whether the voters would still have a quorum of members with intact disks after these changes. No sensible operator removes healthy members
- * while others are broken, and the atlas relies on that, since it cannot foresee changes. Checked when a change is planned, and again whenever a
- * leader is asked for it.
+ * Whether the voters would still have a quorum of members with intact disks after these changes. No
+ * sensible operator removes healthy members while others are broken, and the atlas relies on that,
+ * since it cannot foresee changes. Checked when a change is planned, and again whenever a leader is
+ * asked for it.
  */
 export function keepsQuorum(world: RaftFaultWorld, changes: readonly MemberChange[]): boolean {
   // Leaving a joint configuration only removes the old half.
@@ -66,7 +72,9 @@ export function keepsQuorum(world: RaftFaultWorld, changes: readonly MemberChang
   return broken <= Math.floor((voters.size - 1) / 2);
 }
 
-/** Runs `action` when the learner holds everything that is committed now; gives up after `within`. */
+/**
+ * Runs `action` when the learner holds everything that is committed now; gives up after `within`.
+ */
 export function whenCaughtUp(
   world: RaftFaultWorld,
   learner: MemberView,
@@ -82,7 +90,10 @@ export function whenCaughtUp(
   world.when(caughtUp, within, action);
 }
 
-/** The procedure for replacing a member: the new one joins as a learner, catches up, and replaces the old one in one joint change. */
+/**
+ * The procedure for replacing a member: the new one joins as a learner, catches up, and replaces
+ * the old one in one joint change.
+ */
 export function replaceMember(world: RaftFaultWorld, leaving: MemberId, joining: MemberView): void {
   world.changeMembership([{ type: 'add', member: memberOf(joining, 'learner') }], 'single');
   whenCaughtUp(world, joining, 10_000_000, () => {

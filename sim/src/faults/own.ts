@@ -1,6 +1,7 @@
 /**
- * A fault of the user's own system, such as a mail provider that fails. A protocol declares it by name, and its members learn from their ports
- * whether it lasts. Which recovery must remain possible is up to the protocol.
+ * A fault of the user's own system, such as a mail provider that fails. A protocol declares it by
+ * name, and its members learn from their ports whether it lasts. Which recovery must remain
+ * possible is up to the protocol.
  */
 import { z } from 'zod';
 import type { FaultWorld } from '../engine/fault.ts';

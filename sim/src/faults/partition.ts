@@ -1,7 +1,9 @@
 /**
- * Messages between some members are lost for a while, in the patterns that are known to break distributed systems. Each pattern cuts links
- * between an inner and an outer side; `inbound` cuts only messages to the inner side, `outbound` only those from it, and `types` only these
- * message types. Must stay recoverable: only messages are lost, and healing removes exactly the blocks of this fault.
+ * Messages between some members are lost for a while, in the patterns that are known to break
+ * distributed systems. Each pattern cuts links between an inner and an outer side; `inbound` cuts
+ * only messages to the inner side, `outbound` only those from it, and `types` only these message
+ * types. Must stay recoverable: only messages are lost, and healing removes exactly the blocks of
+ * this fault.
  */
 
 import type { PeerMessage } from 'seedraft/core';
@@ -177,7 +179,10 @@ function cutBridge(order: Side): Cut[] {
   return [{ inner: order.slice(1, 1 + half), outer: order.slice(1 + half), clients: false }];
 }
 
-/** Every member reaches a majority, but no two reach the same one: neighbours on a ring, up to half a majority away (needs four members). */
+/**
+ * Every member reaches a majority, but no two reach the same one: neighbours on a ring, up to half
+ * a majority away (needs four members).
+ */
 function cutRing(order: Side): Cut[] {
   const size = order.length;
   const majority = Math.floor(size / 2) + 1;

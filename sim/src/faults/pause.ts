@@ -1,6 +1,7 @@
 /**
- * A member stops for a while without noticing (SIGSTOP, a long garbage collection, a suspended machine). Afterwards its timers fire in a burst,
- * and many messages are waiting. Must stay recoverable: nothing is lost, and the member must not rely on what it knew before (a lease, its
+ * A member stops for a while without noticing (SIGSTOP, a long garbage collection, a suspended
+ * machine). Afterwards its timers fire in a burst, and many messages are waiting. Must stay
+ * recoverable: nothing is lost, and the member must not rely on what it knew before (a lease, its
  * leadership).
  */
 import { z } from 'zod';

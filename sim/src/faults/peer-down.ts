@@ -1,7 +1,8 @@
 /**
- * Members are told that the leader's process has ended, as in production when a connection breaks and nothing listens any more. The news is
- * true, shortly after a crash of the leader, or false, if something else refused the connection. Must stay recoverable: the leader returns, and
- * a false alarm costs at most an election.
+ * Members are told that the leader's process has ended, as in production when a connection breaks
+ * and nothing listens any more. The news is true, shortly after a crash of the leader, or false, if
+ * something else refused the connection. Must stay recoverable: the leader returns, and a false
+ * alarm costs at most an election.
  */
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';

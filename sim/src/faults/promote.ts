@@ -1,6 +1,6 @@
 /**
- * A learner becomes a voter. Must stay recoverable: there is one change at a time; a learner that lags may be promoted, so the others must still
- * be a quorum.
+ * A learner becomes a voter. Must stay recoverable: there is one change at a time; a learner that
+ * lags may be promoted, so the others must still be a quorum.
  */
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';

@@ -1,7 +1,7 @@
 /**
- * A member, possibly the leader, is removed from the cluster. Must stay recoverable: there is one change at a time, and a removed leader steps
- * down only when its removal is committed. Unless the target is named, members are removed only while enough voters remain to tolerate another
- * failure.
+ * A member, possibly the leader, is removed from the cluster. Must stay recoverable: there is one
+ * change at a time, and a removed leader steps down only when its removal is committed. Unless the
+ * target is named, members are removed only while enough voters remain to tolerate another failure.
  */
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';

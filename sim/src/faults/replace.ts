@@ -1,6 +1,7 @@
 /**
- * One member, possibly the leader, is replaced by another: the new one joins as a learner, catches up, and replaces the old one in one joint
- * change. Must stay recoverable: a quorum of each configuration is always up, unless another fault prevents it.
+ * One member, possibly the leader, is replaced by another: the new one joins as a learner, catches
+ * up, and replaces the old one in one joint change. Must stay recoverable: a quorum of each
+ * configuration is always up, unless another fault prevents it.
  */
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';

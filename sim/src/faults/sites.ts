@@ -1,4 +1,7 @@
-/** Named situations of a member in which a crash is more interesting than at a random moment, each with the rule that it tests. */
+/**
+ * Named situations of a member in which a crash is more interesting than at a random moment, each
+ * with the rule that it tests.
+ */
 
 import type { FaultWorld } from '../engine/fault.ts';
 import { type MemberView, ROW_STEPS } from '../plan/observer.ts';

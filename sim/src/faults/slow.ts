@@ -1,6 +1,6 @@
 /**
- * Each step of a member takes longer (a busy processor, a noisy neighbour). Must stay recoverable: nothing is lost; the member may lose its
- * leadership, and the others must not wait for it.
+ * Each step of a member takes longer (a busy processor, a noisy neighbour). Must stay recoverable:
+ * nothing is lost; the member may lose its leadership, and the others must not wait for it.
  */
 import { duration } from '../time/units.ts';
 import { memberFault } from './define.ts';

@@ -1,4 +1,7 @@
-/** A member is told to take a snapshot now. Must stay recoverable: the snapshot and the entries after it are equivalent to the whole log (S19). */
+/**
+ * A member is told to take a snapshot now. Must stay recoverable: the snapshot and the entries
+ * after it are equivalent to the whole log (S19).
+ */
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { defineFault } from './define.ts';

@@ -1,6 +1,7 @@
 /**
- * A member is cut off with something that nobody else has: a leader with a change of members or with many entries, or a candidate with its new
- * term. When it returns, the others take snapshots, so that its log cannot always be repaired entry by entry. Must stay recoverable: nothing that
+ * A member is cut off with something that nobody else has: a leader with a change of members or
+ * with many entries, or a candidate with its new term. When it returns, the others take snapshots,
+ * so that its log cannot always be repaired entry by entry. Must stay recoverable: nothing that
  * only this member has is committed, and only messages are lost.
  */
 import { z } from 'zod';
@@ -27,7 +28,10 @@ export const stranded = defineFault({
     with: z.enum(POSSESSIONS).default('entries'),
     /** Number of entries. */
     count: z.int().min(1).max(1_000).default(50),
-    /** The leader's disk does nothing for so long, so that its entries may be overwritten while they are being written. */
+    /**
+     * The leader's disk does nothing for so long, so that its entries may be overwritten while they
+     * are being written.
+     */
     stall: duration().default(0),
   }),
   subject: 'with',

@@ -1,6 +1,7 @@
 /**
- * FoundationDB's swizzle: some members are disconnected one after another, then reconnected in another order, so that they learn of terms and
- * leaders in orders that no single outage causes. Must stay recoverable: nothing is lost, and healing reconnects the last one at most `spread`
+ * FoundationDB's swizzle: some members are disconnected one after another, then reconnected in
+ * another order, so that they learn of terms and leaders in orders that no single outage causes.
+ * Must stay recoverable: nothing is lost, and healing reconnects the last one at most `spread`
  * later.
  */
 import { z } from 'zod';

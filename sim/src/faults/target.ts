@@ -1,6 +1,7 @@
 /**
- * Targets of faults. Words such as `leader`, `lagging follower` and `majority` are resolved when the fault begins, so that a scenario can refer
- * to roles that depend on the run; the fault's description names the resolved members. Choices among several depend on random draws.
+ * Targets of faults. Words such as `leader`, `lagging follower` and `majority` are resolved when
+ * the fault begins, so that a scenario can refer to roles that depend on the run; the fault's
+ * description names the resolved members. Choices among several depend on random draws.
  */
 
 import type { Member, MemberId } from 'seedraft/core';
@@ -36,7 +37,10 @@ export function memberName() {
   return z.string().regex(MEMBER_NAME, 'expected a member: n1, n2, ...').meta({ target: true });
 }
 
-/** A member that joins: a name in the order of joining (n6 after five members), or `new` for the next one. */
+/**
+ * A member that joins: a name in the order of joining (n6 after five members), or `new` for the
+ * next one.
+ */
 export function newcomer() {
   return z
     .string()
@@ -44,7 +48,10 @@ export function newcomer() {
     .meta({ newcomer: true });
 }
 
-/** For a Raft cluster: the members in the configuration of the leader, or of the member with the highest term. */
+/**
+ * For a Raft cluster: the members in the configuration of the leader, or of the member with the
+ * highest term.
+ */
 export function currentMembers(world: FaultWorld): readonly Member[] {
   let best = world.leader();
   if (best === null) {
@@ -57,7 +64,10 @@ export function currentMembers(world: FaultWorld): readonly Member[] {
   return best?.raft?.configuration.members ?? [];
 }
 
-/** For a Raft cluster: the voters in that configuration whose disks are not lost, in order of id (FaultWorld.voters). */
+/**
+ * For a Raft cluster: the voters in that configuration whose disks are not lost, in order of id
+ * (FaultWorld.voters).
+ */
 export function currentVoters(world: FaultWorld): MemberView[] {
   const voters: MemberView[] = [];
   for (const member of currentMembers(world)) {
@@ -73,7 +83,10 @@ export function isNamed({ name, id }: MemberView, word: string): boolean {
   return name === word || (word === `n${id}` && !/^n\d+$/.test(name));
 }
 
-/** All members that the target currently stands for, in order of id; may be empty. Random draws depend on `purpose`. */
+/**
+ * All members that the target currently stands for, in order of id; may be empty. Random draws
+ * depend on `purpose`.
+ */
 export function resolve(
   world: FaultWorld,
   word: string,

@@ -1,6 +1,7 @@
 /**
- * An operator requests a transfer of leadership (dissertation 3.10). Sometimes the leader's message reaches its successor late, when that may
- * have moved to another term and must refuse. Must stay recoverable: nothing is lost; an unfinished transfer ends by itself, and the old leader
+ * An operator requests a transfer of leadership (dissertation 3.10). Sometimes the leader's message
+ * reaches its successor late, when that may have moved to another term and must refuse. Must stay
+ * recoverable: nothing is lost; an unfinished transfer ends by itself, and the old leader
  * continues.
  */
 import { z } from 'zod';

@@ -1,7 +1,9 @@
 /**
- * A member's disk is lost permanently. Its id never answers again, and a new member with a new id and an empty disk replaces it: it joins as a
- * learner, and the lost one is removed. Must stay recoverable: the atlas permits this only while the other voters still hold a quorum of intact
- * copies in every configuration, so the lost (term, votedFor) belongs to an id that never votes again.
+ * A member's disk is lost permanently. Its id never answers again, and a new member with a new id
+ * and an empty disk replaces it: it joins as a learner, and the lost one is removed. Must stay
+ * recoverable: the atlas permits this only while the other voters still hold a quorum of intact
+ * copies in every configuration, so the lost (term, votedFor) belongs to an id that never votes
+ * again.
  */
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';

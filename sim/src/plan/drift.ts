@@ -3,7 +3,9 @@ import type { Micros } from '../time/clock.ts';
 import type { FaultPlan, Plan } from './plan.ts';
 import { largestDrift, longestTimeout } from './settings.ts';
 
-/** Whether all leases that were valid between these times were measured by clocks within the bound. */
+/**
+ * Whether all leases that were valid between these times were measured by clocks within the bound.
+ */
 export function leasesHold(plan: Plan, from: Micros, to: Micros): boolean {
   if (!plan.beyondDriftBound) return true;
   const bound = plan.raft.clockDriftBound * 1_000_000;

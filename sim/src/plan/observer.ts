@@ -1,6 +1,6 @@
 /**
- * The interface for observers of a run: rules (properties/), trace and statistics. Observers never change a run. All times are simulated true
- * time in integer microseconds, unless stated otherwise.
+ * The interface for observers of a run: rules (properties/), trace and statistics. Observers never
+ * change a run. All times are simulated true time in integer microseconds, unless stated otherwise.
  */
 
 import type { Digest } from 'seedraft/codec';
@@ -27,7 +27,10 @@ import type { Plan } from './plan.ts';
 
 export type { Digest };
 
-/** A member as the rules see it. The object exists as long as the id; `replica` is null while the member is down. */
+/**
+ * A member as the rules see it. The object exists as long as the id; `replica` is null while the
+ * member is down.
+ */
 export interface MemberView {
   readonly id: MemberId;
   readonly name: string;
@@ -83,7 +86,10 @@ export interface ClientOperation {
   readonly invokedAt: Micros;
   /** The member that was asked last. */
   member: MemberId;
-  /** Set at the end: the log index at which it took effect (for a repeated command: where it first ran). */
+  /**
+   * Set at the end: the log index at which it took effect (for a repeated command: where it first
+   * ran).
+   */
   index: number;
   /** Set at the end: the log index in the answer. */
   told: number;
@@ -93,7 +99,10 @@ export interface ClientOperation {
 }
 
 export interface Observer {
-  /** A member starts with the state that its store recovered; `replica` exists. Also called for the first boot. */
+  /**
+   * A member starts with the state that its store recovered; `replica` exists. Also called for the
+   * first boot.
+   */
   onBoot?(member: MemberView, recovered: RecoveredMember): void;
   /** The member has lost everything that was not durable. */
   onCrash?(member: MemberView): void;
@@ -103,11 +112,17 @@ export interface Observer {
   onDiskFault?(member: MemberView, fault: DiskFault): void;
   /** One step of the core, before its effects are carried out. */
   onStep?(member: MemberView, message: Message, effects: Effects): void;
-  /** The write `seq` and all before it are really on the disk, whether or not the member has been told. */
+  /**
+   * The write `seq` and all before it are really on the disk, whether or not the member has been
+   * told.
+   */
   onDurable?(member: MemberView, seq: number): void;
   /** An own snapshot is durable, and is now the base of the log. */
   onSealed?(member: MemberView, snapshot: SnapshotMetadata): void;
-  /** Requests are about to enter the member together (`Replica.requestAll`), even if there is only one. */
+  /**
+   * Requests are about to enter the member together (`Replica.requestAll`), even if there is only
+   * one.
+   */
   onRequests?(member: MemberView, requests: readonly ClientRequest[]): void;
   /** An operator's request is about to enter the member. */
   onOrder?(member: MemberView, request: AskedRequest['request']): void;
@@ -131,16 +146,25 @@ export interface Observer {
   ): void;
   onInvoke?(operation: ClientOperation): void;
   onComplete?(operation: ClientOperation): void;
-  /** A fault begins or ends; `sentence` describes it in plain English, with the members that it affects. */
+  /**
+   * A fault begins or ends; `sentence` describes it in plain English, with the members that it
+   * affects.
+   */
   onFault?(fault: string, phase: 'inject' | 'heal', sentence: string): void;
-  /** The current event was scheduled during the event with this number: the end of a fault, or a later check by an operator. */
+  /**
+   * The current event was scheduled during the event with this number: the end of a fault, or a
+   * later check by an operator.
+   */
   onFollowUp?(of: number): void;
   /** The safety phase is over, and the liveness phase begins with these members. */
   onLiveness?(core: readonly MemberId[]): void;
   onEnd?(): void;
 }
 
-/** Thrown by a rule, and ends the run. `rule` is S1..S29 or L1..L7; `sentence` describes the observation with members, terms and indexes. */
+/**
+ * Thrown by a rule, and ends the run. `rule` is S1..S29 or L1..L7; `sentence` describes the
+ * observation with members, terms and indexes.
+ */
 export class Violation extends Error {
   readonly rule: string;
   constructor(rule: string, sentence: string) {
@@ -180,7 +204,10 @@ export type DiskFault =
   | { readonly kind: 'copy-store'; readonly store: StorePart }
   | { readonly kind: 'old-store'; readonly store: StorePart }
   | { readonly kind: 'lost-store'; readonly store: StorePart }
-  /** The disk is an older copy of itself. Its leader remembers that entries up to `until` were acknowledged. */
+  /**
+   * The disk is an older copy of itself. Its leader remembers that entries up to `until` were
+   * acknowledged.
+   */
   | { readonly kind: 'old-copy'; readonly until: Index };
 
 /** What happens to unsynced data in a crash. */

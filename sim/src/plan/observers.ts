@@ -1,6 +1,7 @@
 /**
- * The observers of a run, grouped by the methods that they implement, so that an event without observers costs one empty loop. For every method,
- * they are called in the order in which they were given.
+ * The observers of a run, grouped by the methods that they implement, so that an event without
+ * observers costs one empty loop. For every method, they are called in the order in which they were
+ * given.
  */
 import type { Observer } from './observer.ts';
 

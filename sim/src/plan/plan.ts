@@ -1,6 +1,7 @@
 /**
- * The plan of a run: everything that it will do, as plain JSON, decided by the seed before the run starts. Times are integer microseconds of
- * true time, and ratios are integers in parts per million, since the text form of fractions could differ between engines.
+ * The plan of a run: everything that it will do, as plain JSON, decided by the seed before the run
+ * starts. Times are integer microseconds of true time, and ratios are integers in parts per
+ * million, since the text form of fractions could differ between engines.
  */
 
 import type { RaftConfig } from 'seedraft/core';
@@ -8,11 +9,17 @@ import type { LatencyKnobs } from '../time/latency.ts';
 
 export interface NetworkKnobs {
   readonly latency: LatencyKnobs;
-  /** Each link's latency is multiplied by its own factor from [1/x, x], in ppm of 1; 1_000_000: symmetric. */
+  /**
+   * Each link's latency is multiplied by its own factor from [1/x, x], in ppm of 1; 1_000_000:
+   * symmetric.
+   */
   readonly asymmetry: number;
   readonly drop: number;
   readonly duplicate: number;
-  /** Additional delay of up to this much, which changes the order of messages. 0: links keep the order. */
+  /**
+   * Additional delay of up to this much, which changes the order of messages. 0: links keep the
+   * order.
+   */
   readonly reorder: number;
   readonly reorderWindow: number;
   readonly corrupt: number;
@@ -36,10 +43,11 @@ export const WORKLOAD_KINDS = [
 
 export interface WorkloadPlan {
   /**
-   * `ring`, `expiry`, `sketches`, `locks`: parts of the built-in state machine, with their own models (systems/). `own`: a user's state machine,
-   * passed to the run.
+   * `ring`, `expiry`, `sketches`, `locks`: parts of the built-in state machine, with their own
+   * models (systems/). `own`: a user's state machine, passed to the run.
    *
-   * `protocol`: a user's protocol, and then nothing in the run is Raft. `programs`: whole programs and their clients.
+   * `protocol`: a user's protocol, and then nothing in the run is Raft. `programs`: whole programs
+   * and their clients.
    */
   readonly kind: (typeof WORKLOAD_KINDS)[number];
   readonly clients: number;
@@ -78,7 +86,10 @@ export interface WorkloadPlan {
   readonly retries: number;
   /** Share (ppm) of writes in a session that the network delivers twice. */
   readonly duplicates: number;
-  /** Share (ppm) of clients without a session, whose writes are never repeated while their outcome is unknown. */
+  /**
+   * Share (ppm) of clients without a session, whose writes are never repeated while their outcome
+   * is unknown.
+   */
   readonly sessionless: number;
   /** Share (ppm) of clients that only read. */
   readonly readers: number;
@@ -95,15 +106,23 @@ export interface WorkloadPlan {
   readonly sessionTimeout: number;
 }
 
-/** A fault that begins at `at` and is healed after `duration` (0: it has no duration, or ends by itself). */
+/**
+ * A fault that begins at `at` and is healed after `duration` (0: it has no duration, or ends by
+ * itself).
+ */
 export interface FaultPlan {
-  /** Unique within the plan. Shrinking removes faults by id, and their random draws depend on it. */
+  /**
+   * Unique within the plan. Shrinking removes faults by id, and their random draws depend on it.
+   */
   readonly id: number;
   readonly at: number;
   readonly duration: number;
   /** The name of a file in faults/. */
   readonly fault: string;
-  /** In the form of that file's schema. A target may be a word such as `leader`, which is resolved when the fault begins. */
+  /**
+   * In the form of that file's schema. A target may be a word such as `leader`, which is resolved
+   * when the fault begins.
+   */
   readonly parameters: Readonly<Record<string, unknown>>;
 }
 
@@ -113,7 +132,9 @@ export interface MemberPlan {
   /** Members with a higher one are preferred as leader; absent: 0. */
   readonly priority?: number;
   readonly clock: { readonly offset: number; readonly drift: number };
-  /** Terms of the entries in its initial log (for the paper's figures), and its vote; null: empty. */
+  /**
+   * Terms of the entries in its initial log (for the paper's figures), and its vote; null: empty.
+   */
   readonly log: readonly number[] | null;
   readonly term: number;
 }
@@ -136,7 +157,10 @@ export interface Plan {
   readonly swarm: readonly string[];
   readonly members: readonly MemberPlan[];
   readonly raft: RaftConfig;
-  /** Settings are changed member by member: each boot of a member uses the next of these, in addition to `raft`. */
+  /**
+   * Settings are changed member by member: each boot of a member uses the next of these, in
+   * addition to `raft`.
+   */
   readonly mixed?: readonly MixedSettings[];
   readonly snapshot: {
     readonly everyEntries: number;
@@ -149,11 +173,15 @@ export interface Plan {
   /** What each member accepts from clients. Default: more than any run needs. */
   readonly memberLimits?: { readonly maxStateBytes?: number; readonly maxOpenRequests?: number };
   /**
-   * Members work in turns, like the production node: they collect inputs for up to this long, with a random duration for each turn, and handle
-   * them together, with all client requests in one call. 0: each input is handled at once.
+   * Members work in turns, like the production node: they collect inputs for up to this long, with
+   * a random duration for each turn, and handle them together, with all client requests in one
+   * call. 0: each input is handled at once.
    */
   readonly turn: number;
-  /** Members have their state on disk; `mixed`: each start of a member decides anew. Default: in memory. */
+  /**
+   * Members have their state on disk; `mixed`: each start of a member decides anew. Default: in
+   * memory.
+   */
   readonly state?: 'disk' | 'mixed';
   /** The first configuration binds no id to a disk, so the first leader has to. */
   readonly unbound?: boolean;
@@ -175,7 +203,10 @@ export interface Plan {
     readonly maxSimulatedTime: number;
     readonly livelock: number;
   };
-  /** Steps (steps/step.ts) that are executed one after another, without time, faults, clients or network. */
+  /**
+   * Steps (steps/step.ts) that are executed one after another, without time, faults, clients or
+   * network.
+   */
   readonly schedule?: readonly string[];
   readonly expect: 'pass' | { readonly violation: string };
 }

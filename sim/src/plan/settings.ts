@@ -1,6 +1,6 @@
 /**
- * The settings and the software version of each member: those of the plan, or different ones at each boot while they are changed member by
- * member. Time limits use the longest of them.
+ * The settings and the software version of each member: those of the plan, or different ones at
+ * each boot while they are changed member by member. Time limits use the longest of them.
  */
 import type { MemberId, RaftConfig } from 'seedraft/core';
 import { HIGHEST_LEVEL } from 'seedraft/replica';
@@ -30,7 +30,9 @@ export function everySetting({ raft, mixed }: Settings): readonly RaftConfig[] {
   return mixed === undefined ? [raft] : mixed.map((own) => over(raft, own).raft);
 }
 
-/** Whether members tell each other their versions. Otherwise the cluster stays at feature level 1. */
+/**
+ * Whether members tell each other their versions. Otherwise the cluster stays at feature level 1.
+ */
 export function hasVersions({ mixed }: Settings): boolean {
   return mixed?.some(({ level }) => level !== undefined) ?? false;
 }

@@ -1,9 +1,10 @@
 /**
- * The rule `LIN`: the results that clients received must be linearizable. The order that the system itself claims is checked on every run, in
- * O(n log n). A search that trusts no claim runs if the plan asks for it, and whenever the claimed order does not decide.
+ * The rule `LIN`: the results that clients received must be linearizable. The order that the system
+ * itself claims is checked on every run, in O(n log n). A search that trusts no claim runs if the
+ * plan asks for it, and whenever the claimed order does not decide.
  *
- * A wrong claim is a failure too: the history might be linearizable in another order, but then the system misreports what it did. An undecided
- * history is `inconclusive`, and never passes.
+ * A wrong claim is a failure too: the history might be linearizable in another order, but then the
+ * system misreports what it did. An undecided history is `inconclusive`, and never passes.
  */
 import {
   checkClaimedOrder,

@@ -1,6 +1,6 @@
 /**
- * All rules, in the order in which they check an event. If several rules object to the same event, the first one is reported. S1 and S6 leave
- * cases to S15 that it explains better.
+ * All rules, in the order in which they check an event. If several rules object to the same event,
+ * the first one is reported. S1 and S6 leave cases to S15 that it explains better.
  */
 import type { Ledger } from './ledger.ts';
 import type { Hooks, Rule, RuleDefinition } from './rule.ts';

@@ -1,6 +1,7 @@
 /**
- * The slow obvious twin of KvMachine: one plain Map, linear scans, expiry by looking at everything; nothing is incremental. It knows neither hashes nor
- * sizes in bytes, so where an answer depends on them it believes the machine. Sketches have a workload with a model of their own.
+ * The slow obvious twin of KvMachine: one plain Map, linear scans, expiry by looking at everything;
+ * nothing is incremental. It knows neither hashes nor sizes in bytes, so where an answer depends on
+ * them it believes the machine. Sketches have a workload with a model of their own.
  */
 import { utf8Encode } from 'seedraft/codec';
 import type {
@@ -309,7 +310,10 @@ export class Twin {
     return { status: 'scanned', items: items.slice(0, length), more: items.length > length };
   }
 
-  /** A page has keys that are there, as many as were asked for unless it is the last; one that is first and last has all. */
+  /**
+   * A page has keys that are there, as many as were asked for unless it is the last; one that is
+   * first and last has all.
+   */
   #keys([, , cursor, limit]: Named<'keys'>, { spot, told }: Turn): KvResult {
     const all = this.#in(spot).map(({ key }) => key);
     if (told.status === 'keys') {

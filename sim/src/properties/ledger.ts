@@ -1,10 +1,12 @@
 /**
- * The ledger: the data that all rules use. For each event it records what every member claims and what is really durable. This gives the history
- * of the whole cluster: every entry ever appended, the list of committed entries, the leader of each term, the configurations along each log,
- * and acknowledgements to clients in true time.
+ * The ledger: the data that all rules use. For each event it records what every member claims and
+ * what is really durable. This gives the history of the whole cluster: every entry ever appended,
+ * the list of committed entries, the leader of each term, the configurations along each log, and
+ * acknowledgements to clients in true time.
  *
- * It is filled only from events of the simulation, and never asks a member, whose answer could be wrong. Entries are immutable and stored by
- * reference, so comparing an entry with its copy is a comparison of references.
+ * It is filled only from events of the simulation, and never asks a member, whose answer could be
+ * wrong. Entries are immutable and stored by reference, so comparing an entry with its copy is a
+ * comparison of references.
  */
 
 import type {
@@ -135,7 +137,10 @@ export class Ledger {
     return ids.length === 0 ? 'nobody' : ids.map((id) => this.name(id)).join(', ');
   }
 
-  /** For people: `{n1, n2, n3}`, with both halves of a joint configuration, and learners after a plus. */
+  /**
+   * For people: `{n1, n2, n3}`, with both halves of a joint configuration, and learners after a
+   * plus.
+   */
   describe(configuration: Configuration): string {
     const learners = configuration.members.filter(({ role }) => role === 'learner');
     const incoming = `{${this.names(incomingVoters(configuration))}}`;
@@ -156,7 +161,8 @@ export class Ledger {
     if (index > log.base) return log.termAt(index) === term;
     if (index === log.base) return log.baseTerm === term;
     const canonical = this.canonical[index];
-    // A snapshot contains only committed entries. Before the first commit is known, this is assumed to be true.
+    // A snapshot contains only committed entries. Before the first commit is known, this is assumed
+    // to be true.
     return canonical === undefined || canonical === null || canonical.entry.term === term;
   }
 
@@ -198,7 +204,10 @@ export class Ledger {
     return strangersCounted(this.received, this.shadows, decision);
   }
 
-  /** For people, to end the sentence about a missing quorum: promises that were counted and are not true; '' if there are none. */
+  /**
+   * For people, to end the sentence about a missing quorum: promises that were counted and are not
+   * true; '' if there are none.
+   */
   describeUntrue(decision: Decision): string {
     const untrue = this.received.untrue(decision).map((given) => {
       const what =
@@ -208,11 +217,12 @@ export class Ledger {
     return untrue.length === 0 ? '' : `; counted although untrue: ${untrue.join(', ')}`;
   }
 
-  // ------------------------------------------------------------------------------------------------- updates by the rulebook
+  // --- updates by the rulebook
 
   boot(shadow: MemberShadow, recovered: RecoveredMember): void {
     const { core } = recovered;
-    // Before it was founded it had promised nothing, so a new disk in place of a lost one is no amnesia.
+    // Before it was founded it had promised nothing, so a new disk in place of a lost one is no
+    // amnesia.
     if (!shadow.founded) {
       shadow.incarnation = recovered.incarnation;
       shadow.wiped = false;
@@ -274,7 +284,9 @@ export class Ledger {
     shadow.configurations.absorb(persist);
   }
 
-  /** A leader commits entries for the first time: collects the facts for the rules, before `extend`. */
+  /**
+   * A leader commits entries for the first time: collects the facts for the rules, before `extend`.
+   */
   weigh(step: Step): void {
     const { shadow, commit: index } = step;
     const from = this.committed + 1;
@@ -282,7 +294,8 @@ export class Ledger {
     const holds = (id: MemberId): boolean => this.durablyHolds(id, index, term);
     let { configuration } = shadow.configurations.latest!;
     let durableOnQuorum = isQuorum(configuration, holds);
-    // A step that commits may also append the next configuration (to leave a joint one); the previous one counts for the commit.
+    // A step that commits may also append the next configuration (to leave a joint one); the
+    // previous one counts for the commit.
     const before = step.effects.persist === null ? null : this.configurationBefore;
     if (!durableOnQuorum && before !== null && before !== configuration) {
       configuration = before;
@@ -326,7 +339,9 @@ export class Ledger {
     dropFirst(pending, count);
   }
 
-  /** The member has been told that everything up to `seq` is durable; its later messages rely on it. */
+  /**
+   * The member has been told that everything up to `seq` is durable; its later messages rely on it.
+   */
   tell(shadow: MemberShadow, seq: number): void {
     const { unheard } = shadow;
     if (unheard.length === 0) return;
@@ -367,7 +382,7 @@ export class Ledger {
     put(this.sessions, index, outcome);
   }
 
-  // -------------------------------------------------------------------------------------------------------- implementation
+  // --- implementation
 
   #begin(view: MemberView): MemberShadow {
     const shadow = new MemberShadow(view);
@@ -381,7 +396,8 @@ export class Ledger {
   }
 
   #keepFormer(shadow: MemberShadow): void {
-    // If the disk was lost or damaged before, the state that was durable before the first time still counts.
+    // If the disk was lost or damaged before, the state that was durable before the first time
+    // still counts.
     if (shadow.former !== null && shadow.former.lastIndex > shadow.durable.lastIndex) return;
     shadow.former = new LogShadow();
     shadow.former.copyFrom(shadow.durable);
@@ -413,7 +429,9 @@ export class Ledger {
     }
   }
 
-  /** The first boot, or one with a foreign disk: the recovered state is taken as the durable one. */
+  /**
+   * The first boot, or one with a foreign disk: the recovered state is taken as the durable one.
+   */
   #adopt(shadow: MemberShadow, recovered: RecoveredMember): void {
     const { hardState } = recovered.core;
     shadow.durableTerm = hardState.term;
@@ -425,9 +443,10 @@ export class Ledger {
   }
 
   /**
-   * A later boot: the recovered state must equal the durable one, plus as many of the writes in progress as the crash kept. Entries may be
-   * missing only if recovery reports it (`repairUntil`), and only up to the durable end. The old log is then kept as `former`. Recovery
-   * cannot notice a disk that was set back as a whole.
+   * A later boot: the recovered state must equal the durable one, plus as many of the writes in
+   * progress as the crash kept. Entries may be missing only if recovery reports it (`repairUntil`),
+   * and only up to the durable end. The old log is then kept as `former`. Recovery cannot notice a
+   * disk that was set back as a whole.
    */
   #reconcile(shadow: MemberShadow, recovered: RecoveredMember): void {
     if (shadow.forgotten > 0) {
@@ -472,8 +491,9 @@ export class Ledger {
   }
 
   /**
-   * Damage may remove writes that were durable before the member was told. The store cannot distinguish this from a torn tail, since the witness
-   * file does not name them yet, and no message relied on them. So they count as writes in progress again.
+   * Damage may remove writes that were durable before the member was told. The store cannot
+   * distinguish this from a torn tail, since the witness file does not name them yet, and no
+   * message relied on them. So they count as writes in progress again.
    */
   #rewind(shadow: MemberShadow): void {
     const { unheard, told, toldTerm, votes } = shadow;
@@ -514,7 +534,10 @@ export function put<T>(list: (T | undefined)[], index: number, value: T): void {
   list[index] = value;
 }
 
-/** There is nearly always exactly one element, for which a pop is faster than a splice or setting the length. */
+/**
+ * There is nearly always exactly one element, for which a pop is faster than a splice or setting
+ * the length.
+ */
 function dropFirst(list: unknown[], count: number): void {
   if (count < list.length) list.splice(0, count);
   else while (list.length > 0) list.pop();
@@ -533,8 +556,9 @@ function isSameHardState(one: HardState, other: HardState): boolean {
 }
 
 /**
- * Whether recovery found the durable state: the same hard state, and either the whole log or a repair that covers it. A log under repair does
- * not tell which of the writes in progress survived, so the smallest number that explains the hard state is used.
+ * Whether recovery found the durable state: the same hard state, and either the whole log or a
+ * repair that covers it. A log under repair does not tell which of the writes in progress survived,
+ * so the smallest number that explains the hard state is used.
  */
 function isFound(shadow: MemberShadow, recovered: RecoveredMember): boolean {
   const { hardState, repairUntil } = recovered.core;
@@ -551,7 +575,10 @@ function isRecovered(shadow: MemberShadow, recovered: RecoveredMember): boolean 
   return last.index === shadow.durable.lastIndex && last.term === shadow.durable.lastTerm;
 }
 
-/** A snapshot may be followed by entries that it covers, kept for slow followers; the log then begins with those. */
+/**
+ * A snapshot may be followed by entries that it covers, kept for slow followers; the log then
+ * begins with those.
+ */
 function loadLog(log: LogShadow, recovered: RecoveredMember): void {
   const { entries, snapshot } = recovered.core;
   log.reset(snapshot?.lastIncludedIndex ?? 0, snapshot?.lastIncludedTerm ?? 0);

@@ -1,6 +1,7 @@
 /**
- * The votes and acknowledgements that each candidate and leader received since it took its role. They explain a decision without a quorum: it
- * counted a promise that is not true, or members without a vote.
+ * The votes and acknowledgements that each candidate and leader received since it took its role.
+ * They explain a decision without a quorum: it counted a promise that is not true, or members
+ * without a vote.
  */
 import type {
   AppendEntriesReply,
@@ -54,7 +55,10 @@ export class Promises {
   }
 }
 
-/** Members without a vote that would have completed the quorum; none if something else explains the decision. */
+/**
+ * Members without a vote that would have completed the quorum; none if something else explains the
+ * decision.
+ */
 export function strangersCounted(
   promises: Promises,
   members: readonly { readonly id: MemberId }[],

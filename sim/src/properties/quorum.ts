@@ -1,6 +1,6 @@
 /**
- * A second implementation of quorums, since the rules must not use that of the tested core. A joint configuration needs a majority of both
- * halves (section 6 of the paper).
+ * A second implementation of quorums, since the rules must not use that of the tested core. A joint
+ * configuration needs a majority of both halves (section 6 of the paper).
  */
 import type { Configuration, MemberId } from 'seedraft/core';
 
@@ -12,14 +12,19 @@ function majorityOf(voters: readonly MemberId[], holds: Holds): boolean {
   return count * 2 > voters.length;
 }
 
-/** The incoming voters. `counting` adds other members, for the diagnosis that they were counted by mistake. */
+/**
+ * The incoming voters. `counting` adds other members, for the diagnosis that they were counted by
+ * mistake.
+ */
 export function incomingVoters(configuration: Configuration): MemberId[] {
   const voters: MemberId[] = [];
   for (const member of configuration.members) if (member.role === 'voter') voters.push(member.id);
   return voters;
 }
 
-/** Whether the members for which `holds` is true contain a quorum. Never, if there are no voters. */
+/**
+ * Whether the members for which `holds` is true contain a quorum. Never, if there are no voters.
+ */
 export function isQuorum(configuration: Configuration, holds: Holds): boolean {
   let voters = 0;
   let count = 0;
@@ -33,8 +38,9 @@ export function isQuorum(configuration: Configuration, holds: Holds): boolean {
 }
 
 /**
- * Whether every quorum of one configuration shares a member with every quorum of the other. Exact, since it tries all ways to split the voters in two.
- * Of voters that are in the same halves, only the number on each side matters.
+ * Whether every quorum of one configuration shares a member with every quorum of the other. Exact,
+ * since it tries all ways to split the voters in two. Of voters that are in the same halves, only
+ * the number on each side matters.
  */
 export function quorumsIntersect(one: Configuration, other: Configuration): boolean {
   const halves = [one, other].flatMap((each) => [incomingVoters(each), each.outgoing ?? []]);
@@ -72,7 +78,10 @@ export function countVoters({ members, outgoing }: Configuration): number {
   return count;
 }
 
-/** Whether both say the same of every member. Copies of an entry share its configuration, except after a restart. */
+/**
+ * Whether both say the same of every member. Copies of an entry share its configuration, except
+ * after a restart.
+ */
 export function isSameConfiguration(
   one: Configuration | null,
   other: Configuration | null,

@@ -1,4 +1,7 @@
-/** The slow obvious twin of the ring: the checker's model, which places one vnode at a time, in the words of the machine. */
+/**
+ * The slow obvious twin of the ring: the checker's model, which places one vnode at a time, in the
+ * words of the machine.
+ */
 import { placeAnew } from 'seedraft/check';
 import type { KvRelocation, KvRing } from 'seedraft/kv';
 

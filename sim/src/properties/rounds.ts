@@ -1,6 +1,7 @@
 /**
- * The rounds of heartbeats of each leader, and the reads that wait for one. A read without a lease needs the answers of a quorum to a round that began
- * after the read arrived; older answers do not prove that nobody else led by then.
+ * The rounds of heartbeats of each leader, and the reads that wait for one. A read without a lease
+ * needs the answers of a quorum to a round that began after the read arrived; older answers do not
+ * prove that nobody else led by then.
  */
 import type { MemberId, Term } from 'seedraft/core';
 import type { Holds } from './quorum.ts';
@@ -80,7 +81,10 @@ export class Rounds {
     ready.delete(read);
   }
 
-  /** Called after the messages of the step: the read may have begun a round. A request that is repeated counts from its first copy. */
+  /**
+   * Called after the messages of the step: the read may have begun a round. A request that is
+   * repeated counts from its first copy.
+   */
   asked(leader: MemberId, term: Term, read: string, hasCommitted: boolean): void {
     const { round, began, reads, open, ready } = this.#office(leader, term);
     open.set(read, (open.get(read) ?? 0) + 1);
@@ -89,7 +93,9 @@ export class Rounds {
     if (hasCommitted) ready.add(read);
   }
 
-  /** Whether a member has confirmed the leader since the read arrived; null: the read is not known. */
+  /**
+   * Whether a member has confirmed the leader since the read arrived; null: the read is not known.
+   */
   confirming(leader: MemberId, term: Term, read: string): Holds | null {
     const { answered, reads } = this.#office(leader, term);
     const first = reads.get(read);

@@ -1,9 +1,10 @@
 /**
- * The interface of a rule: a definition for people, a counter of relevant cases, and hooks. Hooks are finer than the methods of `Observer`: the
- * rulebook calls only the rules that have a hook for an event, so a heartbeat costs a few calls and no allocation.
+ * The interface of a rule: a definition for people, a counter of relevant cases, and hooks. Hooks
+ * are finer than the methods of `Observer`: the rulebook calls only the rules that have a hook for
+ * an event, so a heartbeat costs a few calls and no allocation.
  *
- * Within one step of the core, the order is: persist, transition, commit, receive, sends, step. Rules see `step.shadow` as it was before the
- * step; the ledger is updated afterwards.
+ * Within one step of the core, the order is: persist, transition, commit, receive, sends, step.
+ * Rules see `step.shadow` as it was before the step; the ledger is updated afterwards.
  */
 import type {
   Effects,
@@ -58,21 +59,32 @@ export interface Hooks {
   onPersist?(step: Step, persist: Persist): void;
   /** Role, term or vote changed. */
   onTransition?(step: Step): void;
-  /** commitIndex increased (`shadow.commit` is the old one). The ledger has already recorded a first commit: see `ledger.committing`. */
+  /**
+   * commitIndex increased (`shadow.commit` is the old one). The ledger has already recorded a first
+   * commit: see `ledger.committing`.
+   */
   onCommit?(step: Step): void;
   /** Types of outgoing messages for which `onSend` is called. */
   readonly sends?: readonly PeerMessage['type'][];
   onSend?(step: Step, message: PeerMessage): void;
-  /** An outgoing message of a member that lost its disk and runs with its old id. No other hook is called for its steps. */
+  /**
+   * An outgoing message of a member that lost its disk and runs with its old id. No other hook is
+   * called for its steps.
+   */
   onForged?(step: Step, message: PeerMessage): void;
-  /** Types of incoming messages for which `onReceive` is called, after the step that handled them. */
+  /**
+   * Types of incoming messages for which `onReceive` is called, after the step that handled them.
+   */
   readonly receives?: readonly PeerMessage['type'][];
   onReceive?(step: Step, message: PeerMessage): void;
   /** Called for every step, so it must cost next to nothing when nothing has changed. */
   onStep?(step: Step): void;
   /** A write became durable; `shadow.durable` does not contain it yet. */
   onDurable?(shadow: MemberShadow, persist: Persist): void;
-  /** An own snapshot is durable, and the core learns of it in this step, which the ledger has not recorded yet. */
+  /**
+   * An own snapshot is durable, and the core learns of it in this step, which the ledger has not
+   * recorded yet.
+   */
   onSealed?(shadow: MemberShadow, snapshot: SnapshotMetadata): void;
   /** Requests enter a member together. */
   onRequests?(shadow: MemberShadow, requests: readonly ClientRequest[]): void;
@@ -121,7 +133,10 @@ export function seconds(micros: number): string {
   return `${(micros / 1e6).toFixed(3)} s`;
 }
 
-/** For requests that take a while if they are accepted: whether this one was answered in its own step. */
+/**
+ * For requests that take a while if they are accepted: whether this one was answered in its own
+ * step.
+ */
 export function isRefused({ message, effects }: Step): boolean {
   return effects.replies.some(({ id }) => 'id' in message && id === message.id);
 }

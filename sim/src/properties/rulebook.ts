@@ -1,9 +1,11 @@
 /**
- * The rulebook: the Observer that updates the ledger, and passes each event to the rules that have a hook for it, through arrays built once. A
- * step allocates nothing here: the `Step` object is reused, and a heartbeat costs a few comparisons and calls.
+ * The rulebook: the Observer that updates the ledger, and passes each event to the rules that have
+ * a hook for it, through arrays built once. A step allocates nothing here: the `Step` object is
+ * reused, and a heartbeat costs a few comparisons and calls.
  *
- * Rules see the ledger as it was before the event, unless `Hooks` says otherwise. So a rule compares "before" (shadow) with "after" (raft), and
- * the first rule that finds a violation throws before the ledger changes.
+ * Rules see the ledger as it was before the event, unless `Hooks` says otherwise. So a rule
+ * compares "before" (shadow) with "after" (raft), and the first rule that finds a violation throws
+ * before the ledger changes.
  */
 import type {
   Effects,
@@ -33,7 +35,10 @@ import { Sometimes } from './sometimes.ts';
 
 type MutableStep = { -readonly [K in keyof Step]: Step[K] };
 type HookName = Exclude<keyof Hooks, 'sends' | 'receives'>;
-/** One hook of all rules that have it, already bound: looking up a method on one of twenty classes costs more than most calls. */
+/**
+ * One hook of all rules that have it, already bound: looking up a method on one of twenty classes
+ * costs more than most calls.
+ */
 type Calls<K extends HookName> = readonly Required<Hooks>[K][];
 
 export interface RulebookOptions {
@@ -253,7 +258,10 @@ export class Rulebook implements Observer {
     return step;
   }
 
-  /** A member learns that its own snapshot is durable from the Compact that its replica sends to the core. Later ones may repeat it, or a received one. */
+  /**
+   * A member learns that its own snapshot is durable from the Compact that its replica sends to the
+   * core. Later ones may repeat it, or a received one.
+   */
   #seal(shadow: MemberShadow, snapshot: SnapshotMetadata): void {
     if (snapshot.id === shadow.snapshotId) return;
     shadow.snapshotId = snapshot.id;

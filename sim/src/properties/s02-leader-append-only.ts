@@ -1,9 +1,11 @@
 /**
- * S2, Leader Append-Only (Figure 3): a leader never overwrites or deletes entries in its own log; it only appends new ones.
+ * S2, Leader Append-Only (Figure 3): a leader never overwrites or deletes entries in its own log;
+ * it only appends new ones.
  *
- * Followers copy the leader's log, so a leader that rewrites its own would create two different logs with the same term. New entries must have
- * the leader's own term, since those of earlier terms may have been created by others. Counted: writes of entries by a member that led before
- * and after the step.
+ * Followers copy the leader's log, so a leader that rewrites its own would create two different
+ * logs with the same term. New entries must have the leader's own term, since those of earlier
+ * terms may have been created by others. Counted: writes of entries by a member that led before and
+ * after the step.
  */
 import type { Persist } from 'seedraft/core';
 import { describeEntries } from './ledger.ts';

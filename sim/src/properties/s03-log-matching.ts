@@ -1,9 +1,12 @@
 /**
- * S3, Log Matching (Figure 3): if two logs contain an entry with the same index and term, they are identical up to that index.
+ * S3, Log Matching (Figure 3): if two logs contain an entry with the same index and term, they are
+ * identical up to that index.
  *
- * A map stores for each (index, term) the entry that was first appended there and the term of its predecessor. Every later copy must be the same
- * entry with the same predecessor, and by induction everything before it is the same too. Entries that a disk returns after a restart are
- * checked as well, which reveals damage that the storage did not report. Counted: entries that another member had appended before.
+ * A map stores for each (index, term) the entry that was first appended there and the term of its
+ * predecessor. Every later copy must be the same entry with the same predecessor, and by induction
+ * everything before it is the same too. Entries that a disk returns after a restart are checked as
+ * well, which reveals damage that the storage did not report. Counted: entries that another member
+ * had appended before.
  */
 import type { Entry, Persist, Term } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';

@@ -1,9 +1,10 @@
 /**
- * S5, State Machine Safety (Figure 3): if a member has applied an entry at an index, no other member ever applies a different one there.
+ * S5, State Machine Safety (Figure 3): if a member has applied an entry at an index, no other
+ * member ever applies a different one there.
  *
- * Entries that any member considers committed, or applies, are compared with the list of committed entries, which only first commits of leaders
- * extend. So a follower that commits too far is caught before it applies. Counted: entries applied at an index that another member had applied
- * before.
+ * Entries that any member considers committed, or applies, are compared with the list of committed
+ * entries, which only first commits of leaders extend. So a follower that commits too far is caught
+ * before it applies. Counted: entries applied at an index that another member had applied before.
  */
 import type { Entry } from 'seedraft/core';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';

@@ -1,11 +1,13 @@
 /**
- * S8, indexes in order (Figure 2: commitIndex and lastApplied increase monotonically): within one boot neither decreases, entries are applied
- * one by one, and always purged <= snapshot <= commit <= last and applied <= commit. An own snapshot covers only applied entries. Entries that
- * only left the memory are not purged: the member can still send them from its disk. A member that cannot read its snapshot, or those entries,
- * from a bad disk gives them up and takes another snapshot; until then it must not purge more entries.
+ * S8, indexes in order (Figure 2: commitIndex and lastApplied increase monotonically): within one
+ * boot neither decreases, entries are applied one by one, and always purged <= snapshot <= commit
+ * <= last and applied <= commit. An own snapshot covers only applied entries. Entries that only
+ * left the memory are not purged: the member can still send them from its disk. A member that
+ * cannot read its snapshot, or those entries, from a bad disk gives them up and takes another
+ * snapshot; until then it must not purge more entries.
  *
- * A member that forgets a commit applies entries twice, and one that purges entries without a snapshot cannot help a follower any more. Counted:
- * steps in which commitIndex moved.
+ * A member that forgets a commit applies entries twice, and one that purges entries without a
+ * snapshot cannot help a follower any more. Counted: steps in which commitIndex moved.
  */
 import type { Compact, Entry, Index, SnapshotMetadata } from 'seedraft/core';
 import { Violation } from '../plan/observer.ts';
@@ -71,7 +73,9 @@ export class IndexesInOrder extends Rule implements Hooks {
     fail(shadow, `its durable index from ${before} back to ${durableIndex}, with the same log`);
   }
 
-  /** A member that fails to read entries stops counting on its disk, and sends snapshots instead. */
+  /**
+   * A member that fails to read entries stops counting on its disk, and sends snapshots instead.
+   */
   #checkStored({ shadow, member, raft }: Step, { storedFrom, snapshot }: Compact): void {
     if (storedFrom !== 0 || !this.ledger.world.plan.snapshot.storedBytes) return;
     if (member.diskFaults !== 'none' || snapshot.id !== raft.snapshot?.id) return;

@@ -1,10 +1,13 @@
 /**
- * S9, committed entries stay: no member ever drops or overwrites a committed entry, neither because of a conflict (5.3) nor by installing a
- * snapshot (Figure 13: matching entries after the snapshot are retained), and snapshots contain only committed entries.
+ * S9, committed entries stay: no member ever drops or overwrites a committed entry, neither because
+ * of a conflict (5.3) nor by installing a snapshot (Figure 13: matching entries after the snapshot
+ * are retained), and snapshots contain only committed entries.
  *
- * Rewriting an entry with itself in the same write is allowed, since nothing is lost. So is dropping an entry of whose commit the member cannot
- * know: if it has heard nothing of the term in which the entry was committed, it was not counted for it, and may still obey a leader of an older
- * term that lacks the entry, as S4 allows. Counted: truncations and installations of snapshots at members that hold committed entries.
+ * Rewriting an entry with itself in the same write is allowed, since nothing is lost. So is
+ * dropping an entry of whose commit the member cannot know: if it has heard nothing of the term in
+ * which the entry was committed, it was not counted for it, and may still obey a leader of an older
+ * term that lacks the entry, as S4 allows. Counted: truncations and installations of snapshots at
+ * members that hold committed entries.
  */
 import type { Index, Persist } from 'seedraft/core';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
@@ -44,7 +47,10 @@ export class CommittedStays extends Rule implements Hooks {
     );
   }
 
-  /** The first index from `from` on of whose commit the member knows, or for which it may have been counted. */
+  /**
+   * The first index from `from` on of whose commit the member knows, or for which it may have been
+   * counted.
+   */
   #firstVouchedFor({ shadow, term }: Step, from: Index): Index {
     const { commitTerms, committed } = this.ledger;
     let index = from;

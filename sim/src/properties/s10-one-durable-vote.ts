@@ -1,9 +1,11 @@
 /**
- * S10, terms and votes (Figure 2: currentTerm and votedFor are updated on stable storage before responding to RPCs): a member's term never
- * decreases, it votes for one candidate per term, both also across crashes, and both are durable before a message depends on them.
+ * S10, terms and votes (Figure 2: currentTerm and votedFor are updated on stable storage before
+ * responding to RPCs): a member's term never decreases, it votes for one candidate per term, both
+ * also across crashes, and both are durable before a message depends on them.
  *
- * Messages are compared with the durable state at the moment of sending, without the step's own write. A leader's AppendEntries must wait for
- * its term too: otherwise it could win the same term twice, with different logs. Counted: votes granted, and restarts of members that had voted.
+ * Messages are compared with the durable state at the moment of sending, without the step's own
+ * write. A leader's AppendEntries must wait for its term too: otherwise it could win the same term
+ * twice, with different logs. Counted: votes granted, and restarts of members that had voted.
  */
 import type { PeerMessage, Persist } from 'seedraft/core';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';

@@ -1,9 +1,11 @@
 /**
- * S11, an acknowledged append is durable (Figure 2: log[] is updated on stable storage before responding): when a follower tells a leader that
- * its log matches up to an index, its disk holds the leader's entries up to there, and keeps them as long as that leader's term lasts.
+ * S11, an acknowledged append is durable (Figure 2: log[] is updated on stable storage before
+ * responding): when a follower tells a leader that its log matches up to an index, its disk holds
+ * the leader's entries up to there, and keeps them as long as that leader's term lasts.
  *
- * Leaders count these acknowledgements to commit. A member that repairs its log (entries that it once acknowledged are missing) sends none until
- * the repair is complete. Entries on its damaged disk may have been overwritten before it acknowledged anything, so it may drop them. Counted:
+ * Leaders count these acknowledgements to commit. A member that repairs its log (entries that it
+ * once acknowledged are missing) sends none until the repair is complete. Entries on its damaged
+ * disk may have been overwritten before it acknowledged anything, so it may drop them. Counted:
  * acknowledgements of new entries.
  */
 import type { Index, PeerMessage, Persist } from 'seedraft/core';
@@ -60,8 +62,9 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
   }
 
   /**
-   * Damage to a write that replaced an entry restores the replaced one, which nobody had acknowledged to this leader: the former durable log, or
-   * the committed entries, then have another entry there. By log matching, this also applies to all later entries.
+   * Damage to a write that replaced an entry restores the replaced one, which nobody had
+   * acknowledged to this leader: the former durable log, or the committed entries, then have
+   * another entry there. By log matching, this also applies to all later entries.
    */
   #isStale({ former, claimed }: MemberShadow, index: Index): boolean {
     if (former === null) return false;

@@ -1,11 +1,13 @@
 /**
- * S12, the election restriction (5.4.1): a member votes only for a candidate whose log is at least as up-to-date as its own: a later last term,
- * or the same last term and a log at least as long.
+ * S12, the election restriction (5.4.1): a member votes only for a candidate whose log is at least
+ * as up-to-date as its own: a later last term, or the same last term and a log at least as long.
  *
- * Checked in the step that decides the vote, with the log at that time. Also: a candidate never overstates its log; a member with missing
- * durable entries does not vote at all; and a leader that stays until its successor has won (dissertation 3.10) sends TimeoutNow only to a
- * member that has its whole log, and appends nothing more. Otherwise the successor would be refused, and the cluster would be without a leader
- * for nothing. Counted: RequestVotes from candidates whose log differs from the voter's, and TimeoutNow messages of such leaders.
+ * Checked in the step that decides the vote, with the log at that time. Also: a candidate never
+ * overstates its log; a member with missing durable entries does not vote at all; and a leader that
+ * stays until its successor has won (dissertation 3.10) sends TimeoutNow only to a member that has
+ * its whole log, and appends nothing more. Otherwise the successor would be refused, and the
+ * cluster would be without a leader for nothing. Counted: RequestVotes from candidates whose log
+ * differs from the voter's, and TimeoutNow messages of such leaders.
  */
 import type { MemberId, PeerMessage, Persist, Term } from 'seedraft/core';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
@@ -42,15 +44,18 @@ export class UpToDateLog extends Rule implements Hooks {
     if (message.type !== 'RequestVote') return;
     const { lastIndex, lastTerm } = step.shadow.claimed;
     const { lastLogIndex, lastLogTerm } = message;
-    // Requests that waited until the candidate's own vote was durable may understate a log that has grown since. That costs votes, and nothing
-    // else.
+    // Requests that waited until the candidate's own vote was durable may understate a log that has
+    // grown since. That costs votes, and nothing else.
     if (lastLogTerm < lastTerm || (lastLogTerm === lastTerm && lastLogIndex <= lastIndex)) return;
     throw this.violation(
       `${step.shadow.name} asks for votes in term ${message.term} with a log ending at ${lastLogIndex}@${lastLogTerm}, but its log ends at ${lastIndex}@${lastTerm}`,
     );
   }
 
-  /** A leader that leaves at once (because it was removed, or its disk hangs) hands over to the best available member, which does not count as a transfer. */
+  /**
+   * A leader that leaves at once (because it was removed, or its disk hangs) hands over to the best
+   * available member, which does not count as a transfer.
+   */
   #onTransfer({ shadow, role }: Step, message: PeerMessage): void {
     if (role !== 'leader') return;
     this.checks += 1;

@@ -1,12 +1,15 @@
 /**
- * S13, PreVote and CheckQuorum (dissertation 9.6 and 6.2): a PreVote changes nothing durable on either side, and a leader that has not heard
- * from a quorum of its configuration within a bound stops leading.
+ * S13, PreVote and CheckQuorum (dissertation 9.6 and 6.2): a PreVote changes nothing durable on
+ * either side, and a leader that has not heard from a quorum of its configuration within a bound
+ * stops leading.
  *
- * The bound, on the leader's own clock, is two longest election timeouts and a heartbeat, checked at its ticks. So a leader that can send but
- * not receive cannot block its followers. Plans without CheckQuorum are checked for the rest only.
+ * The bound, on the leader's own clock, is two longest election timeouts and a heartbeat, checked
+ * at its ticks. So a leader that can send but not receive cannot block its followers. Plans without
+ * CheckQuorum are checked for the rest only.
  *
- * Also, messages of a former leader must not reset the election timer (Figure 2, Followers: without AppendEntries from the *current* leader).
- * Counted: PreVotes and messages of older leaders received, and quorum checks of leaders that had not heard from everybody.
+ * Also, messages of a former leader must not reset the election timer (Figure 2, Followers: without
+ * AppendEntries from the *current* leader). Counted: PreVotes and messages of older leaders
+ * received, and quorum checks of leaders that had not heard from everybody.
  */
 import type { MemberId, PeerMessage } from 'seedraft/core';
 import { longestTimeout } from '../plan/settings.ts';
@@ -79,7 +82,8 @@ export class NoDisruption extends Rule implements Hooks {
     this.checks += 1;
     const { shadow, term, vote, role, effects } = step;
     if (term === shadow.term && vote === shadow.vote) {
-      // A leader may append entries that are due in any step, such as the promotion of a learner after a failed transfer.
+      // A leader may append entries that are due in any step, such as the promotion of a learner
+      // after a failed transfer.
       const isLeading = role === 'leader' && shadow.role === 'leader';
       if (effects.persist === null || isLeading) return;
     }

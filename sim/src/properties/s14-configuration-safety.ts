@@ -1,10 +1,12 @@
 /**
- * S14, configuration safety (dissertation ch. 4): a leader has one uncommitted configuration change at a time; every quorum of a configuration
- * shares a member with every quorum of the previous one in the same log; a leader changes single voters only after it has committed an entry of
- * its own term (the correction of 2015); and a member uses the latest configuration in its log, as its entry says it.
+ * S14, configuration safety (dissertation ch. 4): a leader has one uncommitted configuration change
+ * at a time; every quorum of a configuration shares a member with every quorum of the previous one
+ * in the same log; a leader changes single voters only after it has committed an entry of its own
+ * term (the correction of 2015); and a member uses the latest configuration in its log, as its
+ * entry says it.
  *
- * Together these ensure that two configurations can never decide independently, even if the change is truncated. Counted: configuration entries
- * appended by a leader that change the voters.
+ * Together these ensure that two configurations can never decide independently, even if the change
+ * is truncated. Counted: configuration entries appended by a leader that change the voters.
  */
 import type { Entry, Persist, Raft } from 'seedraft/core';
 import { incomingVoters, isSameConfiguration, quorumsIntersect, sameVoters } from './quorum.ts';

@@ -1,11 +1,15 @@
 /**
- * S15, only voters count (dissertation 4.2.1, 4.2.2; the store's incarnations): learners, removed members, and a leader that is no longer in its
- * own configuration are never counted for a commit or an election; and an id never answers with another incarnation.
+ * S15, only voters count (dissertation 4.2.1, 4.2.2; the store's incarnations): learners, removed
+ * members, and a leader that is no longer in its own configuration are never counted for a commit
+ * or an election; and an id never answers with another incarnation.
  *
- * The first part explains a missing quorum: S1 and S6 leave the case to this rule if counting members without a vote would have given a quorum.
- * The second part tracks votes and acknowledgements that a member with a lost disk sends under its old id, and reports peers that accept them.
- * A removed member may have lost its disk, or gone on to later terms. If its late answers were heard, they could be untrue, or depose a leader that works.
- * Counted: commits and elections in configurations that had members without a vote, and messages of members with amnesia.
+ * The first part explains a missing quorum: S1 and S6 leave the case to this rule if counting
+ * members without a vote would have given a quorum. The second part tracks votes and
+ * acknowledgements that a member with a lost disk sends under its old id, and reports peers that
+ * accept them. A removed member may have lost its disk, or gone on to later terms. If its late
+ * answers were heard, they could be untrue, or depose a leader that works. Counted: commits and
+ * elections in configurations that had members without a vote, and messages of members with
+ * amnesia.
  */
 import { memberOf, type PeerMessage } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
@@ -95,7 +99,10 @@ export class OnlyVotersCount extends Rule implements Hooks {
     );
   }
 
-  /** Whether the member sent the same message before it lost its disk; that one may still be in transit. */
+  /**
+   * Whether the member sent the same message before it lost its disk; that one may still be in
+   * transit.
+   */
   #isTrueAnyway(shadow: MemberShadow, message: PeerMessage): boolean {
     if (message.type === 'RequestVoteReply') return shadow.votes.get(message.term) === message.to;
     if (message.type === 'AppendEntriesReply' || message.type === 'InstallSnapshotReply') {

@@ -1,13 +1,15 @@
 /**
- * S16, linearizable reads in true global time (dissertation 6.4): a linearizable read is served from a state that contains every commit
- * acknowledged to any client before the read began.
+ * S16, linearizable reads in true global time (dissertation 6.4): a linearizable read is served
+ * from a state that contains every commit acknowledged to any client before the read began.
  *
- * The order of events is that of true time, which only a simulator knows; a read begins when its client invokes it. The rule applies to both
- * read modes, ReadIndex and lease. While clocks exceed the drift bound of leases (plan/drift.ts), only lease reads are skipped.
- * A lease relies on promises of followers to vote for nobody else. A vote that breaks one is reported even if no read needed it. Without a lease, a
- * quorum must have confirmed the leader since the read arrived, even if nobody else led. A round that no read needs, and a read that waits
- * longer than for its round, only cost time, so no other rule would notice them.
- * Counted: reads served within two longest election timeouts of a change of leader, after something had been acknowledged.
+ * The order of events is that of true time, which only a simulator knows; a read begins when its
+ * client invokes it. The rule applies to both read modes, ReadIndex and lease. While clocks exceed
+ * the drift bound of leases (plan/drift.ts), only lease reads are skipped. A lease relies on
+ * promises of followers to vote for nobody else. A vote that breaks one is reported even if no read
+ * needed it. Without a lease, a quorum must have confirmed the leader since the read arrived, even
+ * if nobody else led. A round that no read needs, and a read that waits longer than for its round,
+ * only cost time, so no other rule would notice them. Counted: reads served within two longest
+ * election timeouts of a change of leader, after something had been acknowledged.
  */
 
 import type { AppendEntriesReply, Index, Message, PeerMessage, Term } from 'seedraft/core';
@@ -60,7 +62,10 @@ export class LinearizableReads extends Rule implements Hooks {
   readonly #ended: string[] = [];
   readonly #hasLeases: boolean;
   readonly #recent: Micros;
-  /** By member: when it last heard the leader of which term, and until when it has promised to vote for nobody else. */
+  /**
+   * By member: when it last heard the leader of which term, and until when it has promised to vote
+   * for nobody else.
+   */
   readonly #heard: ({ readonly at: Micros; readonly term: Term } | undefined)[] = [];
   /** By member: the highest round that the leader of its newest term has sent it. */
   readonly #got: { term: Term; round: number }[] = [];
@@ -109,7 +114,10 @@ export class LinearizableReads extends Rule implements Hooks {
     }
   }
 
-  /** A leader counts its rounds anew after a restart, so the number of an older term may be one that is yet to come. */
+  /**
+   * A leader counts its rounds anew after a restart, so the number of an older term may be one that
+   * is yet to come.
+   */
   #checkEcho({ id, name }: MemberShadow, { term, round, to }: AppendEntriesReply): void {
     const got = this.#got[id];
     if (round === 0 || (got?.term === term && round <= got.round)) return;
@@ -149,7 +157,10 @@ export class LinearizableReads extends Rule implements Hooks {
     if (this.#isAnswerNews && step.role === 'leader') this.#checkDelay(step);
   }
 
-  /** Whether the read may be answered as it arrives. Where true time says nothing about leases, the member is believed. */
+  /**
+   * Whether the read may be answered as it arrives. Where true time says nothing about leases, the
+   * member is believed.
+   */
   #isLeased({ message, shadow, term }: Step, read: number): boolean {
     if (message.type !== 'Read' || message.id !== read || message.mode !== 'lease') return false;
     if (this.#rounds.hasHandedOver(shadow.id, term)) return false;
@@ -230,7 +241,10 @@ function readOf(message: Message): string | null {
   return `${message.rpc.from}:${message.rpc.id}`;
 }
 
-/** A leader that hands over releases its followers from their promise, and a repair notes a vote for the leader itself. */
+/**
+ * A leader that hands over releases its followers from their promise, and a repair notes a vote for
+ * the leader itself.
+ */
 function isOrdered(message: Message): boolean {
   if (message.type !== 'Receive') return false;
   const { rpc } = message;

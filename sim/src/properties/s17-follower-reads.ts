@@ -1,9 +1,10 @@
 /**
- * S17, reads wait for their index (dissertation 6.4): a member that serves a read has applied at least the read index that it received, and that
- * index is committed.
+ * S17, reads wait for their index (dissertation 6.4): a member that serves a read has applied at
+ * least the read index that it received, and that index is committed.
  *
- * The leader proves which index is sufficient; a follower or learner that answers sooner returns an old state in spite of the proof. Counted:
- * linearizable reads served by a member that is not the leader.
+ * The leader proves which index is sufficient; a follower or learner that answers sooner returns an
+ * old state in spite of the proof. Counted: linearizable reads served by a member that is not the
+ * leader.
  */
 import type { Index } from 'seedraft/core';
 import type { ReadMode } from 'seedraft/replica';

@@ -1,9 +1,11 @@
 /**
- * S18, exactly once (dissertation 6.3): within a session each sequence number is executed at most once in the whole log; a duplicate gets the
- * result of the execution; and the outcome of an entry (executed, duplicate, expired) is the same on every member.
+ * S18, exactly once (dissertation 6.3): within a session each sequence number is executed at most
+ * once in the whole log; a duplicate gets the result of the execution; and the outcome of an entry
+ * (executed, duplicate, expired) is the same on every member.
  *
- * The session table is replicated state: a member that lost it, for instance through a snapshot without it, executes commands that others answer
- * from memory. Also, no session expires early: cluster time never runs ahead of true time by more than clocks may drift. Counted: duplicates
+ * The session table is replicated state: a member that lost it, for instance through a snapshot
+ * without it, executes commands that others answer from memory. Also, no session expires early:
+ * cluster time never runs ahead of true time by more than clocks may drift. Counted: duplicates
  * answered and expired sessions refused.
  */
 import type { Entry, Index } from 'seedraft/core';
@@ -68,7 +70,10 @@ export class ExactlyOnce extends Rule implements Hooks {
     );
   }
 
-  /** Cluster time began at 0 with the first member, and no estimate of it may gain on true time except by drift and rounding. */
+  /**
+   * Cluster time began at 0 with the first member, and no estimate of it may gain on true time
+   * except by drift and rounding.
+   */
   #checkTime(shadow: MemberShadow): void {
     const { now, world } = this.ledger;
     const { plan } = world;

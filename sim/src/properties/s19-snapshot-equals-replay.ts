@@ -1,10 +1,11 @@
 /**
- * S19, snapshot and tail equal full replay (section 7 of the paper): a state machine restored from a snapshot has the state that others reached
- * by applying every entry up to its lastIncludedIndex; a snapshot id always stands for the same content; and the snapshot contains the
- * configuration in force at lastIncludedIndex.
+ * S19, snapshot and tail equal full replay (section 7 of the paper): a state machine restored from
+ * a snapshot has the state that others reached by applying every entry up to its lastIncludedIndex;
+ * a snapshot id always stands for the same content; and the snapshot contains the configuration in
+ * force at lastIncludedIndex.
  *
- * Anything missing in a snapshot (sessions, cluster time, a version that was not frozen) shows when it is restored. Counted: restores whose
- * index another member had reached entry by entry.
+ * Anything missing in a snapshot (sessions, cluster time, a version that was not frozen) shows when
+ * it is restored. Counted: restores whose index another member had reached entry by entry.
  */
 import type { Persist, SnapshotMetadata } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
@@ -50,7 +51,10 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     if (snapshot !== null) this.#checkConfiguration(shadow, snapshot);
   }
 
-  /** The committed entries tell which configuration was in force, since a member may have it from a wrong snapshot. */
+  /**
+   * The committed entries tell which configuration was in force, since a member may have it from a
+   * wrong snapshot.
+   */
   #checkConfiguration(shadow: MemberShadow, snapshot: SnapshotMetadata): void {
     const { lastIncludedIndex, configurationIndex, configuration } = snapshot;
     const inForce = this.ledger.configurationAt(lastIncludedIndex);
@@ -61,7 +65,8 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
         `${has} of index ${configurationIndex}, but that of ${inForce.index} was in force there`,
       );
     }
-    // Members know different incarnations of each other in the configuration that they were founded with.
+    // Members know different incarnations of each other in the configuration that they were founded
+    // with.
     const isSame = inForce.index === 0 ? sameVoters : isSameConfiguration;
     if (isSame(configuration, inForce.configuration)) return;
     throw this.violation(

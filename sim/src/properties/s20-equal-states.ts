@@ -1,10 +1,11 @@
 /**
- * S20, equal states (the replicated state machine property, section 2): members that have applied the same index have the same state machine,
- * sessions and cluster time.
+ * S20, equal states (the replicated state machine property, section 2): members that have applied
+ * the same index have the same state machine, sessions and cluster time.
  *
- * The digest covers all replicated state, so any non-determinism (iteration order, a local clock, a floating-point result) shows at the first
- * entry where it matters, and so does a restart whose replay gives another state. Half of the members have watchers, which must hear the same changes and
- * change nothing. Counted: entries applied whose resulting state is known from another member.
+ * The digest covers all replicated state, so any non-determinism (iteration order, a local clock, a
+ * floating-point result) shows at the first entry where it matters, and so does a restart whose
+ * replay gives another state. Half of the members have watchers, which must hear the same changes
+ * and change nothing. Counted: entries applied whose resulting state is known from another member.
  */
 import type { Entry, Index } from 'seedraft/core';
 import type { KvChange } from 'seedraft/kv';

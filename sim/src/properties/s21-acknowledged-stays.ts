@@ -1,9 +1,11 @@
 /**
- * S21, acknowledged writes stay (the promise to clients): a write is acknowledged only when it is committed at the index in the answer, and at
- * the end of the run every acknowledged write is still committed and durable on a quorum. Disks that were lost since count as holding it. In
- * addition, at least one remaining disk must hold it, and no quorum of the remaining members may lack it.
+ * S21, acknowledged writes stay (the promise to clients): a write is acknowledged only when it is
+ * committed at the index in the answer, and at the end of the run every acknowledged write is still
+ * committed and durable on a quorum. Disks that were lost since count as holding it. In addition,
+ * at least one remaining disk must hold it, and no quorum of the remaining members may lack it.
  *
- * This end-to-end rule needs no theory of Raft, and fails whenever an acknowledged write is lost. Counted: writes acknowledged.
+ * This end-to-end rule needs no theory of Raft, and fails whenever an acknowledged write is lost.
+ * Counted: writes acknowledged.
  */
 import type { Index } from 'seedraft/core';
 import { type ClientOperation, Violation } from '../plan/observer.ts';

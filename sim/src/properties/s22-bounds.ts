@@ -1,11 +1,13 @@
 /**
- * S22, bounds: all configured limits hold, at every member and in every message: entries and bytes of an AppendEntries, appends in flight to a
- * follower, chunks of a snapshot, and a leader's uncompacted log; and no error is left unhandled.
+ * S22, bounds: all configured limits hold, at every member and in every message: entries and bytes
+ * of an AppendEntries, appends in flight to a follower, chunks of a snapshot, and a leader's
+ * uncompacted log; and no error is left unhandled.
  *
- * A limit that fails under faults causes an outage under load. A single entry may always be appended and sent, whatever its size. The messages
- * that a member holds back until a write is durable are limited by the number of writes in progress, however long they take. Any answer that
- * proves that a follower has the snapshot ends its transfer, since the answer meant for that purpose may be lost. Counted: AppendEntries and
- * InstallSnapshots that carry something.
+ * A limit that fails under faults causes an outage under load. A single entry may always be
+ * appended and sent, whatever its size. The messages that a member holds back until a write is
+ * durable are limited by the number of writes in progress, however long they take. Any answer that
+ * proves that a follower has the snapshot ends its transfer, since the answer meant for that
+ * purpose may be lost. Counted: AppendEntries and InstallSnapshots that carry something.
  */
 import {
   type AppendEntries,
@@ -35,7 +37,10 @@ interface Window {
 const HELD_BY_CHANCE = 32;
 /** Number of message types that may wait for one write, for each peer. */
 const HELD_FOR_A_PEER = 8;
-/** Length of any list in the core's state, other than the log, at the end of a run. Lists that only grow fill the memory of a member that runs for months. */
+/**
+ * Length of any list in the core's state, other than the log, at the end of a run. Lists that only
+ * grow fill the memory of a member that runs for months.
+ */
 const LISTED = 100;
 
 export class Bounds extends Rule implements Hooks {
@@ -60,7 +65,10 @@ export class Bounds extends Rule implements Hooks {
   /** By leader, then by follower. */
   readonly #windows: (Window | undefined)[][] = [];
 
-  /** By member: bytes appended since its log last became shorter; -Infinity: it has asked for a snapshot since. */
+  /**
+   * By member: bytes appended since its log last became shorter; -Infinity: it has asked for a
+   * snapshot since.
+   */
   readonly #grown: number[] = [];
 
   onBoot({ id, forgotten, repairUntil }: MemberShadow): void {
@@ -85,7 +93,8 @@ export class Bounds extends Rule implements Hooks {
         `${step.shadow.name} accepts a command of ${data.length} bytes at index ${index}, above ${maxEntryBytes}`,
       );
     }
-    // A cheap test first: the log can be too long only if it would be with all entries at the largest size.
+    // A cheap test first: the log can be too long only if it would be with all entries at the
+    // largest size.
     let bytes = 0;
     const most = (log.lastIndex - log.firstIndex + 1) * this.ledger.largestEntry;
     if (most <= maxLogBytes) return;
@@ -109,7 +118,10 @@ export class Bounds extends Rule implements Hooks {
     );
   }
 
-  /** Only a leader can refuse entries, so every member must ask for a snapshot when half of its memory for the log is used. */
+  /**
+   * Only a leader can refuse entries, so every member must ask for a snapshot when half of its
+   * memory for the log is used.
+   */
   #checkGrowth({ shadow, message, effects }: Step): void {
     const { persist, events } = effects;
     if (message.type === 'Compact' || persist?.snapshot) this.#grown[shadow.id] = 0;
@@ -240,8 +252,8 @@ function hasEntries(message: PeerMessage): boolean {
 }
 
 /**
- * An error that escapes a member's code is a finding about the member, not a failure of the tool. If the member found a broken rule itself, that
- * rule is reported.
+ * An error that escapes a member's code is a finding about the member, not a failure of the tool.
+ * If the member found a broken rule itself, that rule is reported.
  */
 export function unhandledError(name: string, error: unknown): Violation {
   if (error instanceof InvariantError && error.rule !== 'local') {

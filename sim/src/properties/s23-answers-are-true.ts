@@ -1,10 +1,13 @@
 /**
- * S23, answers are true, and arrive: a member's answer to a request must agree with all logs and with the real leader.
+ * S23, answers are true, and arrive: a member's answer to a request must agree with all logs and
+ * with the real leader.
  *
- * A client that receives `rejected` sends its command to another member, and without a session it runs twice if it was appended after all. An
- * operator who is told that a change of members or a transfer of leadership is complete stops a machine. raft/operators.ts checks answers about the level. A client without an answer waits,
- * although another member could answer. Counted: refusals of forwarded commands, transfers that succeeded, and changes of members that were
- * answered as done.
+ * A client that receives `rejected` sends its command to another member, and without a session it
+ * runs twice if it was appended after all. An operator who is told that a change of members or a
+ * transfer of leadership is complete stops a machine. raft/operators.ts checks answers about the
+ * level. A client without an answer waits, although another member could answer. Counted: refusals
+ * of forwarded commands, transfers that succeeded, and changes of members that were answered as
+ * done.
  */
 import {
   type ChangeMembership,
@@ -95,7 +98,10 @@ export class AnswersAreTrue extends Rule implements Hooks {
     );
   }
 
-  /** The former leader goes on without writes until it hears of a refusal, and tries no other member. */
+  /**
+   * The former leader goes on without writes until it hears of a refusal, and tries no other
+   * member.
+   */
   #checkRefusal({ shadow, raft, message, member, term }: Step, { to, reason }: TimeoutNowReply) {
     // One that waited for a write was true when it was decided.
     if (message.type !== 'Receive' || message.rpc.type !== 'TimeoutNow') return;
@@ -113,7 +119,8 @@ export class AnswersAreTrue extends Rule implements Hooks {
 
   #checkRefusedChange({ shadow, raft, effects }: Step, change: ChangeMembership, code: string) {
     if (code !== 'INVALID_CHANGE' && code !== 'UNKNOWN_MEMBER') return;
-    // A configuration that was appended in this step is not the one to which the change would have applied.
+    // A configuration that was appended in this step is not the one to which the change would have
+    // applied.
     if (effects.persist !== null || rolesAfter(raft.configuration, change) === null) return;
     throw this.violation(
       `${shadow.name} refuses a change of members with ${code}, but it is valid in ${this.ledger.describe(raft.configuration)}: ${described(change)}`,

@@ -1,10 +1,12 @@
 /**
- * S24, what has expired goes (dissertation 6.3): cluster time advances only by entries, so a leader without clients must write one when a session
- * is due. Otherwise the lock of a dead client would stay taken until somebody else writes.
+ * S24, what has expired goes (dissertation 6.3): cluster time advances only by entries, so a leader
+ * without clients must write one when a session is due. Otherwise the lock of a dead client would
+ * stay taken until somebody else writes.
  *
- * The deadlines are computed from the entries. The rule waits until the leader has had nothing in its log that could end the session, on its own
- * clock for as long as the session had left, and then for a longest election timeout. A leader may be unable to write: its disk is faulty, its log full, or
- * it hands over. It then refuses all commands, and the rule waits anew.
+ * The deadlines are computed from the entries. The rule waits until the leader has had nothing in
+ * its log that could end the session, on its own clock for as long as the session had left, and
+ * then for a longest election timeout. A leader may be unable to write: its disk is faulty, its log
+ * full, or it hands over. It then refuses all commands, and the rule waits anew.
  *
  * Cluster time must also keep up with true time. Under one leader it falls behind only by drift. A
  * change of leader loses at most the second that the manual allows, and the time without a leader.
@@ -52,7 +54,9 @@ export class ExpiredGoes extends Rule implements Hooks {
   readonly #patience: number;
   /** The last command, and the longest silence of a leader after it while a key had a ttl. */
   #last = { index: 0, time: 0, silence: 0 };
-  /** The command of the latest term at which cluster time was furthest ahead of the slowest clock. */
+  /**
+   * The command of the latest term at which cluster time was furthest ahead of the slowest clock.
+   */
   #pace = { term: 0, index: 0, ahead: 0 };
   /** When each leader had applied all that earlier leaders wrote, by term. */
   readonly #caughtUpAt = new Map<number, number>();

@@ -1,8 +1,11 @@
 /**
- * S25, work makes progress: a leader does not send a follower the same entries or the same part of a snapshot again and again. It repeats them after a
- * loss, which it notices at a heartbeat or after an election timeout. Also, a follower does not answer an AppendEntries before its entries are durable, unless that confirms a new round.
+ * S25, work makes progress: a leader does not send a follower the same entries or the same part of
+ * a snapshot again and again. It repeats them after a loss, which it notices at a heartbeat or
+ * after an election timeout. Also, a follower does not answer an AppendEntries before its entries
+ * are durable, unless that confirms a new round.
  *
- * Otherwise two members keep their disks and the network busy for ever, and only a bill shows it. Counted: snapshots that were begun.
+ * Otherwise two members keep their disks and the network busy for ever, and only a bill shows it.
+ * Counted: snapshots that were begun.
  */
 import type { AppendEntriesReply, Index, MemberId, PeerMessage } from 'seedraft/core';
 import { longestTimeout } from '../plan/settings.ts';

@@ -1,8 +1,10 @@
 /**
- * S26, elections are neither forced nor held up (section 5.2; dissertation 4.2.3 and 9.6). The other rules allow a cluster that elects leaders too often or
- * too late, which its users notice as pauses.
+ * S26, elections are neither forced nor held up (section 5.2; dissertation 4.2.3 and 9.6). The
+ * other rules allow a cluster that elects leaders too often or too late, which its users notice as
+ * pauses.
  *
- * All times are those of the member's own clock, so faults of clocks excuse nothing. Counted: requests for a vote or a pre-vote.
+ * All times are those of the member's own clock, so faults of clocks excuse nothing. Counted:
+ * requests for a vote or a pre-vote.
  */
 import {
   type Configuration,
@@ -28,10 +30,15 @@ interface Elector {
   /** When it last heard its leader, and whether it was told since that the leader is gone. */
   heardAt: number;
   isAlarmed: boolean;
-  /** The most voters that any of its configurations preferred to it, and the last configuration that was counted. */
+  /**
+   * The most voters that any of its configurations preferred to it, and the last configuration that
+   * was counted.
+   */
   rank: number;
   ranked: Configuration | null;
-  /** Its election timer after the last step, and how often that has run out since it heard a leader. */
+  /**
+   * Its election timer after the last step, and how often that has run out since it heard a leader.
+   */
   deadline: number;
   timeouts: number;
   /** Who granted it a vote or a pre-vote in its present attempt. */
@@ -40,7 +47,9 @@ interface Elector {
   isHandingOver: boolean;
 }
 
-/** A member waits one shortest timeout longer for each voter that is preferred to it, up to so many. */
+/**
+ * A member waits one shortest timeout longer for each voter that is preferred to it, up to so many.
+ */
 const MAX_RANKS = 4;
 
 export class FairElections extends Rule implements Hooks {
@@ -93,7 +102,9 @@ export class FairElections extends Rule implements Hooks {
     }
   }
 
-  /** A voter of any configuration that may be the committed one may be needed (dissertation 4.2.2). */
+  /**
+   * A voter of any configuration that may be the committed one may be needed (dissertation 4.2.2).
+   */
   #checkRight({ shadow, raft }: Step): void {
     if (raft.repairUntil > 0) {
       throw this.violation(`${shadow.name} starts an election, although its log must be repaired`);
@@ -143,7 +154,10 @@ export class FairElections extends Rule implements Hooks {
     );
   }
 
-  /** With PreVote and without leases, a follower that is told that its leader is gone waits for two heartbeats at most. */
+  /**
+   * With PreVote and without leases, a follower that is told that its leader is gone waits for two
+   * heartbeats at most.
+   */
   #checkAlarm({ shadow, raft, role }: Step, elector: Elector, gone: MemberId): void {
     const { now, boundUntil, config } = elector;
     const isHeeded = config.preVote && !config.leaseReads && now >= boundUntil;
@@ -193,7 +207,9 @@ export class FairElections extends Rule implements Hooks {
     );
   }
 
-  /** Only after several elections in vain does a member give way to a candidate of an older term. */
+  /**
+   * Only after several elections in vain does a member give way to a candidate of an older term.
+   */
   #checkLateRequest(
     { shadow, raft, effects }: Step,
     elector: Elector,
@@ -237,7 +253,10 @@ function hasQuorum({ shadow, raft }: Step, { granted }: Elector): boolean {
   return isQuorum(raft.configuration, (id) => id === shadow.id || granted.includes(id));
 }
 
-/** Whether the request was granted; null: the answer waits for a write, or the vote was given before. */
+/**
+ * Whether the request was granted; null: the answer waits for a write, or the vote was given
+ * before.
+ */
 function answerTo(
   { shadow, effects, term, vote }: Step,
   rpc: RequestVote | PreVote,

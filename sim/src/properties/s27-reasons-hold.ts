@@ -1,6 +1,7 @@
 /**
- * S27, reasons hold: a refusal of the core names a cause that is there, and its events tell what has happened. Clients decide by the cause whether to wait
- * or to ask elsewhere, and the events become logs, metrics and back-pressure. Counted: refusals.
+ * S27, reasons hold: a refusal of the core names a cause that is there, and its events tell what
+ * has happened. Clients decide by the cause whether to wait or to ask elsewhere, and the events
+ * become logs, metrics and back-pressure. Counted: refusals.
  */
 import { type Event, entrySize, type Index, type Raft, type Reply } from 'seedraft/core';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';

@@ -1,6 +1,8 @@
 /**
- * S28, the key-value store answers like its twin. Members that make the same mistake agree with each other, and the models of linearizability know only
- * a few commands. So where clients send any command or watch, the log is also applied to a slow and obvious store. Counted: commands that were compared.
+ * S28, the key-value store answers like its twin. Members that make the same mistake agree with
+ * each other, and the models of linearizability know only a few commands. So where clients send any
+ * command or watch, the log is also applied to a slow and obvious store. Counted: commands that
+ * were compared.
  */
 import type { Entry, Index } from 'seedraft/core';
 import { type KvChange, type KvCommand, KvMachine, type KvResult, type KvWatch } from 'seedraft/kv';

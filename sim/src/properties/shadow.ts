@@ -1,7 +1,9 @@
 /**
- * The shadow of a member, which the ledger keeps beside the real one: the state that the member claims (from its steps), and the state that is
- * really durable (from completions of the disk, whether or not the member has been told). Damage to a disk never changes the durable shadow.
- * When a disk is wiped, the old shadow is kept as `former`, because acknowledgements before the loss were valid.
+ * The shadow of a member, which the ledger keeps beside the real one: the state that the member
+ * claims (from its steps), and the state that is really durable (from completions of the disk,
+ * whether or not the member has been told). Damage to a disk never changes the durable shadow. When
+ * a disk is wiped, the old shadow is kept as `former`, because acknowledgements before the loss
+ * were valid.
  */
 import type {
   Configuration,
@@ -42,7 +44,10 @@ export class LogShadow {
     if (length < this.terms.length) this.terms.length = length;
   }
 
-  /** Appends at lastIndex + 1. At or before lastIndex, keeps an equal entry, and truncates from a different one on. False: a gap. */
+  /**
+   * Appends at lastIndex + 1. At or before lastIndex, keeps an equal entry, and truncates from a
+   * different one on. False: a gap.
+   */
   write(index: Index, term: Term): boolean {
     if (index === this.lastIndex + 1) {
       this.terms.push(term);
@@ -156,7 +161,8 @@ export class ConfigurationStack {
 }
 
 export function configurationOf(snapshot: SnapshotMetadata): ConfigurationAt {
-  // The metadata does not contain the term of the configuration entry. It is committed, and nothing compares its term.
+  // The metadata does not contain the term of the configuration entry. It is committed, and nothing
+  // compares its term.
   const { configurationIndex, configuration } = snapshot;
   return { index: configurationIndex, term: 0, configuration };
 }
@@ -173,7 +179,10 @@ export class MemberShadow {
   founded = false;
   /** Its disk was lost, so it may never answer again with this id. */
   wiped = false;
-  /** It runs with another incarnation than the one bound to its id. Peers must refuse it, and only S15 checks it. */
+  /**
+   * It runs with another incarnation than the one bound to its id. Peers must refuse it, and only
+   * S15 checks it.
+   */
   hasAmnesia = false;
 
   // Durable state, which survives crashes.
@@ -181,8 +190,8 @@ export class MemberShadow {
   durableTerm: Term = 0;
   durableVote: MemberId = 0;
   /**
-   * Durable writes of which the member has not been told, oldest first; `told` is the durable state without them. Used only in runs with real
-   * bytes (`plan.bytes`).
+   * Durable writes of which the member has not been told, oldest first; `told` is the durable state
+   * without them. Used only in runs with real bytes (`plan.bytes`).
    */
   readonly unheard: Persist[] = [];
   readonly told = new LogShadow();
@@ -190,15 +199,27 @@ export class MemberShadow {
   toldVote: MemberId = 0;
   /** Every vote that ever became durable, by term. */
   readonly votes = new Map<Term, MemberId>();
-  /** The durable state before its disk was wiped, or before damage removed entries that are still being repaired. */
+  /**
+   * The durable state before its disk was wiped, or before damage removed entries that are still
+   * being repaired.
+   */
   former: LogShadow | null = null;
-  /** During a repair: entries up to here were durable once, so the member must not vote or acknowledge entries before they are restored. */
+  /**
+   * During a repair: entries up to here were durable once, so the member must not vote or
+   * acknowledge entries before they are restored.
+   */
   repairUntil: Index = 0;
-  /** The disk was set back, and the member has not yet recorded that entries up to here are missing; 0: it has, or none are. */
+  /**
+   * The disk was set back, and the member has not yet recorded that entries up to here are missing;
+   * 0: it has, or none are.
+   */
   forgotten: Index = 0;
   /** The snapshot that it took, received or started with last. */
   snapshotId = '';
-  /** Of the writes in progress at its latest crash: how many recovery found, and how many it did not. */
+  /**
+   * Of the writes in progress at its latest crash: how many recovery found, and how many it did
+   * not.
+   */
   kept = 0;
   lost = 0;
 

@@ -1,6 +1,7 @@
 /**
- * The `sometimes` points: rare situations that a campaign must have produced, since it would otherwise prove nothing (the check is in
- * ../vacuity.ts). Each point counts how often its situation occurred. Points never fail a run.
+ * The `sometimes` points: rare situations that a campaign must have produced, since it would
+ * otherwise prove nothing (the check is in ../vacuity.ts). Each point counts how often its
+ * situation occurred. Points never fail a run.
  */
 import type { Entry, Index, MemberId, PeerMessage, Persist, Term } from 'seedraft/core';
 import type { ClientRequest, ReadMode, RecoveredMember } from 'seedraft/replica';

@@ -1,7 +1,13 @@
-/** Which changes of members are valid (dissertation 4.1, 4.3), and what comes of them, decided without the code of the core. */
+/**
+ * Which changes of members are valid (dissertation 4.1, 4.3), and what comes of them, decided
+ * without the code of the core.
+ */
 import type { ChangeMembership, Configuration, Member, MemberId } from 'seedraft/core';
 
-/** The roles of the members that stay; null: the change is impossible. `configuration` must not be joint. */
+/**
+ * The roles of the members that stay; null: the change is impossible. `configuration` must not be
+ * joint.
+ */
 export function rolesAfter(
   { members, highestId }: Configuration,
   { changes, mode }: ChangeMembership,

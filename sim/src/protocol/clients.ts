@@ -1,6 +1,7 @@
 /**
- * The clients of a protocol. Each has one open operation at a time. After a refusal it asks another member; after a timeout it repeats the operation
- * if that is allowed, otherwise its outcome remains unknown. There are no sessions: a protocol that supports repetition recognises it by the
+ * The clients of a protocol. Each has one open operation at a time. After a refusal it asks another
+ * member; after a timeout it repeats the operation if that is allowed, otherwise its outcome
+ * remains unknown. There are no sessions: a protocol that supports repetition recognises it by the
  * operation number.
  */
 
@@ -40,7 +41,9 @@ interface Client {
   backingOff: boolean;
   nextArrival: Micros;
   token: number;
-  /** A new one after each operation with an unknown outcome, since its process must not continue. */
+  /**
+   * A new one after each operation with an unknown outcome, since its process must not continue.
+   */
   process: number;
 }
 
@@ -119,7 +122,7 @@ export class ProtocolClients implements ClientHandlers {
     this.#tally.finish(this.#operations);
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- timing
+  // --- timing
 
   wake(index: number, token: number): void {
     const client = this.#clients[index]!;
@@ -152,7 +155,7 @@ export class ProtocolClients implements ClientHandlers {
     );
   }
 
-  // ----------------------------------------------------------------------------------------------------------------- operations
+  // --- operations
 
   #begin(client: Client): void {
     const { timeout, retries } = this.#world.plan.workload;
@@ -260,7 +263,10 @@ export class ProtocolClients implements ClientHandlers {
     return attempts > this.#world.plan.workload.retries || this.#world.now >= giveUpAt;
   }
 
-  /** Gives up all open operations and starts new ones, to test the cluster after everything was healed. */
+  /**
+   * Gives up all open operations and starts new ones, to test the cluster after everything was
+   * healed.
+   */
   renew(): void {
     this.#pace.reset();
     for (const client of this.#clients) client.nextArrival = this.#world.now;

@@ -1,6 +1,7 @@
 /**
- * Checks that a protocol keeps its contract: everything that its members return is checked immediately, frozen, and refused with a sentence if it is
- * invalid. This never changes the behaviour of a correct protocol.
+ * Checks that a protocol keeps its contract: everything that its members return is checked
+ * immediately, frozen, and refused with a sentence if it is invalid. This never changes the
+ * behaviour of a correct protocol.
  */
 
 import { crc32c, decode, encodeAfter, Hash64, tryEncode } from 'seedraft/codec';
@@ -129,7 +130,10 @@ function checkMessage(
   assertPlain(`the message ${message.type}`, message);
 }
 
-/** Refuses values that the codec does not support: they would arrive changed, or be shared between members. */
+/**
+ * Refuses values that the codec does not support: they would arrive changed, or be shared between
+ * members.
+ */
 export function assertPlain(what: string, value: unknown): void {
   const encoded = tryEncode(value);
   if (encoded.ok) return;
@@ -175,7 +179,10 @@ function flattened(value: unknown): unknown {
 
 const CHECKSUM = 4;
 
-/** The frame format of a protocol: encoded values with a checksum, so that damage is always detected. */
+/**
+ * The frame format of a protocol: encoded values with a checksum, so that damage is always
+ * detected.
+ */
 export function wireOf({ messages }: Pick<Protocol, 'messages'>): Wire {
   const types: readonly string[] = [...CLIENT_TYPES, ...messages];
   const numbers = new Map(types.map((type, number) => [type, number]));

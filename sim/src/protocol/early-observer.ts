@@ -1,4 +1,7 @@
-/** An observer of the members and clients of a protocol, called before the rules: a trace, or a recording. Observing changes nothing. */
+/**
+ * An observer of the members and clients of a protocol, called before the rules: a trace, or a
+ * recording. Observing changes nothing.
+ */
 import type { Micros } from '../time/clock.ts';
 import type { ProtocolEffects, ProtocolEvent, ProtocolInput, ProtocolOutcome } from './protocol.ts';
 

@@ -1,6 +1,7 @@
 /**
- * One simulated member of a protocol: a process (engine/process.ts) that runs the user's code, passes inputs to it and executes its effects:
- * messages, writes, replies, the next deadline. It makes no decisions; an error thrown by the user's code is a finding about it.
+ * One simulated member of a protocol: a process (engine/process.ts) that runs the user's code,
+ * passes inputs to it and executes its effects: messages, writes, replies, the next deadline. It
+ * makes no decisions; an error thrown by the user's code is a finding about it.
  */
 
 import type { Flight } from '../engine/link.ts';
@@ -72,7 +73,10 @@ export class SimProtocolMember extends Process implements MemberView {
   readonly disk: RecordDisk;
   instance: ProtocolMember | null = null;
   boots = 0;
-  /** How many faults of each kind defined by the protocol are active here. They belong to the environment, and survive a restart. */
+  /**
+   * How many faults of each kind defined by the protocol are active here. They belong to the
+   * environment, and survive a restart.
+   */
   readonly struck = new Map<string, number>();
   readonly #world: MemberWorld;
   readonly #requests = new Map<number, Submission>();
@@ -108,7 +112,7 @@ export class SimProtocolMember extends Process implements MemberView {
     return this.pauses > 0 ? 'paused' : 'up';
   }
 
-  // ----------------------------------------------------------------------------------------------------------------- life cycle
+  // --- life cycle
 
   /** Boots from the contents of the disk, including the first step, `Start`. */
   boot(): void {
@@ -137,7 +141,7 @@ export class SimProtocolMember extends Process implements MemberView {
     this.#deadline = Infinity;
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- inputs
+  // --- inputs
 
   protected take(kind: number, from: number, _ordinal: number, item: unknown): void {
     const at = this.clock();
@@ -187,7 +191,7 @@ export class SimProtocolMember extends Process implements MemberView {
     return { id, operation, client: `c${client}`, f, input };
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- effects
+  // --- effects
 
   #step(input: ProtocolInput): void {
     const { names, protocol } = this.#world;

@@ -1,6 +1,7 @@
 /**
- * Faults for a protocol's members beyond those for any engine (engine/injector.ts), the fault classes that apply to a protocol, and healing
- * everything at the end of a run. The atlas knows what the loss of a disk means for Raft. For another protocol only its author knows, so disks only
+ * Faults for a protocol's members beyond those for any engine (engine/injector.ts), the fault
+ * classes that apply to a protocol, and healing everything at the end of a run. The atlas knows
+ * what the loss of a disk means for Raft. For another protocol only its author knows, so disks only
  * lose data if the protocol defines how many may.
  */
 
@@ -191,7 +192,10 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
     return this.#clients.tune(ratePpm);
   }
 
-  /** Ends all faults permanently: all members run, every link and disk works within `latency`, and clients continue. */
+  /**
+   * Ends all faults permanently: all members run, every link and disk works within `latency`, and
+   * clients continue.
+   */
   healAll(latency: Micros): void {
     const world = this.#world;
     world.faultEpoch += 1;

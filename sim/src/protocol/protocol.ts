@@ -1,7 +1,9 @@
 /**
- * The interface for simulating a protocol other than Raft: members, their messages, rules, clients, and a model. A member must be deterministic: it
- * gets inputs with the time of its own clock, returns effects, and may only use what it was given or drew from its ports. All values passed in either
- * direction (messages, records, outputs) are plain data, and frozen from then on: changing one later throws at that line.
+ * The interface for simulating a protocol other than Raft: members, their messages, rules, clients,
+ * and a model. A member must be deterministic: it gets inputs with the time of its own clock,
+ * returns effects, and may only use what it was given or drew from its ports. All values passed in
+ * either direction (messages, records, outputs) are plain data, and frozen from then on: changing
+ * one later throws at that line.
  */
 import type { Model, Operation } from 'seedraft/check';
 import { Violation } from '../plan/observer.ts';
@@ -12,7 +14,10 @@ export interface ProtocolMessage {
   readonly type: string;
 }
 
-/** An input of a member; `at` is its own clock in milliseconds, monotonic, with the error that the plan defines. */
+/**
+ * An input of a member; `at` is its own clock in milliseconds, monotonic, with the error that the
+ * plan defines.
+ */
 export type ProtocolInput<M extends ProtocolMessage = ProtocolMessage> =
   /** The first input after each boot; the ports provide the contents of the disk. */
   | { readonly type: 'Start'; readonly at: number }
@@ -26,28 +31,40 @@ export type ProtocolInput<M extends ProtocolMessage = ProtocolMessage> =
 
 /** A client's request to a member. */
 export interface ProtocolRequest {
-  /** Identifies this request in the reply; unique in the whole run, and different for each attempt. */
+  /**
+   * Identifies this request in the reply; unique in the whole run, and different for each attempt.
+   */
   readonly id: number;
-  /** The same for all attempts of one operation, so that members can recognise a repetition. Unique in the whole run. */
+  /**
+   * The same for all attempts of one operation, so that members can recognise a repetition. Unique
+   * in the whole run.
+   */
   readonly operation: number;
   readonly client: string;
   readonly f: string;
   readonly input: unknown;
 }
 
-/** The reply to a request that is open at this member; at most one. A member may also not reply; then the client waits for its timeout. */
+/**
+ * The reply to a request that is open at this member; at most one. A member may also not reply;
+ * then the client waits for its timeout.
+ */
 export type ProtocolReply =
   | { readonly request: number; readonly output: unknown }
-  /** The request had no effect and never will have one. The client tries again, at the member `ask` if it is given, up to the plan's `retries`. */
+  /**
+   * The request had no effect and never will have one. The client tries again, at the member `ask`
+   * if it is given, up to the plan's `retries`.
+   */
   | { readonly request: number; readonly refused: string; readonly ask?: string };
 
 /** The effects of a step. All are optional. */
 export interface ProtocolEffects<M extends ProtocolMessage = ProtocolMessage> {
   readonly send?: readonly { readonly to: string; readonly message: M }[];
   /**
-   * Records to write, by key; null deletes. They are durable when `Persisted` arrives with the tag, and not before: a crash in between keeps all,
-   * none, or the first few of them (each record is written completely or not at all). A failed write stops the member, since it can no longer rely on
-   * its disk; it is restarted from what is durable.
+   * Records to write, by key; null deletes. They are durable when `Persisted` arrives with the tag,
+   * and not before: a crash in between keeps all, none, or the first few of them (each record is
+   * written completely or not at all). A failed write stops the member, since it can no longer rely
+   * on its disk; it is restarted from what is durable.
    */
   readonly persist?: {
     readonly records: Readonly<Record<string, unknown>>;
@@ -66,9 +83,15 @@ export interface ProtocolPorts {
   readonly members: readonly string[];
   /** The contents of its disk. */
   readonly records: ReadonlyMap<string, unknown>;
-  /** Keys of records that existed and can no longer be read; only if the protocol allows disks to lose data. */
+  /**
+   * Keys of records that existed and can no longer be read; only if the protocol allows disks to
+   * lose data.
+   */
   readonly damaged: readonly string[];
-  /** Random values that depend on the run's seed, the member, its boot, and the number of earlier draws. */
+  /**
+   * Random values that depend on the run's seed, the member, its boot, and the number of earlier
+   * draws.
+   */
   readonly draw: {
     /** Uniform in [lowest, highest]. */
     integer(lowest: number, highest: number): number;
@@ -82,7 +105,10 @@ export interface ProtocolPorts {
 
 export interface ProtocolMember<M extends ProtocolMessage = ProtocolMessage, S = unknown> {
   step(input: ProtocolInput<M>): ProtocolEffects<M> | undefined;
-  /** Its volatile state as plain data (maps and sets are allowed), for rules and for the hash of a run. */
+  /**
+   * Its volatile state as plain data (maps and sets are allowed), for rules and for the hash of a
+   * run.
+   */
   state(): S;
 }
 
@@ -126,7 +152,10 @@ export type ProtocolEvent<M extends ProtocolMessage = ProtocolMessage> =
 
 /** The state of one rule in one run. */
 export interface ProtocolWatcher<S = unknown, M extends ProtocolMessage = ProtocolMessage> {
-  /** Called after every event. Throws `violation(...)`. False: there was nothing to check, so this call is not counted. */
+  /**
+   * Called after every event. Throws `violation(...)`. False: there was nothing to check, so this
+   * call is not counted.
+   */
   check(view: ProtocolView<S>, event: ProtocolEvent<M>): boolean | undefined;
   /** Called after the last event; see `Protocol.settles`. */
   end?(view: ProtocolView<S>): void;
@@ -148,9 +177,15 @@ export interface ProtocolOperation {
   readonly input?: unknown;
   /** The member to ask. Default: the one that was named or answered last, at first any. */
   readonly to?: string;
-  /** Changes nothing: it is repeated after a timeout, and left out of the history if it was never answered. */
+  /**
+   * Changes nothing: it is repeated after a timeout, and left out of the history if it was never
+   * answered.
+   */
   readonly readOnly?: boolean;
-  /** Repeated after a timeout with the same operation number, so members must recognise a repetition. */
+  /**
+   * Repeated after a timeout with the same operation number, so members must recognise a
+   * repetition.
+   */
   readonly retry?: boolean;
 }
 
@@ -178,20 +213,27 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
   history?(operations: readonly Operation[]): void;
   /** Defines which members faults with the target `leader` choose. */
   leads?(state: S): boolean;
-  /** Faults, or classes of them (`partition`, `crash:torn`), that the protocol does not claim to tolerate, so that seeds never choose them. */
+  /**
+   * Faults, or classes of them (`partition`, `crash:torn`), that the protocol does not claim to
+   * tolerate, so that seeds never choose them.
+   */
   readonly without?: readonly string[];
   /**
-   * Faults of the protocol's own environment, by name, such as a mail provider that fails. Seeds and scenarios (`own: NAME`) decide when they are
-   * active; members call `ports.suffers(NAME)`.
+   * Faults of the protocol's own environment, by name, such as a mail provider that fails. Seeds
+   * and scenarios (`own: NAME`) decide when they are active; members call `ports.suffers(NAME)`.
    */
   readonly faults?: readonly string[];
   /** Number of disks that may lose records or all data in one run. Default 0. */
   readonly mayLose?: number;
-  /** Once every fault is healed, a new operation must be answered within this many milliseconds. Absent: no such guarantee. */
+  /**
+   * Once every fault is healed, a new operation must be answered within this many milliseconds.
+   * Absent: no such guarantee.
+   */
   readonly recovers?: number;
   /**
-   * Milliseconds after which the cluster must have settled, once every fault is healed and clients send nothing more; the rules' `end` is called
-   * then. Absent: it is called while clients and members are still active.
+   * Milliseconds after which the cluster must have settled, once every fault is healed and clients
+   * send nothing more; the rules' `end` is called then. Absent: it is called while clients and
+   * members are still active.
    */
   readonly settles?: number;
 }
@@ -206,7 +248,10 @@ export function defineProtocol<M extends ProtocolMessage, S>(
   return protocol;
 }
 
-/** The error that a rule throws: its name, and a sentence with the observation and the members concerned. */
+/**
+ * The error that a rule throws: its name, and a sentence with the observation and the members
+ * concerned.
+ */
 export function violation(rule: string, sentence: string): Violation {
   return new Violation(rule, sentence);
 }

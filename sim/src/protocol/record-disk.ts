@@ -1,8 +1,9 @@
 /**
- * The disk of a protocol's member: records by key, written in groups like on the disks of Raft members (disk/object.ts): one sync is in progress, and
- * later writes form the next group. A crash keeps the current group, drops it, or tears it, so that only its first few records are written. A single
- * record is written completely or not at all, as with a checksum; writes reported as durable are kept. Records are stored as bytes, so that reading
- * returns a frozen copy.
+ * The disk of a protocol's member: records by key, written in groups like on the disks of Raft
+ * members (disk/object.ts): one sync is in progress, and later writes form the next group. A crash
+ * keeps the current group, drops it, or tears it, so that only its first few records are written. A
+ * single record is written completely or not at all, as with a checksum; writes reported as durable
+ * are kept. Records are stored as bytes, so that reading returns a frozen copy.
  */
 
 import { decodeOrThrow, encode } from 'seedraft/codec';
@@ -37,7 +38,10 @@ export class RecordDisk {
   #queue: Write[] = [];
   #flight: Write[] = [];
   #isBroken = false;
-  /** Decoded copies of the durable, undamaged records, except for the keys in #changed, which were written since the last read. */
+  /**
+   * Decoded copies of the durable, undamaged records, except for the keys in #changed, which were
+   * written since the last read.
+   */
   readonly #view = new Map<string, unknown>();
   readonly #changed = new Set<string>();
 
@@ -132,7 +136,8 @@ export class RecordDisk {
     if (this.#transientFault.holds(this.#onGroupEnd)) return;
     const refused = this.#transientFault.takeWriteFailure();
     if (refused !== null || this.#transientFault.takeFsyncFailure()) {
-      // Refused writes were not executed, so no crash may keep them; writes that were not synced may be kept or lost.
+      // Refused writes were not executed, so no crash may keep them; writes that were not synced
+      // may be kept or lost.
       if (refused !== null) this.#flight = [];
       this.#isBroken = true;
       this.#host.failed(refused ?? 'FSYNC_FAILED');

@@ -1,6 +1,7 @@
 /**
- * The rules of a protocol in one run: each has its own watcher, which is called after every event with the state of all members. If a rule throws
- * anything except a violation, that is an error in the rule, and says nothing about the protocol.
+ * The rules of a protocol in one run: each has its own watcher, which is called after every event
+ * with the state of all members. If a rule throws anything except a violation, that is an error in
+ * the rule, and says nothing about the protocol.
  */
 
 import { OwnMistake } from '../engine/stop-reason.ts';

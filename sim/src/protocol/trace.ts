@@ -1,6 +1,6 @@
 /**
- * The trace of a run of a protocol as readable lines: `n1 <- n2 Write {"key":"k0"} at=1200`, followed by the member's effects. Only created on
- * request, for a range of event numbers.
+ * The trace of a run of a protocol as readable lines: `n1 <- n2 Write {"key":"k0"} at=1200`,
+ * followed by the member's effects. Only created on request, for a range of event numbers.
  */
 
 import { endpointName, type Flight, type Loss } from '../engine/link.ts';

@@ -1,6 +1,7 @@
 /**
- * The world of a user's protocol: the engine (engine/engine.ts) with members that run the user's code, and the user's rules, called after every
- * event. Membership is fixed; a member that stops because its disk failed is restarted.
+ * The world of a user's protocol: the engine (engine/engine.ts) with members that run the user's
+ * code, and the user's rules, called after every event. Membership is fixed; a member that stops
+ * because its disk failed is restarted.
  */
 
 import { Engine } from '../engine/engine.ts';
@@ -103,7 +104,8 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     if (!(thrown instanceof DiskFailed)) throw unhandledError(member.name, thrown);
     this.note(`stopped:${thrown.code}`);
     this.tell('stop', `${member.name} stops: ${thrown.message}`);
-    // Refused writes were not executed, and the machine continues to run; writes that were not synced may be lost.
+    // Refused writes were not executed, and the machine continues to run; writes that were not
+    // synced may be lost.
     this.crash(member, thrown.code === 'FSYNC_FAILED' ? 'drawn' : 'kept');
     this.defer(SUPERVISION, EventKind.Later, member.id, () => this.boot(member));
   }

@@ -1,6 +1,6 @@
 /**
- * Backups: an operator copies the state of a member, piece by piece, while it works. The copy, restored elsewhere, must have the digest that the member
- * told before (S19).
+ * Backups: an operator copies the state of a member, piece by piece, while it works. The copy,
+ * restored elsewhere, must have the digest that the member told before (S19).
  */
 import { hexOf } from 'seedraft/codec';
 import { type Capture, ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';

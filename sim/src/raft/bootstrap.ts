@@ -1,6 +1,6 @@
 /**
- * The initial state of members: the first configuration, with all incarnations set unless the plan leaves that to the first leader, and the initial
- * logs of the paper's figures.
+ * The initial state of members: the first configuration, with all incarnations set unless the plan
+ * leaves that to the first leader, and the initial logs of the paper's figures.
  */
 import { hexOf } from 'seedraft/codec';
 import { type Configuration, type Entry, firstConfiguration, type Member } from 'seedraft/core';

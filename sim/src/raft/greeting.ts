@@ -1,6 +1,7 @@
 /**
- * The frames with which a member begins its connections. The simulated network knows who sends a message, so it needs none of them; in runs with bytes each
- * member tries at its start whether others could read its own.
+ * The frames with which a member begins its connections. The simulated network knows who sends a
+ * message, so it needs none of them; in runs with bytes each member tries at its start whether
+ * others could read its own.
  */
 import type { MemberId } from 'seedraft/core';
 import { type About, HIGHEST_LEVEL } from 'seedraft/replica';

@@ -1,6 +1,6 @@
 /**
- * The limits of a member for its clients. They hold (S22), and a request is refused for a limit only
- * if that is reached (S27).
+ * The limits of a member for its clients. They hold (S22), and a request is refused for a limit
+ * only if that is reached (S27).
  */
 import type { AskedRequest, ClientReply } from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';

@@ -1,7 +1,8 @@
 /**
- * Selects the core of the liveness phase (liveness.ts): randomly drawn members that have a quorum of every configuration that may be in force. There
- * are two cases in which nothing can be demanded: damage that the atlas knows of, and a bootstrap that a lost disk prevents.
- * Invariant: everything that was committed is on a disk of the core.
+ * Selects the core of the liveness phase (liveness.ts): randomly drawn members that have a quorum
+ * of every configuration that may be in force. There are two cases in which nothing can be
+ * demanded: damage that the atlas knows of, and a bootstrap that a lost disk prevents. Invariant:
+ * everything that was committed is on a disk of the core.
  */
 
 import { type Configuration, changedMember, type Entry, type MemberId } from 'seedraft/core';
@@ -17,18 +18,25 @@ export interface CoreWorld extends RaftFaultWorld {
   /** Draws of the liveness phase, keyed like those of a planned fault. */
   readonly draw: Draw;
   /**
-   * Starts a member of the core: restarts it from its disk if it is down, resumes it if it is paused, and does nothing if it is up. False: its disk
-   * is damaged beyond repair or was wiped, so it cannot return under this id.
+   * Starts a member of the core: restarts it from its disk if it is down, resumes it if it is
+   * paused, and does nothing if it is up. False: its disk is damaged beyond repair or was wiped, so
+   * it cannot return under this id.
    */
   revive(id: MemberId): boolean;
-  /** Messages between members that the receiver has not processed: on the links, or waiting for a member that is busy or paused. */
+  /**
+   * Messages between members that the receiver has not processed: on the links, or waiting for a
+   * member that is busy or paused.
+   */
   messagesUnderWay(): Iterable<MemberMessage>;
 }
 
 /** Liveness cannot be demanded, for a reason in the state before the phase. */
 export class Excuse extends Error {}
 
-/** Selects the core and starts its members. Throws an Excuse, a Violation of S6 if committed entries are lost, or an Error if the simulator has a bug. */
+/**
+ * Selects the core and starts its members. Throws an Excuse, a Violation of S6 if committed entries
+ * are lost, or an Error if the simulator has a bug.
+ */
 export function pickCore(world: CoreWorld, ledger: Ledger): MemberId[] {
   return new CorePicker(world, ledger).pick();
 }
@@ -65,7 +73,8 @@ class CorePicker {
     }
     const lacking = missing();
     if (lacking !== undefined) this.#excuse(lacking);
-    // Adds some more members, to test catching up and larger cores too; but not to a core of those that make it hard.
+    // Adds some more members, to test catching up and larger cores too; but not to a core of those
+    // that make it hard.
     const latest = configurations[0]!;
     for (const shadow of order) {
       const known = latest.members.some(({ id }) => id === shadow.id);
@@ -79,8 +88,9 @@ class CorePicker {
   }
 
   /**
-   * A first member that has not been bootstrapped has to hear all others. If one of them lost its disk before, the cluster has to be created again:
-   * no member has promised anything yet, so nothing is demanded.
+   * A first member that has not been bootstrapped has to hear all others. If one of them lost its
+   * disk before, the cluster has to be created again: no member has promised anything yet, so
+   * nothing is demanded.
    */
   #gatherFounders(): void {
     const world = this.#world;
@@ -99,10 +109,12 @@ class CorePicker {
   }
 
   /**
-   * The only excuse for a cluster that was bootstrapped: too many voters of a configuration have damaged or lost disks. The atlas permits no damage
-   * that would cost the quorum of a configuration in force. But another one may come into force after the damage, which cannot be predicted (a
-   * learner that has caught up is promoted by its leader, or a change was in progress). All members without damage must have been started; otherwise
-   * the simulator has a bug.
+   * The only excuse for a cluster that was bootstrapped: too many voters of a configuration have
+   * damaged or lost disks. The atlas permits no damage that would cost the quorum of a
+   * configuration in force. But another one may come into force after the damage, which cannot be
+   * predicted (a learner that has caught up is promoted by its leader, or a change was in
+   * progress). All members without damage must have been started; otherwise the simulator has a
+   * bug.
    */
   #excuse(lacking: Configuration): never {
     const { impaired } = this.#world;
@@ -113,8 +125,9 @@ class CorePicker {
   }
 
   /**
-   * The latest committed configuration, and every later one that is in the log of a member that can still replicate it, or in a message: the leader
-   * may have crashed before it had it in its own log.
+   * The latest committed configuration, and every later one that is in the log of a member that can
+   * still replicate it, or in a message: the leader may have crashed before it had it in its own
+   * log.
    */
   #configurationsThatMatter(candidates: readonly MemberShadow[]): Configuration[] {
     const committed = this.#ledger.latestConfiguration;
@@ -142,8 +155,9 @@ class CorePicker {
   }
 
   /**
-   * With autoPromote a leader may promote any learner that was healthy until now, and then depends on it. Therefore all learners
-   * that can be started are in the core, and the others count as missing voters.
+   * With autoPromote a leader may promote any learner that was healthy until now, and then depends
+   * on it. Therefore all learners that can be started are in the core, and the others count as
+   * missing voters.
    */
   #promotable(
     known: readonly Configuration[],
@@ -173,12 +187,18 @@ class CorePicker {
     if (this.#world.revive(shadow.id)) this.#core.push(shadow.id);
   }
 
-  /** Whether the member is in the core and able to vote: not while its disk is damaged, or entries that it acknowledged are missing. */
+  /**
+   * Whether the member is in the core and able to vote: not while its disk is damaged, or entries
+   * that it acknowledged are missing.
+   */
   #counts(id: MemberId): boolean {
     return this.#core.includes(id) && !this.#world.impaired.includes(id);
   }
 
-  /** Every quorum of intact disks overlaps with the one that committed an entry, so the last committed one must be on a disk of the core. */
+  /**
+   * Every quorum of intact disks overlaps with the one that committed an entry, so the last
+   * committed one must be on a disk of the core.
+   */
   #checkIntact(): void {
     const index = this.#ledger.committed;
     const last = this.#ledger.canonical[index];
@@ -196,7 +216,10 @@ class CorePicker {
   }
 }
 
-/** Members that are alone in a late term, or lack the most entries, come first: the core then depends on them. */
+/**
+ * Members that are alone in a late term, or lack the most entries, come first: the core then
+ * depends on them.
+ */
 function inOrder(
   candidates: readonly MemberShadow[],
   preferred: (typeof PREFERENCES)[number],

@@ -1,10 +1,13 @@
 /**
- * The liveness phase at the end of a run: a random core that has a quorum of every configuration that may be in force is healed, all other members
- * fail permanently, and within a defined time the core must be a working cluster again (L1..L7). This file defines the demands; the world only
- * executes operations (`LivenessWorld`). The demands follow from the paper's timing requirement (5.6): inside the core the broadcast time is far
- * below the election timeout, so a failure cannot be bad luck. liveness-core.ts selects the core, and decides when there can be none. Outsiders fail
- * in ways that leave no doubt about who leads: they remain down, are disconnected, or can only receive or only send. The last two are used only with
- * PreVote and CheckQuorum, since Raft without them guarantees nothing in that case.
+ * The liveness phase at the end of a run: a random core that has a quorum of every configuration
+ * that may be in force is healed, all other members fail permanently, and within a defined time the
+ * core must be a working cluster again (L1..L7). This file defines the demands; the world only
+ * executes operations (`LivenessWorld`). The demands follow from the paper's timing requirement
+ * (5.6): inside the core the broadcast time is far below the election timeout, so a failure cannot
+ * be bad luck. liveness-core.ts selects the core, and decides when there can be none. Outsiders
+ * fail in ways that leave no doubt about who leads: they remain down, are disconnected, or can only
+ * receive or only send. The last two are used only with PreVote and CheckQuorum, since Raft without
+ * them guarantees nothing in that case.
  */
 
 import type { Index, MemberId, Raft } from 'seedraft/core';
@@ -21,26 +24,32 @@ import { bearableForAll, type Calm } from './timing.ts';
 /** The operations of the engine for the liveness phase, except for running events. */
 export interface LivenessHost extends CoreWorld {
   /**
-   * Ends the safety phase. No planned fault is injected or healed from here on. Actions scheduled by faults (`after`, `when`, restarts, rejoins,
-   * repeated requests of operators) and operators' requests that were not processed yet are dropped. Clients start no new operations, while open ones
-   * still end. Members keep their state: those that are down, paused or slow remain so, and links do not change.
+   * Ends the safety phase. No planned fault is injected or healed from here on. Actions scheduled
+   * by faults (`after`, `when`, restarts, rejoins, repeated requests of operators) and operators'
+   * requests that were not processed yet are dropped. Clients start no new operations, while open
+   * ones still end. Members keep their state: those that are down, paused or slow remain so, and
+   * links do not change.
    */
   freezeFaults(): void;
   /**
-   * Heals the core permanently. Links between its members, and between them and the clients: no block, no clog (clogged messages are delivered), no
-   * drop, duplicate, reordering, corruption or capacity limit, latency uniform in [latency / 2, latency]. Its members: not slow, clock within `drift`
-   * of true time (no freeze, no further step), turns of at most `latency`, disk working (no stall, not full, no scheduled error) with every operation
-   * taking at most `latency`. Existing damage to their data remains. Returns when the messages that are under way have arrived.
+   * Heals the core permanently. Links between its members, and between them and the clients: no
+   * block, no clog (clogged messages are delivered), no drop, duplicate, reordering, corruption or
+   * capacity limit, latency uniform in [latency / 2, latency]. Its members: not slow, clock within
+   * `drift` of true time (no freeze, no further step), turns of at most `latency`, disk working (no
+   * stall, not full, no scheduled error) with every operation taking at most `latency`. Existing
+   * damage to their data remains. Returns when the messages that are under way have arrived.
    */
   healCore(core: readonly MemberId[], calm: Calm): Micros;
   /**
-   * A write by a separate client, which knows all members and can reach only the core. `first` is the first address that the client is given. It is added to the history like any other. Its `outcome` remains 'open' until the client knows the result; the client never gives up
-   * before.
+   * A write by a separate client, which knows all members and can reach only the core. `first` is
+   * the first address that the client is given. It is added to the history like any other. Its
+   * `outcome` remains 'open' until the client knows the result; the client never gives up before.
    */
   submitFresh(core: readonly MemberId[], first: MemberId): ClientOperation;
   /**
-   * Linearizable reads of these keys, one after the other, by a client like that of `submitFresh`: they are added to the history, and the rules check
-   * their results. Returns a function for the number of unanswered reads.
+   * Linearizable reads of these keys, one after the other, by a client like that of `submitFresh`:
+   * they are added to the history, and the rules check their results. Returns a function for the
+   * number of unanswered reads.
    */
   readBack(core: readonly MemberId[], first: MemberId, keys: readonly string[]): () => number;
   /** The keys that the workload has written. */
@@ -51,7 +60,10 @@ export interface LivenessHost extends CoreWorld {
 
 /** A world with its own event loop. */
 export interface LivenessWorld extends LivenessHost {
-  /** Runs events until the predicate is true (checked first at the start, then after each event) or `within` has passed; returns whether it became true. */
+  /**
+   * Runs events until the predicate is true (checked first at the start, then after each event) or
+   * `within` has passed; returns whether it became true.
+   */
   runUntil(predicate: () => boolean, within: Micros): boolean;
 }
 
@@ -123,7 +135,10 @@ export const LIVENESS_RULES: readonly RuleDefinition[] = [
   },
 ];
 
-/** An election succeeds with a probability of at least one half once the network is healthy, so fifty failed attempts are not bad luck. */
+/**
+ * An election succeeds with a probability of at least one half once the network is healthy, so
+ * fifty failed attempts are not bad luck.
+ */
 const ELECTIONS = 50;
 /** Duration of L3, in longest election timeouts. */
 const TENURE = 10;
@@ -140,7 +155,10 @@ export function runLiveness(world: LivenessWorld, ledger: Ledger): LivenessVerdi
   }
 }
 
-/** Throws a Violation of L1..L7, of S6 if committed entries are lost, or an Error if the simulator has a bug. */
+/**
+ * Throws a Violation of L1..L7, of S6 if committed entries are lost, or an Error if the simulator
+ * has a bug.
+ */
 export function* livenessPhase(world: LivenessHost, ledger: Ledger): Phase<LivenessVerdict> {
   try {
     return yield* new LivenessPhase(world, ledger).run();
@@ -235,11 +253,12 @@ class LivenessPhase {
     if (this.#oneWay.length > 0) this.#checks.L6 = 1;
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- demands
+  // --- demands
 
   /**
-   * Time for the elections, and for the slowest way of catching up: one entry or chunk per message, one message at a time, each taking a few
-   * latencies (request, write, reply, and as much again for a race that was lost).
+   * Time for the elections, and for the slowest way of catching up: one entry or chunk per message,
+   * one message at a time, each taking a few latencies (request, write, reply, and as much again
+   * for a race that was lost).
    */
   #bound(): Micros {
     const { heartbeatInterval, snapshotChunkBytes } = this.#world.plan.raft;
@@ -270,8 +289,9 @@ class LivenessPhase {
   }
 
   /**
-   * Members of the core to which this leader replicates. A member whose damaged disk is only detected now stops and may be lost: it never counted as
-   * a voter, so the core must work without it.
+   * Members of the core to which this leader replicates. A member whose damaged disk is only
+   * detected now stops and may be lost: it never counted as a voter, so the core must work without
+   * it.
    */
   #followers(leader: Raft): MemberView[] {
     return leader.configuration.members
@@ -281,8 +301,8 @@ class LivenessPhase {
   }
 
   /**
-   * Everything that was acknowledged before must still exist: the rules compare it with the results of these reads. A read takes at most two round
-   * trips and its answer.
+   * Everything that was acknowledged before must still exist: the rules compare it with the results
+   * of these reads. A read takes at most two round trips and its answer.
    */
   *#readBack(bound: Micros): Phase<void> {
     const { draw } = this.#world;
@@ -300,8 +320,8 @@ class LivenessPhase {
   }
 
   /**
-   * A request ends when its entry is applied or superseded, its read is confirmed, or its member no longer leads, and by now one of these must have
-   * happened.
+   * A request ends when its entry is applied or superseded, its read is confirmed, or its member no
+   * longer leads, and by now one of these must have happened.
    */
   *#answerAll(bound: Micros, within: string): Phase<void> {
     const silent = (): MemberId[] => this.#core.filter((id) => this.#world.unanswered(id) > 0);
@@ -330,8 +350,8 @@ class LivenessPhase {
   }
 
   /**
-   * An explicit joint configuration is not left automatically, but by the operator. One may come into force late, from a message or a repeated
-   * request of an operator whose leader was deposed.
+   * An explicit joint configuration is not left automatically, but by the operator. One may come
+   * into force late, from a message or a repeated request of an operator whose leader was deposed.
    */
   *#leaves(bound: Micros, left: () => boolean): Phase<boolean> {
     const world = this.#world;
@@ -377,7 +397,10 @@ class LivenessPhase {
     throw this.#violation('L3', `does not keep its leader for ${TENURE} election timeouts`);
   }
 
-  /** A leader may hand over to members that are preferred to it, one after the other, and must if a late request of an operator removes it. */
+  /**
+   * A leader may hand over to members that are preferred to it, one after the other, and must if a
+   * late request of an operator removes it.
+   */
   *#keptFor(bound: Micros): Phase<boolean> {
     let former = -Infinity;
     while (yield* this.#runUntil(() => this.#leader() !== null, bound)) {
@@ -403,7 +426,10 @@ class LivenessPhase {
     return this.#insist(rule, () => this.#runUntil(isMet, bound), failing);
   }
 
-  /** Checks a demand while the world runs. If it fails, finds out whether an outsider that can only receive or send is the cause. */
+  /**
+   * Checks a demand while the world runs. If it fails, finds out whether an outsider that can only
+   * receive or send is the cause.
+   */
   *#insist(rule: string, demanded: () => Phase<boolean>, failing: () => string): Phase<void> {
     if (yield* this.#holds(demanded)) return;
     const sentence = failing();
@@ -416,8 +442,8 @@ class LivenessPhase {
   }
 
   /**
-   * If a demand fails, tries again after stopping removed servers: without PreVote and CheckQuorum they may depose leaders for ever (dissertation
-   * 4.2.3).
+   * If a demand fails, tries again after stopping removed servers: without PreVote and CheckQuorum
+   * they may depose leaders for ever (dissertation 4.2.3).
    */
   *#holds(demanded: () => Phase<boolean>): Phase<boolean> {
     do {
@@ -426,7 +452,10 @@ class LivenessPhase {
     return false;
   }
 
-  /** Stops members of the core that are no longer in the committed configuration, as an operator would; false: there are none. */
+  /**
+   * Stops members of the core that are no longer in the committed configuration, as an operator
+   * would; false: there are none.
+   */
   #stopRemoved(): boolean {
     const members = this.#ledger.latestConfiguration?.configuration.members ?? [];
     const removed = this.#core.filter((id) => !members.some((member) => member.id === id));
@@ -469,7 +498,10 @@ function follows({ raft }: MemberView, leader: Raft): boolean {
   return raft !== null && raft.leader === leader.id && raft.currentTerm === leader.currentTerm;
 }
 
-/** A repair up to an index beyond the leader's log depends on entries that do not exist yet, so it cannot be demanded now. */
+/**
+ * A repair up to an index beyond the leader's log depends on entries that do not exist yet, so it
+ * cannot be demanded now.
+ */
 function isBehind({ replica, raft }: MemberView, target: number, leader: Raft): boolean {
   if (replica === null || raft === null || replica.appliedIndex < target) return true;
   return raft.repairUntil > 0 && raft.repairUntil <= leader.log.lastIndex;

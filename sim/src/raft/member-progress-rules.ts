@@ -1,6 +1,6 @@
 /**
- * What a member must do without being asked, and the steps of its core do not show. It is checked at its ticks,
- * except while it waits for rows on its disk, which may take any time.
+ * What a member must do without being asked, and the steps of its core do not show. It is checked
+ * at its ticks, except while it waits for rows on its disk, which may take any time.
  */
 import type { Replica } from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';
@@ -12,7 +12,10 @@ import type { Order, SimMember } from './member.ts';
 export class MemberProgressRules {
   readonly #member: SimMember;
   readonly #plan: Plan;
-  /** Its newest snapshot, and what it had applied at the first tick with it. A member looks whether the next is due when it applies an entry. */
+  /**
+   * Its newest snapshot, and what it had applied at the first tick with it. A member looks whether
+   * the next is due when it applies an entry.
+   */
   #base = { id: '', applied: 0 };
   #failedAt = 0;
 
@@ -53,7 +56,8 @@ export class MemberProgressRules {
     const since = Math.max(raft.snapshot?.lastIncludedIndex ?? 0, takenAt, this.#failedAt);
     const entries = appliedIndex - since;
     const isDue = entries >= everyEntries && appliedIndex > this.#base.applied;
-    // Without a snapshot, a member may wait for its first change of members: only that tells it the configuration for certain.
+    // Without a snapshot, a member may wait for its first change of members: only that tells it the
+    // configuration for certain.
     const isUnknown =
       raft.configurationIndex > appliedIndex || raft.configuration.members.length === 0;
     const waits = raft.snapshot === null && isUnknown;

@@ -1,6 +1,7 @@
 /**
- * One simulated member of a Raft cluster: a process (engine/process.ts: inbox, ticks, pauses) that runs a production Replica with a disk and a state
- * machine. It implements the replica's Transport and Tracer, and is its disk's host. It passes inputs to the replica and makes no decisions.
+ * One simulated member of a Raft cluster: a process (engine/process.ts: inbox, ticks, pauses) that
+ * runs a production Replica with a disk and a state machine. It implements the replica's Transport
+ * and Tracer, and is its disk's host. It passes inputs to the replica and makes no decisions.
  */
 
 import type {
@@ -81,17 +82,25 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   rows: WatchedRows | null = null;
   replica: Replica | null = null;
   machine: StateMachine | null = null;
-  /** The member is permanently lost, because its disk is lost or it ran with an empty one. Its id will not return. */
+  /**
+   * The member is permanently lost, because its disk is lost or it ran with an empty one. Its id
+   * will not return.
+   */
   gone = false;
   /** Runs under an old id with an empty disk. */
   hasAmnesia = false;
   readonly faultsOfDisk = new DiskFaults();
   metDamage = false;
-  /** The disk was set back to an older state, and the member had acknowledged entries up to here. */
+  /**
+   * The disk was set back to an older state, and the member had acknowledged entries up to here.
+   */
   forgotten = 0;
   boots = 0;
   settings: RaftConfig;
-  /** The feature level of the software that it runs, which also determines the messages that it can send and read. */
+  /**
+   * The feature level of the software that it runs, which also determines the messages that it can
+   * send and read.
+   */
   level = HIGHEST_LEVEL;
   /** The member requires the newest version, and runs it from its next start on. */
   isUpgraded = false;
@@ -99,8 +108,8 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   /** Null: all members always run the same version. */
   versions: Versions | null = null;
   /**
-   * Time in ms on its own clock for which it may have promised to vote for nobody else, by earlier boots and by the current one, and the start of the
-   * current boot.
+   * Time in ms on its own clock for which it may have promised to vote for nobody else, by earlier
+   * boots and by the current one, and the start of the current boot.
    */
   #promised = 0;
   #own = 0;
@@ -142,12 +151,15 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
       throw unhandledError(this.name, thrown);
     }
   }
-  /** Number of requests that it received since its boot and has not answered, including those that are still waiting. */
+  /**
+   * Number of requests that it received since its boot and has not answered, including those that
+   * are still waiting.
+   */
   get unanswered(): number {
     return this.#requests.size + this.waitingRequests;
   }
 
-  // ----------------------------------------------------------------------------------------------------------------- life cycle
+  // --- life cycle
 
   started(replica: Replica, machine: StateMachine, recovered: RecoveredMember): void {
     this.replica = replica;
@@ -169,7 +181,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#reception.close();
   }
 
-  /** The promises of earlier boots, which a node keeps in a file: the longest one, until it has expired. */
+  /**
+   * The promises of earlier boots, which a node keeps in a file: the longest one, until it has
+   * expired.
+   */
   recall(raft: RaftConfig): number {
     const now = this.clock();
     const isOver = now - this.#bootedAt >= this.#promised;
@@ -180,7 +195,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     return earlier;
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- inputs
+  // --- inputs
 
   /** Drops operators' requests that are still waiting, as if they had never arrived. */
   forgetOrders(): void {
@@ -315,9 +330,10 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     return { requestId, request: asked.request as ClientRequest };
   }
 
-  // ------------------------------------------------------------------------------------------------------------ Transport, Tracer
+  // --- Transport, Tracer
 
-  // The code called here belongs to the simulator: `hosting` tells whether a thrown error is a failure of the member.
+  // The code called here belongs to the simulator: `hosting` tells whether a thrown error is a
+  // failure of the member.
 
   send(message: MemberMessage): void {
     if (message.to === 0) {
@@ -403,7 +419,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
     this.#world.hosting -= 1;
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- DiskHost
+  // --- DiskHost
 
   after(delay: Micros, action: () => void): void {
     this.#world.scheduleDisk(this, delay, action);

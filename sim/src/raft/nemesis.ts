@@ -1,6 +1,7 @@
 /**
- * Operations for faults and the liveness phase on a Raft cluster, beyond those for any engine (engine/injector.ts): finding leaders, adding and
- * removing members, losing disks if the atlas (faults/atlas.ts) permits it, and healing the core.
+ * Operations for faults and the liveness phase on a Raft cluster, beyond those for any engine
+ * (engine/injector.ts): finding leaders, adding and removing members, losing disks if the atlas
+ * (faults/atlas.ts) permits it, and healing the core.
  */
 
 import type { MemberChange, MemberId } from 'seedraft/core';
@@ -45,7 +46,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     world.onStopped = (member) => this.#supervise(member);
   }
 
-  // ---------------------------------------------------------------------------------------------------------- observing members
+  // --- observing members
 
   isPersisting(id: MemberId): boolean {
     return this.#world.member(id).disk?.pending ?? false;
@@ -87,7 +88,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     return best;
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- process
+  // --- process
 
   crash(id: MemberId, disk: 'kept' | 'dropped' | 'torn' | 'drawn'): void {
     this.#world.roster.crash(this.#world.member(id), disk);
@@ -150,7 +151,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     if (member.replica !== null) member.input(EventKind.PeerDown, id, gone, null);
   }
 
-  // ----------------------------------------------------------------------------------------------------------------------- disk
+  // --- disk
 
   disk(id: MemberId, fault: DiskFault): boolean {
     return this.#world.roster.spoil(this.#world.member(id), fault);
@@ -159,7 +160,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     return this.#oldCopies.setBack(this.#world.member(id), age);
   }
 
-  // ------------------------------------------------------------------------------------------------------- membership, operators
+  // --- membership, operators
 
   spawn(): MemberId {
     return this.#world.roster.spawn().id;
@@ -180,7 +181,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
     return this.#clients.tune(ratePpm);
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- liveness
+  // --- liveness
 
   freezeFaults(): void {
     this.#frozen = true;
@@ -195,7 +196,8 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
   revive(id: MemberId): boolean {
     const member = this.#world.member(id);
     if (member.gone || member.hasAmnesia) return false;
-    // Completes an upgrade that was begun, since the cluster may have enabled features that the older version lacks.
+    // Completes an upgrade that was begun, since the cluster may have enabled features that the
+    // older version lacks.
     member.isUpgraded = true;
     if (member.level < HIGHEST_LEVEL) this.crash(id, 'kept');
     if (member.replica === null) {

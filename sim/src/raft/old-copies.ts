@@ -1,8 +1,9 @@
 /**
- * Members whose disk is set back to an older copy of itself, as when a machine is restored from a snapshot. Nothing on the disk shows it, so Raft
- * only survives it if a leader still remembers what the member acknowledged, and contacts it before any candidate does.
- * Invariant: until the leader's information is durable, the member hears nobody else; if that leader is lost first, the disk counts as lost, and a
- * new member replaces it.
+ * Members whose disk is set back to an older copy of itself, as when a machine is restored from a
+ * snapshot. Nothing on the disk shows it, so Raft only survives it if a leader still remembers what
+ * the member acknowledged, and contacts it before any candidate does. Invariant: until the leader's
+ * information is durable, the member hears nobody else; if that leader is lost first, the disk
+ * counts as lost, and a new member replaces it.
  */
 
 import type { Index, MemberId, Term } from 'seedraft/core';
@@ -34,8 +35,9 @@ export class OldCopies {
   }
 
   /**
-   * Copies the disk now, and sets it back to that copy after `age`. False: the disk has no bytes to copy, or there may be members of an older
-   * version, which cannot report or understand missing entries.
+   * Copies the disk now, and sets it back to that copy after `age`. False: the disk has no bytes to
+   * copy, or there may be members of an older version, which cannot report or understand missing
+   * entries.
    */
   setBack(member: SimMember, age: Micros): boolean {
     const { disk, replica, versions } = member;
@@ -51,13 +53,19 @@ export class OldCopies {
     return true;
   }
 
-  /** No message from a leader will arrive any more (the liveness phase), so members that wait for one are lost. */
+  /**
+   * No message from a leader will arrive any more (the liveness phase), so members that wait for
+   * one are lost.
+   */
   giveUp(): void {
     for (const member of this.#unaware) this.#faults.lose(member);
     this.#unaware.clear();
   }
 
-  /** The machine is off until all its messages have arrived or are lost. Without a leader that remembers, it starts from its own disk. */
+  /**
+   * The machine is off until all its messages have arrived or are lost. Without a leader that
+   * remembers, it starts from its own disk.
+   */
   #stop(member: SimMember, copy: () => void, copied: Index): void {
     const term = member.replica!.raft.currentTerm;
     this.#faults.crash(member.id, 'dropped');
@@ -120,7 +128,10 @@ export class OldCopies {
     return links;
   }
 
-  /** A vote or an acknowledgement that arrives later would count although the member no longer remembers it. */
+  /**
+   * A vote or an acknowledgement that arrives later would count although the member no longer
+   * remembers it.
+   */
   #isQuiet(id: MemberId): boolean {
     for (const { from, to } of this.#faults.messagesUnderWay()) {
       if (from === id || to === id) return false;
@@ -128,7 +139,10 @@ export class OldCopies {
     return true;
   }
 
-  /** The entries that a member acknowledged to a leader include all that it helped to commit, if the last of them has the leader's own term. */
+  /**
+   * The entries that a member acknowledged to a leader include all that it helped to commit, if the
+   * last of them has the leader's own term.
+   */
   #memoryOf(id: MemberId, term: Term): Memory | null {
     const leader = this.#faults.leader();
     const raft = leader?.raft;

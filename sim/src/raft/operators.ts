@@ -1,6 +1,7 @@
 /**
- * Operators and supervisors: they request membership changes, snapshots and transfers, restart members that stopped by themselves, and replace lost
- * ones. They only use the interfaces that a real operator has, and never access a replica directly.
+ * Operators and supervisors: they request membership changes, snapshots and transfers, restart
+ * members that stopped by themselves, and replace lost ones. They only use the interfaces that a
+ * real operator has, and never access a replica directly.
  */
 
 import type { MemberChange, MemberId, RefusalCode } from 'seedraft/core';
@@ -49,9 +50,10 @@ export class Operators {
   }
 
   /**
-   * A change that was safe when it was planned may not be safe when a leader receives it: disks were lost meanwhile, or another change has removed
-   * voters on which this one relied. The atlas knows the configurations in force but not the requested ones, so an operator checks again before each
-   * attempt.
+   * A change that was safe when it was planned may not be safe when a leader receives it: disks
+   * were lost meanwhile, or another change has removed voters on which this one relied. The atlas
+   * knows the configurations in force but not the requested ones, so an operator checks again
+   * before each attempt.
    */
   changeMembership(changes: readonly MemberChange[], mode: 'single' | 'joint' | 'explicit'): void {
     const isWise = () => keepsQuorum(this.#faults, changes);
@@ -80,7 +82,10 @@ export class Operators {
     });
   }
 
-  /** Asks the leader for the features of its version, once. S23: it does not say that they are there while a member holds them back. */
+  /**
+   * Asks the leader for the features of its version, once. S23: it does not say that they are there
+   * while a member holds them back.
+   */
   raiseLevel(): void {
     const leader = this.#faults.leader();
     if (leader === null) return;

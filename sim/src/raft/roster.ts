@@ -1,6 +1,6 @@
 /**
- * The members by id, from boot to loss, and their disks. Ids are assigned in order and never twice. A member only boots from the data that the
- * store's production code recovers from its disk.
+ * The members by id, from boot to loss, and their disks. Ids are assigned in order and never twice.
+ * A member only boots from the data that the store's production code recovers from its disk.
  */
 
 import { type Configuration, EMPTY_CONFIGURATION, type Index, type MemberId } from 'seedraft/core';
@@ -41,7 +41,10 @@ const ROWS = {
   fewestPrefetched: 1,
 };
 
-/** Faults that may destroy the disk's content; the others only delay operations, or are reported in time. */
+/**
+ * Faults that may destroy the disk's content; the others only delay operations, or are reported in
+ * time.
+ */
 const DAMAGING: ReadonlySet<DiskFault['kind']> = new Set([
   'bit-rot',
   'record-rot',
@@ -134,7 +137,10 @@ export class Roster {
     return incarnationOf(this.#world.randomness, id, this.#byId[id]?.boots ?? 0);
   }
 
-  /** The content of an empty disk under this old id, as the flags of its first start would create it. */
+  /**
+   * The content of an empty disk under this old id, as the flags of its first start would create
+   * it.
+   */
   bootstrapFor(member: SimMember, incarnation: string): RecoveredMember {
     const isFirst = member.id <= this.#world.plan.members.length;
     return bootstrapMember(BLANK, isFirst ? this.bootstrap : EMPTY_CONFIGURATION, incarnation);
@@ -162,7 +168,10 @@ export class Roster {
     this.format(member, this.bootstrapFor(member, this.newIncarnation(member.id)));
   }
 
-  /** Damages or hinders a disk. False: there was nothing that the fault could affect, or recovery would become impossible. */
+  /**
+   * Damages or hinders a disk. False: there was nothing that the fault could affect, or recovery
+   * would become impossible.
+   */
   spoil(member: SimMember, fault: DiskFault): boolean {
     const { atlas, observers } = this.#world;
     if (member.disk === null || member.hasAmnesia) return false;
@@ -177,7 +186,10 @@ export class Roster {
     return true;
   }
 
-  /** Sets the disk of a member that is down back to an older copy of itself, without the entries up to `until`. */
+  /**
+   * Sets the disk of a member that is down back to an older copy of itself, without the entries up
+   * to `until`.
+   */
   setBack(member: SimMember, copy: () => void, until: Index): void {
     copy();
     this.#world.atlas.impair(member.id);
@@ -256,8 +268,8 @@ export class Roster {
   }
 
   /**
-   * Whether a member may stop itself for this reason: its disk failed, or the cluster uses features that its version lacks. In the second case it is
-   * restarted with the new version.
+   * Whether a member may stop itself for this reason: its disk failed, or the cluster uses features
+   * that its version lacks. In the second case it is restarted with the new version.
    */
   excuses(member: SimMember, thrown: unknown): thrown is MemberStopped {
     if (!(thrown instanceof MemberStopped)) return false;
@@ -266,7 +278,10 @@ export class Roster {
     return true;
   }
 
-  /** A member stopped by itself, perhaps before it was running. Its machine continues to run, so no written data is lost. */
+  /**
+   * A member stopped by itself, perhaps before it was running. Its machine continues to run, so no
+   * written data is lost.
+   */
   fell(member: SimMember): void {
     if (member.replica === null) this.#halt(member, 'kept');
     else this.crash(member, 'kept');
@@ -279,8 +294,8 @@ export class Roster {
   }
 
   /**
-   * Recovery must detect damage, and must not report any that does not exist: an incomplete last write, or a disk that was repaired, is no reason to
-   * give up a member.
+   * Recovery must detect damage, and must not report any that does not exist: an incomplete last
+   * write, or a disk that was repaired, is no reason to give up a member.
    */
   #assertDamaged(member: SimMember, sentence: string): void {
     if (this.#world.atlas.impaired.includes(member.id)) return;

@@ -1,6 +1,7 @@
 /**
- * The timing requirement (Raft, 5.6) of a healed core. There is limited time between a heartbeat and the shortest election timeout. All delays of a
- * heartbeat relative to the one before must fit into it, or no leader could stay in office: clock drift, the network, turns, and clocks that show
+ * The timing requirement (Raft, 5.6) of a healed core. There is limited time between a heartbeat
+ * and the shortest election timeout. All delays of a heartbeat relative to the one before must fit
+ * into it, or no leader could stay in office: clock drift, the network, turns, and clocks that show
  * whole milliseconds.
  */
 
@@ -18,15 +19,16 @@ export interface Calm {
 /** With a clock in whole milliseconds, a wait may end up to one millisecond early. */
 const READING: Micros = 1_000;
 /**
- * Variable delays between two answers of a follower: a turn of the leader, the heartbeat, a turn of the follower, the answer, another turn; each
- * varies by half a latency.
+ * Variable delays between two answers of a follower: a turn of the leader, the heartbeat, a turn of
+ * the follower, the answer, another turn; each varies by half a latency.
  */
 const LATENCIES = 4;
 
 /**
- * Half of the available time is for clocks, within the limit that leases assume. The other half is for the network, within a tenth of the shortest
- * election timeout and a twentieth of the range from which timeouts are drawn, since otherwise candidates would collide. Null: the timeouts leave no
- * time at all.
+ * Half of the available time is for clocks, within the limit that leases assume. The other half is
+ * for the network, within a tenth of the shortest election timeout and a twentieth of the range
+ * from which timeouts are drawn, since otherwise candidates would collide. Null: the timeouts leave
+ * no time at all.
  */
 export function bearable(raft: RaftConfig): Calm | null {
   const { clockDriftBound, electionTimeoutMin, electionTimeoutMax, heartbeatInterval } = raft;

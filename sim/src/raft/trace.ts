@@ -1,6 +1,7 @@
 /**
- * The trace of a run as readable lines: `n1->n2 AppendEntries term=3 prev=11@2 entries=12@3..14@3 commit=11`, always index@term. Only created on
- * request, for a range of event numbers: a run is replayed to be read, so that other runs have no cost.
+ * The trace of a run as readable lines: `n1->n2 AppendEntries term=3 prev=11@2 entries=12@3..14@3
+ * commit=11`, always index@term. Only created on request, for a range of event numbers: a run is
+ * replayed to be read, so that other runs have no cost.
  */
 
 import type {

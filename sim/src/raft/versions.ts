@@ -1,7 +1,8 @@
 /**
- * Members of an older version beside new ones. An older member runs the current code, but reads no entry above its feature level, and only sends and
- * reads what version 1 of the peer protocol contains: no lease promise, no introduction. Members know each other's versions from the moment they
- * start.
+ * Members of an older version beside new ones. An older member runs the current code, but reads no
+ * entry above its feature level, and only sends and reads what version 1 of the peer protocol
+ * contains: no lease promise, no introduction. Members know each other's versions from the moment
+ * they start.
  */
 
 import type { Configuration, MemberId, Message } from 'seedraft/core';
@@ -56,7 +57,10 @@ export class Versions {
     this.#world.note('level:raised');
   }
 
-  /** Whether this member came with an older version too late. As a running member of the cluster it would have kept the level from being raised. */
+  /**
+   * Whether this member came with an older version too late. As a running member of the cluster it
+   * would have kept the level from being raised.
+   */
   isOutdated(member: SimMember, { code }: MemberStopped): boolean {
     const isLate = member.startedAt >= this.#raisedAt || !this.#counted.includes(member.id);
     return member.level < HIGHEST_LEVEL && isLate && code === 'NEWER_FORMAT';

@@ -1,6 +1,7 @@
 /**
- * What a member asks of its rows in one boot, on the way there. A state on disk may be larger than anything else, so it is read as a whole only for
- * somebody (S25). Frozen views and dropped rows take space until they are given up (S22).
+ * What a member asks of its rows in one boot, on the way there. A state on disk may be larger than
+ * anything else, so it is read as a whole only for somebody (S25). Frozen views and dropped rows
+ * take space until they are given up (S22).
  */
 import type { RowBatch, RowStore } from 'seedraft/replica';
 import { Violation } from '../plan/observer.ts';

@@ -1,7 +1,8 @@
 /**
- * What a member asks of its disk, on the way there. A disk that is used without need breaks no promise, but wears out or fills up: what is durable is not
- * written again, and a full disk is asked only now and then (S25); a snapshot that was replaced is deleted once no follower asks for it any more (S22). A member
- * does not count on entries that it has let the disk delete (S8).
+ * What a member asks of its disk, on the way there. A disk that is used without need breaks no
+ * promise, but wears out or fills up: what is durable is not written again, and a full disk is
+ * asked only now and then (S25); a snapshot that was replaced is deleted once no follower asks for
+ * it any more (S22). A member does not count on entries that it has let the disk delete (S8).
  */
 import type { Configuration, Index, Persist, SnapshotMetadata } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';

@@ -1,6 +1,7 @@
 /**
- * The world of a Raft cluster: the engine (engine/engine.ts) with members that run replicas, the atlas of their disks, and the committed
- * configuration. Faults use it through Nemesis, clients through Clients, operators through Operators.
+ * The world of a Raft cluster: the engine (engine/engine.ts) with members that run replicas, the
+ * atlas of their disks, and the committed configuration. Faults use it through Nemesis, clients
+ * through Clients, operators through Operators.
  */
 import type { Configuration, Entry, Index, MemberId } from 'seedraft/core';
 import type { ClientReply, Replica, StateMachine } from 'seedraft/replica';
@@ -112,7 +113,8 @@ export class World extends Engine<SimMember> implements WorldView {
       const state = this.#stateOf(name, replica);
       choices.mix(state.hi);
       choices.mix(state.lo);
-      // Without the core's complete digest, which reads the whole log: these values distinguish most states, and the end of the run adds the rest.
+      // Without the core's complete digest, which reads the whole log: these values distinguish
+      // most states, and the end of the run adds the rest.
       choices.mix(raft.currentTerm);
       choices.mix(raft.votedFor);
       choices.mix(raft.commitIndex);

@@ -1,7 +1,9 @@
 /**
- * Checks that the simulator itself is deterministic: the same plan runs twice, and the hashes must be equal. If not, a bisection of the checkpoints
- * finds the first 1,024 events that differ, and the choice logs show the first event that differs. If the events are equal but the members' states
- * are not, digests after each event find the place. Both runs are repeated to get the trace around it.
+ * Checks that the simulator itself is deterministic: the same plan runs twice, and the hashes must
+ * be equal. If not, a bisection of the checkpoints finds the first 1,024 events that differ, and
+ * the choice logs show the first event that differs. If the events are equal but the members'
+ * states are not, digests after each event find the place. Both runs are repeated to get the trace
+ * around it.
  */
 
 import { endpointName } from '../engine/link.ts';
@@ -68,7 +70,10 @@ export function firstDivergence(first: Runner, second: Runner): Divergence | nul
   };
 }
 
-/** Finds the first checkpoint that differs, by bisection, since chained hashes remain different. Its block contains the events before it. */
+/**
+ * Finds the first checkpoint that differs, by bisection, since chained hashes remain different. Its
+ * block contains the events before it.
+ */
 function firstDifferentBlock(a: readonly Checkpoint[], b: readonly Checkpoint[]): number {
   let low = 0;
   let high = Math.min(a.length, b.length);
@@ -94,7 +99,8 @@ function firstDifferentDigest(
   const a = first(options).digests ?? [];
   const b = second(options).digests ?? [];
   for (let n = 0; n < Math.max(a.length, b.length); n += 1) {
-    // Digests are recorded at the beginning of an event, so the event before it caused the difference.
+    // Digests are recorded at the beginning of an event, so the event before it caused the
+    // difference.
     if (a[n] !== b[n]) return Math.max(0, from + n - 1);
   }
   return null;

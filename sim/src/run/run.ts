@@ -1,8 +1,9 @@
 /**
- * A run: executes a plan and returns a verdict. The result depends on nothing else: no clock, no randomness, no other runs. First the safety phase
- * with its faults, then everything is healed, the rules make their final checks, and the clients' history is judged. A verdict never claims more than
- * was established: a run that reached a limit or has an undecided history is `inconclusive`, and a failure of the simulator itself is an `error`,
- * never a finding.
+ * A run: executes a plan and returns a verdict. The result depends on nothing else: no clock, no
+ * randomness, no other runs. First the safety phase with its faults, then everything is healed, the
+ * rules make their final checks, and the clients' history is judged. A verdict never claims more
+ * than was established: a run that reached a limit or has an undecided history is `inconclusive`,
+ * and a failure of the simulator itself is an `error`, never a finding.
  */
 
 import { isPrograms, type SimulatedPrograms } from '../engine/programs.ts';
@@ -20,7 +21,10 @@ import { setTraps, withoutAmbient } from '../time/ambient.ts';
 import type { OwnSystem } from '../workloads/own-system.ts';
 
 export interface RunOptions extends PlayOptions {
-  /** The user's system for plans with the workload `own`, `protocol` or `programs`; ignored by others. */
+  /**
+   * The user's system for plans with the workload `own`, `protocol` or `programs`; ignored by
+   * others.
+   */
   readonly own?: OwnSystem | Protocol | SimulatedPrograms;
 }
 
@@ -28,7 +32,8 @@ export interface RunOptions extends PlayOptions {
 export function run(plan: Plan, options: RunOptions = {}): RunResult {
   if (plan.workload.kind === 'programs') return runPrograms(plan, options);
   const steps = new Run(plan, options);
-  // Each step also sets the traps, which costs more than some steps do. Setting them once here avoids that.
+  // Each step also sets the traps, which costs more than some steps do. Setting them once here
+  // avoids that.
   const removeTraps = setTraps(options.own !== undefined);
   try {
     for (;;) {
@@ -55,7 +60,10 @@ function systemOf(plan: Plan, { own, ...options }: RunOptions): System {
   return new RaftSystem(plan, protocol === null ? (own as OwnSystem) : undefined, options);
 }
 
-/** One run, in steps that its driver requests. Between them the host's globals are restored, so the driver may let the event loop turn. */
+/**
+ * One run, in steps that its driver requests. Between them the host's globals are restored, so the
+ * driver may let the event loop turn.
+ */
 export class Run {
   readonly #plan: Plan;
   readonly #options: RunOptions;
@@ -81,7 +89,10 @@ export class Run {
     return withoutAmbient(() => this.step(), this.#options.own !== undefined);
   }
 
-  /** `next` without traps, which cost more than an event: for systems whose code has no access to the time and randomness of this host. */
+  /**
+   * `next` without traps, which cost more than an event: for systems whose code has no access to
+   * the time and randomness of this host.
+   */
   step(): RunResult | null {
     const ending = this.#attempt(() => this.#step());
     return ending === null ? null : this.#conclude(ending);

@@ -1,6 +1,7 @@
 /**
- * The vacuity guard: a campaign in which a fault class, the antecedent of a rule, a message type or a `sometimes` point never occurred has not tested
- * it. Over enough seeds, each gap is therefore a failure of the campaign, described by one sentence. A pure function of the counts.
+ * The vacuity guard: a campaign in which a fault class, the antecedent of a rule, a message type or
+ * a `sometimes` point never occurred has not tested it. Over enough seeds, each gap is therefore a
+ * failure of the campaign, described by one sentence. A pure function of the counts.
  */
 
 import type { SimulatedPrograms } from '../engine/programs.ts';
@@ -62,7 +63,10 @@ export function vacuityGaps(counts: CampaignCounts, expected: Expected = EVERYTH
   ];
 }
 
-/** The expected occurrences for a user's protocol: every applicable class of faults, each of its rules, each of its messages. */
+/**
+ * The expected occurrences for a user's protocol: every applicable class of faults, each of its
+ * rules, each of its messages.
+ */
 export function expectedOf(protocol: Protocol): Expected {
   const { rules = [], model, recovers, messages } = protocol;
   return {
@@ -77,7 +81,10 @@ export function expectedOf(protocol: Protocol): Expected {
   };
 }
 
-/** The same for whole programs. Which faults are possible depends on their number and on what they do. */
+/**
+ * The same for whole programs. Which faults are possible depends on their number and on what they
+ * do.
+ */
 export function expectedOfPrograms({ rules, sometimes }: SimulatedPrograms): Expected {
   return { faults: [], rules, messages: [], sometimes };
 }

@@ -1,6 +1,7 @@
 /**
- * Prints a plan as the shortest scenario that produces it: the full scenario without every part that makes no difference. Each part is tried by
- * reading the rest and drawing the plan again, so no list of defaults is needed that could become outdated.
+ * Prints a plan as the shortest scenario that produces it: the full scenario without every part
+ * that makes no difference. Each part is tried by reading the rest and drawing the plan again, so
+ * no list of defaults is needed that could become outdated.
  */
 
 import type { Plan } from '../plan/plan.ts';
@@ -11,7 +12,10 @@ import type { ScenarioInput } from './schema.ts';
 
 type Branch = Record<string, unknown>;
 
-/** With `plan.seed` and `options`, the scenario produces `plan` again (except for `swarm`, which describes how a plan was drawn). Throws UnprintablePlan. */
+/**
+ * With `plan.seed` and `options`, the scenario produces `plan` again (except for `swarm`, which
+ * describes how a plan was drawn). Throws UnprintablePlan.
+ */
 export function planToBriefScenario(
   plan: Plan,
   story?: string,

@@ -1,6 +1,7 @@
 /**
- * Defaults of a run if neither the file nor the seed defines more: five members, a good network and good disks. They are independent of the
- * defaults of the core, so that a change there does not change the meaning of old scenarios.
+ * Defaults of a run if neither the file nor the seed defines more: five members, a good network and
+ * good disks. They are independent of the defaults of the core, so that a change there does not
+ * change the meaning of old scenarios.
  */
 import type { RaftConfig } from 'seedraft/core';
 import type { DiskKnobs, NetworkKnobs, Plan, WorkloadPlan } from '../plan/plan.ts';

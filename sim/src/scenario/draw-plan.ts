@@ -1,7 +1,8 @@
 /**
- * Creates a plan from a scenario and a seed. Values of the scenario stay, those that it leaves to the seed are drawn, and all others have calm
- * defaults. The same scenario and seed give the same plan, byte for byte. Draws depend on their purpose, so new settings and faults do not
- * change old ones.
+ * Creates a plan from a scenario and a seed. Values of the scenario stay, those that it leaves to
+ * the seed are drawn, and all others have calm defaults. The same scenario and seed give the same
+ * plan, byte for byte. Draws depend on their purpose, so new settings and faults do not change old
+ * ones.
  */
 
 import type { RaftConfig } from 'seedraft/core';
@@ -69,7 +70,10 @@ export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOp
     : planProtocol(scenario, seed, protocol);
 }
 
-/** What the plans of all systems begin with. `leaves`: whether the scenario leaves these settings to the seed. */
+/**
+ * What the plans of all systems begin with. `leaves`: whether the scenario leaves these settings to
+ * the seed.
+ */
 function beginPlan(
   { name, swarm: groups, network, disk }: Scenario,
   seed: string,
@@ -158,7 +162,10 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
 
 /** TCP makes no progress on a network that loses more, in ppm. */
 const MAX_DROPPED = 30_000;
-/** An operation of a program takes many more events than one of a state machine, so fewer clients ask less often, for a shorter time. */
+/**
+ * An operation of a program takes many more events than one of a state machine, so fewer clients
+ * ask less often, for a shorter time.
+ */
 const FEWER = 4;
 
 function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms): Plan {
@@ -199,8 +206,8 @@ function atOnce(planned: FaultPlan): FaultPlan {
 }
 
 /**
- * Like a plan for a cluster, but without Raft: its settings, snapshots, turns and membership stay at calm defaults, and its faults are never drawn.
- * `fewer`: divides what is drawn for clients.
+ * Like a plan for a cluster, but without Raft: its settings, snapshots, turns and membership stay
+ * at calm defaults, and its faults are never drawn. `fewer`: divides what is drawn for clients.
  */
 function planProtocol(scenario: Scenario, seed: string, protocol: Peers, fewer = 1): Plan {
   const begun = beginPlan(scenario, seed, classesFor(protocol));
@@ -274,7 +281,10 @@ function planPeers(
   });
 }
 
-/** Replacements for targets that do not exist without learners, lagging members or (in the second table) leaders. */
+/**
+ * Replacements for targets that do not exist without learners, lagging members or (in the second
+ * table) leaders.
+ */
 const LEADING: Readonly<Record<string, string>> = {
   learner: 'random',
   'lagging follower': 'follower',
@@ -315,7 +325,10 @@ function limitsOf(duration: number): Plan['limits'] {
   return { maxEvents: 2_000_000, maxSimulatedTime: duration + 300_000_000, livelock: 50_000 };
 }
 
-/** Computes the fields that follow from others, so that an edited plan still corresponds to a scenario. */
+/**
+ * Computes the fields that follow from others, so that an edited plan still corresponds to a
+ * scenario.
+ */
 export function derived(plan: Plan): Plan {
   const { members, faults, raft, duration } = plan;
   const beyondDriftBound = isBeyondDriftBound(members, faults, raft);
@@ -389,7 +402,10 @@ function planMembers(
   });
 }
 
-/** The scenario's own faults come first. Their ids are their positions in the file, unless they have explicit ones. */
+/**
+ * The scenario's own faults come first. Their ids are their positions in the file, unless they have
+ * explicit ones.
+ */
 function planFaults(
   scenario: Scenario,
   { randomness, mood, switches, variations }: ReturnType<typeof beginPlan>,
@@ -426,7 +442,10 @@ function drawBlackBox(draw: Draw, workload: WorkloadPlan, duration: number): boo
   return operations <= 700 || draw.chance('black box', 100_000);
 }
 
-/** The enabled settings classes of a plan, whether from the scenario or the seed. The check for missing faults counts them for each run. */
+/**
+ * The enabled settings classes of a plan, whether from the scenario or the seed. The check for
+ * missing faults counts them for each run.
+ */
 export function knobClassesOf(plan: Plan): KnobClass[] {
   const { network, raft, workload, disk } = plan;
   const same = (left: unknown, right: unknown): boolean =>

@@ -1,7 +1,8 @@
 /**
- * One line of `faults:` in a scenario: `{ at: 2s, partition: { into: leader }, for: 3s }`. Exactly one key is the name of a fault. Its
- * parameters stand beside it, below it, or directly (`crash: leader`). Each line is checked by the schema of its fault, so that an error
- * concerns only that fault.
+ * One line of `faults:` in a scenario: `{ at: 2s, partition: { into: leader }, for: 3s }`. Exactly
+ * one key is the name of a fault. Its parameters stand beside it, below it, or directly (`crash:
+ * leader`). Each line is checked by the schema of its fault, so that an error concerns only that
+ * fault.
  */
 import { z } from 'zod';
 import type { Fault } from '../engine/fault.ts';
@@ -11,7 +12,10 @@ import { nearest } from './nearest.ts';
 import { keysOf } from './schema-walk.ts';
 
 export interface FaultLine {
-  /** The id on which the random draws of this fault depend; null: its position in the file. A shrunk plan keeps its ids. */
+  /**
+   * The id on which the random draws of this fault depend; null: its position in the file. A shrunk
+   * plan keeps its ids.
+   */
   readonly id: number | null;
   readonly at: number;
   /** 0: without a duration, or until the end. */

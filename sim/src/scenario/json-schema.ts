@@ -1,6 +1,7 @@
 /**
- * The JSON Schema for scenario files, with which editors complete and check them. It is generated from the schemas that the runner uses, and
- * committed as scenarios/schema.json; a test keeps it current.
+ * The JSON Schema for scenario files, with which editors complete and check them. It is generated
+ * from the schemas that the runner uses, and committed as scenarios/schema.json; a test keeps it
+ * current.
  */
 import { z } from 'zod';
 import type { Fault } from '../engine/fault.ts';
@@ -17,7 +18,8 @@ export function scenarioJsonSchema(): Json {
   const schema = z.toJSONSchema(scenarioSchema, {
     io: 'input',
     override: ({ zodSchema, jsonSchema }) => {
-      // The schema of a fault line accepts any record; the JSON Schema lists the union of all faults.
+      // The schema of a fault line accepts any record; the JSON Schema lists the union of all
+      // faults.
       if (zodSchema._zod.def.type !== 'pipe') return;
       if (z.globalRegistry.get(zodSchema as unknown as z.ZodType)?.faultLine !== true) return;
       for (const key of Object.keys(jsonSchema)) delete (jsonSchema as Json)[key];

@@ -1,7 +1,7 @@
 /**
- * Draws the conditions of a run from the seed: members, clocks, network, disks, Raft settings and workload. Each class of settings that is
- * disabled keeps its calm defaults; the others are drawn from their ranges. Each draw depends on its purpose, so a new setting does not change
- * old ones.
+ * Draws the conditions of a run from the seed: members, clocks, network, disks, Raft settings and
+ * workload. Each class of settings that is disabled keeps its calm defaults; the others are drawn
+ * from their ranges. Each draw depends on its purpose, so a new setting does not change old ones.
  */
 
 import type { RaftConfig } from 'seedraft/core';
@@ -19,7 +19,10 @@ function isOn(switches: Switches, knob: KnobClass): boolean {
   return switches.has(knob);
 }
 
-/** Draws the numbers of voters and learners. Small odd clusters are the most likely, because faults coincide most often there. */
+/**
+ * Draws the numbers of voters and learners. Small odd clusters are the most likely, because faults
+ * coincide most often there.
+ */
 export function drawMembership(draw: Draw, switches: Switches) {
   const voters = draw.pick('voters', [3, 3, 3, 3, 5, 5, 5, 5, 7, 4, 2, 1, 6]);
   const learners = isOn(switches, 'learners') ? draw.between('learners', 1, 2) : 0;
@@ -42,7 +45,8 @@ export function drawClock(
   const offset = isOn(switches, 'clock-offset')
     ? draw.between(`offset.${member}`, 0, 10_000_000)
     : 0;
-  // Leases must tolerate every clock within the bound, so drifts near its ends are the most interesting.
+  // Leases must tolerate every clock within the bound, so drifts near its ends are the most
+  // interesting.
   const most = Math.floor(bound * 1_000_000);
   const within = draw.between(`drift.${member}`, 0 - most, most);
   const drift = draw.pick(`drift of ${member}`, [0 - most, most, within]);
@@ -106,12 +110,18 @@ interface Pace {
   readonly turn: number;
 }
 
-/** Draws the longest duration of a turn: either hardly more than an instant, or so long that most turns have several inputs. */
+/**
+ * Draws the longest duration of a turn: either hardly more than an instant, or so long that most
+ * turns have several inputs.
+ */
 export function drawTurn(draw: Draw, switches: Switches): number {
   return isOn(switches, 'turns') ? draw.pick('turn', [100, 1_000, 5_000, 20_000]) : 0;
 }
 
-/** Draws Raft's settings. Timeouts follow the round trip, since no cluster could work otherwise (the paper's timing requirement, 5.6). */
+/**
+ * Draws Raft's settings. Timeouts follow the round trip, since no cluster could work otherwise (the
+ * paper's timing requirement, 5.6).
+ */
 export function drawRaft(draw: Draw, switches: Switches, pace: Pace): RaftConfig {
   const on = (knob: KnobClass): boolean => isOn(switches, knob);
   const tiny = (knob: KnobClass, purpose: string, sizes: readonly number[], usual: number) =>
@@ -144,7 +154,10 @@ function meanWay(network: NetworkKnobs): number {
   return Math.ceil((network.latency.mean * network.asymmetry) / 1_000_000);
 }
 
-/** Mean duration of a round trip with its write and the three turns that it takes, in milliseconds, rounded up. */
+/**
+ * Mean duration of a round trip with its write and the three turns that it takes, in milliseconds,
+ * rounded up.
+ */
 function roundTrip({ network, disk, turn }: Pace): number {
   const waits = Math.ceil((3 * turn) / 2);
   return Math.ceil((2 * meanWay(network) + disk.fsync.mean + disk.write.mean + waits) / 1_000);
@@ -171,7 +184,10 @@ function drawTimeouts(draw: Draw, tight: boolean, trip: number) {
   };
 }
 
-/** Draws a rolling restart: some members get longer timeouts, some no leases, and some the previous version. */
+/**
+ * Draws a rolling restart: some members get longer timeouts, some no leases, and some the previous
+ * version.
+ */
 export function drawMixed(draw: Draw, switches: Switches, raft: RaftConfig): Plan['mixed'] {
   if (!isOn(switches, 'mixed-settings')) {
     // Only a demotion depends on the feature level.
@@ -285,8 +301,8 @@ function drawKind(draw: Draw): WorkloadPlan['kind'] {
 }
 
 /**
- * For Raft clusters: in the same time, many short runs find more than few long ones. Only long ones let sessions expire and logs fill, so one in four is
- * long.
+ * For Raft clusters: in the same time, many short runs find more than few long ones. Only long ones
+ * let sessions expire and logs fill, so one in four is long.
  */
 export function drawClusterDuration(draw: Draw): number {
   const [least, most] = draw.chance('long', 250_000) ? [12, 26] : [4, 8];

@@ -1,4 +1,7 @@
-/** Suggests the known word that somebody probably meant: the nearest one by edit distance, if it is near enough. */
+/**
+ * Suggests the known word that somebody probably meant: the nearest one by edit distance, if it is
+ * near enough.
+ */
 export function nearest(word: string, known: readonly string[]): string | null {
   let best: string | null = null;
   let least = Math.max(1, Math.floor(word.length / 3)) + 1;

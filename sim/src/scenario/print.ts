@@ -1,6 +1,7 @@
 /**
- * Prints a plan as a complete scenario, for the shrinker and for people who edit it further. With the plan's seed it produces the same run
- * (faults keep their ids, on which their random draws depend).
+ * Prints a plan as a complete scenario, for the shrinker and for people who edit it further. With
+ * the plan's seed it produces the same run (faults keep their ids, on which their random draws
+ * depend).
  */
 import type { ZodType } from 'zod';
 import { faultNamed } from '../faults/index.ts';
@@ -9,7 +10,9 @@ import { formatDuration, formatRatio } from '../time/units.ts';
 import { type FaultLineInput, type ScenarioInput, scenarioSchema } from './schema.ts';
 import { fieldOf, metaOf } from './schema-walk.ts';
 
-/** The plan cannot be expressed as a scenario: its members are not n1, n2, ... with learners last. */
+/**
+ * The plan cannot be expressed as a scenario: its members are not n1, n2, ... with learners last.
+ */
 export class UnprintablePlan extends Error {}
 
 /** The scenario, with units; its seed is `plan.seed`. Throws UnprintablePlan. */

@@ -1,6 +1,6 @@
 /**
- * Describes the errors in a scenario, each with its path. Converts zod's issues to sentences: one problem for each unknown key, and for a union
- * the error of the most likely alternative.
+ * Describes the errors in a scenario, each with its path. Converts zod's issues to sentences: one
+ * problem for each unknown key, and for a union the error of the most likely alternative.
  */
 import type { z } from 'zod';
 import { nearest } from './nearest.ts';
@@ -58,7 +58,10 @@ function fromIssue(issue: z.core.$ZodIssue, prefix: readonly (string | number)[]
   return [{ path, message: plainly(issue.message), suggestion: String(suggestion ?? '') || null }];
 }
 
-/** The errors of the alternative with the right form but wrong contents, which help most. Null if none stands out. */
+/**
+ * The errors of the alternative with the right form but wrong contents, which help most. Null if
+ * none stands out.
+ */
 function likeliest(errors: readonly (readonly z.core.$ZodIssue[])[]) {
   const closer = errors.filter((issues) =>
     issues.every((issue) => !(issue.path.length === 0 && isShape(issue))),

@@ -1,6 +1,6 @@
 /**
- * Reads scenarios: `readScenario` for data from a file (returns problems as values), `defineScenario` for TypeScript (throws an error with all
- * problems). Both return the same object.
+ * Reads scenarios: `readScenario` for data from a file (returns problems as values),
+ * `defineScenario` for TypeScript (throws an error with all problems). Both return the same object.
  */
 import { formatPath, type Problem, problemsOf } from './problems.ts';
 import { type Scenario, type ScenarioInput, scenarioSchema } from './schema.ts';
@@ -11,8 +11,8 @@ export type ScenarioResult =
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
 /**
- * Checks first the form and then the meaning. Never throws; returns all problems of the first kind that has any. `members`: their names, if
- * the user's system decides that.
+ * Checks first the form and then the meaning. Never throws; returns all problems of the first kind
+ * that has any. `members`: their names, if the user's system decides that.
  */
 export function readScenario(value: unknown, members?: readonly string[]): ScenarioResult {
   const parsed = scenarioSchema.safeParse(value, { reportInput: true });
@@ -35,7 +35,9 @@ export class ScenarioError extends Error {
   }
 }
 
-/** Creates a scenario from an object with the same fields as a scenario file. Throws ScenarioError. */
+/**
+ * Creates a scenario from an object with the same fields as a scenario file. Throws ScenarioError.
+ */
 export function defineScenario(input: ScenarioInput): Scenario {
   const result = readScenario(input);
   if (!result.ok) throw new ScenarioError(input.name, result.problems);

@@ -1,4 +1,7 @@
-/** Inspects zod schemas: the keys of an object, and the schema at a path. Used to suggest keys and to print plans with units. */
+/**
+ * Inspects zod schemas: the keys of an object, and the schema at a path. Used to suggest keys and
+ * to print plans with units.
+ */
 import type { ZodType } from 'zod';
 
 /** The parts of a zod definition that are used here. */

@@ -1,7 +1,7 @@
 /**
- * The schema of scenario files: the cluster, the conditions, the workload, faults in order, and the parts to draw from the seed. Unknown keys
- * are errors. Its output (`Scenario`) holds integers in the plan's units. Fields that a file leaves out stay absent, and draw-plan.ts fills them
- * in.
+ * The schema of scenario files: the cluster, the conditions, the workload, faults in order, and the
+ * parts to draw from the seed. Unknown keys are errors. Its output (`Scenario`) holds integers in
+ * the plan's units. Fields that a file leaves out stay absent, and draw-plan.ts fills them in.
  */
 import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { z } from 'zod';
@@ -51,8 +51,9 @@ const clusterSchema = z.strictObject({
   learners: z.int().min(0).max(15).optional(),
   raft: raftSchema.optional(),
   /**
-   * Settings or software versions are changed member by member: each start of a member uses the next of these, in addition to `raft`. `level` is
-   * the feature level that its version supports; 1 is the first release.
+   * Settings or software versions are changed member by member: each start of a member uses the
+   * next of these, in addition to `raft`. `level` is the feature level that its version supports; 1
+   * is the first release.
    */
   mixed: z
     .array(
@@ -80,11 +81,17 @@ const clusterSchema = z.strictObject({
       maxOpenRequests: z.int().min(1).optional(),
     })
     .optional(),
-  /** Members work in turns, like the production node: inputs that arrive within up to this long are handled together. */
+  /**
+   * Members work in turns, like the production node: inputs that arrive within up to this long are
+   * handled together.
+   */
   turn: duration().optional(),
   /** Where members have their state; `mixed`: each start of a member decides anew. */
   state: z.enum(['memory', 'disk', 'mixed']).optional(),
-  /** No id is bound to a disk yet, as when a cluster is created from a list of addresses; the leader binds each member when it hears from it. */
+  /**
+   * No id is bound to a disk yet, as when a cluster is created from a list of addresses; the leader
+   * binds each member when it hears from it.
+   */
   unbound: z.boolean().optional(),
   /** Terms of the entries in a member's initial log: `n1: [1, 1, 4]`. */
   logs: z.record(name, terms).optional(),
@@ -156,7 +163,9 @@ const workloadSchema = z.strictObject({
   for: duration().optional(),
 });
 
-/** Parts that can be left to the seed. `cluster` draws the number of members; `raft` its settings. */
+/**
+ * Parts that can be left to the seed. `cluster` draws the number of members; `raft` its settings.
+ */
 export const SWARM_GROUPS = [
   'cluster',
   'network',
@@ -192,7 +201,10 @@ export const scenarioSchema = z.strictObject({
     .transform((written): readonly SwarmGroup[] =>
       written === 'all' ? SWARM_GROUPS : written === 'none' ? [] : written,
     ),
-  /** Encodes messages as frames and stores bytes on simulated disks, instead of passing objects; by default the seed decides. */
+  /**
+   * Encodes messages as frames and stores bytes on simulated disks, instead of passing objects; by
+   * default the seed decides.
+   */
   bytes: z.boolean().optional(),
   /** Also checks the whole history for linearizability by search; by default the seed decides. */
   blackBox: z.boolean().optional(),
@@ -218,7 +230,10 @@ export const scenarioSchema = z.strictObject({
 export type ScenarioInput = Omit<z.input<typeof scenarioSchema>, 'faults'> & {
   readonly faults?: readonly FaultLineInput[];
 };
-/** One fault: its time, its duration, and one key with its name; the parameters stand beside or below that key. */
+/**
+ * One fault: its time, its duration, and one key with its name; the parameters stand beside or
+ * below that key.
+ */
 export type FaultLineInput = {
   readonly at?: string | 0;
   readonly for?: string | 0;

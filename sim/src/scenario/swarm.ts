@@ -1,8 +1,10 @@
 /**
- * Chooses the fault classes of a seed and the times of its faults. This is swarm testing: each class is enabled with a probability of 1/2, so
- * that classes that hide each other are often tested separately. 10 % of the seeds have no faults, and 5 % have all classes.
+ * Chooses the fault classes of a seed and the times of its faults. This is swarm testing: each
+ * class is enabled with a probability of 1/2, so that classes that hide each other are often tested
+ * separately. 10 % of the seeds have no faults, and 5 % have all classes.
  *
- * Faults come in episodes with healthy intervals between them, since a cluster that never recovers commits nothing, and so tests nothing.
+ * Faults come in episodes with healthy intervals between them, since a cluster that never recovers
+ * commits nothing, and so tests nothing.
  */
 
 import type { Fault, FaultGroup } from '../engine/fault.ts';
@@ -25,7 +27,9 @@ export function drawMood(draw: Draw): Mood {
 
 const ALL = { has: () => true };
 
-/** The enabled classes of settings and faults that apply to this scenario, in the registry's order. */
+/**
+ * The enabled classes of settings and faults that apply to this scenario, in the registry's order.
+ */
 export function drawSwitches(
   draw: Draw,
   mood: Mood,
@@ -33,7 +37,8 @@ export function drawSwitches(
   sensible: { has(name: string): boolean } = ALL,
 ): string[] {
   if (mood === 'calm') return [];
-  // Faults that damage bytes make runs slower, and most other faults rarer. So half of the seeds leave out the whole group.
+  // Faults that damage bytes make runs slower, and most other faults rarer. So half of the seeds
+  // leave out the whole group.
   const disks = draw.chance('disk faults', HALF);
   const on = (name: string): boolean => mood === 'everything' || draw.chance(`class.${name}`, HALF);
   const classes: string[] = [];
@@ -54,7 +59,10 @@ interface Card {
   readonly order: number;
 }
 
-/** All enabled classes in random order. The position of a class does not depend on which others exist. */
+/**
+ * All enabled classes in random order. The position of a class does not depend on which others
+ * exist.
+ */
 function deckOf(draw: Draw, switches: ReadonlySet<string>): Card[] {
   const deck: Card[] = [];
   for (const fault of FAULTS) {
@@ -126,8 +134,8 @@ export function drawOwnFaults(
 }
 
 /**
- * Ends some runs in the middle of a change of several members, which would otherwise be rare, because it takes only a moment. The healed members
- * must then complete it.
+ * Ends some runs in the middle of a change of several members, which would otherwise be rare,
+ * because it takes only a moment. The healed members must then complete it.
  */
 function lastStrike(draw: Draw, deck: readonly Card[]): Card | null {
   const joint = deck.filter(({ fault }) => ENTERING_JOINT.has(fault.name));
@@ -145,7 +153,8 @@ function planStrike(
   const draw = randomness.draw('plan.fault', id);
   const at = Math.min(start, until.duration - 1);
   const { fault, variant } = card;
-  // One in four lasts longer than its episode, so that faults of different episodes overlap, and some last longer than the timeouts of clients.
+  // One in four lasts longer than its episode, so that faults of different episodes overlap, and
+  // some last longer than the timeouts of clients.
   const end = draw.chance('long', 250_000) ? until.duration : Math.min(until.end, until.duration);
   const window = fault.window;
   const drawn = window === undefined ? 0 : draw.between('window', window[0], window[1]);

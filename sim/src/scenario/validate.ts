@@ -1,6 +1,6 @@
 /**
- * Checks that a schema cannot express: members that do not exist, faults after the end, contradictory settings, new members out of order.
- * Reports all problems, each with its path.
+ * Checks that a schema cannot express: members that do not exist, faults after the end,
+ * contradictory settings, new members out of order. Reports all problems, each with its path.
  */
 
 import { PEER_TYPES } from '../engine/link.ts';
@@ -13,7 +13,10 @@ import type { Problem } from './problems.ts';
 import type { Scenario } from './schema.ts';
 import { fieldOf, metaOf, unwrap } from './schema-walk.ts';
 
-/** All problems of a scenario that has the right form; empty if it can run. `own`: the members, if the user's system decides that. */
+/**
+ * All problems of a scenario that has the right form; empty if it can run. `own`: the members, if
+ * the user's system decides that.
+ */
 export function validate(scenario: Scenario, own?: readonly string[]): Problem[] {
   const members = membersOf(scenario, own);
   return [
@@ -195,7 +198,10 @@ function checkSchedule({ schedule, faults, swarm, cluster }: Scenario): Problem[
   });
 }
 
-/** Checks the names of rules and messages. Those of a user's protocol or programs are known only to them. */
+/**
+ * Checks the names of rules and messages. Those of a user's protocol or programs are known only to
+ * them.
+ */
 function checkWords({ workload, expect, faults }: Scenario): Problem[] {
   if (workload.kind === 'protocol' || workload.kind === 'programs') return [];
   const problems: Problem[] = [];

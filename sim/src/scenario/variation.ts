@@ -1,6 +1,7 @@
 /**
- * A variation of a seed has the same settings and the same faults up to some time, and other faults from then on. So it can build on a rare
- * situation that its seed reaches. Its name is the seed with `+vary` and a number, and it can be varied again.
+ * A variation of a seed has the same settings and the same faults up to some time, and other faults
+ * from then on. So it can build on a rare situation that its seed reaches. Its name is the seed
+ * with `+vary` and a number, and it can be varied again.
  */
 import type { FaultPlan } from '../plan/plan.ts';
 import { expandSeed, Randomness } from '../time/random.ts';

@@ -1,6 +1,7 @@
 /**
- * Delta debugging (Zeller and Hildebrandt, 2002): the smallest sublist, in its order, that still fails. Chunks first, from halves down to
- * single items, until no single item can go: the result is 1-minimal unless `fails` refuses to answer (a spent budget), which counts as no.
+ * Delta debugging (Zeller and Hildebrandt, 2002): the smallest sublist, in its order, that still
+ * fails. Chunks first, from halves down to single items, until no single item can go: the result is
+ * 1-minimal unless `fails` refuses to answer (a spent budget), which counts as no.
  */
 
 /** `items` fails; `fails` is asked about sublists only. */

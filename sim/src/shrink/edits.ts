@@ -1,6 +1,6 @@
 /**
- * Edits that simplify a plan, the most useful first. An edit returns null if it has nothing to change. It reads the plan it is given, so it stays
- * valid after others were applied.
+ * Edits that simplify a plan, the most useful first. An edit returns null if it has nothing to
+ * change. It reads the plan it is given, so it stays valid after others were applied.
  */
 
 import { validateConfig } from 'seedraft/core';
@@ -23,8 +23,8 @@ export interface Edit {
 }
 
 /**
- * Can a scenario express this plan? Settings depend on each other: timeouts must be in order, a lease needs quorum checks, and lease reads need a
- * lease.
+ * Can a scenario express this plan? Settings depend on each other: timeouts must be in order, a
+ * lease needs quorum checks, and lease reads need a lease.
  */
 export function isSayable({ raft, workload }: Plan): boolean {
   const leases = 'reads' in workload ? workload.reads.lease : 0;
@@ -72,7 +72,7 @@ export function classEdits(plan: Plan): Edit[] {
   );
 }
 
-// -------------------------------------------------------------------------------------------------------------------- who takes part
+// --- who takes part
 
 export function memberEdits(plan: Plan): Edit[] {
   // The user decides which programs there are.
@@ -93,7 +93,9 @@ export function memberEdits(plan: Plan): Edit[] {
   return edits;
 }
 
-/** Null: the member is needed. The others are renumbered without gaps, as scenario files require. */
+/**
+ * Null: the member is needed. The others are renumbered without gaps, as scenario files require.
+ */
 export function withoutMember(plan: Plan, place: number): Plan | null {
   const { members } = plan;
   if (place >= members.length || members.length === 1) return null;
@@ -129,7 +131,7 @@ function renumbered(value: unknown, gone: number): unknown {
   return Array.isArray(value) ? entries.map(([, one]) => one) : Object.fromEntries(entries);
 }
 
-// -------------------------------------------------------------------------------------------------------------------------- knobs
+// --- knobs
 
 const constant = (mean: number): LatencyKnobs => ({ distribution: 'uniform', minimum: mean, mean });
 
@@ -187,7 +189,7 @@ function fieldsOf<G extends Group>(group: G, calm: Plan[G]): Edit[] {
   );
 }
 
-// ----------------------------------------------------------------------------------------------------------------------- workload
+// --- workload
 
 export function workloadEdits(plan: Plan): Edit[] {
   const { workload } = plan;
@@ -225,7 +227,7 @@ export function workloadEdits(plan: Plan): Edit[] {
   ];
 }
 
-// ------------------------------------------------------------------------------------------------------------------------- timing
+// --- timing
 
 /** Moves faults earlier and makes them shorter. */
 export function timingEdits(plan: Plan): Edit[] {

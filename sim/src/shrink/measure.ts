@@ -1,6 +1,6 @@
 /**
- * The size of a plan to a reader: everything that a scenario file would have to say. A fault weighs more than a member, and a member more than a
- * setting.
+ * The size of a plan to a reader: everything that a scenario file would have to say. A fault weighs
+ * more than a member, and a member more than a setting.
  */
 import type { Plan } from '../plan/plan.ts';
 import {

@@ -1,6 +1,6 @@
 /**
- * The test for shrinking: does a new run of the plan still break the same rule? Another rule, an inconclusive run or a mistake in the user's workload
- * does not count.
+ * The test for shrinking: does a new run of the plan still break the same rule? Another rule, an
+ * inconclusive run or a mistake in the user's workload does not count.
  */
 import type { RunResult } from '../engine/result.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -29,7 +29,10 @@ export function failureOf({ verdict, rule }: RunResult): Failure | null {
   return rule === null || rule === 'EXPECT' ? null : { verdict, rule };
 }
 
-/** Limits a run to `atMost` events, including the liveness phase, which a bug could prolong without end. */
+/**
+ * Limits a run to `atMost` events, including the liveness phase, which a bug could prolong without
+ * end.
+ */
 export function sameFailureAs(
   failure: Failure,
   options: Pick<RunOptions, 'own' | 'machine'> = {},

@@ -1,6 +1,7 @@
 /**
- * Removes steps from a schedule together with the messages they sent: the steps that deliver these go too, and later messages are renumbered, since
- * steps refer to messages by number. The result is a guess that must be played, because a removed step may change what other steps send.
+ * Removes steps from a schedule together with the messages they sent: the steps that deliver these
+ * go too, and later messages are renumbered, since steps refer to messages by number. The result is
+ * a guess that must be played, because a removed step may change what other steps send.
  */
 import type { MemberMessage } from 'seedraft/replica';
 import type { Observer, WorldView } from '../plan/observer.ts';

@@ -1,9 +1,11 @@
 /**
- * Stage one of shrinking: the plan. It is cut at the violation, then loses classes of faults, single faults (delta debugging), members, clients and
- * settings, and becomes shorter, until nothing more can be removed without losing the failure.
+ * Stage one of shrinking: the plan. It is cut at the violation, then loses classes of faults,
+ * single faults (delta debugging), members, clients and settings, and becomes shorter, until
+ * nothing more can be removed without losing the failure.
  *
- * Keyed draws make it stable: what is left of a plan draws what it drew before. A step is taken when the plan says less and takes hardly
- * more events to fail, or says no more and takes fewer; so sizes never grow and it ends. Deterministic for a budget in runs.
+ * Keyed draws make it stable: what is left of a plan draws what it drew before. A step is taken
+ * when the plan says less and takes hardly more events to fail, or says no more and takes fewer; so
+ * sizes never grow and it ends. Deterministic for a budget in runs.
  */
 
 import type { Plan } from '../plan/plan.ts';
@@ -52,10 +54,16 @@ export interface PlanShrink {
   readonly finished: boolean;
 }
 
-/** How many other seeds are tried at a time, and the number of events below which it is not worth it. */
+/**
+ * How many other seeds are tried at a time, and the number of events below which it is not worth
+ * it.
+ */
 const SEEDS = 10;
 const FEW_EVENTS = 40;
-/** If nothing more can be removed and the run is still longer than this, so many other seeds are tried. */
+/**
+ * If nothing more can be removed and the run is still longer than this, so many other seeds are
+ * tried.
+ */
 const LONG_STORY = 400;
 const MORE_SEEDS = 60;
 
@@ -130,8 +138,8 @@ export function shrinkPlan(
   };
 
   /**
-   * With another seed the plan may fail much sooner, and shorter runs shrink faster. Parts may also be needed by chance alone, and can then be
-   * removed.
+   * With another seed the plan may fail much sooner, and shorter runs shrink faster. Parts may also
+   * be needed by chance alone, and can then be removed.
    */
   const otherSeeds = (count: number, longerThan: number): boolean => {
     if (trial.events <= longerThan) return false;

@@ -1,8 +1,10 @@
 /**
- * Stage two of shrinking: the schedule. The run is recorded as steps without time. If they still break the same rule, heartbeats, retries and waiting
- * are no longer needed, and delta debugging removes steps until each one is necessary.
+ * Stage two of shrinking: the schedule. The run is recorded as steps without time. If they still
+ * break the same rule, heartbeats, retries and waiting are no longer needed, and delta debugging
+ * removes steps until each one is necessary.
  *
- * Failures that depend on time (liveness, leases) or on events without a step cannot be recorded this way; then the plan is the result.
+ * Failures that depend on time (liveness, leases) or on events without a step cannot be recorded
+ * this way; then the plan is the result.
  */
 
 import type { Plan } from '../plan/plan.ts';
@@ -67,7 +69,8 @@ export function shrinkSchedule(
       const all = steps;
       const sends = sendsOf(best, all);
       runs += 1;
-      // Numbering thousands of steps anew for each of thousands of questions takes minutes: not once the budget is spent.
+      // Numbering thousands of steps anew for each of thousands of questions takes minutes: not
+      // once the budget is spent.
       const fails = (places: readonly number[]): boolean =>
         !isSpent && take(best, onlySteps(all, places, sends));
       ddmin([...all.keys()], fails);
@@ -85,7 +88,10 @@ export function shrinkSchedule(
     return fewer !== null && left.length > 0 && take(fewer, left);
   };
 
-  /** Smaller clusters have smaller quorums, so two members can often be removed together where one cannot. */
+  /**
+   * Smaller clusters have smaller quorums, so two members can often be removed together where one
+   * cannot.
+   */
   const fewerMembers = (): boolean => {
     let changed = false;
     for (let place = best.members.length - 1; place >= 0; place -= 1) {
@@ -126,8 +132,8 @@ export function shrinkSchedule(
 }
 
 /**
- * What may fail as the run did, the first of which is shrunk. The place of a flipped bit is random, and disks hold slightly different bytes without
- * time, so for real bytes several seeds are tried.
+ * What may fail as the run did, the first of which is shrunk. The place of a flipped bit is random,
+ * and disks hold slightly different bytes without time, so for real bytes several seeds are tried.
  */
 function startsOf(
   plan: Plan,
@@ -147,7 +153,10 @@ function startsOf(
 }
 const DISK_SEEDS = 20;
 
-/** Settings that a schedule may not need. PreVote goes last, together with its messages, which are steps too. */
+/**
+ * Settings that a schedule may not need. PreVote goes last, together with its messages, which are
+ * steps too.
+ */
 const CALMER: readonly ((plan: Plan) => Plan)[] = [
   (plan) => ({
     ...plan,

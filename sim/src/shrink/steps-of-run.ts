@@ -1,6 +1,8 @@
 /**
- * Records a run as a schedule: the inputs of its members, in order and without times. Waiting, latency and the duration of faults leave no steps. Events
- * that no step can express (disk damage, changes of several members, lease reads) are left out, so the schedule must be played to see whether it fails.
+ * Records a run as a schedule: the inputs of its members, in order and without times. Waiting,
+ * latency and the duration of faults leave no steps. Events that no step can express (disk damage,
+ * changes of several members, lease reads) are left out, so the schedule must be played to see
+ * whether it fails.
  */
 
 import type { MemberChange } from 'seedraft/core';
@@ -43,7 +45,8 @@ export function recordSchedule(plan: Plan): RecordedSchedule {
     steps.push(...losses);
     timed.push(...losses);
   });
-  // A rule that watches disks speaks before the member is told, and then the last write is none of the events.
+  // A rule that watches disks speaks before the member is told, and then the last write is none of
+  // the events.
   const written = recorder.names().map((member): ScheduleStep => ({ step: 'persisted', member }));
   return { steps: [...steps, ...written], timed: [...timed, ...written] };
 }

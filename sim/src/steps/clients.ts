@@ -1,6 +1,6 @@
 /**
- * Clients in a world without time: each request is a step, each answer reaches its client immediately, and there are no timeouts. Their history is
- * judged like any other.
+ * Clients in a world without time: each request is a step, each answer reaches its client
+ * immediately, and there are no timeouts. Their history is judged like any other.
  */
 
 import type { ClientRequest } from 'seedraft/replica';
@@ -82,7 +82,8 @@ export class ScheduleClients extends Invocations {
     const { sessionId, sequence } = inSession ? client : { sessionId: 0, sequence: 0 };
     const operation = this.invoked({
       client: index,
-      // Each operation has its own process, since a client here may send a request before the last one is answered.
+      // Each operation has its own process, since a client here may send a request before the last
+      // one is answered.
       process: id,
       intent,
       sessionId,

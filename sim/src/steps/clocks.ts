@@ -1,9 +1,12 @@
 /**
- * Checks whether real clocks could have caused a stale lease read. In a schedule clocks move freely, but leases assume a limit of their drift: if a
- * lease read is stale because one clock ran twice as fast as another, that is not a bug. This compares the clock values that members read, in the
- * order of the steps, with true time: there must be times for the steps, in their order, at which clocks within the limit show these milliseconds.
- * These are difference constraints (Bellman and Ford): between two readings of one member that are r milliseconds apart, true time advances by more
- * than (r - 1) / (1 + bound) and less than (r + 1) / (1 - bound), since clocks show whole milliseconds.
+ * Checks whether real clocks could have caused a stale lease read. In a schedule clocks move
+ * freely, but leases assume a limit of their drift: if a lease read is stale because one clock ran
+ * twice as fast as another, that is not a bug. This compares the clock values that members read, in
+ * the order of the steps, with true time: there must be times for the steps, in their order, at
+ * which clocks within the limit show these milliseconds. These are difference constraints (Bellman
+ * and Ford): between two readings of one member that are r milliseconds apart, true time advances
+ * by more than (r - 1) / (1 + bound) and less than (r + 1) / (1 - bound), since clocks show whole
+ * milliseconds.
  */
 
 import type { Message } from 'seedraft/core';
@@ -43,10 +46,16 @@ export class ClockReadings implements Observer {
 /** Maximum rounding error of a reading: just below a millisecond. */
 const ROUNDING: Micros = 999;
 
-/** More than any possible schedule has needed. A schedule that needs more counts as impossible, which is the safe choice. */
+/**
+ * More than any possible schedule has needed. A schedule that needs more counts as impossible,
+ * which is the safe choice.
+ */
 const PASSES = 100;
 
-/** Computes the earliest times: raises them by lower limits in a forward pass and by upper limits in a backward pass, until none is violated. */
+/**
+ * Computes the earliest times: raises them by lower limits in a forward pass and by upper limits in
+ * a backward pass, until none is violated.
+ */
 function hasTimes(readings: readonly Reading[], bound: number): boolean {
   const times = new Float64Array(readings.length);
   const own = placesOf(readings);

@@ -1,11 +1,15 @@
 /**
- * A step of a schedule: the next action of a driver without time, with its text form. Used for finding schedules (exploration), and for playing and
- * shortening them. Members are named n1, n2, ...; steps contain no times.
+ * A step of a schedule: the next action of a driver without time, with its text form. Used for
+ * finding schedules (exploration), and for playing and shortening them. Members are named n1, n2,
+ * ...; steps contain no times.
  */
 import type { MemberMessage } from 'seedraft/replica';
 
 export type ScheduleStep =
-  /** A message in flight arrives, is lost, or is duplicated (one copy arrives, the other remains in flight). */
+  /**
+   * A message in flight arrives, is lost, or is duplicated (one copy arrives, the other remains in
+   * flight).
+   */
   | {
       readonly step: 'deliver' | 'drop' | 'duplicate';
       readonly from: string;
@@ -20,10 +24,16 @@ export type ScheduleStep =
   | { readonly step: 'persisted'; readonly member: string }
   /** Volatile state is lost; of the writes in progress the disk keeps the oldest `kept`. */
   | { readonly step: 'crash'; readonly member: string; readonly kept: number }
-  /** Like a crash, but of the data that was not synced the disk keeps only some sectors (byte-level disks only). */
+  /**
+   * Like a crash, but of the data that was not synced the disk keeps only some sectors (byte-level
+   * disks only).
+   */
   | { readonly step: 'tear'; readonly member: string }
   | { readonly step: 'restart'; readonly member: string }
-  /** Data on the disk is damaged, or the next operation of that kind fails or is misdirected (damage: byte-level disks only). */
+  /**
+   * Data on the disk is damaged, or the next operation of that kind fails or is misdirected
+   * (damage: byte-level disks only).
+   */
   | { readonly step: DiskStep; readonly member: string }
   /** A client's command. */
   | { readonly step: 'propose'; readonly member: string }
@@ -33,7 +43,9 @@ export type ScheduleStep =
       readonly member: string;
       readonly subject: string;
     }
-  /** Any other membership change by an operator; without changes it leaves a joint configuration. */
+  /**
+   * Any other membership change by an operator; without changes it leaves a joint configuration.
+   */
   | {
       readonly step: 'change';
       readonly member: string;
@@ -48,11 +60,17 @@ export type ScheduleStep =
   | { readonly step: 'campaign' | 'snapshot'; readonly member: string }
   /** A new member starts, with the next free id and outside every configuration. */
   | { readonly step: 'spawn'; readonly member: string }
-  /** The member crashes and its disk is lost: after a restart it runs under its old id without any data. */
+  /**
+   * The member crashes and its disk is lost: after a restart it runs under its old id without any
+   * data.
+   */
   | { readonly step: 'wipe'; readonly member: string }
   /** The member's clock moves forward to this value in milliseconds, without a tick. */
   | { readonly step: 'clock'; readonly member: string; readonly shows: number }
-  /** A client opens a session, which it uses for writes once it has the answer. `timeout`: ms without a command. */
+  /**
+   * A client opens a session, which it uses for writes once it has the answer. `timeout`: ms
+   * without a command.
+   */
   | {
       readonly step: 'session';
       readonly member: string;
@@ -68,7 +86,10 @@ export type ScheduleStep =
       readonly key: string;
       readonly ttl: number;
     }
-  /** A client's operation, by its number; using a number again repeats the same request. `lease-get` reads under a lease. */
+  /**
+   * A client's operation, by its number; using a number again repeats the same request. `lease-get`
+   * reads under a lease.
+   */
   | {
       readonly step: 'put' | 'get' | 'lease-get';
       readonly member: string;
@@ -96,7 +117,10 @@ export interface ScheduledChange {
   readonly subject: string;
 }
 
-/** `deliver n1->n2 AppendEntries#3`, `tick n2`, `persisted n3`, `crash n1 kept 1`, `remove n3 at n1`. */
+/**
+ * `deliver n1->n2 AppendEntries#3`, `tick n2`, `persisted n3`, `crash n1 kept 1`, `remove n3 at
+ * n1`.
+ */
 export function formatStep(step: ScheduleStep): string {
   switch (step.step) {
     case 'deliver':

@@ -1,6 +1,7 @@
 /**
- * A Raft cluster in steps without time, as a system for a run: executes the steps of a schedule one after another with real members. A step without
- * an effect (no such message, a member that is down) does not count as an event.
+ * A Raft cluster in steps without time, as a system for a run: executes the steps of a schedule one
+ * after another with real members. A step without an effect (no such message, a member that is
+ * down) does not count as an event.
  */
 
 import type { MemberChange } from 'seedraft/core';

@@ -1,6 +1,7 @@
 /**
- * A world without time: the same members, replicas, rules and object-level disks, but nothing happens by itself. Messages and writes remain in
- * progress, and clocks stand still, until a step changes that. Steps are the only events; each advances the world's own time by a millisecond, so
+ * A world without time: the same members, replicas, rules and object-level disks, but nothing
+ * happens by itself. Messages and writes remain in progress, and clocks stand still, until a step
+ * changes that. Steps are the only events; each advances the world's own time by a millisecond, so
  * that output for people is in order.
  */
 
@@ -108,7 +109,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     return this.roster.member(id);
   }
 
-  // ----------------------------------------------------------------------------------------------------------------------- steps
+  // --- steps
 
   /** Executes one step and its immediate consequences. False: it had no effect. */
   step(action: () => boolean): boolean {
@@ -172,7 +173,10 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     return true;
   }
 
-  /** The disk is lost, and a restart runs the member with an empty one. Refused if recovery would become impossible, since no cluster survives that loss. */
+  /**
+   * The disk is lost, and a restart runs the member with an empty one. Refused if recovery would
+   * become impossible, since no cluster survives that loss.
+   */
   wipe(member: SimMember): boolean {
     const founders = this.plan.members.filter(({ learner }) => !learner);
     const isOnly = founders.length === 1 && founders[0]?.name === member.name;
@@ -182,7 +186,9 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     return true;
   }
 
-  /** Damages or hinders a disk. Refused if the atlas forbids it, or if there is nothing to damage. */
+  /**
+   * Damages or hinders a disk. Refused if the atlas forbids it, or if there is nothing to damage.
+   */
   spoil(member: SimMember, kind: DiskStep): boolean {
     if (!this.roster.spoil(member, { kind })) return false;
     this.executed(EventKind.Inject, member.id, 0, 0);
@@ -225,7 +231,10 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     return true;
   }
 
-  /** Completes the oldest operation of the disk, and on byte-level disks further ones until the member is notified of something. */
+  /**
+   * Completes the oldest operation of the disk, and on byte-level disks further ones until the
+   * member is notified of something.
+   */
   persisted(member: SimMember): boolean {
     const waiting = this.#underWay.get(member.id) ?? [];
     let isDone = false;
@@ -271,7 +280,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     return sent;
   }
 
-  // ------------------------------------------------------------------------------------------------------------- calls by members
+  // --- calls by members
 
   executed(kind: number, a: number, b: number, ordinal: number): void {
     if (this.choices.add(kind, this.now, a, b, ordinal)) this.choices.checkpoint();
@@ -293,7 +302,8 @@ export class ScheduleWorld implements WorldView, RosterWorld {
         member.input(kind, member.id, ordinal, item);
       }
     };
-    // Notifications from the disk during a step, or during its own action, are processed afterwards.
+    // Notifications from the disk during a step, or during its own action, are processed
+    // afterwards.
     if (this.#inDisk) this.#next.unshift(enter);
     else this.#next.push(enter);
   }

@@ -1,6 +1,6 @@
 /**
- * Traps for functions of the host that would make a run unrepeatable: time, random numbers, timers and system information. They throw while a
- * run executes, and work normally otherwise.
+ * Traps for functions of the host that would make a run unrepeatable: time, random numbers, timers
+ * and system information. They throw while a run executes, and work normally otherwise.
  */
 
 /** Thrown when a trapped function is called. */
@@ -13,7 +13,10 @@ export class AmbientAccess extends Error {
 
 const TIMERS = ['setTimeout', 'setInterval', 'setImmediate'];
 
-/** Trapped functions, by the object or module that has them. `Date.now` must come before `Date`, whose trap inherits it. */
+/**
+ * Trapped functions, by the object or module that has them. `Date.now` must come before `Date`,
+ * whose trap inherits it.
+ */
 const TRAPPED: readonly (readonly [owner: string, names: readonly string[]])[] = [
   ['Date', ['now']],
   ['', ['Date', 'queueMicrotask', ...TIMERS]],
@@ -46,7 +49,10 @@ type HostFunction = (...args: never[]) => unknown;
 let isSet = false;
 let isRunning = false;
 
-/** Runs `action` with the traps active, and returns its result. May be nested. `hasOwnCode`: also traps functions that user code imports from Node by name. */
+/**
+ * Runs `action` with the traps active, and returns its result. May be nested. `hasOwnCode`: also
+ * traps functions that user code imports from Node by name.
+ */
 export function withoutAmbient<T>(action: () => T, hasOwnCode = false): T {
   const removeTraps = setTraps(hasOwnCode);
   const wasRunning = isRunning;
@@ -59,7 +65,10 @@ export function withoutAmbient<T>(action: () => T, hasOwnCode = false): T {
   }
 }
 
-/** Sets the traps, and returns a function that removes them. If they are set before user code is loaded, they also apply to functions that the code stores. */
+/**
+ * Sets the traps, and returns a function that removes them. If they are set before user code is
+ * loaded, they also apply to functions that the code stores.
+ */
 export function setTraps(hasOwnCode = true): () => void {
   if (isSet) return () => {};
   isSet = true;
@@ -108,7 +117,10 @@ function setTrap(owner: string, holder: Bag, name: string): () => void {
   };
 }
 
-/** Replaces a function or class, and keeps its static members. Creating a Date from a given time is allowed. */
+/**
+ * Replaces a function or class, and keeps its static members. Creating a Date from a given time is
+ * allowed.
+ */
 function trapFor(name: string, original: HostFunction): HostFunction {
   function trap(this: unknown, ...given: unknown[]): unknown {
     const isGiven = name === 'Date' && new.target !== undefined && given.length > 0;

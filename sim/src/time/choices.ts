@@ -1,8 +1,8 @@
 import { hexOf } from 'seedraft/codec';
 /**
- * The choice log: records each event of a run in 16 bytes, and a chained hash over all of them. The hash identifies the run. Its checkpoints
- * allow a comparison of two runs by bisection, and the log tells which event was the first to differ. Full traces are not stored, but produced
- * by a replay.
+ * The choice log: records each event of a run in 16 bytes, and a chained hash over all of them. The
+ * hash identifies the run. Its checkpoints allow a comparison of two runs by bisection, and the log
+ * tells which event was the first to differ. Full traces are not stored, but produced by a replay.
  */
 
 /** Kinds of events in the choice log. The numbers are part of the hash: only ever add new ones. */
@@ -59,7 +59,10 @@ export interface Checkpoint {
   readonly hash: string;
 }
 
-/** One executed event. `a` and `b` are endpoints (members, clients) or ids; `ordinal` counts within (kind, a, b), or identifies the item. */
+/**
+ * One executed event. `a` and `b` are endpoints (members, clients) or ids; `ordinal` counts within
+ * (kind, a, b), or identifies the item.
+ */
 export interface Choice {
   readonly kind: number;
   readonly time: number;
@@ -68,7 +71,10 @@ export interface Choice {
   readonly ordinal: number;
 }
 
-/** A hash of two chained 32-bit lanes: each word changes both, and neither can be computed from the other. */
+/**
+ * A hash of two chained 32-bit lanes: each word changes both, and neither can be computed from the
+ * other.
+ */
 export class ChainedHash {
   #high = 0x243f6a88;
   #low = 0x85a308d3 | 0;
@@ -115,7 +121,10 @@ export class ChoiceLog {
     return this.#hash.toString();
   }
 
-  /** Adds an event. True if a checkpoint is due: the caller then adds its state with `mix`, and calls `checkpoint`. */
+  /**
+   * Adds an event. True if a checkpoint is due: the caller then adds its state with `mix`, and
+   * calls `checkpoint`.
+   */
   add(kind: number, time: number, a: number, b: number, ordinal: number): boolean {
     const first = (kind | (a << 8)) ^ Math.imul(b, 0x100_0000);
     const delta = (time - this.#time) | 0;
@@ -130,7 +139,10 @@ export class ChoiceLog {
     return this.#events % CHECKPOINT_EVERY === 0;
   }
 
-  /** Adds a consequence of the events (a digest, a client's result) to the hash, so that a difference inside a member is noticed. */
+  /**
+   * Adds a consequence of the events (a digest, a client's result) to the hash, so that a
+   * difference inside a member is noticed.
+   */
   mix(word: number): void {
     this.#hash.add(word);
   }

@@ -1,7 +1,8 @@
 /**
- * A member's own clock, with offset, rate error, steps forward and freezes. It is always monotonic. All conversions between true time (integer
- * microseconds) and the member's milliseconds use integer arithmetic. They are exact over any run, so leases can be checked to the microsecond,
- * and all engines give the same result.
+ * A member's own clock, with offset, rate error, steps forward and freezes. It is always monotonic.
+ * All conversions between true time (integer microseconds) and the member's milliseconds use
+ * integer arithmetic. They are exact over any run, so leases can be checked to the microsecond, and
+ * all engines give the same result.
  */
 
 const MILLION = 1_000_000;
@@ -44,7 +45,10 @@ export class Clock {
     return Math.floor(this.micros(now) / 1000);
   }
 
-  /** The first true time, not before `now`, at which the clock shows at least `millis`; Infinity if it never does, or is frozen before. */
+  /**
+   * The first true time, not before `now`, at which the clock shows at least `millis`; Infinity if
+   * it never does, or is frozen before.
+   */
   reaches(now: Micros, millis: number): Micros {
     if (millis === Infinity) return Infinity;
     const needed = millis * 1000 - this.#shown;
@@ -80,7 +84,9 @@ export class Clock {
     this.#applyRate();
   }
 
-  /** Ends all freezes. From now on the clock runs at its rate, limited to a drift of `bound` ppm. */
+  /**
+   * Ends all freezes. From now on the clock runs at its rate, limited to a drift of `bound` ppm.
+   */
   settle(now: Micros, bound: number): void {
     this.#rebase(now);
     this.#frozen = 0;

@@ -1,15 +1,18 @@
 /**
  * Draws a latency for the network and for disks: from LatencyKnobs and one uint32.
  *
- * Only integers, comparisons and products below 2^53 are used, so the same draw gives the same microsecond on every engine. Math.log and similar
- * functions may differ in their last bits, so the exponential distribution comes from a constant table.
+ * Only integers, comparisons and products below 2^53 are used, so the same draw gives the same
+ * microsecond on every engine. Math.log and similar functions may differ in their last bits, so the
+ * exponential distribution comes from a constant table.
  */
 import type { Micros } from './clock.ts';
 
 /** The number 1 in the table's 16.16 fixed-point format. */
 const ONE = 65_536;
 
-/** round(-ln(1 - i/256) * 65536): the quantiles i/256 of an exponential distribution with mean 1. */
+/**
+ * round(-ln(1 - i/256) * 65536): the quantiles i/256 of an exponential distribution with mean 1.
+ */
 // biome-ignore format: a table
 const EXPONENTIAL: readonly number[] = [
   0, 257, 514, 773, 1032, 1293, 1554, 1817, 2081, 2345, 2611, 2878, 3146, 3415, 3686, 3957, 4230,
@@ -38,7 +41,8 @@ const EXPONENTIAL: readonly number[] = [
  * A latency in whole microseconds, at least `minimum`, with mean `mean` for uniform `uint32`s.
  * - uniform: from [minimum, 2 mean - minimum];
  * - exponential: minimum plus an exponential tail (up to 22 times the distance of the mean);
- * - bimodal: 15 of 16 lie around a third of the distance to the mean, 1 of 16 around eleven times that distance.
+ * - bimodal: 15 of 16 lie around a third of the distance to the mean, 1 of 16 around eleven times
+ *   that distance.
  */
 export function sampleLatency(knobs: LatencyKnobs, uint32: number): Micros {
   const spread = knobs.mean - knobs.minimum;
@@ -59,8 +63,9 @@ function scaleDown(fraction24: number, span: number): number {
 }
 
 /**
- * The top byte selects an interval of the table, and the next two bytes the position in it. The last interval has no end: an exponential
- * distribution has no memory, so beyond ln 256 it starts over, and the remaining bytes select the position.
+ * The top byte selects an interval of the table, and the next two bytes the position in it. The
+ * last interval has no end: an exponential distribution has no memory, so beyond ln 256 it starts
+ * over, and the remaining bytes select the position.
  */
 function exponential(uint32: number): number {
   let beyond = 0;

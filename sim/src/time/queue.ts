@@ -1,6 +1,7 @@
 /**
- * The event queue: a binary heap on (time, sequence). Events with equal times run in the order in which they were scheduled, so that a run does
- * not depend on the heap. Slots are reused and fields lie in typed arrays, so scheduling allocates nothing.
+ * The event queue: a binary heap on (time, sequence). Events with equal times run in the order in
+ * which they were scheduled, so that a run does not depend on the heap. Slots are reused and fields
+ * lie in typed arrays, so scheduling allocates nothing.
  */
 
 /** To clear it, create a new one. `pop` provides the fields of an event until the next `pop`. */
@@ -48,7 +49,10 @@ export class EventQueue {
     return this.#items[this.#heapSlot[0]!];
   }
 
-  /** `time` in integer microseconds. `kind`, `a` and `b` are small integers that the scheduler defines. */
+  /**
+   * `time` in integer microseconds. `kind`, `a` and `b` are small integers that the scheduler
+   * defines.
+   */
   push(time: number, kind: number, a: number, b: number, item: unknown): void {
     // NaN has no defined order, and an event at Infinity would never run.
     if (!(time < Infinity)) throw new Error(`an event of kind ${kind} was scheduled at ${time}`);
@@ -81,7 +85,10 @@ export class EventQueue {
     return true;
   }
 
-  /** Moves events of this kind and `a` that are later than `latest` to that time, in their old order. Clears the fields of the last popped event. */
+  /**
+   * Moves events of this kind and `a` that are later than `latest` to that time, in their old
+   * order. Clears the fields of the last popped event.
+   */
   hasten(kind: number, a: number, latest: number): void {
     const events: [time: number, kind: number, a: number, b: number, item: unknown][] = [];
     while (this.pop()) events.push([this.time, this.kind, this.a, this.b, this.item]);

@@ -1,16 +1,21 @@
 /**
- * Random numbers by key: each draw is a hash of (root, stream version, purpose, entity a, entity b, ordinal), and not the next number of one
- * long sequence. So the latency of the 7th AppendEntries on link 2->3 is the same whatever else is drawn, added, or removed by shrinking, and a
- * new purpose does not change old seeds.
+ * Random numbers by key: each draw is a hash of (root, stream version, purpose, entity a, entity b,
+ * ordinal), and not the next number of one long sequence. So the latency of the 7th AppendEntries
+ * on link 2->3 is the same whatever else is drawn, added, or removed by shrinking, and a new
+ * purpose does not change old seeds.
  *
- * seedrandom (Alea, unchanged since 2019) expands the text of the seed once to the root, outside of all loops. The hash uses only integers.
+ * seedrandom (Alea, unchanged since 2019) expands the text of the seed once to the root, outside of
+ * all loops. The hash uses only integers.
  */
 import alea from 'seedrandom/lib/alea.js';
 
 /** Four 32-bit words, unsigned. */
 export type Root = readonly [number, number, number, number];
 
-/** Part of every key, and raised when the hash changes, so that recorded runs state which version they need. */
+/**
+ * Part of every key, and raised when the hash changes, so that recorded runs state which version
+ * they need.
+ */
 export const STREAM_VERSION = 1;
 
 /** Expands the text of a seed, of any length, to the root of all draws. */
@@ -90,7 +95,10 @@ export class Stream {
   }
 }
 
-/** Scales a uint32 to [0, n) by the high part of the product. The product may need 64 bits, and a double holds 53, so it is computed in two parts. */
+/**
+ * Scales a uint32 to [0, n) by the high part of the product. The product may need 64 bits, and a
+ * double holds 53, so it is computed in two parts.
+ */
 export function scale(word: number, n: number): number {
   if (n <= 0x200000) return Math.floor((word * n) / 0x1_0000_0000);
   const top = Math.floor(n / 0x10000);
@@ -99,7 +107,10 @@ export function scale(word: number, n: number): number {
   return Math.floor((word * top + lower) / 0x10000);
 }
 
-/** All streams of a run. The same key always gives the same stream, so that its ordinals are counted once. */
+/**
+ * All streams of a run. The same key always gives the same stream, so that its ordinals are counted
+ * once.
+ */
 export class Randomness {
   readonly root: Root;
   readonly #streams = new Map<string, Stream>();
@@ -117,7 +128,10 @@ export class Randomness {
     return stream;
   }
 
-  /** Like `stream`, for a key that is used only once, and so need not be stored: a link has eleven of these. */
+  /**
+   * Like `stream`, for a key that is used only once, and so need not be stored: a link has eleven
+   * of these.
+   */
   own(purpose: string, a: number, b: number): Stream {
     return new Stream(this.root, purposeOf(purpose), a, b);
   }

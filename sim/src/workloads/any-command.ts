@@ -1,6 +1,7 @@
 /**
- * Any command or query of the key-value store, on a few keys of its own, which change their types. All members must give the
- * answers of a twin (S28), from states in memory and on disk, and must come to the same state.
+ * Any command or query of the key-value store, on a few keys of its own, which change their types.
+ * All members must give the answers of a twin (S28), from states in memory and on disk, and must
+ * come to the same state.
  */
 import { encode } from 'seedraft/codec';
 import * as kv from 'seedraft/kv';
@@ -40,7 +41,10 @@ const RARE_VALUES: readonly KvValue[] = [
   { b: [], a: { c: null } },
 ];
 
-/** The limit of the simulated machine. Clients that are judged ask for at most 30 values at a time, which fit. */
+/**
+ * The limit of the simulated machine. Clients that are judged ask for at most 30 values at a time,
+ * which fit.
+ */
 export const ANSWER_BYTES = 20_000;
 
 /** What the store counts for an item of an answer. */
@@ -65,7 +69,9 @@ class Some {
   readonly #keys: readonly string[];
   readonly #revision: number;
 
-  /** Half of the commands go on with the key of the client's last write, whose revision it knows. */
+  /**
+   * Half of the commands go on with the key of the client's last write, whose revision it knows.
+   */
   constructor(stream: Stream, bytes: number, last?: Written) {
     this.#stream = stream;
     this.#bytes = bytes;
@@ -301,7 +307,10 @@ export function anyQuery(stream: Stream, bytes: number): KvQuery {
   return some.of(some.of([ANY_TYPE, some.of(FAMILIES)]).queries)(some);
 }
 
-/** Half are transactions, whose commands build on each other: they keep to one type, and some begin with keys of their own. */
+/**
+ * Half are transactions, whose commands build on each other: they keep to one type, and some begin
+ * with keys of their own.
+ */
 export function anyCommand(stream: Stream, bytes: number, last?: Written): KvCommand {
   const some = new Some(stream, bytes, last);
   const family = some.of(FAMILIES);

@@ -1,4 +1,7 @@
-/** Workloads of the built-in state machine that have their own model: each is a system like one that a user defines. */
+/**
+ * Workloads of the built-in state machine that have their own model: each is a system like one that
+ * a user defines.
+ */
 
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { expirySystem } from './expiry.ts';

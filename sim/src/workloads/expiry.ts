@@ -1,6 +1,7 @@
 /**
- * The workload `expiry`: keys that expire, are renewed or made permanent, and are read around their expiry. The judge computes the cluster time at
- * every log index from the timestamps of the entries, and does not ask members for the time.
+ * The workload `expiry`: keys that expire, are renewed or made permanent, and are read around their
+ * expiry. The judge computes the cluster time at every log index from the timestamps of the
+ * entries, and does not ask members for the time.
  */
 import { expiringKv } from 'seedraft/check';
 import { describe, expire, get, KvMachine, type KvResult, persist, put, remove } from 'seedraft/kv';
@@ -8,7 +9,10 @@ import type { WorkloadPlan } from '../plan/plan.ts';
 import type { OwnDraw, OwnOperation, OwnSystem } from './own-system.ts';
 
 const NAMESPACE = 'expiring';
-/** In ms. The cluster gets about forty requests per second, so these range from the duration of a few operations to that of an election. */
+/**
+ * In ms. The cluster gets about forty requests per second, so these range from the duration of a
+ * few operations to that of an election.
+ */
 const LIFETIMES = [20, 100, 300, 1_000, 3_000];
 
 type Word = 'get' | 'left' | 'put' | 'create' | 'delete' | 'expire' | 'persist';

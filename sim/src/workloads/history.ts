@@ -1,6 +1,8 @@
 /**
- * Converts the clients' operations to a history for the package `check`. Stale reads guarantee nothing and are left out, as are lease reads if clocks
- * drift more than leases assume; keys that expire are not part of the model. A batch counts as its individual writes, each at the index of the batch.
+ * Converts the clients' operations to a history for the package `check`. Stale reads guarantee
+ * nothing and are left out, as are lease reads if clocks drift more than leases assume; keys that
+ * expire are not part of the model. A batch counts as its individual writes, each at the index of
+ * the batch.
  */
 import type { ClaimedOrder, Operation } from 'seedraft/check';
 import type { Entry } from 'seedraft/core';
@@ -14,7 +16,10 @@ import type { Intent } from './kv.ts';
 export interface Invocation extends ClientOperation {
   readonly process: number;
   readonly intent: Intent;
-  /** Positions in the order of invocations and completions; `returned` is Infinity while open, or if the outcome remains unknown. */
+  /**
+   * Positions in the order of invocations and completions; `returned` is Infinity while open, or if
+   * the outcome remains unknown.
+   */
   readonly invoked: number;
   returned: number;
   /** Number of operations after it in the same request, which has one index. */
@@ -22,8 +27,9 @@ export interface Invocation extends ClientOperation {
 }
 
 /**
- * `claimOf`: the index at which an operation with an unknown outcome took effect, 0 if it did not. `timeOf`: the cluster time at an index, which is
- * added to inputs; operations without an index have no time, and are left out.
+ * `claimOf`: the index at which an operation with an unknown outcome took effect, 0 if it did not.
+ * `timeOf`: the cluster time at an index, which is added to inputs; operations without an index
+ * have no time, and are left out.
  */
 export function historyOf(
   operations: readonly Invocation[],
@@ -50,12 +56,18 @@ export function historyOf(
   return history;
 }
 
-/** Only for batches of the key-value store's clients; an operation named `batch` by a user has its own meaning. */
+/**
+ * Only for batches of the key-value store's clients; an operation named `batch` by a user has its
+ * own meaning.
+ */
 function hasBatches({ workload }: Plan): boolean {
   return workload.kind === 'kv';
 }
 
-/** Cluster time by log index: it advances by the timestamps of applied commands, and never goes back. */
+/**
+ * Cluster time by log index: it advances by the timestamps of applied commands, and never goes
+ * back.
+ */
 export function clusterTimes(applied: readonly Entry[]): (index: number) => number {
   const times: number[] = [];
   let time = 0;
@@ -91,14 +103,18 @@ function judged(
 }
 
 /**
- * `read` must be the first field: JavaScript engines share the layout of objects whose first fields have the same names. After one index with a
- * fraction here, every log index in an object that begins with `index` would be stored as a double, and so would all values read from it.
+ * `read` must be the first field: JavaScript engines share the layout of objects whose first fields
+ * have the same names. After one index with a fraction here, every log index in an object that
+ * begins with `index` would be stored as a double, and so would all values read from it.
  */
 function witnessAt(index: number, read: boolean): ClaimedOrder {
   return { read, index };
 }
 
-/** The writes of a batch have the same index. In the history they get positions up to it, in their order, after the previous index. */
+/**
+ * The writes of a batch have the same index. In the history they get positions up to it, in their
+ * order, after the previous index.
+ */
 function writesOf(operation: Invocation, witness: ClaimedOrder | null): Operation[] {
   const writes = operation.input as readonly { key: string; value: unknown }[];
   return writes.map((write, position) => {

@@ -1,6 +1,7 @@
 /**
- * The operations that clients choose: the interface Subject, and its implementation for the key-value store (for users' state machines see
- * own-workload.ts). Operations are drawn from the plan's mix. Each written value is distinct, so that a read identifies the write that it saw. Keys
+ * The operations that clients choose: the interface Subject, and its implementation for the
+ * key-value store (for users' state machines see own-workload.ts). Operations are drawn from the
+ * plan's mix. Each written value is distinct, so that a read identifies the write that it saw. Keys
  * that expire are separate, and no client reads them, since the model has no clock.
  */
 import type { Operation } from 'seedraft/check';
@@ -63,7 +64,10 @@ export interface ClientWorkload {
 /** What a client asks for an operation. */
 export type OperationAsk = Extract<Ask, { type: 'command' | 'batch' | 'query' | 'status' }>;
 
-/** The operations of a run's clients, the state machine that executes them, and how their results are judged. */
+/**
+ * The operations of a run's clients, the state machine that executes them, and how their results
+ * are judged.
+ */
 export interface Subject {
   readonly machine: () => StateMachine;
   /** Null: there is no model. */
@@ -73,9 +77,14 @@ export interface Subject {
   outputOf(intent: Intent, answer: unknown): unknown;
   /** A write that no other client makes, and that can safely be repeated outside a session. */
   fresh(id: number): Intent;
-  /** Linearizable reads that show the results of a run's writes, by name, in the order of first use. */
+  /**
+   * Linearizable reads that show the results of a run's writes, by name, in the order of first use.
+   */
   readsBack(operations: readonly Invocation[]): ReadonlyMap<string, Intent>;
-  /** The index at which each write with an unknown outcome outside a session took effect, by id; without an entry it had no effect. */
+  /**
+   * The index at which each write with an unknown outcome outside a session took effect, by id;
+   * without an entry it had no effect.
+   */
   claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): ReadonlyMap<number, number>;
   /** Whether clients can watch keys. */
   readonly canWatch?: boolean;
@@ -92,7 +101,10 @@ const NAMESPACE = 'default';
 /** Where entries may have so few bytes, this share (ppm) of the values is larger. */
 const SMALL_ENTRIES = 1_024;
 const TOO_LARGE = 20_000;
-/** Share (ppm) of operations that ask one member about itself, whether it runs or not. Watchers ask any member, and more often. */
+/**
+ * Share (ppm) of operations that ask one member about itself, whether it runs or not. Watchers ask
+ * any member, and more often.
+ */
 const STATUS = 10_000;
 const STATUS_OF_WATCHERS = 100_000;
 
@@ -179,7 +191,8 @@ class KvWorkload implements ClientWorkload {
       { of: 'get', weight: mix.get },
       { of: 'put', weight: mix.put },
       { of: 'cas', weight: mix.cas },
-      // A delete leaves no value by which it could be identified, so if its outcome is unknown, only a session can tell where it took effect.
+      // A delete leaves no value by which it could be identified, so if its outcome is unknown,
+      // only a session can tell where it took effect.
       { of: hasSession ? 'delete' : 'put', weight: mix.delete * isStore },
       { of: 'expire', weight: mix.expire * isStore },
       { of: 'batch', weight: mix.batch * isStore },
@@ -238,7 +251,10 @@ class KvWorkload implements ClientWorkload {
     }
   }
 
-  /** Linearizability does not judge these: members compare their answers with each other and with a twin. */
+  /**
+   * Linearizability does not judge these: members compare their answers with each other and with a
+   * twin.
+   */
   #any(): Intent {
     const { valueBytes } = this.#plan;
     if (this.#other.chance(100_000)) {
@@ -275,7 +291,8 @@ class KvWorkload implements ClientWorkload {
   }
 
   #expected(key: string): unknown {
-    // Usually the last known value, so that many succeed; sometimes absence, so that cas also creates keys.
+    // Usually the last known value, so that many succeed; sometimes absence, so that cas also
+    // creates keys.
     return this.#guess.chance(150_000) ? null : (this.#known.get(key) ?? null);
   }
 
@@ -369,7 +386,10 @@ function commandFor(f: string, input: Input): KvCommand {
   }
 }
 
-/** Converts the state machine's answer to the output of the model in `check`. A refused command is a bug in this file. */
+/**
+ * Converts the state machine's answer to the output of the model in `check`. A refused command is a
+ * bug in this file.
+ */
 function outputOf(f: string, answer: unknown): unknown {
   if (f === 'any' || f === 'malformed') return judgedByForm(f, answer as KvResult);
   if (f === 'status') return null;

@@ -1,6 +1,7 @@
 /**
- * The workload `locks`: clients take locks, renew them, write under their protection and release them. A client that loses a lock without noticing
- * continues to write, like a process that was paused; the judge checks that none of these writes takes effect.
+ * The workload `locks`: clients take locks, renew them, write under their protection and release
+ * them. A client that loses a lock without noticing continues to write, like a process that was
+ * paused; the judge checks that none of these writes takes effect.
  */
 import { locks } from 'seedraft/check';
 import {
@@ -19,7 +20,10 @@ import type { OwnClient, OwnDraw, OwnOperation, OwnSystem } from './own-system.t
 
 const NAMESPACE = 'locks';
 const PROTECTED = 'protected';
-/** In ms. The cluster gets about forty requests per second, so these range from the duration of a few operations to that of an election. */
+/**
+ * In ms. The cluster gets about forty requests per second, so these range from the duration of a
+ * few operations to that of an election.
+ */
 const LIFETIMES = [100, 300, 1_000, 3_000];
 
 export function locksSystem({ mix }: WorkloadPlan): OwnSystem {

@@ -1,7 +1,9 @@
 /**
- * A wrapper around a user's state machine that detects each violation of its contract where it happens. Results of apply and query are frozen, so
- * that changing them later throws at that line; values that cannot be encoded are refused immediately; and a state machine without a digest gets one
- * over its own snapshot, since S20 could not check it otherwise. The wrapper never changes the behaviour of a correct state machine.
+ * A wrapper around a user's state machine that detects each violation of its contract where it
+ * happens. Results of apply and query are frozen, so that changing them later throws at that line;
+ * values that cannot be encoded are refused immediately; and a state machine without a digest gets
+ * one over its own snapshot, since S20 could not check it otherwise. The wrapper never changes the
+ * behaviour of a correct state machine.
  */
 
 import { encode, Hash64, tryEncode } from 'seedraft/codec';
@@ -19,7 +21,10 @@ type Digest = { readonly hi: number; readonly lo: number };
 
 const hash = new Hash64();
 
-/** Creates wrapped state machines. Throws OwnMistake if the factory fails, or returns the same object twice, since members would share one state. */
+/**
+ * Creates wrapped state machines. Throws OwnMistake if the factory fails, or returns the same
+ * object twice, since members would share one state.
+ */
 export function onProbation(create: () => StateMachine): () => StateMachine {
   const given = new WeakSet<StateMachine>();
   return () => {

@@ -1,7 +1,8 @@
 /**
- * A user's system for the simulator: a state machine, its clients' operations, and a model that defines the valid answers. Errors in it are reported
- * by type: a state machine that violates its contract is a finding (S22, S20, S19, S18), an error in a workload or model is an OwnMistake, which says
- * nothing about the cluster.
+ * A user's system for the simulator: a state machine, its clients' operations, and a model that
+ * defines the valid answers. Errors in it are reported by type: a state machine that violates its
+ * contract is a finding (S22, S20, S19, S18), an error in a workload or model is an OwnMistake,
+ * which says nothing about the cluster.
  */
 
 import type { Model } from 'seedraft/check';
@@ -9,12 +10,17 @@ import type { ReadMode, StateMachine } from 'seedraft/replica';
 import { OwnMistake } from '../engine/stop-reason.ts';
 import { Violation } from '../plan/observer.ts';
 
-/** The next operation of a client. The model gets `f`, `input` and the output; the state machine gets the command or query. */
+/**
+ * The next operation of a client. The model gets `f`, `input` and the output; the state machine
+ * gets the command or query.
+ */
 export type OwnOperation = {
   readonly f: string;
   /** Plain data. Default: the command, or the query. */
   readonly input?: unknown;
-  /** Converts the state machine's answer to the output for the model. Default: the answer itself. */
+  /**
+   * Converts the state machine's answer to the output for the model. Default: the answer itself.
+   */
   output?(answer: unknown): unknown;
 } & (
   | { readonly command: unknown; readonly query?: undefined }
@@ -22,7 +28,10 @@ export type OwnOperation = {
   | { readonly command?: undefined; readonly query: unknown; readonly mode?: ReadMode }
 );
 
-/** Random values for a workload, which depend on the run's seed, the client and the number of earlier draws. */
+/**
+ * Random values for a workload, which depend on the run's seed, the client and the number of
+ * earlier draws.
+ */
 export interface OwnDraw {
   /** The number of the operation, unique in the whole run, for values that identify their write. */
   readonly id: number;
@@ -53,11 +62,15 @@ export interface OwnSystem {
   readonly workload: (client: number) => OwnClient;
   readonly model: Model;
   /**
-   * If true, the model's inputs, which must be objects, contain `time`: the cluster time (ms) at the operation's log index, from the timestamps of
-   * the entries. Operations that are not in the log are left out of the history.
+   * If true, the model's inputs, which must be objects, contain `time`: the cluster time (ms) at
+   * the operation's log index, from the timestamps of the entries. Operations that are not in the
+   * log are left out of the history.
    */
   readonly timed?: boolean;
-  /** Milliseconds after which the system must have settled, once every fault is healed and clients write nothing more. */
+  /**
+   * Milliseconds after which the system must have settled, once every fault is healed and clients
+   * write nothing more.
+   */
   readonly settles?: number;
   /** Checks the state of the state machine at that time: throws `violation(...)`. */
   settled?(machine: StateMachine): void;

@@ -1,6 +1,7 @@
 /**
- * The clients of a user's workload, which create the same intents as other clients. Random values come from the run's keyed randomness, so a workload
- * without other sources of randomness is the same in every run of a plan.
+ * The clients of a user's workload, which create the same intents as other clients. Random values
+ * come from the run's keyed randomness, so a workload without other sources of randomness is the
+ * same in every run of a plan.
  */
 
 import { encode, tryEncode } from 'seedraft/codec';
@@ -22,10 +23,15 @@ import {
   usersOwn,
 } from './own-system.ts';
 
-/** A step costs as much as the user's model. The order of the log is checked completely before, so this search is only a second check. */
+/**
+ * A step costs as much as the user's model. The order of the log is checked completely before, so
+ * this search is only a second check.
+ */
 const SEARCH_STEPS = 20_000;
 
-/** A read-only client asks its workload this many times for a query before it accepts any operation. */
+/**
+ * A read-only client asks its workload this many times for a query before it accepts any operation.
+ */
 const TRIES = 32;
 
 /** An intent with its own request. */
@@ -51,7 +57,8 @@ export function ownSubject(own: OwnSystem): Subject {
       const { f, output } = intent as OwnIntent;
       return frozen(usersOwn(`output of ${f}`, () => output(answer)));
     },
-    // A write that the state machine does not see, and that can safely be repeated outside a session.
+    // A write that the state machine does not see, and that can safely be repeated outside a
+    // session.
     fresh: (): OwnIntent => ({
       f: 'write nothing',
       input: null,
@@ -84,9 +91,10 @@ function readsBack(operations: readonly Invocation[]): Map<string, Intent> {
 }
 
 /**
- * Two equal commands cannot be distinguished in a log, and do not have to be. Entries with a command outside a session that were not reported to any
- * client belong to the writes of that command with an unknown outcome; the earliest entry is assigned to the earliest write. If any assignment
- * respects real time, this one does.
+ * Two equal commands cannot be distinguished in a log, and do not have to be. Entries with a
+ * command outside a session that were not reported to any client belong to the writes of that
+ * command with an unknown outcome; the earliest entry is assigned to the earliest write. If any
+ * assignment respects real time, this one does.
  */
 function claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): Map<number, number> {
   const lost = new Map<string, Invocation[]>();

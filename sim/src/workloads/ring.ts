@@ -1,6 +1,7 @@
 /**
- * The workload `ring`: rings of vnodes on the built-in state machine. Clients set their size, add and remove nodes, and read them. The ring model,
- * which places one vnode at a time, checks every answer (all vnodes of each node, every relocation).
+ * The workload `ring`: rings of vnodes on the built-in state machine. Clients set their size, add
+ * and remove nodes, and read them. The ring model, which places one vnode at a time, checks every
+ * answer (all vnodes of each node, every relocation).
  */
 import { type RingMoves, type RingNodes, ring as ringModel } from 'seedraft/check';
 import {

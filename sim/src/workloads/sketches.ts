@@ -1,6 +1,7 @@
 /**
- * The workload `sketches`: HyperLogLogs and Bloom filters on the built-in state machine. Clients add elements, query, merge and delete them. The
- * judge knows the exact sets, and the permitted error of a sketch.
+ * The workload `sketches`: HyperLogLogs and Bloom filters on the built-in state machine. Clients
+ * add elements, query, merge and delete them. The judge knows the exact sets, and the permitted
+ * error of a sketch.
  */
 import { sketches } from 'seedraft/check';
 import {
@@ -22,7 +23,10 @@ const COUNTERS = 'counters';
 const FILTERS = 'filters';
 /** Few, so that many have been added already. */
 const ELEMENTS = 40;
-/** Maximum number of elements in one operation. With so few elements that were not added, a correct filter hardly ever reports a false positive. */
+/**
+ * Maximum number of elements in one operation. With so few elements that were not added, a correct
+ * filter hardly ever reports a false positive.
+ */
 const NAMED = 8;
 const RESERVED = { capacity: 1_000, error: 0.001, fixed: true };
 
@@ -112,7 +116,10 @@ function is(status: KvResult['status'], answer: unknown): boolean {
   return (answer as KvResult).status === status;
 }
 
-/** The field of an answer with this status. Any other answer is returned as it is, so that no order of operations can explain it. */
+/**
+ * The field of an answer with this status. Any other answer is returned as it is, so that no order
+ * of operations can explain it.
+ */
 function told<S extends KvResult['status']>(
   status: S,
   what: keyof Extract<KvResult, { readonly status: S }>,

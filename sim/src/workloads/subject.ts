@@ -13,8 +13,8 @@ import { ownSubject } from './own-workload.ts';
 const SMALL: KvOptions = { answerBytes: ANSWER_BYTES, disk: { namespaces: 2, deadlines: 3 } };
 
 /**
- * The state machine of a plan, with its clients and its judge. `strange`: another state machine with the plan's workload, whose answers the built-in
- * models cannot judge.
+ * The state machine of a plan, with its clients and its judge. `strange`: another state machine
+ * with the plan's workload, whose answers the built-in models cannot judge.
  */
 export function subjectOf(
   plan: Plan,

@@ -1,4 +1,7 @@
-/** Three members on loopback and the load generator that knows their protocol; whose they are decides a `Contestant`. */
+/**
+ * Three members on loopback and the load generator that knows their protocol; whose they are
+ * decides a `Contestant`.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Load, type Operation, type Order, type Outage, type Throughput } from './load.ts';
 import type { Command, MemberProcess } from './processes.ts';
@@ -7,7 +10,10 @@ import type { Command, MemberProcess } from './processes.ts';
 export interface Contestant {
   readonly name: 'ours' | 'etcd';
   readonly load: Command;
-  /** Clients of its own library, each with its connections, that so many closed loops share: what serves it best. */
+  /**
+   * Clients of its own library, each with its connections, that so many closed loops share: what
+   * serves it best.
+   */
   connections(clients: number): number;
   /** Not started yet; all they keep is under `folder`. */
   members(folder: string, electionTimeoutMs: number): Promise<MemberProcess[]>;
@@ -92,7 +98,10 @@ export class Cluster {
     }
   }
 
-  /** The result of `work`, with the most memory that a member had meanwhile, without mapped files, which are the system's cache. */
+  /**
+   * The result of `work`, with the most memory that a member had meanwhile, without mapped files,
+   * which are the system's cache.
+   */
   async withOwnMemory<T>(work: () => Promise<T>): Promise<T & { ownMegabytes: number }> {
     let ownMegabytes = 0;
     const sampling = setInterval(() => {

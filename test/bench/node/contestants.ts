@@ -1,4 +1,6 @@
-/** The two that are compared: how their members are started, and where their load generators are. */
+/**
+ * The two that are compared: how their members are started, and where their load generators are.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -58,7 +60,10 @@ export function firstMembers(
   });
 }
 
-/** The command that a user starts, as deploy/ starts it (a nursery of 4 MB), with default durability. It listens on `port` and the next one. */
+/**
+ * The command that a user starts, as deploy/ starts it (a nursery of 4 MB), with default
+ * durability. It listens on `port` and the next one.
+ */
 export function member(
   home: string,
   port: number,
@@ -87,7 +92,10 @@ export function member(
   return new MemberProcess(client, command, home);
 }
 
-/** Null: it is not installed. Builds the load generator from Debian's own packages, without a network; the first time takes half a minute. */
+/**
+ * Null: it is not installed. Builds the load generator from Debian's own packages, without a
+ * network; the first time takes half a minute.
+ */
 export function etcd(
   say: (line: string) => void,
   flags: readonly string[] = [],
@@ -132,7 +140,8 @@ export function etcd(
           `${electionTimeoutMs}`,
           '--heartbeat-interval',
           `${electionTimeoutMs / 10}`,
-          // It keeps every revision: with the default of 2 GB a long measurement would end in NOSPACE.
+          // It keeps every revision: with the default of 2 GB a long measurement would end in
+          // NOSPACE.
           '--quota-backend-bytes',
           `${64 * 2 ** 30}`,
           '--log-level',

@@ -1,7 +1,8 @@
 /**
- * `npm run bench:node -- --growth [KEYS...]`: puts over keys that are there, while the state grows from 40 MB to 4 GB. Ours with its state on disk beside etcd
- * with automatic compaction, values of 400 bytes for both. Each number of keys can be measured alone.
- * `--kept DIRECTORY`: our filled members are kept there, for `npm run soak -- join --kept`.
+ * `npm run bench:node -- --growth [KEYS...]`: puts over keys that are there, while the state grows
+ * from 40 MB to 4 GB. Ours with its state on disk beside etcd with automatic compaction, values of
+ * 400 bytes for both. Each number of keys can be measured alone. `--kept DIRECTORY`: our filled
+ * members are kept there, for `npm run soak -- join --kept`.
  */
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
@@ -25,7 +26,10 @@ const MAX_MEGABYTES = 400;
 /** Keys that are filled in a second, roughly, on two cores. */
 const FILLED = 15_000;
 
-/** LevelDB merges all rows about once a minute, and the first reads make it merge what was filled in. Both take the longer the more rows there are. */
+/**
+ * LevelDB merges all rows about once a minute, and the first reads make it merge what was filled
+ * in. Both take the longer the more rows there are.
+ */
 function measureOf(keys: number): Measure {
   return {
     warmMs: Math.max(4000, Math.round(keys / 300)),
@@ -37,7 +41,10 @@ function measureOf(keys: number): Measure {
 interface GrownCell extends Cell {
   /** The most of any member, also while it was filled. */
   readonly ownMegabytes: number;
-  /** Our largest state only: puts a second of another cluster with the smallest, right before and after, since the speed of a shared machine changes. */
+  /**
+   * Our largest state only: puts a second of another cluster with the smallest, right before and
+   * after, since the speed of a shared machine changes.
+   */
   readonly smallest?: readonly number[];
 }
 

@@ -1,11 +1,15 @@
 /**
- * What the two load generators have in common: orders as lines of JSON on standard input, answers as lines of JSON. `seedraft-load.ts` and
- * `etcd-load/main.go` carry them out alike, each in a process of its own.
+ * What the two load generators have in common: orders as lines of JSON on standard input, answers
+ * as lines of JSON. `seedraft-load.ts` and `etcd-load/main.go` carry them out alike, each in a
+ * process of its own.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
-/** `lone puts`: of our client only, which else lets puts that wait together travel as one request and one entry. */
+/**
+ * `lone puts`: of our client only, which else lets puts that wait together travel as one request
+ * and one entry.
+ */
 export type Operation = 'puts' | 'lone puts' | 'gets';
 
 /** Endpoints are client addresses of members. */

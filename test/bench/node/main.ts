@@ -1,8 +1,10 @@
 /**
- * `npm run bench:node [-- --quick] [--json]`: three real members of ours on loopback beside three of etcd, in interleaved rounds, with every
- * figure's bar. Prints; never fails for speed. `--only puts,gets`, `--levels 1,64`, `--rounds N`; `--leader`: both are
- * told of the leader only; `--alone`: without etcd; `--spin N`: beside N busy processes; `--directory`: where data is kept
- * (a new folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our processes. `--growth [KEYS...]`: see growth.ts.
+ * `npm run bench:node [-- --quick] [--json]`: three real members of ours on loopback beside three
+ * of etcd, in interleaved rounds, with every figure's bar. Prints; never fails for speed. `--only
+ * puts,gets`, `--levels 1,64`, `--rounds N`; `--leader`: both are told of the leader only;
+ * `--alone`: without etcd; `--spin N`: beside N busy processes; `--directory`: where data is kept
+ * (a new folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our processes.
+ * `--growth [KEYS...]`: see growth.ts.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -38,7 +40,10 @@ const toLeader = values.leader;
 const measure: Measure = values.quick
   ? { warmMs: 400, measureMs: 1000, toLeader }
   : { warmMs: 700, measureMs: 2500, toLeader };
-/** At so many clients for so long, ms. Code that runs once a turn is compiled late where turns are few, which is at one client. */
+/**
+ * At so many clients for so long, ms. Code that runs once a turn is compiled late where turns are
+ * few, which is at one client.
+ */
 const WARM_UP = values.quick
   ? [
       { level: 64, ms: 1000 },
@@ -48,7 +53,10 @@ const WARM_UP = values.quick
       { level: 64, ms: 2000 },
       { level: 1, ms: 20_000 },
     ];
-/** Otherwise it keeps every revision, and its last 100,000 entries in memory: while it is filled, that is the whole state. */
+/**
+ * Otherwise it keeps every revision, and its last 100,000 entries in memory: while it is filled,
+ * that is the whole state.
+ */
 const ETCD_COMPACTS = [
   '--snapshot-count',
   '10000',
@@ -59,7 +67,9 @@ const ETCD_COMPACTS = [
 ];
 const wanted = values.only.split(',');
 const levels = LEVELS.filter((level) => values.levels.split(',').includes(`${level}`));
-/** The first is the bar's; the second is where an election takes so little that all the rest shows. */
+/**
+ * The first is the bar's; the second is where an election takes so little that all the rest shows.
+ */
 const failovers = values.quick
   ? [{ timeout: 1000, repetitions: 2 }]
   : [

@@ -1,4 +1,7 @@
-/** Members as processes, ours and etcd's alike: started, killed, started again, and what the system says of their memory and CPU. */
+/**
+ * Members as processes, ours and etcd's alike: started, killed, started again, and what the system
+ * says of their memory and CPU.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import path from 'node:path';

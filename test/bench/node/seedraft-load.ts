@@ -1,6 +1,7 @@
 /**
- * The load generator for our members: closed-loop clients over seedraft/client, ordered about by lines of JSON (load.ts), as its counterpart
- * etcd-load/main.go is. What is measured, and how, must stay the same in both.
+ * The load generator for our members: closed-loop clients over seedraft/client, ordered about by
+ * lines of JSON (load.ts), as its counterpart etcd-load/main.go is. What is measured, and how, must
+ * stay the same in both.
  */
 import { createInterface } from 'node:readline';
 import { type Client, connect } from 'seedraft/client';
@@ -15,7 +16,9 @@ const keyOf = (n: number): string => `key${String(n).padStart(6, '0')}`;
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const answer = (value: object): void => console.log(JSON.stringify(value));
 
-/** Each loop draws other keys, also in a later measurement: otherwise a cache would have them all. */
+/**
+ * Each loop draws other keys, also in a later measurement: otherwise a cache would have them all.
+ */
 let loopsBegun = 0;
 
 for await (const line of createInterface({ input: process.stdin })) {
@@ -125,7 +128,10 @@ async function throughput(order: Extract<Order, { do: Operation }>): Promise<Thr
   };
 }
 
-/** Kills the leader and tells after how long the first write that began after the kill was done. One begins every few milliseconds. */
+/**
+ * Kills the leader and tells after how long the first write that began after the kill was done. One
+ * begins every few milliseconds.
+ */
 async function failover(
   client: Client,
   { keys, pid, bytes }: Extract<Order, { do: 'failover' }>,

@@ -1,6 +1,7 @@
 /**
- * Mistakes that no cluster can notice, by id or for a whole file, each with the reason. All others that survive count as alive. Before you add one, look for its
- * line in `planted/`: a person may have shown what it does.
+ * Mistakes that no cluster can notice, by id or for a whole file, each with the reason. All others
+ * that survive count as alive. Before you add one, look for its line in `planted/`: a person may
+ * have shown what it does.
  */
 export const HARMLESS: Readonly<Record<string, string>> = {
   'packages/core/src/digest.ts': 'Members compare no digests of the core: `explore` does.',

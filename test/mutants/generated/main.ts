@@ -1,4 +1,7 @@
-/** `npm run mutants -- --generated`: draws small mistakes made by machine, and tells which of them the swarm finds. See docs/development.md, Planted bugs. */
+/**
+ * `npm run mutants -- --generated`: draws small mistakes made by machine, and tells which of them
+ * the swarm finds. See docs/development.md, Planted bugs.
+ */
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

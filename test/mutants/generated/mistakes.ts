@@ -1,6 +1,7 @@
 /**
- * Small mistakes made by machine: conditions, bounds, operators and dropped statements, as the instrumenter of StrykerJS makes them. Each is a patch of one
- * place, so that it is built and hunted like a bug planted by hand.
+ * Small mistakes made by machine: conditions, bounds, operators and dropped statements, as the
+ * instrumenter of StrykerJS makes them. Each is a patch of one place, so that it is built and
+ * hunted like a bug planted by hand.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -9,7 +10,10 @@ import { Instrumenter } from '@stryker-mutator/instrumenter';
 import type { Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
 
-/** Where mistakes are made. The simulator runs all of it but the folders of `store` that read files, and `OUTSIDE`. */
+/**
+ * Where mistakes are made. The simulator runs all of it but the folders of `store` that read files,
+ * and `OUTSIDE`.
+ */
 export const SOURCE_FOLDERS = {
   core: 'packages/core/src',
   replica: 'packages/replica/src',
@@ -71,7 +75,10 @@ const LOGGER = {
   fatal: silent,
 };
 
-/** All mistakes in these rooms, in the order of files and lines. Ids stay the same while file, line and mistake do. */
+/**
+ * All mistakes in these rooms, in the order of files and lines. Ids stay the same while file, line
+ * and mistake do.
+ */
 export async function mistakesIn(rooms: readonly Room[]): Promise<Mistake[]> {
   const found: Mistake[] = [];
   const ids = new Map<string, number>();
@@ -129,7 +136,10 @@ function shorten(code: string): string {
   return line.length > 60 ? `${line.slice(0, 57)}...` : line;
 }
 
-/** `count` of the mistakes, drawn by `seed`. A change of the code replaces only the mistakes that it touches. */
+/**
+ * `count` of the mistakes, drawn by `seed`. A change of the code replaces only the mistakes that it
+ * touches.
+ */
 export function drawn(all: readonly Mistake[], count: number, seed: string): Mistake[] {
   const rank = ({ id }: Mistake): string =>
     createHash('sha256').update(`${seed}/${id}`).digest('hex');

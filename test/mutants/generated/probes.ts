@@ -1,6 +1,7 @@
 /**
- * Probes tell in which seeds a mistake would change anything. Runs are deterministic, so in all other seeds its run equals that of the correct code, and
- * is left out. A wrong probe can only hide a find; it never makes one up.
+ * Probes tell in which seeds a mistake would change anything. Runs are deterministic, so in all
+ * other seeds its run equals that of the correct code, and is left out. A wrong probe can only hide
+ * a find; it never makes one up.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -10,7 +11,10 @@ import { ROOT } from '../root.ts';
 import type { Mistake } from './mistakes.ts';
 
 export interface Occasions {
-  /** By id: the seeds in which the mistake is reached and, as far as a probe can tell, gives another value. */
+  /**
+   * By id: the seeds in which the mistake is reached and, as far as a probe can tell, gives another
+   * value.
+   */
   readonly seeds: ReadonlyMap<string, readonly string[]>;
   /** By seed: the CPU time of its run; only those that ran. */
   readonly seconds: Readonly<Record<string, number>>;

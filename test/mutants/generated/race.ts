@@ -1,6 +1,7 @@
 /**
- * Compares the plain swarm with the steered one: the CPU time of all runs up to the one that finds a mistake. The times are those of the run with
- * probes, in which both swarms take turns in one warm process. A swarm that finds nothing is charged the whole time.
+ * Compares the plain swarm with the steered one: the CPU time of all runs up to the one that finds
+ * a mistake. The times are those of the run with probes, in which both swarms take turns in one
+ * warm process. A swarm that finds nothing is charged the whole time.
  */
 import { inLanes } from '../lanes.ts';
 import type { Planted } from '../mutant.ts';

@@ -1,4 +1,6 @@
-/** The trial of one small mistake: seeds of the swarm, one after another, until any rule is broken. */
+/**
+ * The trial of one small mistake: seeds of the swarm, one after another, until any rule is broken.
+ */
 import { Ground, place } from '../ground.ts';
 import type { Planted } from '../mutant.ts';
 import type { Mistake, Room } from './mistakes.ts';
@@ -20,7 +22,10 @@ export interface Fate {
   readonly file: string;
   readonly line: number;
   readonly title: string;
-  /** A rule's name; `never ends`, `ends the process` or `ERROR` if a run does so; `not compiled`; null: it lived. */
+  /**
+   * A rule's name; `never ends`, `ends the process` or `ERROR` if a run does so; `not compiled`;
+   * null: it lived.
+   */
   readonly rule: string | null;
   /** Number of seeds in which the mistake changes anything, as far as its probe can tell. */
   readonly occasions: number;
@@ -36,7 +41,9 @@ export function fateOf(mistake: Mistake, end: End, occasions = 0, seconds = 0): 
   return { id, room, file, line, title, ...end, occasions, seconds };
 }
 
-/** `seeds`: all that look for it, in their order; `met`: those of them in which it changes anything. */
+/**
+ * `seeds`: all that look for it, in their order; `met`: those of them in which it changes anything.
+ */
 export async function tryMistake(
   mistake: Mistake,
   { seeds, met }: Readonly<Record<'seeds' | 'met', readonly string[]>>,

@@ -1,4 +1,6 @@
-/** Bugs of the engine of the production client and of the frames, which simulated clients use too. */
+/**
+ * Bugs of the engine of the production client and of the frames, which simulated clients use too.
+ */
 import type { Mutant } from '../mutant.ts';
 
 export const clients: readonly Mutant[] = [

@@ -1,4 +1,7 @@
-/** Bugs between sockets, files and clients, each once real. A test of a running program catches them, and most are found by `seedraft fuzz members`. */
+/**
+ * Bugs between sockets, files and clients, each once real. A test of a running program catches
+ * them, and most are found by `seedraft fuzz members`.
+ */
 import type { ProgramMutant } from '../mutant.ts';
 
 export const PROGRAMS: readonly ProgramMutant[] = [

@@ -1,4 +1,7 @@
-/** Writes two journals: each line of one is synced before it counts, none of the other is. After a power loss it says how many lines are left. */
+/**
+ * Writes two journals: each line of one is synced before it counts, none of the other is. After a
+ * power loss it says how many lines are left.
+ */
 import fs from 'node:fs';
 import { open, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';

@@ -3,7 +3,10 @@ import { existsSync } from 'node:fs';
 import { PGlite, type PGliteOptions } from '@electric-sql/pglite';
 import { PGLiteSocketServer } from '@electric-sql/pglite-socket';
 
-/** What is slow to make, and the same for all: the compiled program, and the files of a new database. */
+/**
+ * What is slow to make, and the same for all: the compiled program, and the files of a new
+ * database.
+ */
 declare const GIVEN: PGliteOptions;
 
 const { loadDataDir, ...program } = GIVEN;

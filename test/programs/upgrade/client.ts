@@ -1,4 +1,7 @@
-/** Reads and writes a few keys by the client that users install, whatever the version of the members. */
+/**
+ * Reads and writes a few keys by the client that users install, whatever the version of the
+ * members.
+ */
 import { type Client, connect } from 'seedraft/client';
 import { type ClientIteration, expose, operation } from 'seedraft/programs';
 

@@ -1,6 +1,7 @@
 /**
- * Small directories, damaged in every possible place: every byte flipped, every log cut at every byte, every file lost, every crash point of
- * a fixed life. Nothing acknowledged may be missing without a word.
+ * Small directories, damaged in every possible place: every byte flipped, every log cut at every
+ * byte, every file lost, every crash point of a fixed life. Nothing acknowledged may be missing
+ * without a word.
  */
 import type { RecoveredMember } from 'seedraft/replica';
 import { createByteDisk } from 'seedraft/sim';
@@ -18,7 +19,10 @@ import {
 } from './fixtures.ts';
 import { TestHost } from './host.ts';
 
-/** Terms 1..8, an own snapshot, several logs and tables. Returns the disk and what it had acknowledged. */
+/**
+ * Terms 1..8, an own snapshot, several logs and tables. Returns the disk and what it had
+ * acknowledged.
+ */
 function liveALittle(seed: number): { disk: ByteDisk; host: TestHost; acknowledged: number } {
   const host = new TestHost(seed);
   const disk = createByteDisk({ host, knobs, incarnation: INCARNATION, bootstrap }) as ByteDisk;
@@ -49,7 +53,9 @@ function judge(disk: ByteDisk) {
   return recover(scanLevelDirectory(disk.files));
 }
 
-/** Fails unless everything is there, or what is missing is said with the newest hard state known. */
+/**
+ * Fails unless everything is there, or what is missing is said with the newest hard state known.
+ */
 function expectNoSilentLoss(verdict: ReturnType<typeof judge>, what: string): string {
   if (verdict.outcome === 'damaged' || verdict.outcome === 'refused') {
     return verdict.sentence.length > 20 ? verdict.outcome : 'no sentence';
@@ -151,7 +157,10 @@ describe('every place of a small directory', () => {
 });
 
 describe('every crash point of a fixed life', () => {
-  /** Persists, snapshots and background work, crashing after `steps` events; null once the life is over before. */
+  /**
+   * Persists, snapshots and background work, crashing after `steps` events; null once the life is
+   * over before.
+   */
   function dieAfter(steps: number, seed: number, how: 'kept' | 'dropped' | 'torn') {
     const host = new TestHost(seed);
     const disk = createByteDisk({ host, knobs, incarnation: INCARNATION, bootstrap }) as ByteDisk;

@@ -1,7 +1,8 @@
 /**
- * Random lives of a disk of bytes against a slow, obvious model: whatever crashes and damage do, recovery gives a state at or after the last
- * acknowledged one, or says repairable with the newest hard state, or says damaged. Never silently short, never an older vote; and
- * without damage never anything but intact.
+ * Random lives of a disk of bytes against a slow, obvious model: whatever crashes and damage do,
+ * recovery gives a state at or after the last acknowledged one, or says repairable with the newest
+ * hard state, or says damaged. Never silently short, never an older vote; and without damage never
+ * anything but intact.
  */
 
 import fc from 'fast-check';
@@ -22,7 +23,10 @@ import {
 } from './fixtures.ts';
 import { TestHost } from './host.ts';
 
-/** The state after one persist: the whole log, never compacted; 0 for terms that an installed snapshot covers. */
+/**
+ * The state after one persist: the whole log, never compacted; 0 for terms that an installed
+ * snapshot covers.
+ */
 interface State {
   readonly hardState: HardState;
   /** terms[i] is of index i + 1. */
@@ -260,7 +264,10 @@ class Life {
     this.#snapshot = bytes === null ? null : { id: core.snapshot!.id, bytes };
   }
 
-  /** As a leader would: first a crash in the midst of it, which must not forget that a repair is due; then the whole log. */
+  /**
+   * As a leader would: first a crash in the midst of it, which must not forget that a repair is
+   * due; then the whole log.
+   */
   #repair(core: RecoveredMember['core']): void {
     this.disk.crash('drawn');
     this.host.crash();

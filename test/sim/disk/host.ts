@@ -1,4 +1,7 @@
-/** A world for one disk: virtual time, keyed draws, and a list of what the disk reported. Actions of a crashed member vanish. */
+/**
+ * A world for one disk: virtual time, keyed draws, and a list of what the disk reported. Actions of
+ * a crashed member vanish.
+ */
 import type { Entry } from 'seedraft/core';
 import type { DiskHost } from 'seedraft/sim';
 

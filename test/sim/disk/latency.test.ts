@@ -1,4 +1,7 @@
-/** Latency draws: the promised mean and bounds, and one known answer each, since recorded runs depend on every microsecond. */
+/**
+ * Latency draws: the promised mean and bounds, and one known answer each, since recorded runs
+ * depend on every microsecond.
+ */
 import type { LatencyKnobs } from 'seedraft/sim';
 import { sampleLatency } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';

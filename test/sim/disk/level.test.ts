@@ -1,4 +1,7 @@
-/** The simulated LevelDB against the production reader: what one writes, the other finds, through switches, merges and reopening. */
+/**
+ * The simulated LevelDB against the production reader: what one writes, the other finds, through
+ * switches, merges and reopening.
+ */
 import { hash64 } from 'seedraft/codec';
 import { readLog, readTable, scanLevelDirectory } from 'seedraft/store';
 import { describe, expect, it } from 'vitest';
@@ -74,7 +77,8 @@ describe('sorted tables', () => {
       spoilt[i]! ^= 0x10;
       if (readTable(spoilt).defects.length === 0) missed.push(i - bytes.length);
     }
-    // Handles of four varints lie in the first bytes of 40; what follows up to the magic is zeros that nobody reads.
+    // Handles of four varints lie in the first bytes of 40; what follows up to the magic is zeros
+    // that nobody reads.
     expect(missed.every((fromEnd) => fromEnd >= -48 && fromEnd < -8)).toBe(true);
   });
 });

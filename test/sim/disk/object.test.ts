@@ -1,4 +1,7 @@
-/** The object disk: order, grouping, what a crash leaves, and errors that are said rather than hidden. */
+/**
+ * The object disk: order, grouping, what a crash leaves, and errors that are said rather than
+ * hidden.
+ */
 import type { Disk } from 'seedraft/sim';
 import { createObjectDisk } from 'seedraft/sim';
 import { describe, expect, it } from 'vitest';

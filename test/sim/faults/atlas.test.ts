@@ -1,4 +1,7 @@
-/** The atlas: what it permits leaves a quorum of intact members in every configuration in force, whatever happens in whatever order. */
+/**
+ * The atlas: what it permits leaves a quorum of intact members in every configuration in force,
+ * whatever happens in whatever order.
+ */
 import { fc, test } from '@fast-check/vitest';
 import { Atlas, type WorldView } from 'seedraft/sim';
 import { describe, expect } from 'vitest';
@@ -55,7 +58,8 @@ describe('the atlas', () => {
     atlas.impair(1);
     atlas.recovered(1, 10);
     const repairing = members[0]!;
-    // Not before it is committed, durable with an entry behind it, and the member itself calls it over.
+    // Not before it is committed, durable with an entry behind it, and the member itself calls it
+    // over.
     Object.assign(repairing, { lastIndex: 11, commitIndex: 9 });
     expect(atlas.permits(2)).toBe(false);
     Object.assign(repairing, { lastIndex: 10, commitIndex: 10 });

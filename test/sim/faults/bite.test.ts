@@ -1,6 +1,7 @@
 /**
- * Every fault class bites in a real run: injected into a small cluster, it finds its target, is counted under its class and breaks no rule.
- * (That the right thing happened to the world is the engine's tests'; that it can do harm is the mutants'.)
+ * Every fault class bites in a real run: injected into a small cluster, it finds its target, is
+ * counted under its class and breaks no rule. (That the right thing happened to the world is the
+ * engine's tests'; that it can do harm is the mutants'.)
  */
 import {
   classesOf,
@@ -63,7 +64,8 @@ function planOf(name: string, seed: string): Plan {
 
 describe('every fault class bites', () => {
   test.each(FAULTS.flatMap(classesOf))('%s', (name) => {
-    // A drawn target may be absent under one seed: three seeds are enough for any that can be there at all.
+    // A drawn target may be absent under one seed: three seeds are enough for any that can be there
+    // at all.
     for (let seed = 1; ; seed += 1) {
       const result = run(planOf(name, `bite ${seed}`));
       expect([result.verdict, result.rule, result.sentence ?? result.reason]).toEqual([

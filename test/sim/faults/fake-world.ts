@@ -1,4 +1,7 @@
-/** A world that only looks and remembers: enough of FaultWorld to see what a fault asks for, without an engine. */
+/**
+ * A world that only looks and remembers: enough of FaultWorld to see what a fault asks for, without
+ * an engine.
+ */
 import type { Configuration, MemberId } from 'seedraft/core';
 import {
   currentVoters,

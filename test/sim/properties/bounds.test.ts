@@ -1,4 +1,6 @@
-/** S22 and the sometimes points, the vacuity guard, and what it costs to watch: hand-made sequences. */
+/**
+ * S22 and the sometimes points, the vacuity guard, and what it costs to watch: hand-made sequences.
+ */
 import { crc32c, encode } from 'seedraft/codec';
 import { OPEN_SESSION } from 'seedraft/replica';
 import { EVERYTHING, RULES, Rulebook, SOMETIMES, unhandledError, vacuityGaps } from 'seedraft/sim';
@@ -71,7 +73,10 @@ describe('S22 bounds', () => {
 });
 
 describe('S24 what has expired goes', () => {
-  /** n1 leads and has applied the start of a session of 1 s; `quiet` ms pass, with a tick of its clock each 50 ms. */
+  /**
+   * n1 leads and has applied the start of a session of 1 s; `quiet` ms pass, with a tick of its
+   * clock each 50 ms.
+   */
   const silent = (quiet: number, more: { diskFaults?: 'hindered' } = {}, jump = 0): void => {
     const cluster = new FakeCluster({ only: ['S24'] });
     cluster.elect(1, 1);

@@ -1,4 +1,7 @@
-/** S23 and S25: the rules for watches and for a client's delays accept what a correct client does, and name what a wrong one does. */
+/**
+ * S23 and S25: the rules for watches and for a client's delays accept what a correct client does,
+ * and name what a wrong one does.
+ */
 import { Call } from 'seedraft/client/engine';
 import { describe, expect, it } from 'vitest';
 import { ClientProgressRules } from '../../../sim/src/clients/rules/progress.ts';

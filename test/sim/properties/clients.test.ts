@@ -1,4 +1,7 @@
-/** S16..S21 and LIN: what clients and state machines may see; hand-made violations, and the nearest things that are allowed. */
+/**
+ * S16..S21 and LIN: what clients and state machines may see; hand-made violations, and the nearest
+ * things that are allowed.
+ */
 
 import type { Operation } from 'seedraft/check';
 import type { PeerMessage } from 'seedraft/core';
@@ -26,7 +29,10 @@ function serving(only?: string[], beyondDriftBound = false): FakeCluster {
 }
 
 describe('S16 linearizable reads in true time', () => {
-  /** n1 leads and begins a round for a read; members answer, and with the last answer it serves the read. */
+  /**
+   * n1 leads and begins a round for a read; members answer, and with the last answer it serves the
+   * read.
+   */
   const serve = (mode: 'readIndex' | 'lease', answers: readonly (readonly [number, number])[]) => {
     const cluster = new FakeCluster({ only: ['S16'], voters: 5 });
     cluster.elect(1, 1);

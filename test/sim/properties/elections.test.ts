@@ -1,4 +1,7 @@
-/** S1, S4, S10, S12, S13: each rule catches a hand-made violation and accepts the nearest thing that is allowed. */
+/**
+ * S1, S4, S10, S12, S13: each rule catches a hand-made violation and accepts the nearest thing that
+ * is allowed.
+ */
 import { describe, expect, it } from 'vitest';
 import {
   append,

@@ -1,6 +1,7 @@
 /**
- * A cluster made of fakes, for tests of the rules: each member is a plain record of what a real one would show, and the test says what
- * every step does. Nothing here knows Raft, so a test can let members do what no Raft would.
+ * A cluster made of fakes, for tests of the rules: each member is a plain record of what a real one
+ * would show, and the test says what every step does. Nothing here knows Raft, so a test can let
+ * members do what no Raft would.
  */
 import type {
   Configuration,
@@ -381,7 +382,9 @@ export class FakeCluster {
     return member;
   }
 
-  /** A proper election: `votes` (durable) make `leader` lead `term`; its no-op is durable at itself. */
+  /**
+   * A proper election: `votes` (durable) make `leader` lead `term`; its no-op is durable at itself.
+   */
   elect(leader: MemberId, term: number, votes: readonly MemberId[] = this.#voters()): void {
     for (const id of votes) {
       if (id === leader) this.member(id).stepDurably({ role: 'candidate', term, vote: leader });

@@ -1,4 +1,7 @@
-/** Liveness mode on a scripted world: whom it picks, what it demands, what it excuses, and whom it blames. */
+/**
+ * Liveness mode on a scripted world: whom it picks, what it demands, what it excuses, and whom it
+ * blames.
+ */
 import type { AppendEntries, MemberId, PeerMessage } from 'seedraft/core';
 import {
   type ClientOperation,
@@ -12,7 +15,10 @@ import { expectViolation } from './violates.ts';
 
 /** What the scripted cluster does each time the world is asked to run on. */
 interface Script {
-  /** Called ten times per `runUntil`; `cut` names those that nobody hears any more and that hear nobody. */
+  /**
+   * Called ten times per `runUntil`; `cut` names those that nobody hears any more and that hear
+   * nobody.
+   */
   tick?(cluster: FakeCluster, cut: ReadonlySet<MemberId>): void;
   acknowledges?: boolean;
   /** The shape that outsiders get. */
@@ -167,7 +173,8 @@ describe('the core', () => {
 
   it('does not count on a member that is still repairing its log', () => {
     const cluster = settled();
-    // Its log is as long as it was, and it wrote since: it waits for a leader to confirm that log all the same (swarm 594: L1, unjustly).
+    // Its log is as long as it was, and it wrote since: it waits for a leader to confirm that log
+    // all the same (swarm 594: L1, unjustly).
     cluster.member(1).crash();
     cluster.member(1).boot({ repairUntil: 1 });
     cluster.member(1).stepDurably({ term: 2 });

@@ -1,4 +1,7 @@
-/** S2, S3, S5..S9, S11: each rule catches a hand-made violation and accepts the nearest thing that is allowed. */
+/**
+ * S2, S3, S5..S9, S11: each rule catches a hand-made violation and accepts the nearest thing that
+ * is allowed.
+ */
 import { describe, expect, it } from 'vitest';
 import { appended, configuration, entry, FakeCluster, snapshotAt } from './fake-cluster.ts';
 import { expectViolation } from './violates.ts';
@@ -280,7 +283,8 @@ describe('S9 committed entries stay', () => {
   });
 
   it('accepts that a leader of an older term reaches a member that was not counted, and nothing else', () => {
-    // n1 appended 2@1 alone; n2 has it too, leads term 3 and commits it with n3. n1 knows nothing of that.
+    // n1 appended 2@1 alone; n2 has it too, leads term 3 and commits it with n3. n1 knows nothing
+    // of that.
     const committedWithout1 = (): FakeCluster => {
       const cluster = new FakeCluster({ only: ['S9'] });
       cluster.elect(1, 1);
@@ -404,7 +408,8 @@ describe('S11 acknowledged appends are durable', () => {
   });
 
   it('lets a member under repair drop what had been overwritten before, and nothing else', () => {
-    // Its disk held 1@1 2@1 3@1. Damage takes the last two and brings back 2@0, which 2@1 had replaced, or takes 3@1 only (swarm seed 55432).
+    // Its disk held 1@1 2@1 3@1. Damage takes the last two and brings back 2@0, which 2@1 had
+    // replaced, or takes 3@1 only (swarm seed 55432).
     for (const [found, isStale] of [
       [entry(2, 0), true],
       [entry(2, 1), false],

@@ -1,4 +1,7 @@
-/** S14, S15 and the quorums they rest on: hand-made violations, and the nearest things that are allowed. */
+/**
+ * S14, S15 and the quorums they rest on: hand-made violations, and the nearest things that are
+ * allowed.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isQuorum, quorumsIntersect } from '../../../sim/src/properties/quorum.ts';

@@ -1,4 +1,7 @@
-/** Small mistakes made by machine are real changes of the code that they name, and the same sample is drawn for the same seed. */
+/**
+ * Small mistakes made by machine are real changes of the code that they name, and the same sample
+ * is drawn for the same seed.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { transform } from 'esbuild';

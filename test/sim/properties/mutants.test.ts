@@ -1,6 +1,7 @@
 /**
- * The planted bugs (test/mutants) as data: each patch still fits its source exactly once, names scenarios that are shipped, and is listed by
- * the rule that must catch it; what is planted by hand compiles, and comes out again. Hunting them is `npm run mutants`.
+ * The planted bugs (test/mutants) as data: each patch still fits its source exactly once, names
+ * scenarios that are shipped, and is listed by the rule that must catch it; what is planted by hand
+ * compiles, and comes out again. Hunting them is `npm run mutants`.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -44,7 +45,8 @@ test.each(BUGS)('$id can be taken out again', (planted) => {
 
 test('every mutant compiles when it is planted', () => {
   const types = new TypeChecker(BUGS);
-  // Together, where they change different files: the compiler needs most of its time for what they share.
+  // Together, where they change different files: the compiler needs most of its time for what they
+  // share.
   const rounds = [];
   for (const bug of BUGS) {
     const files = patchesOf(bug).map(({ file }) => file);

@@ -1,4 +1,7 @@
-/** docs/faults-and-rules.md says what the definitions say: the table of rules (WRITE_README=1 rewrites it), and every parameter of every fault. */
+/**
+ * docs/faults-and-rules.md says what the definitions say: the table of rules (WRITE_README=1
+ * rewrites it), and every parameter of every fault.
+ */
 import fs from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { FAULTS, LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';

@@ -1,4 +1,7 @@
-/** What a healed core's surroundings keep to: come what may within it, a heartbeat is in time; and wherever there is room, something may vary. */
+/**
+ * What a healed core's surroundings keep to: come what may within it, a heartbeat is in time; and
+ * wherever there is room, something may vary.
+ */
 
 import fc from 'fast-check';
 import { defaultConfig, type RaftConfig } from 'seedraft/core';
@@ -14,8 +17,9 @@ const timeouts = (heartbeatInterval: number, room: number, span: number): RaftCo
 });
 
 /**
- * The slow obvious twin: the longest gap between two heartbeats, in microseconds of the fast clock of a follower. The leader's clock is slow, the
- * first heartbeat meets no delay, the second every one: a turn of the leader, the way, a turn of the follower.
+ * The slow obvious twin: the longest gap between two heartbeats, in microseconds of the fast clock
+ * of a follower. The leader's clock is slow, the first heartbeat meets no delay, the second every
+ * one: a turn of the leader, the way, a turn of the follower.
  */
 function longestGap({ heartbeatInterval }: RaftConfig, { drift, latency }: Calm): number {
   const slow = 1 - drift / 1_000_000;

@@ -1,6 +1,6 @@
 /**
- * The past of an event is closed under causes and comes before it; thinning and cutting keep order and states and say what they left out;
- * what a violation is about is read from its sentence.
+ * The past of an event is closed under causes and comes before it; thinning and cutting keep order
+ * and states and say what they left out; what a violation is about is read from its sentence.
  */
 import {
   causalPast,

@@ -1,4 +1,7 @@
-/** A packed recording says what the recording says, also when it was cut, and as JSON; and it is shorter. */
+/**
+ * A packed recording says what the recording says, also when it was cut, and as JSON; and it is
+ * shorter.
+ */
 import {
   cutRecording,
   packRecording,

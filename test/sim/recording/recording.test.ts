@@ -1,6 +1,7 @@
 /**
- * A recording is what the run was: the same hash as unrecorded, states that equal the members' own at any event, a sender before every
- * arrival, causes before their events, and an end for every loss.
+ * A recording is what the run was: the same hash as unrecorded, states that equal the members' own
+ * at any event, a sender before every arrival, causes before their events, and an end for every
+ * loss.
  */
 import { readFileSync } from 'node:fs';
 import { parseScenario } from 'seedraft';
@@ -42,7 +43,9 @@ function shipped(name: string, seed: string): Plan {
   return scenarioToPlan(read.scenario, seed);
 }
 
-/** What the recording says of every member, and what the members say, after each of these events. */
+/**
+ * What the recording says of every member, and what the members say, after each of these events.
+ */
 function expectSameStates(plan: Plan, recording: Recording, events: readonly number[]): void {
   for (const asked of events) {
     let members: readonly MemberView[] = [];
@@ -174,7 +177,10 @@ describe.each(PLANS)('%s', (_, plan) => {
   });
 });
 
-/** The first moments at which somebody goes down or is paused, where states are easiest to get wrong. */
+/**
+ * The first moments at which somebody goes down or is paused, where states are easiest to get
+ * wrong.
+ */
 function crashesOf({ states }: Recording): readonly number[] {
   const stops = states.filter(({ set }) => set.status !== undefined && set.status !== 'up');
   return stops.slice(0, 4).map(({ event }) => event);

@@ -1,4 +1,7 @@
-/** The explanation of a liveness failure names the refusal that was repeated until the end: who refused what, how often, and why. */
+/**
+ * The explanation of a liveness failure names the refusal that was repeated until the end: who
+ * refused what, how often, and why.
+ */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -21,7 +21,9 @@ export function tokensOf(
   return tokens;
 }
 
-/** Of a file that the compiler has written to `dist`. Words in comments have no entry of their own. */
+/**
+ * Of a file that the compiler has written to `dist`. Words in comments have no entry of their own.
+ */
 export function compiledTokens(code: string, mapText: string, source: string): Token[] {
   const map = new SourceMap(JSON.parse(mapText));
   return tokensOf(code, (line, column) => {

@@ -1,6 +1,7 @@
 /**
- * What is done to every protocol alike. An attack ends with what was wrong, in sentences, and with figures; nothing wrong: the right answer came in time, others were
- * served meanwhile, and nothing of it was left behind.
+ * What is done to every protocol alike. An attack ends with what was wrong, in sentences, and with
+ * figures; nothing wrong: the right answer came in time, others were served meanwhile, and nothing
+ * of it was left behind.
  */
 import { until } from '../../tools/until.ts';
 import type { Cluster, Member } from '../cluster.ts';
@@ -66,7 +67,10 @@ export async function service(member: Member, row: Row): Promise<string[]> {
   return took > ANSWER_MS ? [`somebody else was served in ${Math.round(took)} ms`] : [];
 }
 
-/** How many more than `before` it has open, once they are but those that pass, or `milliseconds` are over. */
+/**
+ * How many more than `before` it has open, once they are but those that pass, or `milliseconds` are
+ * over.
+ */
 export async function connectionsLeft(
   member: Member,
   before: number,
@@ -102,9 +106,12 @@ export async function leaving(
   return { wrong, figures: { grownMegabytes: megabytes(Math.max(0, grown)) } };
 }
 
-// ------------------------------------------------------------------------------------------------------------------- the attacks
+// --- the attacks
 
-/** (a) Whoever stands at a member that does not lead is answered there, or sent to the one that does. */
+/**
+ * (a) Whoever stands at a member that does not lead is answered there, or sent to the one that
+ * does.
+ */
 const elsewhere: Attack = async (cluster, row) => {
   const leader = await cluster.leader();
   const [there, here] = [leader, await follower(cluster)].map((one) => one.port(row.protocol));
@@ -133,7 +140,10 @@ const elsewhere: Attack = async (cluster, row) => {
   return { wrong, figures: { milliseconds: Math.round(took) } };
 };
 
-/** (c) What is malformed gets its error, however it is cut into pieces, and ends its own connection at most. */
+/**
+ * (c) What is malformed gets its error, however it is cut into pieces, and ends its own connection
+ * at most.
+ */
 const malformed: Attack = async (cluster, row, { memory }) => {
   const member = await follower(cluster);
   return await leaving(member, { within: ANSWER_MS, memory }, async () => {

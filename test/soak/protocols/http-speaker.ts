@@ -19,7 +19,10 @@ export interface HttpReply {
 export interface HttpForms {
   write(key: string, value: string): HttpCall;
   read(key: string): HttpCall;
-  /** The value in what a read was answered with; null: there is none; undefined: it was not answered. */
+  /**
+   * The value in what a read was answered with; null: there is none; undefined: it was not
+   * answered.
+   */
   valueIn(reply: HttpReply): string | null | undefined;
 }
 

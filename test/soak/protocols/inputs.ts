@@ -1,6 +1,7 @@
 /**
- * Input that no well-meaning client sends, drawn: requests of each protocol by its grammar, right and wrong in every part of it, and then broken as bytes. The same for the
- * same seed, protocol and number, so that one input can be sent again.
+ * Input that no well-meaning client sends, drawn: requests of each protocol by its grammar, right
+ * and wrong in every part of it, and then broken as bytes. The same for the same seed, protocol and
+ * number, so that one input can be sent again.
  */
 import { expandSeed, Stream } from 'seedraft/sim';
 import { CommandDraws } from '../../api/redis-commands.ts';
@@ -49,7 +50,7 @@ const WORDS = ['v', '', '0', '-1', 'é', '\ud800', '\u0000', 'true', 'x'.repeat(
 const NUMBERS = [0, -1, 1, 8, 1.5, 1e308, 2 ** 53, -(2 ** 63), 65_536] as const;
 const BIG = '123456789012345678901234567890';
 
-// ---------------------------------------------------------------------------------------------------------------------- JSON
+// --- JSON
 
 function json(draws: Draws, depth = 0): unknown {
   switch (draws.below(depth > 3 ? 4 : 7)) {
@@ -128,7 +129,7 @@ const raftnode: Grammar = (draws) => {
   return Buffer.from(requests.join(draws.pick(['\n', '\r\n', '', ' ', '\n\n'])));
 };
 
-// ---------------------------------------------------------------------------------------------------------------------- HTTP
+// --- HTTP
 
 const METHODS = ['GET', 'GET', 'POST', 'POST', 'PUT', 'DELETE', 'HEAD'] as const;
 const OTHER_METHODS = ['OPTIONS', 'CONNECT', 'PATCH', 'get', 'FLY', ''] as const;
@@ -226,7 +227,7 @@ const uringBody = (draws: Draws): string => {
   return written(draws, draws.rarely(6) ? json(draws) : spoilt(draws, fields));
 };
 
-// ------------------------------------------------------------------------------------------------------------------ WebSocket
+// --- WebSocket
 
 const COMMANDS = [
   'Get',
@@ -290,7 +291,7 @@ function uringCommand(draws: Draws): unknown {
 
 const noise = (draws: Draws): Buffer => Buffer.from(draws.several(60, () => draws.below(256)));
 
-// ---------------------------------------------------------------------------------------------------------------------- Redis
+// --- Redis
 
 const REDIS_NAMES = [
   'PING',
@@ -367,7 +368,7 @@ const redis: Grammar = (draws) => {
   return Buffer.concat(all);
 };
 
-// ------------------------------------------------------------------------------------------------------------------- breaking
+// --- breaking
 
 const GRAMMARS: Readonly<Record<string, { readonly grammar: Grammar; readonly marks: Marks }>> = {
   raftnode: {

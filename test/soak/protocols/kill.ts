@@ -1,6 +1,8 @@
 /**
- * (b) The leader is killed with SIGKILL while clients of every protocol, at every member, wait for their writes. Each write has a key of its own, and the members count how often
- * each key was written: once if it was acknowledged, never if it was denied, at most once if nobody said. Every answer comes in time, and those that are left serve.
+ * (b) The leader is killed with SIGKILL while clients of every protocol, at every member, wait for
+ * their writes. Each write has a key of its own, and the members count how often each key was
+ * written: once if it was acknowledged, never if it was denied, at most once if nobody said. Every
+ * answer comes in time, and those that are left serve.
  */
 import { until } from '../../tools/until.ts';
 import type { Cluster, Member } from '../cluster.ts';

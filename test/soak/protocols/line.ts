@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 
 /**
- * A member answers, or hangs up, within this time: five seconds are the protocols' promise, one is for a machine with too much to do. `--short` runs all attacks at
- * once, and beside other tests: it finds answers that never come.
+ * A member answers, or hangs up, within this time: five seconds are the protocols' promise, one is
+ * for a machine with too much to do. `--short` runs all attacks at once, and beside other tests: it
+ * finds answers that never come.
  */
 export const ANSWER_MS = process.argv.includes('--short') ? 60_000 : 6000;
 /** Of what came back, enough to judge by. */

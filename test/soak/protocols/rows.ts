@@ -1,6 +1,7 @@
 /**
- * Every protocol that members speak beside their own, as an attack sees it: how a client that means well speaks it, what is wrong in its own ways and
- * what must be answered to that. The attacks are the same for all of them; what differs is here.
+ * Every protocol that members speak beside their own, as an attack sees it: how a client that means
+ * well speaks it, what is wrong in its own ways and what must be answered to that. The attacks are
+ * the same for all of them; what differs is here.
  */
 import type { ProtocolName } from 'seedraft/api';
 import { encoded, RedisPeer } from '../../api/redis-peer.ts';
@@ -30,7 +31,10 @@ export interface Row {
   readonly tooLarge: Pick<FrameError, 'answer' | 'ends'>;
   /** Reads of `key`, all at once, for a client that takes no answers. */
   reads(key: string, count: number): Uint8Array;
-  /** The answer to each of them where there is no such key, though nothing follows; null: who ends says so by a frame. */
+  /**
+   * The answer to each of them where there is no such key, though nothing follows; null: who ends
+   * says so by a frame.
+   */
   readonly missing: RegExp | null;
   /** A follower answers by naming the leader, whose address is given. */
   readonly redirect?: (key: string, leader: string) => { bytes: string; answer: RegExp };
@@ -39,7 +43,7 @@ export interface Row {
 const times = (count: number, bytes: Uint8Array | string): Uint8Array =>
   Buffer.concat(new Array<Uint8Array>(count).fill(Buffer.from(bytes)));
 
-// ------------------------------------------------------------------------------------------------------------------ raftnode
+// --- raftnode
 
 class RaftnodeSpeaker implements Speaker {
   readonly #port: number;
@@ -116,7 +120,7 @@ const raftnode: Row = {
   missing: /"value":null/g,
 };
 
-// ---------------------------------------------------------------------------------------------------------------------- HTTP
+// --- HTTP
 
 const NOT_HTTP: readonly FrameError[] = [
   { what: 'no HTTP', bytes: 'nonsense\r\n\r\n', answer: /^HTTP\/1\.1 400 /, ends: true },
@@ -323,7 +327,7 @@ const socket: Row = {
   missing: null,
 };
 
-// --------------------------------------------------------------------------------------------------------------------- Redis
+// --- Redis
 
 class RedisSpeaker implements Speaker {
   readonly #port: number;

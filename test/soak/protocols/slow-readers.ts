@@ -1,6 +1,7 @@
 /**
- * (f) Whoever asks for much and takes nothing of it is held to a bound, and then cut off; others are served meanwhile. Whether it was cut off shows when it reads
- * at last: the rest is not there. Several protocols at once: no one's slow readers are taken for another's.
+ * (f) Whoever asks for much and takes nothing of it is held to a bound, and then cut off; others
+ * are served meanwhile. Whether it was cut off shows when it reads at last: the rest is not there.
+ * Several protocols at once: no one's slow readers are taken for another's.
  */
 import { connect } from 'seedraft/client';
 import type { Cluster, Member } from '../cluster.ts';
@@ -13,7 +14,10 @@ export interface SlowReading {
   readonly readers: number;
   /** Within which they must be gone, ms: how long members wait for them is theirs. */
   readonly within: number;
-  /** Resident memory that it may add, bytes. Each may hold 1 MiB and an answer (`maxBacklogBytes`), and freed memory comes back late. */
+  /**
+   * Resident memory that it may add, bytes. Each may hold 1 MiB and an answer (`maxBacklogBytes`),
+   * and freed memory comes back late.
+   */
   readonly memory: number;
 }
 

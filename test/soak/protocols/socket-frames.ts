@@ -1,4 +1,7 @@
-/** WebSocket as bytes (RFC 6455): the request that begins it and the frames of a client, right ones and others. */
+/**
+ * WebSocket as bytes (RFC 6455): the request that begins it and the frames of a client, right ones
+ * and others.
+ */
 
 import { Line } from './line.ts';
 import type { Outcome, Speaker } from './speaker.ts';

@@ -1,7 +1,11 @@
-/** A client of one member that means well, whichever protocol it speaks: it writes, it reads, and tells what became of a write. */
+/**
+ * A client of one member that means well, whichever protocol it speaks: it writes, it reads, and
+ * tells what became of a write.
+ */
 
 /**
- * `refused`: it had no effect, now or ever. `unknown`: nobody says. `gone`: nobody listens there, so that it was not even asked.
+ * `refused`: it had no effect, now or ever. `unknown`: nobody says. `gone`: nobody listens there,
+ * so that it was not even asked.
  */
 export type Outcome = 'done' | 'refused' | 'unknown' | 'gone';
 

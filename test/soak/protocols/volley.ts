@@ -1,6 +1,7 @@
 /**
- * Malformed input by the thousand, each on a connection of its own, from several at once. Kept: each connection ends in time; after each batch the member serves, and holds no more
- * memory and no more connections than before, or what is wrong is told with the line that sends the same again.
+ * Malformed input by the thousand, each on a connection of its own, from several at once. Kept:
+ * each connection ends in time; after each batch the member serves, and holds no more memory and no
+ * more connections than before, or what is wrong is told with the line that sends the same again.
  */
 import type { Member } from '../cluster.ts';
 import { megabytes } from '../report.ts';
@@ -27,7 +28,10 @@ export interface VolleyResult {
 }
 
 const LANES = 16;
-/** A connection must have ended by then. That answers are prompt is proved by the attacks: here a machine with too much to do may take its time. */
+/**
+ * A connection must have ended by then. That answers are prompt is proved by the attacks: here a
+ * machine with too much to do may take its time.
+ */
 const SILENCE_MS = 30_000;
 const BATCH = 2000;
 /** Beyond what the member had before. What it wrote is in its log in memory, of up to 64 MiB. */

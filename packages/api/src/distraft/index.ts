@@ -1,6 +1,7 @@
 /**
- * The HTTP protocol of distraft: keys are paths, values are forms, and `/` shows the member's status. As in distraft, a follower redirects
- * clients to the leader. If it does not know the leader's address for this protocol, it forwards the request itself. Answers follow after the
+ * The HTTP protocol of distraft: keys are paths, values are forms, and `/` shows the member's
+ * status. As in distraft, a follower redirects clients to the leader. If it does not know the
+ * leader's address for this protocol, it forwards the request itself. Answers follow after the
  * command was applied.
  */
 import { isUtf8 } from 'node:buffer';
@@ -103,7 +104,10 @@ async function ask(
   return json(400, { ok: false, error: result.reason, code: result.code });
 }
 
-/** The value from a form in the body or in the query. '': there is none; null: its bytes are not UTF-8. */
+/**
+ * The value from a form in the body or in the query. '': there is none; null: its bytes are not
+ * UTF-8.
+ */
 async function formValue({ contentType, body, query }: HttpRequest): Promise<string | null> {
   if (!isUtf8(body)) return null;
   if (contentType.startsWith('multipart/form-data')) return multipartValue(contentType, body);

@@ -1,7 +1,8 @@
 /**
- * The HTTP store of raftify's examples: keys and values in the path, answers as plain text, and operations as POSTs. Where raftify's example
- * answered OK and then dropped the request, the real outcome is returned here. `campaign` and `demote` transfer leadership; no client can force
- * a new term.
+ * The HTTP store of raftify's examples: keys and values in the path, answers as plain text, and
+ * operations as POSTs. Where raftify's example answered OK and then dropped the request, the real
+ * outcome is returned here. `campaign` and `demote` transfer leadership; no client can force a new
+ * term.
  */
 import { get, type KvResult, put } from 'seedraft/kv';
 import type { GatewayRequest } from '../gateway.ts';

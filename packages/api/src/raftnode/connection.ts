@@ -1,7 +1,9 @@
 /**
- * A connection of a raftnode client. There are two modes, recognised by what follows an object. If nothing follows, the connection ends with the
- * answer, as in raftnode. If a newline follows, it stays open, and answers are sent in order, one per line. Requests are handled one at a time,
- * and at most one is read ahead. Invalid JSON ends the connection, since the start of the next request is unknown.
+ * A connection of a raftnode client. There are two modes, recognised by what follows an object. If
+ * nothing follows, the connection ends with the answer, as in raftnode. If a newline follows, it
+ * stays open, and answers are sent in order, one per line. Requests are handled one at a time, and
+ * at most one is read ahead. Invalid JSON ends the connection, since the start of the next request
+ * is unknown.
  */
 import type { Socket } from 'node:net';
 import type { KvValue } from 'seedraft/kv';
@@ -12,7 +14,10 @@ import { untilTaken } from '../room.ts';
 import { JsonScanner } from './json-scanner.ts';
 import { type Answer, answer, errorAnswer, unreadable } from './requests.ts';
 
-/** After closing, remaining input is read and dropped for this long, because a reset would destroy the answer. */
+/**
+ * After closing, remaining input is read and dropped for this long, because a reset would destroy
+ * the answer.
+ */
 const LINGER_MS = 1000;
 const NEWLINE = 0x0a;
 
@@ -154,7 +159,8 @@ export class RaftnodeConnection {
   }
 
   #onSilence(): void {
-    // The current request ends within its own time limit; a client that does not read is not waited for.
+    // The current request ends within its own time limit; a client that does not read is not waited
+    // for.
     if (this.#isBusy && this.#socket.writableLength === 0) return;
     if (this.#isEnding || this.#socket.writableLength > 0) this.#socket.destroy();
     else if (this.#unread.length > 0) {

@@ -1,6 +1,7 @@
 /**
- * Finds the end of a JSON object in a stream without framing, and detects invalid input as early as possible. It checks the structure;
- * JSON.parse checks the rest (digits of numbers, letters of `true`). Its state has a few words, whatever arrives.
+ * Finds the end of a JSON object in a stream without framing, and detects invalid input as early as
+ * possible. It checks the structure; JSON.parse checks the rest (digits of numbers, letters of
+ * `true`). Its state has a few words, whatever arrives.
  */
 
 /** Deeper nesting is refused, since the data model does not allow it. */

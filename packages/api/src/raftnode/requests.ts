@@ -1,6 +1,7 @@
 /**
- * Requests of raftnode: JSON objects with a `type`. Answers to puts contain both fields that raftnode has used (`success` in its README, `data`
- * in its later code). If the outcome is unknown, the answer contains null and the reason, where raftnode answered `false` for writes that took
+ * Requests of raftnode: JSON objects with a `type`. Answers to puts contain both fields that
+ * raftnode has used (`success` in its README, `data` in its later code). If the outcome is unknown,
+ * the answer contains null and the reason, where raftnode answered `false` for writes that took
  * effect later.
  */
 import { get, type KvResult, type KvValue, put, remove } from 'seedraft/kv';
@@ -21,7 +22,10 @@ export function errorAnswer(type: string, code: string, sentence: string): Answe
   return { type, code, error: sentence };
 }
 
-/** The answer to a request whose values cannot be represented, in the format of its type as far as that is known. */
+/**
+ * The answer to a request whose values cannot be represented, in the format of its type as far as
+ * that is known.
+ */
 export function unreadable({
   code,
   sentence,
@@ -112,7 +116,10 @@ async function answerSketch(
   return { ...errorAnswer(type, result.code, result.sentence), data: null };
 }
 
-/** All members but the leader, as the leader would list them. Members that do not serve this protocol are left out. */
+/**
+ * All members but the leader, as the leader would list them. Members that do not serve this
+ * protocol are left out.
+ */
 async function answerPeers(context: ApiContext): Promise<Answer> {
   const { leader, configuration } = context.door.status();
   const addresses = await context.addresses();

@@ -1,6 +1,7 @@
 /**
- * HyperLogLogs and Bloom filters over JSON, as planned in raftnode's README. An element is a string; a number counts as its decimal text. The
- * answers are estimates with the documented errors, the same on every member.
+ * HyperLogLogs and Bloom filters over JSON, as planned in raftnode's README. An element is a
+ * string; a number counts as its decimal text. The answers are estimates with the documented
+ * errors, the same on every member.
  */
 import {
   bloomAdd,

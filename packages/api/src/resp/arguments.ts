@@ -17,7 +17,10 @@ export function arityFailure(name: string): Failure {
   return new Failure(`ERR wrong number of arguments for '${name}' command`);
 }
 
-/** Quotes an argument in an error message: at most `most` bytes, each as one character, up to the first zero byte. */
+/**
+ * Quotes an argument in an error message: at most `most` bytes, each as one character, up to the
+ * first zero byte.
+ */
 export function shown(argument: Buffer, most = 128): string {
   const text = argument.toString('latin1', 0, Math.max(0, most));
   const zero = text.indexOf('\0');

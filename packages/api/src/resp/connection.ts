@@ -1,7 +1,8 @@
 /**
- * A connection of a Redis client. Replies keep the order of the commands. Pipelined commands are limited to the size of one request; the rest
- * waits in the kernel. Unread replies are limited too, and a client that reads nothing for a while is disconnected. Timeouts for silence apply
- * only before AUTH or within a command, since Redis clients keep idle connections for hours.
+ * A connection of a Redis client. Replies keep the order of the commands. Pipelined commands are
+ * limited to the size of one request; the rest waits in the kernel. Unread replies are limited too,
+ * and a client that reads nothing for a while is disconnected. Timeouts for silence apply only
+ * before AUTH or within a command, since Redis clients keep idle connections for hours.
  */
 import type { Socket } from 'node:net';
 import { untilTaken } from '../room.ts';
@@ -16,7 +17,10 @@ const MAX_TOGETHER = 512;
 const MAX_ARGUMENTS = 1024 * 1024;
 /** Replies are sent when this many bytes have accumulated. */
 const SEND_BYTES = 64 * 1024;
-/** After closing, remaining input is read and dropped for this long, because a reset would destroy the last replies. */
+/**
+ * After closing, remaining input is read and dropped for this long, because a reset would destroy
+ * the last replies.
+ */
 const LINGER_MS = 1000;
 const THROTTLE_MS = 5;
 
@@ -126,7 +130,10 @@ export class RedisConnection implements ReplySink {
     }
   }
 
-  /** Too many requests per second are delayed instead of refused, because Redis clients do not know such a refusal. */
+  /**
+   * Too many requests per second are delayed instead of refused, because Redis clients do not know
+   * such a refusal.
+   */
   async #admitted(count: number): Promise<void> {
     const { gate } = this.#session.server.context;
     const address = this.#socket.remoteAddress ?? '';

@@ -1,4 +1,7 @@
-/** Commands that read a key before they change it, where the state machine has no single command for both. */
+/**
+ * Commands that read a key before they change it, where the state machine has no single command for
+ * both.
+ */
 import type { KvResult } from 'seedraft/kv';
 import { later, orFailure, type Plan, type Step, write } from './plan.ts';
 import type { Reply } from './reply.ts';

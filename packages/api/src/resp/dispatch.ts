@@ -1,4 +1,7 @@
-/** Finds the command for the arguments, checks whether it is allowed, and plans it for now or for the end of a transaction. */
+/**
+ * Finds the command for the arguments, checks whether it is allowed, and plans it for now or for
+ * the end of a transaction.
+ */
 import { MAX_LIST_LENGTH } from 'seedraft/kv';
 import { ownEntry } from '../own-entry.ts';
 import { mayDo } from '../protocol.ts';
@@ -14,7 +17,10 @@ const QUEUED = new Line('QUEUED');
 /** Most bytes of an unknown command that an error message quotes. */
 const SHOWN = 128;
 
-/** First words of HTTP requests that a web page can send. A Redis command in their body must not be executed. */
+/**
+ * First words of HTTP requests that a web page can send. A Redis command in their body must not be
+ * executed.
+ */
 const OF_HTTP: ReadonlySet<string> = new Set(['post', 'host:']);
 
 export function dispatch(args: Arguments, session: RedisSession): Plan {

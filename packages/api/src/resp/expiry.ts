@@ -1,6 +1,6 @@
 /**
- * Converts expiries of Redis commands to remaining milliseconds. Keys expire by cluster time, which has no dates, so a date is converted with
- * this member's clock when the command arrives.
+ * Converts expiries of Redis commands to remaining milliseconds. Keys expire by cluster time, which
+ * has no dates, so a date is converted with this member's clock when the command arrives.
  */
 import { failure, integerOf } from './arguments.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Redis's patterns over bytes: `*`, `?`, `[a-z]`, `[^a]`, and a backslash before literal characters. The time is at most proportional to pattern
- * length times text length, because only the last star is ever retried.
+ * Redis's patterns over bytes: `*`, `?`, `[a-z]`, `[^a]`, and a backslash before literal
+ * characters. The time is at most proportional to pattern length times text length, because only
+ * the last star is ever retried.
  */
 const STAR = 0x2a;
 const QUESTION = 0x3f;

@@ -159,7 +159,10 @@ function conditionOf(args: Arguments): KvExpireWhen | 'set and earlier' | undefi
   return only === undefined ? undefined : CONDITIONS[only];
 }
 
-/** Sent through the log: the remaining time depends on cluster time, which stands still while nobody writes. */
+/**
+ * Sent through the log: the remaining time depends on cluster time, which stands still while nobody
+ * writes.
+ */
 function remaining(summary: string, of: (ms: number) => number): RedisCommand {
   return onKey('read', 2, summary, ([, key], { namespace }) =>
     write([describe(namespace, keyOf(key!))], ([result]) => {

@@ -21,7 +21,10 @@ const LAST_CURSOR = 0x1_0000_0000n;
 const CURSOR = /^[-+]?\d{1,20}$/;
 /** Limit for one answer. */
 const MAX_BYTES = 8 * 1024 * 1024;
-/** Limit for pattern bytes times key bytes, the cost of the worst patterns: some tenths of a second, during which the member does nothing else. */
+/**
+ * Limit for pattern bytes times key bytes, the cost of the worst patterns: some tenths of a second,
+ * during which the member does nothing else.
+ */
 const MAX_MATCHING = 2 ** 28;
 
 /** Names of types in the command TYPE. */
@@ -68,7 +71,10 @@ function planScan(args: Arguments, session: RedisSession): Plan {
 
 type Page = Extract<KvResult, { status: 'keys' }>;
 
-/** The first read of a command ensures that this member is up to date; further ones read its own state. */
+/**
+ * The first read of a command ensures that this member is up to date; further ones read its own
+ * state.
+ */
 async function pageOf(
   { server, readsStale }: RedisSession,
   query: ReturnType<typeof keysFrom>,

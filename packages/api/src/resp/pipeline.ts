@@ -1,9 +1,10 @@
 /**
- * Executes pipelined commands in order, with as few requests as possible. All commands from the first write to the last one form one entry,
- * including the reads between them. If there are only reads, the first one confirms that this member is up to date, and the others read its
- * state. This is linearizable: all commands had been sent when the first one began, and the state of one member never goes back. Each command
- * gets one reply, in order. Once the cluster cannot be reached, the following commands are refused at once. After a disconnection nothing more
- * is executed.
+ * Executes pipelined commands in order, with as few requests as possible. All commands from the
+ * first write to the last one form one entry, including the reads between them. If there are only
+ * reads, the first one confirms that this member is up to date, and the others read its state. This
+ * is linearizable: all commands had been sent when the first one began, and the state of one member
+ * never goes back. Each command gets one reply, in order. Once the cluster cannot be reached, the
+ * following commands are refused at once. After a disconnection nothing more is executed.
  */
 import type { KvCommand, KvResult } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';

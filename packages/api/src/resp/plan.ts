@@ -1,6 +1,7 @@
 /**
- * The plan of a Redis command: an immediate reply, or commands for the state machine and a function that converts their results. Commands are
- * written without knowing whether they run alone, in a pipeline or in a transaction.
+ * The plan of a Redis command: an immediate reply, or commands for the state machine and a function
+ * that converts their results. Commands are written without knowing whether they run alone, in a
+ * pipeline or in a transaction.
  */
 import type { KvCommand, KvQuery, KvRefusalCode, KvResult, KvTransact } from 'seedraft/kv';
 import { Failure, type Reply } from './reply.ts';
@@ -8,7 +9,9 @@ import type { Work } from './scripts/optimist.ts';
 
 /** Commands that a transaction can contain. */
 export type Step = Exclude<KvCommand, KvTransact>;
-/** Converts results, in the order of the commands, to a reply. Throws a Failure for an error reply. */
+/**
+ * Converts results, in the order of the commands, to a reply. Throws a Failure for an error reply.
+ */
 export type Say = (results: readonly KvResult[]) => Reply;
 
 export type Plan = Joined | Later;
@@ -18,7 +21,10 @@ export type Joined =
   | { readonly kind: 'answer'; readonly reply: Reply }
   /** Commands that change the state. */
   | (Asked & { readonly kind: 'write'; readonly commands: readonly KvCommand[] })
-  /** Sent as queries; in a transaction, or between writes of a pipeline, as commands. `isOwn`: reads this member's own state, even without a leader. */
+  /**
+   * Sent as queries; in a transaction, or between writes of a pipeline, as commands. `isOwn`: reads
+   * this member's own state, even without a leader.
+   */
   | (Asked & {
       readonly kind: 'read';
       readonly commands: readonly KvQuery[];
@@ -55,7 +61,10 @@ export function read(commands: readonly KvQuery[], say: Say, settles = false): A
   return { kind: 'read', commands, say, settles, isOwn: false };
 }
 
-/** Queries about this member are answered at once, since clients send them before they use a connection. */
+/**
+ * Queries about this member are answered at once, since clients send them before they use a
+ * connection.
+ */
 export function readOwn(commands: readonly KvQuery[], say: Say, without?: () => Reply): Asking {
   return { kind: 'read', commands, say, settles: false, isOwn: true, ...(without && { without }) };
 }

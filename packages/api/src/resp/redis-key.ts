@@ -1,7 +1,8 @@
 /**
- * Converts keys between bytes (Redis) and well-formed strings. UTF-8 bytes become their text, so that other protocols see the same key. Any
- * other byte becomes a character at the end of the last private plane, U+10FF80 to U+10FFFF, one for each byte from 0x80. The conversion is
- * reversible, so bytes that encode such a character are treated as four single bytes.
+ * Converts keys between bytes (Redis) and well-formed strings. UTF-8 bytes become their text, so
+ * that other protocols see the same key. Any other byte becomes a character at the end of the last
+ * private plane, U+10FF80 to U+10FFFF, one for each byte from 0x80. The conversion is reversible,
+ * so bytes that encode such a character are treated as four single bytes.
  */
 import { MAX_KEY_LENGTH } from 'seedraft/kv';
 import { Failure } from './reply.ts';
@@ -44,7 +45,10 @@ function byPieces(bytes: Buffer): string {
   return text;
 }
 
-/** Length of the character that begins here; 0 if there is none, or if it is one that stands for a byte. */
+/**
+ * Length of the character that begins here; 0 if there is none, or if it is one that stands for a
+ * byte.
+ */
 function characterAt(bytes: Buffer, at: number): number {
   const first = bytes[at]!;
   if (first < 0x80) return 1;

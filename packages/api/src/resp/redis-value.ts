@@ -1,4 +1,7 @@
-/** Converts stored values to bytes for Redis clients: strings and bytes unchanged, numbers in decimal, all other values as JSON. */
+/**
+ * Converts stored values to bytes for Redis clients: strings and bytes unchanged, numbers in
+ * decimal, all other values as JSON.
+ */
 import type { KvItem, KvValue } from 'seedraft/kv';
 import { jsonOf } from '../json-out.ts';
 

@@ -1,4 +1,7 @@
-/** Replies, and their encoding in RESP2 and RESP3. Types that RESP2 lacks (maps, booleans, several kinds of null) are encoded there as Redis does. */
+/**
+ * Replies, and their encoding in RESP2 and RESP3. Types that RESP2 lacks (maps, booleans, several
+ * kinds of null) are encoded there as Redis does.
+ */
 
 /** A short line without length, such as OK; each character is a byte. */
 export class Line {
@@ -9,8 +12,8 @@ export class Line {
 }
 
 /**
- * An error: a code in capitals, then a sentence. Each character is a byte, since client input may be quoted. Commands throw it, and it always
- * becomes a reply.
+ * An error: a code in capitals, then a sentence. Each character is a byte, since client input may
+ * be quoted. Commands throw it, and it always becomes a reply.
  */
 export class Failure extends Error {
   override readonly name = 'Failure';

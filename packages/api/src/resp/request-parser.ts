@@ -1,7 +1,8 @@
 /**
- * Parses Redis commands: arrays of bulk strings, or inline lines. Every length is compared with the limits before memory is allocated. The
- * result does not depend on how the network divided the bytes, and no byte is read twice. A command that is too large is skipped without being
- * stored. After invalid input nothing more is returned, since the start of the next command is unknown.
+ * Parses Redis commands: arrays of bulk strings, or inline lines. Every length is compared with the
+ * limits before memory is allocated. The result does not depend on how the network divided the
+ * bytes, and no byte is read twice. A command that is too large is skipped without being stored.
+ * After invalid input nothing more is returned, since the start of the next command is unknown.
  */
 import { HeldBytes } from '../held-bytes.ts';
 import { wordsOf } from './words.ts';

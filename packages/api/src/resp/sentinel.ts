@@ -1,6 +1,7 @@
 /**
- * Redis Sentinel, through which client libraries find another member when theirs is down. Every member accepts writes, so each names itself as
- * the master: a client that reaches it for this question can also use it.
+ * Redis Sentinel, through which client libraries find another member when theirs is down. Every
+ * member accepts writes, so each names itself as the master: a client that reaches it for this
+ * question can also use it.
  */
 import { arityFailure, failure, shown, wordOf } from './arguments.ts';
 import { type CommandTable, commandsOf, type RedisCommand } from './command.ts';
@@ -83,7 +84,10 @@ function partsOf(address: string): readonly [host: string, port: string] {
   return [address.slice(0, at).replace(/^\[|\]$/g, ''), address.slice(at + 1)];
 }
 
-/** Channels to which libraries subscribe. No messages are sent on them: clients notice a member that is down by its connections. */
+/**
+ * Channels to which libraries subscribe. No messages are sent on them: clients notice a member that
+ * is down by its connections.
+ */
 const OF_SENTINELS =
   /^(\[[-+]+\]|[-+])?(switch-master|sdown|odown|slave|sentinel|slave-reconf-done)$/;
 

@@ -1,4 +1,7 @@
-/** Commands about the member: INFO, COMMAND, CONFIG GET, TIME. They contain the fields that clients look for, under Redis's names. */
+/**
+ * Commands about the member: INFO, COMMAND, CONFIG GET, TIME. They contain the fields that clients
+ * look for, under Redis's names.
+ */
 import { count } from 'seedraft/kv';
 import type { ApiContext } from '../protocol.ts';
 import { arityFailure, failure, shown, wordOf } from './arguments.ts';
@@ -125,7 +128,10 @@ function planCommand(args: Arguments, table: CommandTable): Plan {
   }
 }
 
-/** In the format of Redis 7: name, arity, flags, keys; then categories, tips, key specifications, subcommands. */
+/**
+ * In the format of Redis 7: name, arity, flags, keys; then categories, tips, key specifications,
+ * subcommands.
+ */
 function infoOf(name: string, { arity, needs, keys = [0, 0, 0] }: RedisCommand): Reply {
   const flags = needs === 'write' ? ['write'] : needs === 'none' ? ['no_auth'] : ['readonly'];
   return [name, arity, flags, ...keys, [], [], [], []];

@@ -1,6 +1,7 @@
 /**
- * The state of a connection: database, protocol version, name, rights, and a transaction that is being queued. Queued commands are executed as
- * one entry or not at all; they are not executed if any of them was refused, or if a watch could not be set.
+ * The state of a connection: database, protocol version, name, rights, and a transaction that is
+ * being queued. Queued commands are executed as one entry or not at all; they are not executed if
+ * any of them was refused, or if a watch could not be set.
  */
 import type { KvGuard } from 'seedraft/kv';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
@@ -42,7 +43,10 @@ export class RedisSession {
   queue: Queue | null = null;
   /** By namespace and key. */
   guards = new Map<string, KvGuard>();
-  /** Watches that could not be set, as in `guards`. A transaction would run without them, so it is refused. */
+  /**
+   * Watches that could not be set, as in `guards`. A transaction would run without them, so it is
+   * refused.
+   */
   unguarded = new Set<string>();
   /** Subscribed channels. */
   readonly channels = new Set<string>();

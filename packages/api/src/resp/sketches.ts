@@ -1,4 +1,7 @@
-/** HyperLogLogs as in Redis, and Bloom filters as in its Bloom module, stored in the sketches that all protocols share. */
+/**
+ * HyperLogLogs as in Redis, and Bloom filters as in its Bloom module, stored in the sketches that
+ * all protocols share.
+ */
 import {
   bloomAdd,
   bloomHas,

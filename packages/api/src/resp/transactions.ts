@@ -1,6 +1,7 @@
 /**
- * MULTI to EXEC as one entry. Queued commands are planned at EXEC, and executed with guards on the watched keys. A watch remembers the current
- * revision of a key. If a key is created and deleted again between WATCH and EXEC, it counts as unchanged only if it was absent before.
+ * MULTI to EXEC as one entry. Queued commands are planned at EXEC, and executed with guards on the
+ * watched keys. A watch remembers the current revision of a key. If a key is created and deleted
+ * again between WATCH and EXEC, it counts as unchanged only if it was absent before.
  */
 import { describe, type KvGuard, type KvResult, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import { failure } from './arguments.ts';
@@ -122,7 +123,8 @@ function planExec(session: RedisSession): Plan {
   }
   const steps = plans.flatMap((plan) => (plan.kind === 'answer' ? [] : (plan.commands as Step[])));
   if (steps.length === 0 && guards.size === 0) return answer(plans.map((plan) => said(plan, [])));
-  // Changes of the session (such as SELECT) take effect only if the transaction is executed, and later commands must see them.
+  // Changes of the session (such as SELECT) take effect only if the transaction is executed, and
+  // later commands must see them.
   const redo = session.remember();
   undo();
   if (steps.length > MAX_LIST_LENGTH) {
@@ -132,7 +134,8 @@ function planExec(session: RedisSession): Plan {
   const say: Say = ([result]) => {
     const done = expectResult(result, 'done', 'unmet');
     if (done.status === 'unmet') return NO_LIST;
-    // Otherwise nothing was changed here, and later commands of the pipeline may have changed something since.
+    // Otherwise nothing was changed here, and later commands of the pipeline may have changed
+    // something since.
     if (settles) redo();
     return repliesOf(plans, done.results);
   };
@@ -140,8 +143,8 @@ function planExec(session: RedisSession): Plan {
 }
 
 /**
- * Null: the replies about the member itself would be too large. They are much longer than their commands, and all of them must be complete
- * before the first is sent.
+ * Null: the replies about the member itself would be too large. They are much longer than their
+ * commands, and all of them must be complete before the first is sent.
  */
 function plansOf(queued: readonly (() => Plan)[], most: number): Plan[] | null {
   const plans: Plan[] = [];
@@ -158,7 +161,10 @@ function plansOf(queued: readonly (() => Plan)[], most: number): Plan[] | null {
 const NOT_BESIDE =
   'ERR a transaction cannot combine commands on sketches or whole databases with scripts, GETEX or EXPIRE XX LT';
 
-/** A script decides by the values that it reads, so the whole transaction runs where the script does. */
+/**
+ * A script decides by the values that it reads, so the whole transaction runs where the script
+ * does.
+ */
 function withScripts(
   plans: readonly Plan[],
   guards: readonly KvGuard[],

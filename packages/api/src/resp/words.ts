@@ -1,6 +1,6 @@
 /**
- * Parses an inline command, as typed into telnet: words between blanks, with quotes around words that contain blanks. Works on bytes, since
- * values are bytes.
+ * Parses an inline command, as typed into telnet: words between blanks, with quotes around words
+ * that contain blanks. Works on bytes, since values are bytes.
  */
 
 const QUOTE = 0x22;

@@ -1,6 +1,7 @@
 /**
- * The PubSub of uring: changes of keys, of the ring and of the members as messages. Keys and the ring are watched in the replicated state, so
- * every subscriber of one member gets every change there once, in log order. Roles and members are those known to this member.
+ * The PubSub of uring: changes of keys, of the ring and of the members as messages. Keys and the
+ * ring are watched in the replicated state, so every subscriber of one member gets every change
+ * there once, in log order. Roles and members are those known to this member.
  */
 import { type KvChange, type KvRelocation, type KvRing, watch } from 'seedraft/kv';
 import type { MemberStatus } from 'seedraft/wire';
@@ -28,7 +29,10 @@ export function subscribe(
   }
 }
 
-/** If a snapshot replaces the state, changes were missed. The subscriber is told, and the watch continues. */
+/**
+ * If a snapshot replaces the state, changes were missed. The subscriber is told, and the watch
+ * continues.
+ */
 function watching(
   gateway: Gateway,
   namespace: string,
@@ -88,7 +92,8 @@ function ringMessage({ item, ring }: KvChange): unknown {
 
 /** Format: `{source: {destinations: {destination: [vnodes]}}}`. */
 function relocationsOf(relocations: readonly KvRelocation[]) {
-  // A node may be called `__proto__`, which only a Map and Object.fromEntries treat as a normal name.
+  // A node may be called `__proto__`, which only a Map and Object.fromEntries treat as a normal
+  // name.
   const told = new Map<string, { readonly destinations: Record<string, readonly number[]> }>();
   for (const { source, destination, vnodes } of relocations) {
     const before = Object.entries(told.get(source)?.destinations ?? {});

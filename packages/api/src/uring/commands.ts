@@ -1,6 +1,7 @@
 /**
- * The commands of uring, for REST and WebSocket. Reads are linearizable unless `stale` is requested. A conditional write without an expected
- * value requires that the key does not exist. The ring is stored under a reserved key in a separate namespace.
+ * The commands of uring, for REST and WebSocket. Reads are linearizable unless `stale` is
+ * requested. A conditional write without an expected value requires that the key does not exist.
+ * The ring is stored under a reserved key in a separate namespace.
  */
 import {
   cas,
@@ -35,7 +36,7 @@ export class UringCommands {
     this.#context = context;
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- the data
+  // --- the data
 
   get(key: string, isStale = false): Promise<Outcome> {
     const query = get(DEFAULT_NAMESPACE, key);
@@ -70,7 +71,7 @@ export class UringCommands {
     );
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- the ring
+  // --- the ring
 
   ringSize(): Promise<Outcome> {
     return this.#ring((held) => outcome(200, held.size), outcome(404, null));
@@ -107,7 +108,7 @@ export class UringCommands {
     );
   }
 
-  // ---------------------------------------------------------------------------------------------------------------- the members
+  // --- the members
 
   isMember(number: number): boolean {
     const { members } = this.#context.door.status().configuration;
@@ -142,7 +143,7 @@ export class UringCommands {
       : { ...failed(reasonOf(reply, this.#context.door.status())), code: 500 };
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- asking
+  // --- asking
 
   #command(command: unknown, say: (result: Answered) => Outcome): Promise<Outcome> {
     return this.#ask({ type: 'Command', command }, say);

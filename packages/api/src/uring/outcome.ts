@@ -1,4 +1,6 @@
-/** The result of a uring command, before REST or WebSocket encode it. Both use the codes of HTTP. */
+/**
+ * The result of a uring command, before REST or WebSocket encode it. Both use the codes of HTTP.
+ */
 import { jsonOf } from '../json-out.ts';
 import type { Reason } from '../reason.ts';
 

@@ -1,4 +1,7 @@
-/** The REST routes of uring: those of its documentation (/data, /node) and of its later code (/kv, /uring), which differ only in form. */
+/**
+ * The REST routes of uring: those of its documentation (/data, /node) and of its later code (/kv,
+ * /uring), which differ only in form.
+ */
 import type { KvValue } from 'seedraft/kv';
 import { type HttpAnswer, type HttpRequest, json } from '../http.ts';
 import { parseJsonBytes } from '../json-value.ts';
@@ -90,7 +93,10 @@ const answer = router(ROUTES, (status, sentence) => {
   return json(status, status === 404 ? 'not found' : 'method not allowed');
 });
 
-/** Reads the fields of a JSON body. Its declared type is ignored, since uring's own examples misspell it. */
+/**
+ * Reads the fields of a JSON body. Its declared type is ignored, since uring's own examples
+ * misspell it.
+ */
 function withFields(
   names: readonly string[],
   then: (fields: Fields, operands: Operands, uring: Uring) => Promise<HttpAnswer>,

@@ -1,7 +1,9 @@
 /**
- * A WebSocket at /uring. A command is an object with one field, its name. `Select` sets the protocol to which names belong, and `As` sets it for
- * one command. Answers contain the code, the `rid` and the data. Commands are executed one after another. Invalid ones are answered, and the
- * socket stays open. Clients that do not read are disconnected. `rid` only labels an answer: two commands with the same one are both executed.
+ * A WebSocket at /uring. A command is an object with one field, its name. `Select` sets the
+ * protocol to which names belong, and `As` sets it for one command. Answers contain the code, the
+ * `rid` and the data. Commands are executed one after another. Invalid ones are answered, and the
+ * socket stays open. Clients that do not read are disconnected. `rid` only labels an answer: two
+ * commands with the same one are both executed.
  */
 import type { Socket } from 'node:net';
 import type { KvValue } from 'seedraft/kv';

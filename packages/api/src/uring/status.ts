@@ -10,7 +10,10 @@ export const ROLES = {
   leader: 'Leader',
 } as const;
 
-/** The number that a uring user gave a member. It is part of the name, since the cluster assigns ids itself, in the order of joining. */
+/**
+ * The number that a uring user gave a member. It is part of the name, since the cluster assigns ids
+ * itself, in the order of joining.
+ */
 export function numberOf({ id, name }: { readonly id: number; readonly name: string }): number {
   const number = /^n([1-9]\d{0,8})$/.exec(name)?.[1];
   return number === undefined ? id : Number(number);

@@ -1,8 +1,8 @@
 import type { OperationRule } from './define.ts';
 
 /**
- * Text is joined to text; anything else becomes the last element of a list. From null, text becomes that text, and anything else a list of one.
- * Null if there is neither text nor a list.
+ * Text is joined to text; anything else becomes the last element of a list. From null, text becomes
+ * that text, and anything else a list of one. Null if there is neither text nor a list.
  */
 export function appended(state: unknown, value: unknown): unknown {
   const isText = typeof value === 'string';

@@ -2,7 +2,10 @@
 import { canonical } from '../canonical.ts';
 import type { Model } from '../history.ts';
 
-/** By the canonical text of a key, what it begins as: `initial` itself, or its member if it is an object. */
+/**
+ * By the canonical text of a key, what it begins as: `initial` itself, or its member if it is an
+ * object.
+ */
 export function beginningOf(initial: unknown): (key: string) => unknown {
   if (typeof initial !== 'object' || initial === null || Array.isArray(initial))
     return () => initial;
@@ -15,7 +18,9 @@ export function beginningOf(initial: unknown): (key: string) => unknown {
   return (key) => byKey.get(key) ?? null;
 }
 
-/** A model whose partitions begin differently: those that `initial` does not name begin as usual. */
+/**
+ * A model whose partitions begin differently: those that `initial` does not name begin as usual.
+ */
 export function beginningBy<S>(
   make: (initial?: unknown) => Model<S>,
   initial: Readonly<Record<string, unknown>>,

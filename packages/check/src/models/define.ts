@@ -1,8 +1,8 @@
 /**
- * A model from a plain sequential machine: for each operation, what it answers and what it leaves behind.
- * All models of this room are written this way, and a user's own can be. A history's output is legal when it
- * equals the machine's answer (or `matches` it); an output that was never learned is legal in any state.
- * A specification with several legal answers implements `Model` itself.
+ * A model from a plain sequential machine: for each operation, what it answers and what it leaves
+ * behind. All models of this room are written this way, and a user's own can be. A history's output
+ * is legal when it equals the machine's answer (or `matches` it); an output that was never learned
+ * is legal in any state. A specification with several legal answers implements `Model` itself.
  */
 import { canonical, equal } from '../canonical.ts';
 import type { Model, Operation } from '../history.ts';
@@ -16,13 +16,19 @@ export interface Outcome<S> {
 export interface OperationRule<S> {
   /** Pure; never changes `state` in place. Null: impossible in this state, whatever its output. */
   apply(state: S, input: never): Outcome<S> | null;
-  /** Never changes the state, or not when this is its learned output. Wrongly declared, verdicts are wrong. */
+  /**
+   * Never changes the state, or not when this is its learned output. Wrongly declared, verdicts are
+   * wrong.
+   */
   readonly readOnly?: boolean | ((output: unknown) => boolean);
   /** Leaves a state that depends on the input alone. */
   readonly overwrites?: boolean;
   /** Its answer says nothing: whatever output the history gives is legal. */
   readonly silent?: boolean;
-  /** Whether what the history says agrees with what the machine answers. Default: equal plain values. */
+  /**
+   * Whether what the history says agrees with what the machine answers. Default: equal plain
+   * values.
+   */
   matches?(observed: unknown, answered: unknown): boolean;
   /** Why this input, or learned output, is outside the model's language; null if it is inside. */
   refuses?(input: unknown, output: unknown): string | null;
@@ -35,7 +41,10 @@ export interface Definition<S> {
   readonly initial: S;
   /** By `f`. */
   readonly operations: Readonly<Record<string, OperationRule<S>>>;
-  /** Operations whose inputs give different texts touch independent states, each starting as `initial`. */
+  /**
+   * Operations whose inputs give different texts touch independent states, each starting as
+   * `initial`.
+   */
   partition?(input: never, f: string): string;
   /** Default: the canonical text of the state. */
   key?(state: S): string;
@@ -43,7 +52,10 @@ export interface Definition<S> {
   show?(state: S): string;
 }
 
-/** The state is boxed, because null is a fine state of a machine and means "impossible" in `Model.step`. */
+/**
+ * The state is boxed, because null is a fine state of a machine and means "impossible" in
+ * `Model.step`.
+ */
 export interface Box<S> {
   readonly state: S;
 }
@@ -57,8 +69,8 @@ export class ModelError extends Error {
 }
 
 /**
- * A model that follows the definition. Operations with an `f` it does not name are refused, not illegal. Whatever the functions of the definition
- * throw comes out as a ModelError.
+ * A model that follows the definition. Operations with an `f` it does not name are refused, not
+ * illegal. Whatever the functions of the definition throw comes out as a ModelError.
  */
 export function defineModel<S>(definition: Definition<S>): Model<Box<S>> {
   const rules = new Map(Object.entries(definition.operations));

@@ -1,7 +1,8 @@
 /**
- * A key-value store whose keys expire, one partition per key. Absence is null, so null is never a stored value. Every input bears `time`: the
- * clock that all replicas share (cluster time, ms) at the place where the operation took effect. A key is there before its deadline, and
- * gone from it on. Conventions:
+ * A key-value store whose keys expire, one partition per key. Absence is null, so null is never a
+ * stored value. Every input bears `time`: the clock that all replicas share (cluster time, ms) at
+ * the place where the operation took effect. A key is there before its deadline, and gone from it
+ * on. Conventions:
  *   get      input {key, time}               output the value, or null
  *   put      input {key, value, ttl, time}   output null (ignored); ttl null: it stays
  *   create   input {key, value, ttl, time}   output whether the key was absent, and is now there

@@ -1,5 +1,6 @@
 /**
- * A key-value store, one partition per key. Absence is null, so null is never a stored value. Conventions:
+ * A key-value store, one partition per key. Absence is null, so null is never a stored value.
+ * Conventions:
  *   get     input {key}                   output the value, or null
  *   put     input {key, value}            output null (ignored)
  *   append  input {key, value}            output ignored; see append.ts
@@ -8,7 +9,8 @@
  *   transact  as cas: a transaction whose one guard and one write are about the same key
  *   increment  input {key, by}            output the sum; the value is a safe integer, absence counts as 0
  * With namespaces every input also bears `namespace`; the same key in two namespaces is two keys.
- * Expiry is not in this model: a history with keys that expire needs one that is told cluster time (expiry.ts).
+ * Expiry is not in this model: a history with keys that expire needs one that is told cluster time
+ * (expiry.ts).
  */
 import { canonical, equal } from '../canonical.ts';
 import type { Model } from '../history.ts';
@@ -79,7 +81,10 @@ function swap(): OperationRule<unknown> {
   };
 }
 
-/** A key-value store: get, put, append, delete, cas, transact, increment. Each key begins as `initial`. */
+/**
+ * A key-value store: get, put, append, delete, cas, transact, increment. Each key begins as
+ * `initial`.
+ */
 export function kv(initial: unknown = null): Model<Box<unknown>> {
   return store('kv', initial, ['key'], ({ key }) => canonical(key));
 }

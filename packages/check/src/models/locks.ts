@@ -1,6 +1,7 @@
 /**
- * Locks that expire, with fencing tokens; one partition per lock. Every input bears `time`: the cluster time (ms) at which the operation took effect.
- * A lock is held until its deadline, and free from it on. Conventions:
+ * Locks that expire, with fencing tokens; one partition per lock. Every input bears `time`: the
+ * cluster time (ms) at which the operation took effect. A lock is held until its deadline, and free
+ * from it on. Conventions:
  *   take     input {lock, holder, ttl, time}    output the fencing token; null: the lock was not free
  *   keep     input {lock, holder, ttl, time}    output whether this holder had it; its deadline is time + ttl then
  *   release  input {lock, holder, time}         output whether this holder had it; it is free then

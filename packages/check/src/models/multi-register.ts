@@ -1,5 +1,6 @@
 /**
- * Registers by key, and transactions over several of them that take effect in one step (strict serializability). Conventions:
+ * Registers by key, and transactions over several of them that take effect in one step (strict
+ * serializability). Conventions:
  *   txn  input [[f, key, value], ...]   output the same, with what was read
  * where f is `read` or `r` (value null in the input), `write` or `w`, or `append`.
  */

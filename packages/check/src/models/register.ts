@@ -4,7 +4,8 @@
  *   write  input the value      output ignored (Jepsen echoes the value)
  *   append input the value      output ignored; see append.ts
  *   cas    input {expected, value}, or [expected, value]; output true or false; an echo of the input means true
- * A `cas` that mismatched may also be recorded as `fail`: it then leaves the history, which only weakens the verdict.
+ * A `cas` that mismatched may also be recorded as `fail`: it then leaves the history, which only
+ * weakens the verdict.
  */
 import { canonical, equal } from '../canonical.ts';
 import type { Model } from '../history.ts';

@@ -1,16 +1,19 @@
 /**
- * Rings of vnodes, one partition per ring. Conventions; nodes are [id, ascending vnodes] in the order in which they were added:
+ * Rings of vnodes, one partition per ring. Conventions; nodes are [id, ascending vnodes] in the
+ * order in which they were added:
  *   size    input {ring, size, strategy}   output whether it made the ring; false: there is one already
  *   add     input {ring, node}             output {nodes, moves} after it, or null: there is no such ring
  *   remove  input {ring, node}             likewise
  *   nodes   input {ring}                   output the nodes, or null
- * Of a system that does not tell moves the output of add and remove is the nodes alone.
- * `moves` are [from, to, ascending vnodes], by source in the order of the nodes before, then by first vnode. Adding who is there and
- * removing who is not moves nothing.
+ * Of a system that does not tell moves the output of add and remove is the nodes alone. `moves` are
+ * [from, to, ascending vnodes], by source in the order of the nodes before, then by first vnode.
+ * Adding who is there and removing who is not moves nothing.
  *
- * Placement is done one vnode at a time, as it is told to people. `continuous` (uring's): each node in order gives from its tail to the next
- * until it is within its quota, floor(size / n), one more for the first size mod n; a leaver's vnodes go back to the first node before that.
- * `minimal`: to a newcomer one after the other, from whoever has most (the last of these) its highest; from a leaver to whoever has least.
+ * Placement is done one vnode at a time, as it is told to people. `continuous` (uring's): each node
+ * in order gives from its tail to the next until it is within its quota, floor(size / n), one more
+ * for the first size mod n; a leaver's vnodes go back to the first node before that. `minimal`: to
+ * a newcomer one after the other, from whoever has most (the last of these) its highest; from a
+ * leaver to whoever has least.
  */
 import { canonical, equal } from '../canonical.ts';
 import type { Model } from '../history.ts';

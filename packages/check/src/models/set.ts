@@ -7,7 +7,10 @@ import { canonical, ElementSet } from '../canonical.ts';
 import type { Model } from '../history.ts';
 import { type Box, defineModel, type OperationRule } from './define.ts';
 
-/** A set: add, remove, read. A state has a bit for each element, so that thousands of them stay cheap. */
+/**
+ * A set: add, remove, read. A state has a bit for each element, so that thousands of them stay
+ * cheap.
+ */
 export function set(initial: readonly unknown[] = []): Model<Box<bigint>> {
   const elements: unknown[] = [];
   const bits = new Map<string, bigint>();

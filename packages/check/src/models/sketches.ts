@@ -1,6 +1,7 @@
 /**
- * HyperLogLogs and Bloom filters as the sets that they stand for, and how far a sketch may stray from its set. One partition for the counters, one
- * for the filters: a union takes from several. An absent sketch is an empty one that is not there. Conventions:
+ * HyperLogLogs and Bloom filters as the sets that they stand for, and how far a sketch may stray
+ * from its set. One partition for the counters, one for the filters: a union takes from several. An
+ * absent sketch is an empty one that is not there. Conventions:
  *   pfadd      input {key, elements}                output whether it changed
  *   pfcount    input {keys}                         output how many elements their union has, about
  *   pfmerge    input {key, from: keys}              output whether `key` changed
@@ -10,8 +11,9 @@
  *   bfexists   input {key, elements}                output for each whether it may be there
  *   bfmerge    input {key, from: keys}              output 'merged'; 'missing': none is there; 'mismatch': one of several grows
  *   bfdel      input {key}                          output whether it was there
- * What is in the set is there in any answer, always. What a sketch may get wrong is small beside what a broken one gets wrong: a count may be 5 % off
- * (six standard errors of 2^14 registers) or 1; a new element may change no register; one stranger in an answer may be taken for a member.
+ * What is in the set is there in any answer, always. What a sketch may get wrong is small beside
+ * what a broken one gets wrong: a count may be 5 % off (six standard errors of 2^14 registers) or
+ * 1; a new element may change no register; one stranger in an answer may be taken for a member.
  */
 import { equal } from '../canonical.ts';
 import type { Model } from '../history.ts';
@@ -35,7 +37,10 @@ interface MergeInput extends KeyInput {
   readonly from: readonly string[];
 }
 
-/** What is said of a change: a sketch may not notice that an element is new, but it always notices that it was not there itself. */
+/**
+ * What is said of a change: a sketch may not notice that an element is new, but it always notices
+ * that it was not there itself.
+ */
 type Changed = 'yes' | 'perhaps' | 'no';
 
 const EMPTY: Sketch = { elements: [], fixed: false };

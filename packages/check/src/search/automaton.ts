@@ -1,7 +1,7 @@
 /**
- * A model turned into numbers: equal states are one id, operations that the model cannot tell apart (same f,
- * input and output) are one class, and a transition (state, class) is computed once. The search above
- * it never touches a state or an operation, only small integers.
+ * A model turned into numbers: equal states are one id, operations that the model cannot tell apart
+ * (same f, input and output) are one class, and a transition (state, class) is computed once. The
+ * search above it never touches a state or an operation, only small integers.
  */
 import { canonical } from '../canonical.ts';
 import type { Model, Operation } from '../history.ts';
@@ -73,7 +73,9 @@ export class Automaton<S = unknown> {
     return successor;
   }
 
-  /** Whether a transition is possible; unlike `next` it remembers nothing, for questions asked once. */
+  /**
+   * Whether a transition is possible; unlike `next` it remembers nothing, for questions asked once.
+   */
   allows(state: number, kind: number): boolean {
     return this.model.step(this.states[state]!, this.representatives[kind]!) !== null;
   }

@@ -1,10 +1,11 @@
 /**
- * Operations whose end was never learned: each may take effect at any time after its invocation, or never.
- * They live in a bit space of their own, apart from the window of pending operations, because they stay
- * candidates for ever. Three facts keep them affordable: operations of one class are interchangeable, so
- * a set of them is a bag of counts per class, used in order of invocation; a configuration that has used
- * fewer of them can do all that one with more can; and a crashed operation is worth taking only just
- * before one that needs it (search.ts), so for blind ones the search asks which of them *enable* that one.
+ * Operations whose end was never learned: each may take effect at any time after its invocation, or
+ * never. They live in a bit space of their own, apart from the window of pending operations,
+ * because they stay candidates for ever. Three facts keep them affordable: operations of one class
+ * are interchangeable, so a set of them is a bag of counts per class, used in order of invocation;
+ * a configuration that has used fewer of them can do all that one with more can; and a crashed
+ * operation is worth taking only just before one that needs it (search.ts), so for blind ones the
+ * search asks which of them *enable* that one.
  */
 import type { Operation } from '../history.ts';
 import { type Automaton, IMPOSSIBLE } from './automaton.ts';

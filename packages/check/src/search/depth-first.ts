@@ -1,6 +1,7 @@
 /**
- * Wing and Gong's depth-first search for a legal order, with Lowe's memory of configurations ("Testing for
- * linearizability", 2017): quick to find an order where there is one and few operations crashed.
+ * Wing and Gong's depth-first search for a legal order, with Lowe's memory of configurations
+ * ("Testing for linearizability", 2017): quick to find an order where there is one and few
+ * operations crashed.
  */
 import type { Operation } from '../history.ts';
 import type { Automaton } from './automaton.ts';

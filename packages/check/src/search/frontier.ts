@@ -2,12 +2,12 @@
  * How far one path of the search has come with the completed operations. Each is
  * - required: it must still be placed before it returns;
  * - placed: it has taken effect;
- * - excused: it *could* have been placed already without any effect that shows, so it need not be, though it
- *   still may, until it returns. Two things excuse: the present state allows the operation and does not
- *   change by it (every legal read), or a blind operation took effect while it, blind too, was a candidate
- *   (placed just before, its effect would have been overwritten unseen).
- * The rank is that of the first return not yet satisfied. Candidates were invoked no later than that.
- * Everything is undone by a trail, in reverse.
+ * - excused: it *could* have been placed already without any effect that shows, so it need not be,
+ *   though it still may, until it returns. Two things excuse: the present state allows the
+ *   operation and does not change by it (every legal read), or a blind operation took effect while
+ *   it, blind too, was a candidate (placed just before, its effect would have been overwritten
+ *   unseen). The rank is that of the first return not yet satisfied. Candidates were invoked no
+ *   later than that. Everything is undone by a trail, in reverse.
  */
 import type { Operation } from '../history.ts';
 import type { Problem } from './problem.ts';
@@ -91,7 +91,10 @@ export class Frontier {
     this.unlink(operation);
   }
 
-  /** Excuses all required blind candidates, as a blind operation is about to take effect; whether there were any. */
+  /**
+   * Excuses all required blind candidates, as a blind operation is about to take effect; whether
+   * there were any.
+   */
   cover(): boolean {
     let any = false;
     for (let operation = this.first(); operation >= 0; operation = this.after(operation)) {
@@ -117,7 +120,10 @@ export class Frontier {
     this.excuse(operation, SATISFIED);
   }
 
-  /** Moves the rank over every satisfied return that nothing is lost by: of what was placed, or only reads. */
+  /**
+   * Moves the rank over every satisfied return that nothing is lost by: of what was placed, or only
+   * reads.
+   */
   pass(): void {
     const { byRank, readOnly, slots } = this.problem;
     while (this.rank < this.size) {
@@ -175,8 +181,9 @@ export class Frontier {
   }
 
   /**
-   * The operations between two lengths of the trail that were excused and never placed (as far as the path
-   * goes now): by a covering operation, which they come before, or by the state, which they come in.
+   * The operations between two lengths of the trail that were excused and never placed (as far as
+   * the path goes now): by a covering operation, which they come before, or by the state, which
+   * they come in.
    */
   excusedBetween(from: number, to: number, covered: boolean): Operation[] {
     const kind = covered ? COVERED : SATISFIED;

@@ -1,11 +1,11 @@
 /**
- * The configurations the search has been in. A key is exact, never a hash alone: (rank, state, a bit per slot
- * for the operations placed), a few integers whatever the length of the history. All live in two typed
- * arrays: records in a row, and an open-addressed table of record numbers.
+ * The configurations the search has been in. A key is exact, never a hash alone: (rank, state, a
+ * bit per slot for the operations placed), a few integers whatever the length of the history. All
+ * live in two typed arrays: records in a row, and an open-addressed table of record numbers.
  *
- * Under one key there may be several records, none able to do all that another can. One can do all that
- * another can if it used no crashed operation that the other kept, and each blind operation is excused in
- * it (placed or not as it likes) or stands as it does in the other.
+ * Under one key there may be several records, none able to do all that another can. One can do all
+ * that another can if it used no crashed operation that the other kept, and each blind operation is
+ * excused in it (placed or not as it likes) or stands as it does in the other.
  */
 import type { Crashes } from './crashes.ts';
 import type { Moves } from './moves.ts';
@@ -49,7 +49,10 @@ export class Memo {
     this.records = new Int32Array(64 * this.stride);
   }
 
-  /** Notes a configuration and gives its record; KNOWN if one that can do all it can was here before. */
+  /**
+   * Notes a configuration and gives its record; KNOWN if one that can do all it can was here
+   * before.
+   */
   enter(moves: Moves, tag: number): number {
     const { frontier, state } = moves;
     let cell = this.hash(frontier.rank, state, frontier.placed, 0) & this.mask;
@@ -66,7 +69,9 @@ export class Memo {
     }
   }
 
-  /** The states that held at some moment while `rank` was the rank, of all configurations entered. */
+  /**
+   * The states that held at some moment while `rank` was the rank, of all configurations entered.
+   */
   statesAt(rank: number): readonly number[] {
     const states = new Set<number>();
     this.eachState((state, since, last) => {
@@ -75,7 +80,9 @@ export class Memo {
     return [...states];
   }
 
-  /** For each record its state, with the ranks at which it began to hold and at which it was noted. */
+  /**
+   * For each record its state, with the ranks at which it began to hold and at which it was noted.
+   */
   eachState(visit: (state: number, since: number, rank: number) => void): void {
     const { records, stride } = this;
     for (let at = 0; at < this.count * stride; at += stride) {
@@ -91,7 +98,10 @@ export class Memo {
     return true;
   }
 
-  /** Puts a record's configuration back; the frontier must stand at its rank, with nothing placed. Gives its tag. */
+  /**
+   * Puts a record's configuration back; the frontier must stand at its rank, with nothing placed.
+   * Gives its tag.
+   */
   load(record: number, moves: Moves): number {
     const { records, words } = this;
     const at = record * this.stride;

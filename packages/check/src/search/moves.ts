@@ -1,16 +1,19 @@
 /**
- * A configuration of the search and its moves. A configuration: how far the completed operations have come
- * (frontier.ts), the state, the bag of crashed operations used (crashes.ts). A move places one operation, and
- * only one that changes the state or hides another: what the state allows without changing it is
- * excused at once, which linearizes legal reads greedily. Or it lets an excused operation return.
+ * A configuration of the search and its moves. A configuration: how far the completed operations
+ * have come (frontier.ts), the state, the bag of crashed operations used (crashes.ts). A move
+ * places one operation, and only one that changes the state or hides another: what the state allows
+ * without changing it is excused at once, which linearizes legal reads greedily. Or it lets an
+ * excused operation return.
  *
- * After a move, a next one is left out if another order that is tried anyway does as much (test/check
- * compares with brute force). Let `p` be the configuration before the last move `m`, and `n` a next
- * move that was open in `p` already, with nothing between them that needed `m`:
- * - blind `n`, completed, after blind `m`: placing `n` in `p` excuses `m` (and all that `n` excuses now);
- * - `m` crashed or excused, covering nothing, and `n` from `p` leads to the same state: leave `m` out;
- * - `m` and completed `n` commute, and `m` crashed, or required and the later invoked: place `n` first.
- * Crashed operations come last, and only those that `n` could need.
+ * After a move, a next one is left out if another order that is tried anyway does as much
+ * (test/check compares with brute force). Let `p` be the configuration before the last move `m`,
+ * and `n` a next move that was open in `p` already, with nothing between them that needed `m`:
+ * - blind `n`, completed, after blind `m`: placing `n` in `p` excuses `m` (and all that `n` excuses
+ *   now);
+ * - `m` crashed or excused, covering nothing, and `n` from `p` leads to the same state: leave `m`
+ *   out;
+ * - `m` and completed `n` commute, and `m` crashed, or required and the later invoked: place `n`
+ *   first. Crashed operations come last, and only those that `n` could need.
  */
 import type { Operation } from '../history.ts';
 import { type Automaton, IMPOSSIBLE } from './automaton.ts';
@@ -20,14 +23,22 @@ import type { Problem } from './problem.ts';
 
 /** For `before`: no last move that matters to the next one. */
 export const NONE = -1;
-/** Cursors beyond the completed operations: to list crashed ones, and to take the listed; and before them. */
+/**
+ * Cursors beyond the completed operations: to list crashed ones, and to take the listed; and before
+ * them.
+ */
 const LIST = -1;
 const LISTED = -2;
 const DROP = -3;
-/** The move that lets an excused operation return. Other moves: an operation, or ~ a crashed class. */
+/**
+ * The move that lets an excused operation return. Other moves: an operation, or ~ a crashed class.
+ */
 export const DROPPED = -0x80000000;
 
-/** Fields of a frame: the move made, the configuration it was made from, and what was left to try there. */
+/**
+ * Fields of a frame: the move made, the configuration it was made from, and what was left to try
+ * there.
+ */
 const MOVE = 0;
 const STATE = 1;
 const BAG = 2;
@@ -50,7 +61,10 @@ export class Moves {
   bag = NOTHING_USED;
   /** The rank at which the state began to hold. */
   since = 0;
-  /** The state in `p`, NONE if the last move does not matter; the move; the rank in `p`; whether it may be left out. */
+  /**
+   * The state in `p`, NONE if the last move does not matter; the move; the rank in `p`; whether it
+   * may be left out.
+   */
   before = NONE;
   last = 0;
   beforeRank = 0;
@@ -149,7 +163,10 @@ export class Moves {
     this.listedFrom = frames[at + LISTED_FROM]!;
   }
 
-  /** Begins to try moves in a configuration whose fields and frontier have been set; `bag` is set here. */
+  /**
+   * Begins to try moves in a configuration whose fields and frontier have been set; `bag` is set
+   * here.
+   */
   resume(bag: number): void {
     const { crashes } = this.problem;
     crashes.eachUsed(this.bag, (index) => {
@@ -246,7 +263,10 @@ export class Moves {
     return this.problem.returned[this.beforeRank]!;
   }
 
-  /** Whether an operation invoked then could have been placed instead of the last move, which nothing needed so far. */
+  /**
+   * Whether an operation invoked then could have been placed instead of the last move, which
+   * nothing needed so far.
+   */
   private wasOpen(invoked: number): boolean {
     return this.before !== NONE && invoked <= this.beforeLimit;
   }
@@ -272,7 +292,10 @@ export class Moves {
     }
   }
 
-  /** Lists the blind crashed operations that would let a completed one of class `kind` do what it cannot do now. */
+  /**
+   * Lists the blind crashed operations that would let a completed one of class `kind` do what it
+   * cannot do now.
+   */
   private listEnabling(kind: number): void {
     const { crashes } = this.problem;
     const now = this.automaton.next(this.state, kind);
@@ -301,7 +324,10 @@ export class Moves {
     return member !== undefined && member.invoked <= this.frontier.limit;
   }
 
-  /** Whether an available crashed operation changes the state, and could not do so in place of the last move. */
+  /**
+   * Whether an available crashed operation changes the state, and could not do so in place of the
+   * last move.
+   */
   private changes(index: number): boolean {
     const { crashes } = this.problem;
     const after = this.automaton.next(this.state, crashes.kinds[index]!);

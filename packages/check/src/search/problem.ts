@@ -1,8 +1,9 @@
 /**
- * The operations of one partition laid out for the search. Completed operations are numbered in order of
- * invocation and *ranked* in order of return. Each holds a *slot* from its invocation to its return, never
- * shared with one it overlaps, so that at a given rank a bit per slot tells exactly which of the pending
- * operations have been placed: there are as many slots as operations were ever open at once.
+ * The operations of one partition laid out for the search. Completed operations are numbered in
+ * order of invocation and *ranked* in order of return. Each holds a *slot* from its invocation to
+ * its return, never shared with one it overlaps, so that at a given rank a bit per slot tells
+ * exactly which of the pending operations have been placed: there are as many slots as operations
+ * were ever open at once.
  */
 import type { Operation } from '../history.ts';
 import type { Automaton } from './automaton.ts';

@@ -1,7 +1,7 @@
 /**
- * The black-box search over one partition: is there an order of its operations that respects real time and that
- * the model allows? Depth first while that may find one soon, then in turns with a sweep over all
- * configurations. It can be run in slices.
+ * The black-box search over one partition: is there an order of its operations that respects real
+ * time and that the model allows? Depth first while that may find one soon, then in turns with a
+ * sweep over all configurations. It can be run in slices.
  */
 import type { Operation } from '../history.ts';
 import type { Automaton } from './automaton.ts';
@@ -18,13 +18,18 @@ export interface Strategy {
   readonly deepest: number;
   /** Goes on for about `budget` steps. */
   run(budget: number): Progress;
-  /** Once illegal: all states that can have held just before the operation of this rank returned. */
+  /**
+   * Once illegal: all states that can have held just before the operation of this rank returned.
+   */
   statesAt(rank: number): readonly number[];
   /** Once legal: the operations that took effect, in a legal order. */
   order(): readonly Operation[];
 }
 
-/** The sweep begins after so many steps of depth-first search, and so many per operation. Legal histories of ten clients need some 20 each. */
+/**
+ * The sweep begins after so many steps of depth-first search, and so many per operation. Legal
+ * histories of ten clients need some 20 each.
+ */
 const TIMEOUT = 4096;
 const TIMEOUT_EACH = 256;
 
@@ -84,7 +89,10 @@ export class Search implements Strategy {
     return this.depthFirst.run(Math.min(budget, this.patience - this.depthFirst.steps));
   }
 
-  /** Either may be quick where the other is hopeless, so both go on, and the cost is twice the lesser at most. */
+  /**
+   * Either may be quick where the other is hopeless, so both go on, and the cost is twice the
+   * lesser at most.
+   */
   private takeTurns(budget: number): Progress {
     this.sweep ??= this.beginSweep();
     const isSweepBehind = this.patience === 0 || this.sweep.steps < this.depthFirst.steps;

@@ -1,8 +1,9 @@
 /**
- * All configurations, rank by rank, and within a rank those first that used fewer crashed operations. Where
- * depth-first search tries a large bag before it learns that a smaller one does as much, and follows
- * both to the end, here the smaller one is always known first. So this is the way to prove that there is no order,
- * and to find one among many crashed operations; it forgets each rank when it leaves it.
+ * All configurations, rank by rank, and within a rank those first that used fewer crashed
+ * operations. Where depth-first search tries a large bag before it learns that a smaller one does
+ * as much, and follows both to the end, here the smaller one is always known first. So this is the
+ * way to prove that there is no order, and to find one among many crashed operations; it forgets
+ * each rank when it leaves it.
  */
 import type { Operation } from '../history.ts';
 import type { Automaton } from './automaton.ts';
@@ -11,7 +12,10 @@ import { Moves } from './moves.ts';
 import type { Problem } from './problem.ts';
 import type { Progress, Strategy } from './search.ts';
 
-/** Fields of a node of the tree of moves: the node it was made from (-1: a start), and the move (or start state). */
+/**
+ * Fields of a node of the tree of moves: the node it was made from (-1: a start), and the move (or
+ * start state).
+ */
 const NODE = 2;
 /** Fields of a span: a state, and the ranks at which it began to hold and was noted. */
 const SPAN = 3;

@@ -1,11 +1,13 @@
 /**
- * From "illegal" to the few operations a person has to look at. Only sound relaxations are used, so what is
- * left is a proof and not an artefact: a read may be dropped; any other operation may be turned into one
- * that may have happened at any time after its invocation, or never; what came before a cut may be replaced
- * by the states that every order of it could have left. (Dropping a write would make its readers guilty.)
+ * From "illegal" to the few operations a person has to look at. Only sound relaxations are used, so
+ * what is left is a proof and not an artefact: a read may be dropped; any other operation may be
+ * turned into one that may have happened at any time after its invocation, or never; what came
+ * before a cut may be replaced by the states that every order of it could have left. (Dropping a
+ * write would make its readers guilty.)
  *
- * The window is what must keep its full weight for the contradiction to stand (1-minimal, by delta debugging),
- * and beside it the relaxed operations without which some of it would be guilty on its own.
+ * The window is what must keep its full weight for the contradiction to stand (1-minimal, by delta
+ * debugging), and beside it the relaxed operations without which some of it would be guilty on its
+ * own.
  */
 import type { Operation } from '../history.ts';
 import type { Automaton } from './automaton.ts';
@@ -19,7 +21,10 @@ export interface Contradiction {
   readonly states: readonly string[];
 }
 
-/** Prefixes of this many returns are explained from the initial state; longer ones from a cut near the end. */
+/**
+ * Prefixes of this many returns are explained from the initial state; longer ones from a cut near
+ * the end.
+ */
 const WHOLE_STORY = 48;
 const FIRST_CUT = 8;
 const CUT_FACTOR = 4;
@@ -53,7 +58,9 @@ export function explainSearch(
   };
 }
 
-/** Small searches under one budget; when it is spent, nothing is proven any more and shrinking ends. */
+/**
+ * Small searches under one budget; when it is spent, nothing is proven any more and shrinking ends.
+ */
 class Trial {
   private readonly automaton: Automaton;
   private remaining: number;
@@ -113,7 +120,9 @@ function chooseCut(automaton: Automaton, problem: Problem, search: Search, trial
   return cutAt(problem, -1, deepest, [automaton.initial]);
 }
 
-/** The history from just before the return of rank `from` (-1: all of it) to that of rank `last`. */
+/**
+ * The history from just before the return of rank `from` (-1: all of it) to that of rank `last`.
+ */
 function cutAt(problem: Problem, from: number, last: number, starts: readonly number[]): Cut {
   const { completed, returned, crashes } = problem;
   const begin = returned[from] ?? -Infinity;
@@ -122,7 +131,8 @@ function cutAt(problem: Problem, from: number, last: number, starts: readonly nu
   const relaxed = crashes.members.flat().filter((operation) => operation.invoked <= end);
   for (const operation of completed) {
     if (operation.returned < begin || operation.invoked > end) continue;
-    // Pending at the cut: it may have taken effect before. Returning after the end: it need not have.
+    // Pending at the cut: it may have taken effect before. Returning after the end: it need not
+    // have.
     const bound = operation.invoked > begin && operation.returned <= end;
     (bound ? full : relaxed).push(operation);
   }

@@ -1,6 +1,7 @@
 /**
- * EDN, as much of it as Jepsen writes: nil, booleans, strings, characters, numbers, keywords, symbols, lists,
- * vectors, sets, maps, comments and discards. The tag of a collection is skipped, so `#jepsen.history.Op{...}` is the map.
+ * EDN, as much of it as Jepsen writes: nil, booleans, strings, characters, numbers, keywords,
+ * symbols, lists, vectors, sets, maps, comments and discards. The tag of a collection is skipped,
+ * so `#jepsen.history.Op{...}` is the map.
  */
 import { ElementSet } from '../canonical.ts';
 import { faultIn, type Node, type ReadResult, type SyntaxFault } from './node.ts';
@@ -161,12 +162,18 @@ function word(scanner: Scanner, what: string): string {
   throw scanner.fault(`expected ${what}, but ${found}`);
 }
 
-/** A keyword or string, as EDN; what is no fine keyword is a string, so that reading gives the same name. */
+/**
+ * A keyword or string, as EDN; what is no fine keyword is a string, so that reading gives the same
+ * name.
+ */
 export function printKeyword(name: string): string {
   return /^[A-Za-z*!?_<>=$&][\w*!?<>=$&.+-]*$/.test(name) ? `:${name}` : JSON.stringify(name);
 }
 
-/** A plain value as EDN: objects are maps with keyword keys, arrays are vectors. Throws a TypeError on what is not plain. */
+/**
+ * A plain value as EDN: objects are maps with keyword keys, arrays are vectors. Throws a TypeError
+ * on what is not plain.
+ */
 export function printEdn(value: unknown): string {
   if (value === null || value === undefined) return 'nil';
   if (typeof value === 'string') return JSON.stringify(value);

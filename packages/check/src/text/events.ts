@@ -92,7 +92,10 @@ export class EventReader implements Events {
     return this;
   }
 
-  /** Names of processes that are no clients: they have nothing but `info` events. Finds the first free number, too. */
+  /**
+   * Names of processes that are no clients: they have nothing but `info` events. Finds the first
+   * free number, too.
+   */
   private idle(): ReadonlySet<string> {
     const idle = new Set([NEMESIS]);
     const busy = new Set<string>();
@@ -236,7 +239,10 @@ function simpleEvent(
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-/** Of a literal, or of a JSON object that holds only such; its names need no spelling. Undefined: the value is another one, or has a name twice. */
+/**
+ * Of a literal, or of a JSON object that holds only such; its names need no spelling. Undefined:
+ * the value is another one, or has a name twice.
+ */
 function simpleValue(node: Node, isJson: boolean): unknown {
   if (node.kind === 'literal') return node.value;
   if (node.kind !== 'map' || !isJson) return undefined;

@@ -1,6 +1,7 @@
 /**
- * Histories in and out of text: JSON (one array), NDJSON (an object per line), Jepsen's EDN (one vector, or a map
- * per line). Values cross as plain data: an EDN keyword in a value becomes a string. Every error names line and column.
+ * Histories in and out of text: JSON (one array), NDJSON (an object per line), Jepsen's EDN (one
+ * vector, or a map per line). Values cross as plain data: an EDN keyword in a value becomes a
+ * string. Every error names line and column.
  */
 import type { HistoryEvent, Operation } from '../history.ts';
 import { type HistoryError, pairHistory } from '../pairing.ts';
@@ -36,7 +37,10 @@ export type ParsedOperations =
       readonly leftOut: Readonly<Record<string, number>>;
       /** If the times contradict the lines. */
       readonly byTime: ByTime | null;
-      /** The first event whose time is absent or not comparable: the order of the lines could not be checked. */
+      /**
+       * The first event whose time is absent or not comparable: the order of the lines could not be
+       * checked.
+       */
       readonly untimed: Place | null;
       readonly hasTimes: boolean;
     }

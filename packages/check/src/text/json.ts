@@ -1,6 +1,6 @@
 /**
- * JSON (RFC 8259) with places: a reader of our own, because the engine's tells no line and column. Several
- * values may follow one another, so that one JSON document and NDJSON are read alike.
+ * JSON (RFC 8259) with places: a reader of our own, because the engine's tells no line and column.
+ * Several values may follow one another, so that one JSON document and NDJSON are read alike.
  */
 import { faultIn, type Node, type SyntaxFault } from './node.ts';
 import { characters, Scanner } from './scanner.ts';
@@ -74,7 +74,10 @@ function members(scanner: Scanner): (readonly [Node, Node])[] {
   });
 }
 
-/** What stands between an opening character, which is taken, and the closing one, separated by commas. */
+/**
+ * What stands between an opening character, which is taken, and the closing one, separated by
+ * commas.
+ */
 function sequence<T>(scanner: Scanner, close: string, inside: string, read: () => T): T[] {
   const items: T[] = [];
   scanner.take();

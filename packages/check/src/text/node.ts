@@ -1,4 +1,7 @@
-/** The tree that JSON and EDN are read into. Each part knows its place, so that a complaint can name line and column. */
+/**
+ * The tree that JSON and EDN are read into. Each part knows its place, so that a complaint can name
+ * line and column.
+ */
 import type { Scanner } from './scanner.ts';
 
 /** 1-based; columns count UTF-16 code units. */

@@ -1,6 +1,7 @@
 /**
- * Numbers without rounding, which could turn two values into one, and a violation into a pass. Only what a double holds (as any program prints
- * that double) becomes a number. The rest becomes text, one text for each value: 5577006791947779410, 1e400, 0.10000000000000000001.
+ * Numbers without rounding, which could turn two values into one, and a violation into a pass. Only
+ * what a double holds (as any program prints that double) becomes a number. The rest becomes text,
+ * one text for each value: 5577006791947779410, 1e400, 0.10000000000000000001.
  */
 
 /** Longer integers are written with an exponent. */

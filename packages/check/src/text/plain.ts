@@ -1,6 +1,7 @@
 /**
- * Texts for what plain data lacks. In EDN `:a`, `a`, `\a` and `"a"` are four values. Each reads as "a" as long as a history holds only one of them;
- * otherwise one keeps that name (among values the text, among keys the keyword), and the others become their EDN spelling, such as ":a".
+ * Texts for what plain data lacks. In EDN `:a`, `a`, `\a` and `"a"` are four values. Each reads as
+ * "a" as long as a history holds only one of them; otherwise one keeps that name (among values the
+ * text, among keys the keyword), and the others become their EDN spelling, such as ":a".
  */
 import { canonical, ElementSet } from '../canonical.ts';
 import { type Node, SyntaxFault } from './node.ts';
@@ -84,8 +85,9 @@ function claim(owners: Owners, text: string, edn: string): string {
 }
 
 /**
- * The plain value of a node: keywords, symbols and characters become texts, lists arrays, keys texts. Nodes that differ give values that differ, if
- * they share a spelling. Throws a SyntaxFault if a map has a key twice.
+ * The plain value of a node: keywords, symbols and characters become texts, lists arrays, keys
+ * texts. Nodes that differ give values that differ, if they share a spelling. Throws a SyntaxFault
+ * if a map has a key twice.
  */
 export function plain(node: Node, spelling: Spelling = new Spelling(() => [node])): unknown {
   switch (node.kind) {

@@ -1,4 +1,7 @@
-/** A cursor over text for both readers: its place, and the syntax that JSON and EDN share (strings with escapes, numbers). */
+/**
+ * A cursor over text for both readers: its place, and the syntax that JSON and EDN share (strings
+ * with escapes, numbers).
+ */
 
 import { type Node, type Place, SyntaxFault } from './node.ts';
 import { exactNumber } from './number.ts';

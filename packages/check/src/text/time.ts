@@ -12,7 +12,10 @@ const DAY = 86_400_000_000_000n;
 const DATE =
   /^(?:(\d{4})-(\d\d)-(\d\d)[T ])?(\d\d):(\d\d):(\d\d)(?:[.,](\d{1,9}))?\d* ?(?:Z|([-+])(\d\d):(\d\d))?$/;
 
-/** A number, 2026-01-31T12:00:00.123456789Z (without a zone: UTC), or 12:00:00.123 alone; null if it is none of them. */
+/**
+ * A number, 2026-01-31T12:00:00.123456789Z (without a zone: UTC), or 12:00:00.123 alone; null if it
+ * is none of them.
+ */
 export function exactTime(node: Node): Time | null {
   if (node.kind === 'number') return integer(node.text);
   if (node.kind === 'tagged') return date(node.text);
@@ -37,14 +40,19 @@ function date(text: string): Time | null {
   return { value, kind: found[1] === undefined ? 'time of day' : 'date' };
 }
 
-/** Values whose order is that of the times. A run may cross midnight: each time of day is taken at most 12 hours from the first. */
+/**
+ * Values whose order is that of the times. A run may cross midnight: each time of day is taken at
+ * most 12 hours from the first.
+ */
 export function comparable(times: readonly Time[]): readonly (number | bigint)[] {
   const [first] = times;
   if (first?.kind !== 'time of day') return times.map(({ value }) => value);
   return times.map(({ value }) => (BigInt(value) - BigInt(first.value) + (5n * DAY) / 2n) % DAY);
 }
 
-/** Days of the Gregorian calendar; years begin in March, so that a leap day is the last of its year. */
+/**
+ * Days of the Gregorian calendar; years begin in March, so that a leap day is the last of its year.
+ */
 function daysSince0(year: number, month: number, day: number): number {
   const years = month > 2 ? year : year - 1;
   const leapDays = Math.floor(years / 4) - Math.floor(years / 100) + Math.floor(years / 400);

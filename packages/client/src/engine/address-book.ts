@@ -1,12 +1,17 @@
 /**
- * The addresses of members, and the order in which to try them: the leader if it is known, otherwise one after the other. Addresses from the user are
- * kept permanently. Addresses from members are replaced whenever they send new ones, so that a cluster can move away from all its first addresses.
+ * The addresses of members, and the order in which to try them: the leader if it is known,
+ * otherwise one after the other. Addresses from the user are kept permanently. Addresses from
+ * members are replaced whenever they send new ones, so that a cluster can move away from all its
+ * first addresses.
  */
 
 import { parseAddress } from './address.ts';
 import type { Rejection } from './rejection.ts';
 
-/** A leader's address that has just failed is ignored for this long, since followers continue to name a failed leader until the next election. */
+/**
+ * A leader's address that has just failed is ignored for this long, since followers continue to
+ * name a failed leader until the next election.
+ */
 const DISTRUST_MS = 200;
 
 export class AddressBook {
@@ -19,7 +24,10 @@ export class AddressBook {
   readonly #rejections = new Map<string, Rejection>();
   #isKnown = false;
 
-  /** `turn`: the position of the first address to try, so that clients that start at the same time do not all connect to the same member. */
+  /**
+   * `turn`: the position of the first address to try, so that clients that start at the same time
+   * do not all connect to the same member.
+   */
   constructor(given: readonly string[], turn: number) {
     this.#given = given;
     this.#addresses = [...new Set(given)];
@@ -30,7 +38,10 @@ export class AddressBook {
     return this.#addresses.length;
   }
 
-  /** Client addresses of the members in the configuration. A member configured to listen on any free port may report port 0. */
+  /**
+   * Client addresses of the members in the configuration. A member configured to listen on any free
+   * port may report port 0.
+   */
   learn(told: readonly string[]): void {
     const dialable = told.filter((address) => parseAddress(address) !== null);
     const known = new Set([...this.#given, ...dialable]);
@@ -83,8 +94,9 @@ export class AddressBook {
   }
 
   /**
-   * The reason why no remaining member can answer; null: one may. Until a member has accepted this client, a rejection counts more than members that
-   * cannot be reached. The next attempt tries all again.
+   * The reason why no remaining member can answer; null: one may. Until a member has accepted this
+   * client, a rejection counts more than members that cannot be reached. The next attempt tries all
+   * again.
    */
   verdict(): Rejection | null {
     let last: Rejection | null = null;

@@ -1,8 +1,9 @@
 /**
- * Selects the waiting commands that share one entry, since an entry with twenty commands costs a cluster little more than an entry with one. No
- * command waits for others.
- * Invariants: commands of one group touch different data (`apart`), so that each has the same answer and effect as alone, and no two versions of the
- * same data have the same index; commands are sent in the order of their calls.
+ * Selects the waiting commands that share one entry, since an entry with twenty commands costs a
+ * cluster little more than an entry with one. No command waits for others. Invariants: commands of
+ * one group touch different data (`apart`), so that each has the same answer and effect as alone,
+ * and no two versions of the same data have the same index; commands are sent in the order of their
+ * calls.
  */
 import { MAX_DEPTH } from 'seedraft/codec';
 import type { Call } from './call.ts';
@@ -15,7 +16,10 @@ export interface Batching {
   readonly maxBytes: number;
 }
 
-/** The calls whose commands go into the next request; empty: none is waiting. Settled calls are dropped. */
+/**
+ * The calls whose commands go into the next request; empty: none is waiting. Settled calls are
+ * dropped.
+ */
 export function nextGroup(waiting: Fifo<Call>, { maxCommands, maxBytes }: Batching): Call[] {
   dropSettled(waiting);
   const first = waiting.shift();
@@ -47,7 +51,10 @@ function apartOf({ ask }: Call): string | null {
   return ask.type === 'command' ? ask.apart : null;
 }
 
-/** Infinity: the command has a cycle or a getter that throws. It is sent alone, and the codec says why it refuses it. */
+/**
+ * Infinity: the command has a cycle or a getter that throws. It is sent alone, and the codec says
+ * why it refuses it.
+ */
 function sizeOf({ ask }: Call): number {
   try {
     return ask.type === 'command' ? roughBytes(ask.command, 0) : 0;

@@ -1,6 +1,7 @@
 /**
- * A call: a user's request that is waiting for its result. It is settled exactly once, by an answer or by a failure, and a failure says whether the
- * call certainly had no effect. The rest of this folder exists to make that statement reliable.
+ * A call: a user's request that is waiting for its result. It is settled exactly once, by an answer
+ * or by a failure, and a failure says whether the call certainly had no effect. The rest of this
+ * folder exists to make that statement reliable.
  */
 import type { ClientRefusalCode, ClientRequest, ReadMode } from 'seedraft/replica';
 import type { NodeRequest } from 'seedraft/wire';
@@ -8,8 +9,9 @@ import type { Unit } from './unit.ts';
 
 export type Ask =
   /**
-   * `apart`: commands with different texts here do not touch the same data, and may share a batch; null: never shared. Commands on the same data must
-   * not share one, since all commands of a batch have the same index, and a state machine may use the index as a version.
+   * `apart`: commands with different texts here do not touch the same data, and may share a batch;
+   * null: never shared. Commands on the same data must not share one, since all commands of a batch
+   * have the same index, and a state machine may use the index as a version.
    */
   | {
       readonly type: 'command';
@@ -37,7 +39,9 @@ export type Ask =
       readonly type: 'watch';
       readonly query: unknown;
       readonly onEvent: (index: number, value: unknown) => void;
-      /** Fails with WATCH_LOST if its member knows no leader: it may be cut off, and hear nothing. */
+      /**
+       * Fails with WATCH_LOST if its member knows no leader: it may be cut off, and hear nothing.
+       */
       readonly needsLeader?: boolean;
     }
   /** Answered when a member has accepted this client. */
@@ -90,7 +94,9 @@ export interface Failure {
   readonly code: FailureCode;
   /** A sentence that names the remedy. */
   readonly reason: string;
-  /** `not applied`: the call had no effect and never will have one, which is always true of a read. */
+  /**
+   * `not applied`: the call had no effect and never will have one, which is always true of a read.
+   */
   readonly outcome: 'not applied' | 'unknown';
 }
 

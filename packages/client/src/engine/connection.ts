@@ -1,20 +1,30 @@
 /**
- * One connection: its open requests, its credits, and whether the member still responds. It makes no decisions about calls. Every member answers a
- * Status request by itself, so one is sent after a short silence (a probe). A member that does not answer it soon is silent: it may be slow or gone,
- * so the connection stays open while other members are asked. If it remains silent, the connection is closed.
+ * One connection: its open requests, its credits, and whether the member still responds. It makes
+ * no decisions about calls. Every member answers a Status request by itself, so one is sent after a
+ * short silence (a probe). A member that does not answer it soon is silent: it may be slow or gone,
+ * so the connection stays open while other members are asked. If it remains silent, the connection
+ * is closed.
  */
 import type { Unit } from './unit.ts';
 
 export interface ConnectionTimeouts {
   /** Time until the welcome, ms. */
   readonly dial: number;
-  /** ms. A member that sends nothing for half of this time is silent, and after three times this value its connection is closed. */
+  /**
+   * ms. A member that sends nothing for half of this time is silent, and after three times this
+   * value its connection is closed.
+   */
   readonly silence: number;
 }
 
-/** If only watches are open, silence is normal: the probe is sent after this many times `silence`. */
+/**
+ * If only watches are open, silence is normal: the probe is sent after this many times `silence`.
+ */
 const WATCHING_FACTOR = 2;
-/** A large request takes time to arrive. This is the assumed minimum bandwidth, bytes per millisecond. */
+/**
+ * A large request takes time to arrive. This is the assumed minimum bandwidth, bytes per
+ * millisecond.
+ */
 const SLOWEST_LINK = 4096;
 
 export class Connection {
@@ -28,9 +38,15 @@ export class Connection {
   readonly open = new Map<number, Unit>();
   /** Requests for this specific member, which are submitted once it has sent its welcome. */
   readonly pinned: Unit[] = [];
-  /** Requests for any member skip this one until this time on the engine's clock, because it refused one. */
+  /**
+   * Requests for any member skip this one until this time on the engine's clock, because it refused
+   * one.
+   */
   unfitUntil = 0;
-  /** The time when the member was last heard while requests were open, or when the connection was last idle. */
+  /**
+   * The time when the member was last heard while requests were open, or when the connection was
+   * last idle.
+   */
   quietSince: number;
   /** Not heard for too long, but not closed yet. */
   isSilent = false;
@@ -130,7 +146,10 @@ export class Connection {
     return transfer + Math.max(this.quietSince + 3 * silence, this.#probedAt + 2 * silence);
   }
 
-  /** `probe`: send a Status request. `silent`: ask other members too. `dead`: close it. Each is returned once. */
+  /**
+   * `probe`: send a Status request. `silent`: ask other members too. `dead`: close it. Each is
+   * returned once.
+   */
   check(at: number, patience: ConnectionTimeouts): 'fine' | 'probe' | 'silent' | 'dead' {
     if (at < this.deadline(patience)) return 'fine';
     if (this.isSilent) return 'dead';

@@ -1,9 +1,10 @@
 /**
- * The client without sockets, timers or promises: calls and frames are inputs, frames and outcomes are outputs, and the same inputs give the same
- * outputs. Every input has `at`, a monotonic clock in whole milliseconds. Inputs only record work; `flush` does it, once for many inputs, so that
- * commands of one turn of the driver can share a request.
- * Invariants: each call is settled exactly once, by its deadline at the latest; a failure with `not applied` remains true; a write is applied at most
- * once, and exactly once if it is answered.
+ * The client without sockets, timers or promises: calls and frames are inputs, frames and outcomes
+ * are outputs, and the same inputs give the same outputs. Every input has `at`, a monotonic clock
+ * in whole milliseconds. Inputs only record work; `flush` does it, once for many inputs, so that
+ * commands of one turn of the driver can share a request. Invariants: each call is settled exactly
+ * once, by its deadline at the latest; a failure with `not applied` remains true; a write is
+ * applied at most once, and exactly once if it is answered.
  */
 import type {
   ClientFrame,
@@ -31,7 +32,10 @@ export interface EngineOptions extends LinkOptions {
   readonly endpoints: readonly string[];
   /** Of sessions, ms of cluster time; null: writes are sent once, without a session. */
   readonly sessionTimeout: number | null;
-  /** Most requests of a session that are open at a time. Default: half of the results that members store. */
+  /**
+   * Most requests of a session that are open at a time. Default: half of the results that members
+   * store.
+   */
   readonly window?: number;
   readonly maxCalls: number;
   readonly batching: Batching;
@@ -85,7 +89,7 @@ export class Engine {
     return Math.min(first, this.#sessions.overdueAt);
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- inputs
+  // --- inputs
 
   /** Begins a call. It is settled later, or immediately if it cannot be queued. */
   ask(at: number, call: Call): void {
@@ -121,7 +125,10 @@ export class Engine {
     this.#onFrame(at, connection, frame);
   }
 
-  /** The connection has ended, or could not be established; `reason` is for people. `rejection`: the member will never accept this client. */
+  /**
+   * The connection has ended, or could not be established; `reason` is for people. `rejection`: the
+   * member will never accept this client.
+   */
   closed(at: number, id: number, reason: string, rejection: Rejection | null = null): void {
     const connection = this.#links.get(id);
     if (connection !== undefined) this.#onGone(at, connection, reason, rejection);
@@ -161,7 +168,7 @@ export class Engine {
     if (this.#isClosing && this.#ledger.size === 0) this.#finish(at);
   }
 
-  // --------------------------------------------------------------------------------------------------------------- connections
+  // --- connections
 
   #onFrame(at: number, connection: Connection, frame: ClientFrame): void {
     const isGreeted = connection.state === 'ready';
@@ -202,7 +209,10 @@ export class Engine {
     this.#outbox.sweep();
   }
 
-  /** Requests a sign of life and the members' addresses. Without a credit nothing can be sent, and only the silence counts. */
+  /**
+   * Requests a sign of life and the members' addresses. Without a credit nothing can be sent, and
+   * only the silence counts.
+   */
   #probe(at: number, connection: Connection): void {
     if (connection.hasCredit) this.#outbox.submit(at, connection, new Unit('probe', []));
   }
@@ -231,7 +241,10 @@ export class Engine {
     }
   }
 
-  /** The member responds but opens no session, which every write needs, so another one is asked. A late answer is ignored. */
+  /**
+   * The member responds but opens no session, which every write needs, so another one is asked. A
+   * late answer is ignored.
+   */
   #onNoSession(at: number, opening: Unit): void {
     const { connection } = opening;
     if (connection === null) return;
@@ -240,7 +253,7 @@ export class Engine {
     this.#links.leave(at, connection, opening, '');
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- replies
+  // --- replies
 
   #onReply(at: number, connection: Connection, frame: ReplyFrame): void {
     const isLatest = connection.open.get(frame.requestId)?.connection === connection;
@@ -324,7 +337,10 @@ export class Engine {
     }
   }
 
-  /** Refused permanently: this submission had no effect. `doubt` records whether earlier ones may have had one. */
+  /**
+   * Refused permanently: this submission had no effect. `doubt` records whether earlier ones may
+   * have had one.
+   */
   #onFinal(at: number, unit: Unit, code: Refusal['code'], reason: string): void {
     if (unit.kind === 'open session') this.#outbox.failWrites(code, reason);
     if (unit.calls.length > 0) this.#outbox.refuse(at, unit, code, reason);
@@ -337,14 +353,20 @@ export class Engine {
     else this.#again(at, unit);
   }
 
-  /** The submission certainly had no effect. The unit waits for another one; the client's own requests are repeated when they are next due. */
+  /**
+   * The submission certainly had no effect. The unit waits for another one; the client's own
+   * requests are repeated when they are next due.
+   */
   #again(at: number, unit: Unit): void {
     if (unit.kind === 'open session') this.#sessions.notOpened(unit);
     else if (unit.kind === 'keep alive') this.#sessions.keptAlive(at, unit, false);
     else if (unit.calls.length > 0) this.#outbox.place(at, unit);
   }
 
-  /** The submission may have had an effect. It may only be repeated if members can recognise the repetition. */
+  /**
+   * The submission may have had an effect. It may only be repeated if members can recognise the
+   * repetition.
+   */
   #inDoubt(at: number, unit: Unit, code: LocalCode): void {
     unit.doubt = true;
     if (unit.isWatching) this.#outbox.fail(unit, 'WATCH_LOST', '');
@@ -365,7 +387,10 @@ export class Engine {
     if (call.open) call.ask.onEvent(index, value);
   }
 
-  /** The address of a leader that cannot be reached is soon ignored, so outdated news from an isolated member does little harm. */
+  /**
+   * The address of a leader that cannot be reached is soon ignored, so outdated news from an
+   * isolated member does little harm.
+   */
   #onNews(at: number, { leaderAddress, addresses }: ClusterNews): void {
     if (addresses.length > 0) this.#book.learn(addresses);
     if (leaderAddress !== '') this.#links.heard(at, leaderAddress);
@@ -378,7 +403,7 @@ export class Engine {
     this.#book.learn(members.map((member) => String(member?.clientAddress ?? '')));
   }
 
-  // ---------------------------------------------------------------------------------------------------------------------- ends
+  // --- ends
 
   /** The caller gets the failure now; requests in flight are left to end by themselves. */
   #giveUp(call: Call, code: LocalCode | 'WATCH_LOST'): void {

@@ -1,13 +1,17 @@
 /**
  * The client's rules as a pure state machine. A driver adds connections and a clock:
  *
- * 1. Create an `Engine` with a `Port`. The engine calls it to dial, to send a frame and to hang up; it names connections 1, 2, 3 and so on.
- * 2. For each request create a `Call` with its deadline and the function that takes its outcome, and give it to `ask`.
- * 3. Report what happens on connections: `opened`, `received`, `closed`; `heard` if part of a frame came. Never while the port is called.
+ * 1. Create an `Engine` with a `Port`. The engine calls it to dial, to send a frame and to hang up;
+ *    it names connections 1, 2, 3 and so on.
+ * 2. For each request create a `Call` with its deadline and the function that takes its outcome,
+ *    and give it to `ask`.
+ * 3. Report what happens on connections: `opened`, `received`, `closed`; `heard` if part of a frame
+ *    came. Never while the port is called.
  * 4. After one or more of these, and when the time of `deadline` has come, call `tick` and `flush`.
  *
- * `at` is the driver's own clock, in whole milliseconds. `random`, names and cluster id come from the options, so the same inputs give the same outputs.
- * Frames are objects; `encodeWithin` makes bytes of them where a connection needs bytes.
+ * `at` is the driver's own clock, in whole milliseconds. `random`, names and cluster id come from
+ * the options, so the same inputs give the same outputs. Frames are objects; `encodeWithin` makes
+ * bytes of them where a connection needs bytes.
  */
 export { assertAddress, parseAddress } from './address.ts';
 export type { Batching } from './batching.ts';

@@ -3,7 +3,10 @@
  */
 import type { Call, FailureCode, LocalCode } from './call.ts';
 
-/** Members send a sentence with their refusals. These are for errors on the client's side, and for members that give no reason. */
+/**
+ * Members send a sentence with their refusals. These are for errors on the client's side, and for
+ * members that give no reason.
+ */
 const MESSAGES: Readonly<
   Record<
     Exclude<LocalCode, 'UNAUTHORIZED'> | 'SESSION_EXPIRED' | 'ENTRY_TOO_LARGE' | 'WATCH_LOST',
@@ -41,7 +44,9 @@ export class Ledger {
   readonly #open = new Set<Call>();
   /** At most the earliest deadline of all open calls. */
   #nextDeadline = Infinity;
-  /** The last error at each address since the last answer, for the message of calls that time out. */
+  /**
+   * The last error at each address since the last answer, for the message of calls that time out.
+   */
   readonly #troubles = new Map<string, string>();
 
   get size(): number {
@@ -101,7 +106,10 @@ export class Ledger {
     return `${own} Last met: ${met.join('; ')}`;
   }
 
-  /** Fails every call whose deadline has passed. Checks all open calls, but only when one may be due. True: there were some. */
+  /**
+   * Fails every call whose deadline has passed. Checks all open calls, but only when one may be
+   * due. True: there were some.
+   */
   expire(at: number, giveUp: (call: Call) => void): boolean {
     if (at < this.#nextDeadline) return false;
     let next = Infinity;
@@ -117,8 +125,9 @@ export class Ledger {
 }
 
 /**
- * Whether a call that fails now may have had an effect, or may still have one. It has none if nothing was sent, or if every submission was refused.
- * Its command must then never be sent again, which Unit ensures.
+ * Whether a call that fails now may have had an effect, or may still have one. It has none if
+ * nothing was sent, or if every submission was refused. Its command must then never be sent again,
+ * which Unit ensures.
  */
 function outcomeOf({ ask, unit }: Call): 'not applied' | 'unknown' {
   if (ask.type !== 'command' && ask.type !== 'batch' && ask.type !== 'admin') return 'not applied';

@@ -1,9 +1,11 @@
 /**
- * The connections, and the search for the leader. The current connection is the one that is assumed to lead to the leader, and gets all requests that
- * only a leader can answer. Others remain for their open requests, and as alternatives when the leader is lost. The search: if the current member
- * names another address, refuses, or disconnects, the client turns to the named address, or else to the next one. The first few turns are immediate
- * (enough to try three members at once), later ones wait, longer each time and with jitter. Failures of several requests in the same attempt count
- * once (`epoch`).
+ * The connections, and the search for the leader. The current connection is the one that is assumed
+ * to lead to the leader, and gets all requests that only a leader can answer. Others remain for
+ * their open requests, and as alternatives when the leader is lost. The search: if the current
+ * member names another address, refuses, or disconnects, the client turns to the named address, or
+ * else to the next one. The first few turns are immediate (enough to try three members at once),
+ * later ones wait, longer each time and with jitter. Failures of several requests in the same
+ * attempt count once (`epoch`).
  */
 import { type Welcome, WIRE_VERSION } from 'seedraft/wire';
 import type { AddressBook } from './address-book.ts';
@@ -79,7 +81,10 @@ export class Links {
     return this.isBlocked(at) ? this.#blockedUntil : Infinity;
   }
 
-  /** The connection for requests that only a leader can answer, dialed if necessary; null during a delay. */
+  /**
+   * The connection for requests that only a leader can answer, dialed if necessary; null during a
+   * delay.
+   */
   steer(at: number): Connection | null {
     if (this.current === null && !this.isBlocked(at)) {
       this.current = this.#next(at);
@@ -88,8 +93,8 @@ export class Links {
   }
 
   /**
-   * The next member in turn. If one is silent, more may be unreachable, and each would cost half a second: then all are dialed at once, up to one that
-   * is connected already.
+   * The next member in turn. If one is silent, more may be unreachable, and each would cost half a
+   * second: then all are dialed at once, up to one that is connected already.
    */
   #next(at: number): Connection {
     let next = this.to(at, this.#book.take());
@@ -110,7 +115,9 @@ export class Links {
     return null;
   }
 
-  /** The earliest time at which a member that refused may be asked again; Infinity: none refused. */
+  /**
+   * The earliest time at which a member that refused may be asked again; Infinity: none refused.
+   */
   fitAt(at: number): number {
     let first = Infinity;
     for (const { unfitUntil } of this.#connections.values()) {
@@ -138,14 +145,18 @@ export class Links {
     this.#port.send(connection.id, hello);
   }
 
-  /** False: the member belongs to another cluster, whose sessions could be confused with the current ones. */
+  /**
+   * False: the member belongs to another cluster, whose sessions could be confused with the current
+   * ones.
+   */
   welcomed(at: number, connection: Connection, welcome: Welcome): boolean {
     if (this.#clusterId !== '' && welcome.clusterId !== this.#clusterId) return false;
     this.#clusterId = welcome.clusterId;
     connection.state = 'ready';
     connection.credits = welcome.credits;
     this.#book.welcomed(connection.address);
-    // The current member was slow, and others were dialed meanwhile: the first one to answer is used.
+    // The current member was slow, and others were dialed meanwhile: the first one to answer is
+    // used.
     if (this.current !== null && this.current.state !== 'ready') this.current = connection;
     const { id, leader, leaderAddress } = welcome;
     if (connection === this.current && leader !== 0 && leader !== id && leaderAddress !== '') {
@@ -154,7 +165,10 @@ export class Links {
     return true;
   }
 
-  /** A member reports the current leader by itself, which ends a search and its delay. A client whose leader answers ignores it. */
+  /**
+   * A member reports the current leader by itself, which ends a search and its delay. A client
+   * whose leader answers ignores it.
+   */
   heard(at: number, leaderAddress: string): void {
     if (!this.isSearching || !this.#suggest(at, leaderAddress)) return;
     this.#blockedUntil = -Infinity;
@@ -168,7 +182,10 @@ export class Links {
     this.#failures = 0;
   }
 
-  /** The member is not the leader, or cannot lead now. `leaderAddress` is the address that it named, or empty. Counts once per attempt. */
+  /**
+   * The member is not the leader, or cannot lead now. `leaderAddress` is the address that it named,
+   * or empty. Counts once per attempt.
+   */
   leave(at: number, connection: Connection, unit: Unit, leaderAddress: string): void {
     if (unit.isLocal) connection.unfitUntil = at + this.#options.backoff.initial;
     if (unit.epoch !== this.epoch) return;

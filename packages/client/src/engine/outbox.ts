@@ -1,6 +1,7 @@
 /**
- * Requests to be sent, and sending them: within the credits of a connection, to the leader or to any member that can answer, repetitions first. A
- * write gets its session and sequence number here, and keeps them as long as its outcome is in doubt.
+ * Requests to be sent, and sending them: within the credits of a connection, to the leader or to
+ * any member that can answer, repetitions first. A write gets its session and sequence number here,
+ * and keeps them as long as its outcome is in doubt.
  */
 import { type Batching, nextGroup } from './batching.ts';
 import type { Call, FailureCode } from './call.ts';
@@ -33,7 +34,10 @@ export class Outbox {
   /** Requests for any member. */
   readonly #locals = new Fifo<Unit>();
   #greetings: Call[] = [];
-  /** During the search for a leader only this one request is sent, since the others would be refused with it. */
+  /**
+   * During the search for a leader only this one request is sent, since the others would be refused
+   * with it.
+   */
   #scout: Unit | null = null;
 
   constructor(
@@ -71,7 +75,7 @@ export class Outbox {
     );
   }
 
-  // ---------------------------------------------------------------------------------------------------------------------- queues
+  // --- queues
 
   put(at: number, call: Call): void {
     const { type } = call.ask;
@@ -110,7 +114,10 @@ export class Outbox {
     if (this.#scout === unit) this.#scout = null;
   }
 
-  /** The unit was refused permanently, or could not be sent. If another command in the same request may be the cause, each is sent alone. */
+  /**
+   * The unit was refused permanently, or could not be sent. If another command in the same request
+   * may be the cause, each is sent alone.
+   */
   refuse(at: number, unit: Unit, code: FailureCode, reason: string): void {
     const isCompany = unit.kind === 'write' && unit.calls.length > 1 && !unit.doubt;
     if (isCompany && OF_ONE_COMMAND.has(code)) {
@@ -138,7 +145,7 @@ export class Outbox {
     });
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ sending
+  // --- sending
 
   pump(at: number): void {
     for (const connection of this.#links.all) this.#pumpPinned(at, connection);
@@ -230,7 +237,10 @@ export class Outbox {
     }
   }
 
-  /** Submits a unit that waited for a leader. It continues to wait if it needs a session and there is none. */
+  /**
+   * Submits a unit that waited for a leader. It continues to wait if it needs a session and there
+   * is none.
+   */
   #resume(at: number, connection: Connection, unit: Unit): void {
     if (!unit.isWanted) {
       this.retire(unit);
@@ -242,7 +252,8 @@ export class Outbox {
       return;
     }
     if (isUnbound) {
-      // Without doubt no earlier submission has or will have an effect, so it can start again with a new session.
+      // Without doubt no earlier submission has or will have an effect, so it can start again with
+      // a new session.
       const session = this.#sessionFor(at, connection);
       if (session === undefined) {
         this.#units.push(unit);
@@ -253,7 +264,10 @@ export class Outbox {
     this.#askLeader(at, connection, unit);
   }
 
-  /** The session for the next write. Undefined: none is available now; one is requested if there is none. */
+  /**
+   * The session for the next write. Undefined: none is available now; one is requested if there is
+   * none.
+   */
   #sessionFor(at: number, connection: Connection): Session | null | undefined {
     if (this.#sessions.timeout === null) return null;
     const { session } = this.#sessions;

@@ -7,13 +7,17 @@ export interface Unsendable {
 }
 
 /**
- * The interface that the engine needs: connections that transmit frames. A port must not call the engine before its own method has returned; events
- * of a connection are reported by the engine's methods `opened`, `received` and `closed`.
+ * The interface that the engine needs: connections that transmit frames. A port must not call the
+ * engine before its own method has returned; events of a connection are reported by the engine's
+ * methods `opened`, `received` and `closed`.
  */
 export interface Port {
   /** Begins a connection. Its number is never used again. */
   dial(connection: number, address: string): void;
-  /** Delivers frames in order, or not at all. Returns the encoded size in bytes, or 0 if frames are not encoded. */
+  /**
+   * Delivers frames in order, or not at all. Returns the encoded size in bytes, or 0 if frames are
+   * not encoded.
+   */
   send(connection: number, frame: ClientFrame): number | Unsendable;
   /** Closes the connection after everything sent so far; later events of it are ignored. */
   hangUp(connection: number): void;

@@ -1,4 +1,7 @@
-/** The reason why a member, or another server at its address, permanently rejects this client. Waiting does not help. */
+/**
+ * The reason why a member, or another server at its address, permanently rejects this client.
+ * Waiting does not help.
+ */
 import { FRAME_KIND, type Frame, type FrameError, type Goodbye } from 'seedraft/wire';
 import { type FinalCode, isFinal } from './call.ts';
 
@@ -17,7 +20,10 @@ export function rejectionOf(address: string, { code, reason }: Goodbye): Rejecti
   return isFinal(code) ? { code, reason } : null;
 }
 
-/** The rejection for a reply that is not a welcome, but a frame between members or another protocol. Null: neither. */
+/**
+ * The rejection for a reply that is not a welcome, but a frame between members or another protocol.
+ * Null: neither.
+ */
 export function wrongPort(address: string, came: Frame | FrameError): Rejection | null {
   const isPeers = came.ok && came.kind < FRAME_KIND.hello;
   const protocol = came.ok ? undefined : came.protocol;

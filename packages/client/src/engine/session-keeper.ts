@@ -1,6 +1,7 @@
 /**
- * The client's current session for writes: opened when first needed, kept alive while in use, closed after a long time without writes, replaced when
- * it has expired. The engine decides which write uses which session.
+ * The client's current session for writes: opened when first needed, kept alive while in use,
+ * closed after a long time without writes, replaced when it has expired. The engine decides which
+ * write uses which session.
  */
 import { Session } from './session.ts';
 import { Unit } from './unit.ts';
@@ -59,7 +60,10 @@ export class SessionKeeper {
     return this.#overdueAt;
   }
 
-  /** Returns the request that was not answered in time, once. Every write waits for it, so another one replaces it. */
+  /**
+   * Returns the request that was not answered in time, once. Every write waits for it, so another
+   * one replaces it.
+   */
   overdue(at: number): Unit | null {
     const unit = this.#opening;
     if (unit === null || at < this.#overdueAt) return null;
@@ -79,7 +83,10 @@ export class SessionKeeper {
     return Math.max(touchedAt + Math.floor(timeout / 3), this.#notBefore);
   }
 
-  /** The request that is due now: an empty batch, or the end of the session if it was unused for long. */
+  /**
+   * The request that is due now: an empty batch, or the end of the session if it was unused for
+   * long.
+   */
   due(at: number): Unit | null {
     const session = this.session;
     if (session === null || at < this.dueAt) return null;
@@ -93,7 +100,10 @@ export class SessionKeeper {
     return unit;
   }
 
-  /** The keep-alive was answered, refused, or lost. It is not repeated; the next one is sent when it is due. */
+  /**
+   * The keep-alive was answered, refused, or lost. It is not repeated; the next one is sent when it
+   * is due.
+   */
   keptAlive(at: number, unit: Unit, isTouched: boolean): void {
     const session = unit.session!;
     session.complete(unit.sequence);

@@ -1,7 +1,8 @@
 /**
- * The client's side of a session (dissertation 6.3): the sequence numbers in use, and the lowest one whose answer is still needed, so that members
- * can drop the results below it.
- * Invariants: a sequence number belongs to one command permanently; firstIncomplete never passes a sequence that may be sent again.
+ * The client's side of a session (dissertation 6.3): the sequence numbers in use, and the lowest
+ * one whose answer is still needed, so that members can drop the results below it. Invariants: a
+ * sequence number belongs to one command permanently; firstIncomplete never passes a sequence that
+ * may be sent again.
  */
 
 /** Members store 4096 results per session, and then refuse. */

@@ -1,8 +1,10 @@
 /**
- * A unit: one request and all its submissions. Usually it belongs to one call; several small commands may share one, and some are the client's own.
- * Invariants, on which exactly-once semantics depend: while an earlier submission of a write may still take effect (`doubt`), the unit keeps its
- * session, its sequence number and exactly the same commands. Without doubt, nothing sent so far will ever take effect. Only then are commands whose
- * calls were settled meanwhile left out, since their callers were told that they had no effect.
+ * A unit: one request and all its submissions. Usually it belongs to one call; several small
+ * commands may share one, and some are the client's own. Invariants, on which exactly-once
+ * semantics depend: while an earlier submission of a write may still take effect (`doubt`), the
+ * unit keeps its session, its sequence number and exactly the same commands. Without doubt, nothing
+ * sent so far will ever take effect. Only then are commands whose calls were settled meanwhile left
+ * out, since their callers were told that they had no effect.
  */
 import type { ClientRequest } from 'seedraft/replica';
 import type { NodeRequest } from 'seedraft/wire';
@@ -28,11 +30,20 @@ export class Unit {
   /** The session of a write; null without a session, or if none was chosen yet. */
   session: Session | null = null;
   sequence = 0;
-  /** An earlier submission may still take effect. Never cleared, since only an Ok for the same sequence number resolves it. */
+  /**
+   * An earlier submission may still take effect. Never cleared, since only an Ok for the same
+   * sequence number resolves it.
+   */
   doubt = false;
-  /** The connection of the latest submission that is in flight. A member that became silent may have the request too. */
+  /**
+   * The connection of the latest submission that is in flight. A member that became silent may have
+   * the request too.
+   */
   connection: Connection | null = null;
-  /** The client's attempt to reach the leader in which it was submitted. Failures in the same attempt count once. */
+  /**
+   * The client's attempt to reach the leader in which it was submitted. Failures in the same
+   * attempt count once.
+   */
   epoch = 0;
   /** A watch has started: its first event arrived, and returned the credit. */
   isWatching = false;

@@ -1,6 +1,7 @@
 /**
- * The consequence of each refusal for a call. Every code has exactly one, and the type ensures that new codes of the members are not forgotten.
- * Members guarantee that a refused submission had no effect; the unit knows about earlier submissions.
+ * The consequence of each refusal for a call. Every code has exactly one, and the type ensures that
+ * new codes of the members are not forgotten. Members guarantee that a refused submission had no
+ * effect; the unit knows about earlier submissions.
  */
 import type { ClientRefusalCode } from 'seedraft/replica';
 

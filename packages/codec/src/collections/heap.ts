@@ -1,4 +1,7 @@
-/** A binary heap: the item that comes before all others is at hand, and adding or removing one takes O(log n). */
+/**
+ * A binary heap: the item that comes before all others is at hand, and adding or removing one takes
+ * O(log n).
+ */
 export class Heap<T> {
   readonly #isBefore: (a: T, b: T) => boolean;
   #items: T[] = [];

@@ -1,10 +1,14 @@
 /**
- * A map from names to short arrays of bytes, in one array: it takes a quarter of the memory of a Map, and the garbage collector has no work with it. The units of
- * names are bytes; other names are not kept. Space of what is deleted, or replaced by something longer, is free again after `clear`.
+ * A map from names to short arrays of bytes, in one array: it takes a quarter of the memory of a
+ * Map, and the garbage collector has no work with it. The units of names are bytes; other names are
+ * not kept. Space of what is deleted, or replaced by something longer, is free again after `clear`.
  */
 import type { Half } from './two-generation-cache.ts';
 
-/** Words before the name: the next item with the same slot (0: none), the hash, the lengths of name and value, and the space for both. */
+/**
+ * Words before the name: the next item with the same slot (0: none), the hash, the lengths of name
+ * and value, and the space for both.
+ */
 const HEADER = 4;
 const MAX_BYTES = 0xffff;
 /** Words of an item, roughly. */

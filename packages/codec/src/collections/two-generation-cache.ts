@@ -11,7 +11,10 @@ export interface Half<T> {
   clear(): void;
 }
 
-/** A map with a limit in bytes. When half of it is used, the items that were not used since the last time are given up. */
+/**
+ * A map with a limit in bytes. When half of it is used, the items that were not used since the last
+ * time are given up.
+ */
 export class Recent<T> {
   #young: Half<T>;
   #old: Half<T>;
@@ -46,13 +49,18 @@ export class Recent<T> {
     if (!old.set(key, item)) this.#old.delete(key);
   }
 
-  /** Keeps a new item if there is space, and otherwise seldom: so items that are used once hardly displace others, and cost nothing. */
+  /**
+   * Keeps a new item if there is space, and otherwise seldom: so items that are used once hardly
+   * displace others, and cost nothing.
+   */
   add(key: string, item: T): void {
     this.#added += 1;
     if (!this.#isFull || this.#added % KEPT === 0) this.set(key, item);
   }
 
-  /** Replaces an item that is here: those that are only written would displace those that are read. */
+  /**
+   * Replaces an item that is here: those that are only written would displace those that are read.
+   */
   replace(key: string, item: T): void {
     if (this.#young.has(key) || this.#old.has(key)) this.set(key, item);
   }

@@ -1,6 +1,7 @@
 /**
- * Limits the size of answers. Answers are replicated too (each member remembers them in the session) and must fit into one frame. Without a
- * limit, one small batch of reads of one large value could answer with gigabytes.
+ * Limits the size of answers. Answers are replicated too (each member remembers them in the
+ * session) and must fit into one frame. Without a limit, one small batch of reads of one large
+ * value could answer with gigabytes.
  */
 
 import type { KvItem } from '../contract/result.ts';
@@ -39,7 +40,10 @@ export class Answers {
     return this.#spent === 0 || this.#spent + costOf(entry) <= this.#most;
   }
 
-  /** Returns an item, or throws a Refusal (TOO_LARGE) when the answer is full. Call it before anything is changed. */
+  /**
+   * Returns an item, or throws a Refusal (TOO_LARGE) when the answer is full. Call it before
+   * anything is changed.
+   */
   item(entry: Entry): KvItem {
     if (!this.hasRoomFor(entry)) {
       throw new Refusal(

@@ -1,4 +1,7 @@
-/** Queries. None of them changes anything, whether sent as a query or as a command; answers.ts limits their size. */
+/**
+ * Queries. None of them changes anything, whether sent as a query or as a command; answers.ts
+ * limits their size.
+ */
 
 import type { KvDescribe, KvGetMany, KvKeys, KvQuery, KvScan } from '../contract/command.ts';
 import type { KvItem, KvResult } from '../contract/result.ts';

@@ -1,8 +1,10 @@
 /**
- * Checks that a command, query or watch has the form that command.ts defines. The check is part of the deterministic state machine: a malformed
- * command is a committed entry like any other, so each member must give the same answer and never throw.
+ * Checks that a command, query or watch has the form that command.ts defines. The check is part of
+ * the deterministic state machine: a malformed command is a committed entry like any other, so each
+ * member must give the same answer and never throw.
  *
- * A tuple is a name and its fields in order; a Field is a function that describes what is wrong with a value, or returns null.
+ * A tuple is a name and its fields in order; a Field is a function that describes what is wrong
+ * with a value, or returns null.
  */
 import { isWellFormed } from 'seedraft/codec';
 import {
@@ -23,7 +25,10 @@ interface Shape {
   readonly required: number;
 }
 
-/** Describes what is wrong with a command. Null: it is a KvCommand, except that its values are checked when they are encoded. */
+/**
+ * Describes what is wrong with a command. Null: it is a KvCommand, except that its values are
+ * checked when they are encoded.
+ */
 export function validateCommand(command: unknown): KvRefused | null {
   return refusalOf(flawOf(command, [COMMANDS, QUERIES]));
 }
@@ -64,7 +69,7 @@ function wordsOf(known: readonly ReadonlyMap<unknown, Shape>[]): string {
   return known.flatMap((shapes) => [...shapes.keys()]).join(', ');
 }
 
-// ------------------------------------------------------------------------------------------------------------------------- fields
+// --- fields
 
 function field(flaw: string, is: (value: unknown) => boolean): Field {
   return (value) => (is(value) ? null : flaw);
@@ -120,7 +125,10 @@ const EXPECTED = field(
   },
 );
 
-/** Refuses unknown options: if one version ignored an option that another one knows, members would differ. */
+/**
+ * Refuses unknown options: if one version ignored an option that another one knows, members would
+ * differ.
+ */
 function options(
   known: Readonly<Record<string, Field>>,
   also: (given: Readonly<Record<string, unknown>>) => string | null = () => null,
@@ -177,7 +185,7 @@ const STEPS: Field = (steps) => {
   return null;
 };
 
-// ------------------------------------------------------------------------------------------------------------------------- tuples
+// --- tuples
 
 function shape(required: readonly Field[], optional: readonly Field[] = []): Shape {
   return { fields: [...required, ...optional], required: required.length };

@@ -1,4 +1,7 @@
-/** Commands on sketches (HyperLogLogs and Bloom filters): they find the keys, store the result, and notify and answer. */
+/**
+ * Commands on sketches (HyperLogLogs and Bloom filters): they find the keys, store the result, and
+ * notify and answer.
+ */
 
 import type {
   KvBloomAdd,

@@ -1,8 +1,14 @@
-/** Recognises small commands with small answers. Several of them may share an entry of the log, and with it the limit for the answers of one entry. */
+/**
+ * Recognises small commands with small answers. Several of them may share an entry of the log, and
+ * with it the limit for the answers of one entry.
+ */
 
 const COMMAND_BYTES = 64;
 
-/** Approximate size in the log, in bytes. Infinity for any other command; the input may be malformed, because it has not been validated yet. */
+/**
+ * Approximate size in the log, in bytes. Infinity for any other command; the input may be
+ * malformed, because it has not been validated yet.
+ */
 export function smallWriteBytes(command: unknown): number {
   if (!Array.isArray(command)) return Infinity;
   const [name, namespace, key, value, options] = command as unknown[];

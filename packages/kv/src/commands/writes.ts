@@ -1,4 +1,7 @@
-/** Commands on plain values, expiries and keys in general. Each throws its Refusal (refusal.ts) before it changes anything. */
+/**
+ * Commands on plain values, expiries and keys in general. Each throws its Refusal (refusal.ts)
+ * before it changes anything.
+ */
 import type { ApplyContext } from 'seedraft/replica';
 import {
   type KvAppend,
@@ -144,7 +147,8 @@ export function persist(command: KvPersist, { keys, context }: Bench): KvResult 
 
 const NO_OPTIONS: PutOptions = {};
 
-// Keys are in the codec's order, so that they need no sorting when the result is encoded for the session.
+// Keys are in the codec's order, so that they need no sorting when the result is encoded for the
+// session.
 export function stored(
   { revision }: Entry,
   previous: Extract<KvResult, { status: 'stored' }>['previous'],

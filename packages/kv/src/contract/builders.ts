@@ -1,6 +1,6 @@
 /**
- * Functions that build commands and queries with named arguments, so that callers need not count the positions of a tuple. command.ts describes
- * each command.
+ * Functions that build commands and queries with named arguments, so that callers need not count
+ * the positions of a tuple. command.ts describes each command.
  */
 import type { KvOperands, KvTuple, WatchOptions } from './command.ts';
 

@@ -1,9 +1,11 @@
 /**
- * The commands, queries and watches of the built-in state machine. They are tuples, because every byte of them is replicated; builders.ts builds
- * them by name, result.ts defines the answers, shape.ts checks the form.
+ * The commands, queries and watches of the built-in state machine. They are tuples, because every
+ * byte of them is replicated; builders.ts builds them by name, result.ts defines the answers,
+ * shape.ts checks the form.
  *
- * A key holds a plain value, a ring, a HyperLogLog or a Bloom filter. A command on a key of another type is refused (WRONG_TYPE) and changes
- * nothing; `delete`, `expire`, `persist` and conditions on presence and revision work with every type.
+ * A key holds a plain value, a ring, a HyperLogLog or a Bloom filter. A command on a key of another
+ * type is refused (WRONG_TYPE) and changes nothing; `delete`, `expire`, `persist` and conditions on
+ * presence and revision work with every type.
  */
 
 /** A value that can be stored: the data model of `seedraft/codec`. */
@@ -20,7 +22,10 @@ export type KvValue =
 export type KvType = 'value' | 'ring' | 'hyperloglog' | 'bloom';
 
 export interface PutOptions {
-  /** Expires after this many milliseconds of cluster time; > 0. Default: never. Each put replaces the expiry. */
+  /**
+   * Expires after this many milliseconds of cluster time; > 0. Default: never. Each put replaces
+   * the expiry.
+   */
   readonly ttl?: number;
   /** Keeps the expiry that the key has; not together with `ttl`. */
   readonly keepTtl?: boolean;
@@ -34,7 +39,10 @@ export interface PutOptions {
   readonly anyType?: boolean;
 }
 
-/** Condition of a cas or a transaction: the key does not exist, has a deep-equal plain value, or has exactly this revision. */
+/**
+ * Condition of a cas or a transaction: the key does not exist, has a deep-equal plain value, or has
+ * exactly this revision.
+ */
 export type KvExpectation =
   | readonly ['absent']
   | readonly ['value', KvValue]
@@ -49,7 +57,10 @@ export type KvExpireWhen = 'unset' | 'set' | 'later' | 'earlier';
 
 export type KvGuard = readonly [namespace: string, key: string, expected: KvExpectation];
 
-/** Placement of vnodes: `continuous` in blocks, in the order of the nodes; `minimal` moves as few vnodes as a balanced ring allows. */
+/**
+ * Placement of vnodes: `continuous` in blocks, in the order of the nodes; `minimal` moves as few
+ * vnodes as a balanced ring allows.
+ */
 export type KvRingStrategy = 'continuous' | 'minimal';
 
 /** An element of a HyperLogLog or Bloom filter. A text stands for its UTF-8 bytes. */
@@ -60,7 +71,10 @@ export interface BloomOptions {
   readonly capacity: number;
   /** Rate of false positives; 1e-9 to 0.5. */
   readonly error: number;
-  /** Refuses elements beyond its capacity (FULL), instead of growing by layers that are each twice as large. */
+  /**
+   * Refuses elements beyond its capacity (FULL), instead of growing by layers that are each twice
+   * as large.
+   */
   readonly fixed?: boolean;
 }
 
@@ -84,32 +98,47 @@ interface Writes {
   /** Deletes every key of the namespace, in constant time. */
   flush: [namespace: string];
   /**
-   * Adds `by`, a safe integer or the decimal text of any integer of 64 bits, to a 64-bit integer; an absent key counts as 0. A value is an
-   * integer if it is a whole number or a text in plain decimal. Its type stays, but a number beyond 2^53 - 1 becomes a text. The expiry stays.
+   * Adds `by`, a safe integer or the decimal text of any integer of 64 bits, to a 64-bit integer;
+   * an absent key counts as 0. A value is an integer if it is a whole number or a text in plain
+   * decimal. Its type stays, but a number beyond 2^53 - 1 becomes a text. The expiry stays.
    */
   increment: [namespace: string, key: string, by: number | string];
-  /** Appends a text to a text, or bytes to bytes. A mix of both becomes bytes (UTF-8), and a number its decimal text. An absent key counts as empty. */
+  /**
+   * Appends a text to a text, or bytes to bytes. A mix of both becomes bytes (UTF-8), and a number
+   * its decimal text. An absent key counts as empty.
+   */
   append: [namespace: string, key: string, tail: string | Uint8Array];
   /**
-   * Sets the expiry to `ttl` ms from now. `when` restricts this to keys without an expiry (`unset`), with one (`set`), or where the new one
-   * is `later` or `earlier` than the old one; no expiry counts as the latest.
+   * Sets the expiry to `ttl` ms from now. `when` restricts this to keys without an expiry
+   * (`unset`), with one (`set`), or where the new one is `later` or `earlier` than the old one; no
+   * expiry counts as the latest.
    */
   expire: [namespace: string, key: string, ttl: number, when?: KvExpireWhen];
   /** Removes the expiry. */
   persist: [namespace: string, key: string];
-  /** Creates a ring of `size` vnodes (1 to 16,384) without nodes. The size cannot be changed later. */
+  /**
+   * Creates a ring of `size` vnodes (1 to 16,384) without nodes. The size cannot be changed later.
+   */
   ringSize: [namespace: string, ring: string, size: number, strategy?: KvRingStrategy];
   ringAdd: [namespace: string, ring: string, node: string];
   ringRemove: [namespace: string, ring: string, node: string];
   /** Adds elements. An absent key is created as an empty HyperLogLog. */
   hllAdd: [namespace: string, key: string, elements: readonly KvElement[]];
-  /** Stores in `key` the union of itself, if it exists, and the sources; absent sources are empty. */
+  /**
+   * Stores in `key` the union of itself, if it exists, and the sources; absent sources are empty.
+   */
   hllMerge: [namespace: string, key: string, sources: readonly string[]];
   /** Creates a Bloom filter; conflict if the key exists. */
   bloomReserve: [namespace: string, key: string, options: BloomOptions];
-  /** Adds elements. An absent key is created as a growing filter for 100 elements with an error of 1 %. */
+  /**
+   * Adds elements. An absent key is created as a growing filter for 100 elements with an error of 1
+   * %.
+   */
   bloomAdd: [namespace: string, key: string, elements: readonly KvElement[]];
-  /** Stores in `key` the union of itself, if it exists, and the sources. All must have the same parameters and be fixed (else MISMATCH). */
+  /**
+   * Stores in `key` the union of itself, if it exists, and the sources. All must have the same
+   * parameters and be fixed (else MISMATCH).
+   */
   bloomMerge: [namespace: string, key: string, sources: readonly string[]];
 }
 
@@ -121,15 +150,20 @@ interface Queries {
   /** Counts the keys that exist; one named twice counts twice. */
   exists: [namespace: string, keys: readonly string[]];
   /**
-   * Returns everything about a key but its value. The remaining time is counted from the cluster time of the last applied entry, which
-   * stands still while nobody writes; sent as a command instead of a query, it is exact.
+   * Returns everything about a key but its value. The remaining time is counted from the cluster
+   * time of the last applied entry, which stands still while nobody writes; sent as a command
+   * instead of a query, it is exact.
    */
   describe: [namespace: string, key: string];
-  /** Returns at most `limit` keys that begin with `prefix`, in order of UTF-16 units, after the key `after` (null: from the first). */
+  /**
+   * Returns at most `limit` keys that begin with `prefix`, in order of UTF-16 units, after the key
+   * `after` (null: from the first).
+   */
   scan: [namespace: string, prefix: string, limit: number, after: string | null];
   /**
-   * Returns at least `limit` keys (fewer at the end), starting at a numeric cursor, which is 0 at first. All members have the same order. A
-   * full iteration returns each key that exists all the time exactly once.
+   * Returns at least `limit` keys (fewer at the end), starting at a numeric cursor, which is 0 at
+   * first. All members have the same order. A full iteration returns each key that exists all the
+   * time exactly once.
    */
   keys: [namespace: string, cursor: number, limit: number];
   /** Counts the keys of a namespace. */
@@ -144,8 +178,9 @@ interface Queries {
 
 export interface KvOperands extends Writes, Queries {
   /**
-   * Carries out the commands if all guards hold, and otherwise none: optimistic transactions (WATCH ... EXEC) as one command. Commands run
-   * in order, and each sees the changes of those before it. One that is refused or conflicts changes nothing, and does not undo the others.
+   * Carries out the commands if all guards hold, and otherwise none: optimistic transactions (WATCH
+   * ... EXEC) as one command. Commands run in order, and each sees the changes of those before it.
+   * One that is refused or conflicts changes nothing, and does not undo the others.
    */
   transact: [guards: readonly KvGuard[], commands: readonly KvStep[]];
   /** Watches every key of a namespace that begins with `prefix`. */
@@ -191,7 +226,10 @@ export type KvQuery = { [Name in keyof Queries]: KvTuple<Name> }[keyof Queries];
 type KvStep = { [Name in keyof Writes]: KvTuple<Name> }[keyof Writes] | KvQuery;
 export type KvCommand = KvStep | KvTransact;
 
-/** Limit for a key or a namespace, in UTF-16 units: keys are held in memory and sent with every command. */
+/**
+ * Limit for a key or a namespace, in UTF-16 units: keys are held in memory and sent with every
+ * command.
+ */
 export const MAX_KEY_LENGTH = 4096;
 /** Limit of one scan; continue with `after`. */
 export const MAX_SCAN_LIMIT = 10_000;

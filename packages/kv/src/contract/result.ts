@@ -1,6 +1,7 @@
 /**
- * Answers and changes of the built-in state machine: objects with named fields, since people read them. Every command gets one of these answers
- * and never throws: a malformed command is a committed entry like any other, and each member must give the same answer.
+ * Answers and changes of the built-in state machine: objects with named fields, since people read
+ * them. Every command gets one of these answers and never throws: a malformed command is a
+ * committed entry like any other, and each member must give the same answer.
  */
 import type { BloomOptions, KvRingStrategy, KvType, KvValue } from './command.ts';
 
@@ -37,9 +38,15 @@ export interface KvRelocation {
 }
 
 export type KvResult =
-  /** put, cas, bloomReserve, bloomMerge. `previous` is null if there was no item or it was not asked for. */
+  /**
+   * put, cas, bloomReserve, bloomMerge. `previous` is null if there was no item or it was not asked
+   * for.
+   */
   | { readonly status: 'stored'; readonly revision: number; readonly previous: KvItem | null }
-  /** A condition (ifAbsent, ifPresent, cas, when, the size of a ring, the parameters of a filter) was not met; `current` is null if the key does not exist. */
+  /**
+   * A condition (ifAbsent, ifPresent, cas, when, the size of a ring, the parameters of a filter)
+   * was not met; `current` is null if the key does not exist.
+   */
   | { readonly status: 'conflict'; readonly current: KvItem | null }
   | { readonly status: 'deleted'; readonly previous: KvItem }
   /** The key does not exist. */
@@ -51,20 +58,29 @@ export type KvResult =
   | { readonly status: 'scanned'; readonly items: readonly KvItem[]; readonly more: boolean }
   /** keys: continue with `cursor`; 0 means the end. */
   | { readonly status: 'keys'; readonly keys: readonly string[]; readonly cursor: number }
-  /** deleteMany, flush: the number of deleted keys; exists, count: the number of existing keys; hllCount: the estimate. */
+  /**
+   * deleteMany, flush: the number of deleted keys; exists, count: the number of existing keys;
+   * hllCount: the estimate.
+   */
   | { readonly status: 'counted'; readonly count: number }
   /** increment: the new integer in decimal, exact for all 64 bits. */
   | { readonly status: 'incremented'; readonly value: string; readonly revision: number }
   /** append: the new length in bytes. */
   | { readonly status: 'appended'; readonly length: number; readonly revision: number }
-  /** expire, persist: the new expiry. persist on a key without one changes nothing, and returns its old revision. */
+  /**
+   * expire, persist: the new expiry. persist on a key without one changes nothing, and returns its
+   * old revision.
+   */
   | { readonly status: 'lives'; readonly expires: number | null; readonly revision: number }
   | KvDescribed
   /** transact: all guards held; one result for each command. */
   | { readonly status: 'done'; readonly results: readonly KvResult[] }
   /** transact: nothing was done, because guard number `guard` found `current`. */
   | { readonly status: 'unmet'; readonly guard: number; readonly current: KvItem | null }
-  /** ring, ringSize, ringAdd, ringRemove. Adding a node again, or removing an absent one, moves nothing. */
+  /**
+   * ring, ringSize, ringAdd, ringRemove. Adding a node again, or removing an absent one, moves
+   * nothing.
+   */
   | {
       readonly status: 'ring';
       readonly ring: KvRing;
@@ -113,9 +129,10 @@ export interface KvRefused {
 }
 
 /**
- * BAD_COMMAND: malformed. BAD_VALUE: a value outside the data model. WRONG_TYPE: the key holds another type. NOT_AN_INTEGER, OVERFLOW:
- * increment. TOO_LARGE: the result or the answer. FULL: a fixed Bloom filter, or the nodes of a ring. MISMATCH: filters with different
- * parameters, or that may grow.
+ * BAD_COMMAND: malformed. BAD_VALUE: a value outside the data model. WRONG_TYPE: the key holds
+ * another type. NOT_AN_INTEGER, OVERFLOW: increment. TOO_LARGE: the result or the answer. FULL: a
+ * fixed Bloom filter, or the nodes of a ring. MISMATCH: filters with different parameters, or that
+ * may grow.
  */
 export type KvRefusalCode =
   | 'BAD_COMMAND'

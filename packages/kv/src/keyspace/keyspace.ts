@@ -1,6 +1,6 @@
 /**
- * All keys of all namespaces, with their watchers. Every change of the state goes through the few methods here, whether the table lies in memory
- * or on disk.
+ * All keys of all namespaces, with their watchers. Every change of the state goes through the few
+ * methods here, whether the table lies in memory or on disk.
  *
  * Invariants: watchers hear of every change, once, in order; only `expire` removes expired keys.
  */

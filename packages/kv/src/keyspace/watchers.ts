@@ -1,9 +1,11 @@
 /**
- * Watchers of keys. They are not part of the replicated state: neither in snapshots nor in the digest, and without influence on answers.
+ * Watchers of keys. They are not part of the replicated state: neither in snapshots nor in the
+ * digest, and without influence on answers.
  *
- * Invariant: a watcher receives each change of a key with its prefix exactly once, in log order. Without watchers, a change costs one
- * comparison. Watchers are found by the prefixes of the changed key, of only those lengths that are watched, so that thousands of watchers of
- * single keys cost no more than one.
+ * Invariant: a watcher receives each change of a key with its prefix exactly once, in log order.
+ * Without watchers, a change costs one comparison. Watchers are found by the prefixes of the
+ * changed key, of only those lengths that are watched, so that thousands of watchers of single keys
+ * cost no more than one.
  */
 import type { KvValue, WatchOptions } from '../contract/command.ts';
 import type { KvChange, KvChangeKind, KvItem, KvRingChange } from '../contract/result.ts';

@@ -1,6 +1,7 @@
 /**
- * The deadlines of keys on disk: one row for each, in order. The first ones are in memory too, so that the next one is known at once and keys
- * expire without reading from disk; a page of further ones is read when these are used up.
+ * The deadlines of keys on disk: one row for each, in order. The first ones are in memory too, so
+ * that the next one is known at once and keys expire without reading from disk; a page of further
+ * ones is read when these are used up.
  */
 import { firstFrom } from 'seedraft/codec';
 import type { RowRange, Rows } from 'seedraft/replica';

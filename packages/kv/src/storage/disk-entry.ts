@@ -1,8 +1,10 @@
 /**
- * An entry on disk is one row. Its value has the facts, all that a write of the key needs of the old entry: [revision, expiry or 0, hash (2), size], then
- * the type unless it is a plain value, and the length and sums of the pages. Its content is the entry's bytes.
+ * An entry on disk is one row. Its value has the facts, all that a write of the key needs of the
+ * old entry: [revision, expiry or 0, hash (2), size], then the type unless it is a plain value, and
+ * the length and sums of the pages. Its content is the entry's bytes.
  *
- * Rows of earlier layouts have the bytes in the value, either in place of the size (1d06e8b) or after the expiry (d32d940, where a row of its own has hash and size).
+ * Rows of earlier layouts have the bytes in the value, either in place of the size (1d06e8b) or
+ * after the expiry (d32d940, where a row of its own has hash and size).
  */
 import { decodeShared, encodeBy, putList, putNumber } from 'seedraft/codec';
 import type { KvType } from '../contract/command.ts';
@@ -55,7 +57,10 @@ type FactsTuple = [
 
 const NOT_READ: Uint8Array = new Uint8Array(0);
 
-/** The bytes are a view of the row, which never changes. An entry of an earlier layout has the size 0. */
+/**
+ * The bytes are a view of the row, which never changes. An entry of an earlier layout has the size
+ * 0.
+ */
 export function decodeEntry(value: Uint8Array, content = NOT_READ): StoredEntry {
   const decoded = decodeShared(value);
   if (!decoded.ok) throw new Error(`invariant broken: a row is malformed: ${decoded.reason}`);

@@ -12,8 +12,9 @@
  * | `s`, number, `p`, key, place | a page of a sketch, unless it is all zeros |
  * | `t` | totals |
  *
- * All rows of a namespace but the first two kinds begin with its number, and a number is used once: so a namespace can be dropped at once. The
- * totals and the namespaces that were used last are in memory; `save` writes them.
+ * All rows of a namespace but the first two kinds begin with its number, and a number is used once:
+ * so a namespace can be dropped at once. The totals and the namespaces that were used last are in
+ * memory; `save` writes them.
  */
 import { type Digest, decodeOrThrow, encode, Recent, SizedMap } from 'seedraft/codec';
 import type { RowRange, Rows } from 'seedraft/replica';
@@ -62,7 +63,9 @@ interface Namespace extends Seed {
   isSaved: boolean;
 }
 
-/** Its bytes and pages are read when they are first asked for, which must be before the key changes. */
+/**
+ * Its bytes and pages are read when they are first asked for, which must be before the key changes.
+ */
 class DiskEntry implements Entry {
   readonly namespace: Namespace;
   readonly key: string;
@@ -107,7 +110,10 @@ class DiskEntry implements Entry {
     return bytes;
   }
 
-  /** Keeps small plain values in memory. The bytes are copied, since they may be a small part of a larger buffer. */
+  /**
+   * Keeps small plain values in memory. The bytes are copied, since they may be a small part of a
+   * larger buffer.
+   */
   keep(bytes: Uint8Array): void {
     const { type, size } = this.facts;
     const isSmall = type === 'value' && size <= MAX_RECENT;
@@ -129,11 +135,17 @@ class DiskEntry implements Entry {
 export class DiskTable implements Table {
   readonly #rows: Rows;
   readonly #policy: DiskTablePolicy;
-  /** Ends a scan when its answer is full for certain: even if the last value, which came in one frame, has no place in it. */
+  /**
+   * Ends a scan when its answer is full for certain: even if the last value, which came in one
+   * frame, has no place in it.
+   */
   readonly #scanBytes: number;
   readonly #deadlines: Deadlines;
   readonly #namespaces = new Map<string, Namespace>();
-  /** Values that were read, by key, each of one namespace. Those that are only written would displace them. */
+  /**
+   * Values that were read, by key, each of one namespace. Those that are only written would
+   * displace them.
+   */
   readonly #kept: Recent<DiskEntry>;
   /** Most commands read a key, and then write it. */
   #last: DiskEntry | null = null;
@@ -142,7 +154,10 @@ export class DiskTable implements Table {
   #hi = 0;
   #lo = 0;
   #size = 0;
-  /** The hashes of all keys, so that new ones are written without reading. Null: there were keys when this object was made. */
+  /**
+   * The hashes of all keys, so that new ones are written without reading. Null: there were keys
+   * when this object was made.
+   */
   readonly #hashes: HashFilter | null;
 
   constructor(rows: Rows, answerBytes: number, policy: Partial<DiskTablePolicy> = {}) {
@@ -324,7 +339,10 @@ export class DiskTable implements Table {
     return this.#deadlines.ranges(time);
   }
 
-  /** Where rows of namespaces will lie that do not exist yet: a transaction may create one, and read it. */
+  /**
+   * Where rows of namespaces will lie that do not exist yet: a transaction may create one, and read
+   * it.
+   */
   get rangeOfNew(): RowRange {
     return { from: `s${numberPart(this.#newest + 1)}`, before: 't', limit: 1 };
   }

@@ -1,7 +1,8 @@
 /**
- * Finds the entry that expires next. Replaced entries keep their place in the heap until it reaches the top or until such places outnumber the
- * live ones, so a put or delete never searches the heap; the values themselves are released at once. Entries with equal times may leave in any
- * order, because the order of removals does not matter.
+ * Finds the entry that expires next. Replaced entries keep their place in the heap until it reaches
+ * the top or until such places outnumber the live ones, so a put or delete never searches the heap;
+ * the values themselves are released at once. Entries with equal times may leave in any order,
+ * because the order of removals does not matter.
  */
 import { Heap } from 'seedraft/codec';
 import { type Deadline, isLive, type MemoryEntry } from './memory-entry.ts';

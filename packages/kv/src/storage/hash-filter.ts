@@ -1,6 +1,7 @@
 /**
- * A Bloom filter for hashes of 32 bits, of at most 16 MiB. The bits of a hash lie in one word, so that a test waits for the memory once. With 10 million
- * hashes, it takes less than 2 % of others for known.
+ * A Bloom filter for hashes of 32 bits, of at most 16 MiB. The bits of a hash lie in one word, so
+ * that a test waits for the memory once. With 10 million hashes, it takes less than 2 % of others
+ * for known.
  */
 export class HashFilter {
   /** By the 12 highest bits of the hash. */

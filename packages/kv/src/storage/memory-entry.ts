@@ -28,7 +28,10 @@ export interface MemoryEntry extends Entry {
   /** Signed 32-bit integers: V8 stores them in the object, without a box. */
   readonly hi: number;
   readonly lo: number;
-  /** False once the entry was replaced. It stays true when the whole namespace was dropped: see `isLive`. */
+  /**
+   * False once the entry was replaced. It stays true when the whole namespace was dropped: see
+   * `isLive`.
+   */
   live: boolean;
   /** Null: the key does not expire. */
   deadline: Deadline | null;
@@ -46,8 +49,9 @@ export function isLive(entry: MemoryEntry): boolean {
 }
 
 /**
- * Bytes of an entry besides its key and value: the entry, its place in the map, and the array object around its bytes. Measured with maps of
- * 100,000 to 500,000 keys in Node 20, 22 and 24, and including the half-empty map after it doubles.
+ * Bytes of an entry besides its key and value: the entry, its place in the map, and the array
+ * object around its bytes. Measured with maps of 100,000 to 500,000 keys in Node 20, 22 and 24, and
+ * including the half-empty map after it doubles.
  */
 const ENTRY_OVERHEAD = 300;
 /** V8 keeps arrays up to this size on its heap, each with its own buffer object. */

@@ -1,13 +1,14 @@
 /**
  * The table in memory: a Map for each namespace.
  *
- * Apart from `live` and `deadline`, an entry never changes: a put creates a new one. So freezing a version costs nothing: it walks the live maps
- * and takes the entries that are older than itself, while every change hands it the entry that it replaces, if the walk has not reached that yet.
- * This is exact for two reasons: a key keeps its position in a Map while it exists, and a key that was deleted and created again is newer than
- * the version.
+ * Apart from `live` and `deadline`, an entry never changes: a put creates a new one. So freezing a
+ * version costs nothing: it walks the live maps and takes the entries that are older than itself,
+ * while every change hands it the entry that it replaces, if the walk has not reached that yet.
+ * This is exact for two reasons: a key keeps its position in a Map while it exists, and a key that
+ * was deleted and created again is newer than the version.
  *
- * Invariants: a frozen version yields every entry that existed at the freeze exactly once; equal contents have equal digests whatever their
- * history.
+ * Invariants: a frozen version yields every entry that existed at the freeze exactly once; equal
+ * contents have equal digests whatever their history.
  */
 import { firstFrom } from 'seedraft/codec';
 import { ExpiryQueue } from './expiry.ts';
@@ -39,7 +40,10 @@ export class MemoryTable implements Table {
   #size = 0;
   #heapBytes = 0;
 
-  /** The sum of the hashes of all entries: independent of order and history, and updated by subtraction when an entry is removed. */
+  /**
+   * The sum of the hashes of all entries: independent of order and history, and updated by
+   * subtraction when an entry is removed.
+   */
   digest(): { readonly hi: number; readonly lo: number } {
     return { hi: this.#hi >>> 0, lo: this.#lo >>> 0 };
   }
@@ -152,7 +156,10 @@ export class MemoryTable implements Table {
     }
   }
 
-  /** The current contents, to be read while the table changes. Read it to its end, or call `return()`: until then, changes are recorded. */
+  /**
+   * The current contents, to be read while the table changes. Read it to its end, or call
+   * `return()`: until then, changes are recorded.
+   */
   freeze(): FrozenVersion {
     const version = new FrozenVersion(
       ++this.#generation,
@@ -222,7 +229,10 @@ export class FrozenVersion implements Iterator<MemoryEntry> {
   readonly #lastPosition: number;
   readonly #open: Set<FrozenVersion>;
   readonly #namespaces: Iterator<Namespace>;
-  /** Namespaces that were dropped before the walk reached them. Their maps no longer change, and are walked at the end. */
+  /**
+   * Namespaces that were dropped before the walk reached them. Their maps no longer change, and are
+   * walked at the end.
+   */
   readonly #dropped: Namespace[] = [];
   #entries: Iterator<MemoryEntry> | null = null;
   /** The walk has passed every live entry up to this position. */

@@ -1,7 +1,8 @@
 /**
- * Long byte arrays that change in a few places at a time, for sketches. They are immutable and consist of pages that versions share, so that one
- * changed byte copies a page and not megabytes. Pages of zeros take no memory. The digest is a sum over pages, updated with each change, so
- * equal bytes have equal digests whatever their history.
+ * Long byte arrays that change in a few places at a time, for sketches. They are immutable and
+ * consist of pages that versions share, so that one changed byte copies a page and not megabytes.
+ * Pages of zeros take no memory. The digest is a sum over pages, updated with each change, so equal
+ * bytes have equal digests whatever their history.
  */
 import { Hash64 } from 'seedraft/codec';
 
@@ -42,7 +43,10 @@ export class Pages {
   /** Null stands for a page of zeros, undefined for one that was not read yet. */
   readonly #pages: (Page | null | undefined)[];
   readonly sums: Sums;
-  /** The pages from which this version was made, and the places where it differs. Null: all pages are in memory. */
+  /**
+   * The pages from which this version was made, and the places where it differs. Null: all pages
+   * are in memory.
+   */
   readonly stored: StoredPages | null;
   readonly changed: ReadonlySet<number>;
 
@@ -69,7 +73,9 @@ export class Pages {
     return new Pages(length, new Array<undefined>(pagesIn(length)), sums, stored);
   }
 
-  /** Restores an array from the results of `page`, in order. Throws if they do not fit the length. */
+  /**
+   * Restores an array from the results of `page`, in order. Throws if they do not fit the length.
+   */
   static from(length: number, pages: readonly unknown[]): Pages {
     if (pages.length !== pagesIn(length)) throw new Error('pages: their number is not right');
     const restored = new Map<number, Uint8Array>();
@@ -101,7 +107,10 @@ export class Pages {
     return new PagesDraft(this, length);
   }
 
-  /** Returns a version with some pages replaced, and zeros appended if it is longer. Used by the draft. */
+  /**
+   * Returns a version with some pages replaced, and zeros appended if it is longer. Used by the
+   * draft.
+   */
   replaced(length: number, changed: ReadonlyMap<number, Uint8Array>): Pages {
     const pages = this.#pages.slice();
     for (let place = pages.length; place < pagesIn(length); place += 1) pages.push(null);
@@ -132,7 +141,10 @@ export function pagesIn(length: number): number {
   return Math.ceil(length / PAGE_BYTES);
 }
 
-/** A new version under construction; the old one does not change. Bytes can only be set to values above 0, so that pages of zeros stay rare. */
+/**
+ * A new version under construction; the old one does not change. Bytes can only be set to values
+ * above 0, so that pages of zeros stay rare.
+ */
 export class PagesDraft {
   readonly #from: Pages;
   readonly #length: number;

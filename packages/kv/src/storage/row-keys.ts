@@ -1,6 +1,7 @@
 /**
- * Parts of the keys of rows. Rows are ordered by the bytes of their keys; numbers and texts are written here so that this is their own order, and
- * so that none is the beginning of another number.
+ * Parts of the keys of rows. Rows are ordered by the bytes of their keys; numbers and texts are
+ * written here so that this is their own order, and so that none is the beginning of another
+ * number.
  */
 
 /** An integer from 0 on: the number of its bytes, then the bytes. */
@@ -24,14 +25,16 @@ export function numberAt(row: string, from: number): number {
   return value;
 }
 
-/** No text contains these bytes; after a text, they come before any other text that begins with it. */
+/**
+ * No text contains these bytes; after a text, they come before any other text that begins with it.
+ */
 export const AFTER_TEXT = '\0\0';
 /** Comes after all texts. */
 export const LAST = '\xff';
 
 /**
- * A text in the order of its UTF-16 units: each unit as UTF-8 writes a code point, and zero as 00 01. Texts in ASCII, nearly all keys, are their
- * own parts.
+ * A text in the order of its UTF-16 units: each unit as UTF-8 writes a code point, and zero as 00
+ * 01. Texts in ASCII, nearly all keys, are their own parts.
  */
 export function textPart(text: string): string {
   let at = 0;

@@ -1,11 +1,13 @@
 /**
- * Writes a version of the table as chunks, and reads it back. The first chunk is ['seedraft-kv', format]. Each other one is a list of rows
- * [namespace, key, bytes, revision, expires or 0, type?, length?, pages?]: the last three only if the key does not hold a plain value, the last
- * two only if it has pages (null: zeros). Pages that do not fit into the chunk of their row follow as rows [pages]. Format 1 had only plain
- * values, and is a subset of format 2.
+ * Writes a version of the table as chunks, and reads it back. The first chunk is ['seedraft-kv',
+ * format]. Each other one is a list of rows [namespace, key, bytes, revision, expires or 0, type?,
+ * length?, pages?]: the last three only if the key does not hold a plain value, the last two only
+ * if it has pages (null: zeros). Pages that do not fit into the chunk of their row follow as rows
+ * [pages]. Format 1 had only plain values, and is a subset of format 2.
  *
- * Checksums around the chunks detect damage before they reach this code. A chunk that is malformed nevertheless is a broken invariant: it
- * throws, so that the member does not continue with part of the state.
+ * Checksums around the chunks detect damage before they reach this code. A chunk that is malformed
+ * nevertheless is a broken invariant: it throws, so that the member does not continue with part of
+ * the state.
  */
 import type { KvType } from '../contract/command.ts';
 import type { StoredEntry } from './disk-entry.ts';
@@ -15,11 +17,17 @@ import { type Entry, NEVER, type Table, TYPES } from './table.ts';
 
 const FORMAT = 2;
 export const FIRST_CHUNK: readonly unknown[] = ['seedraft-kv', FORMAT];
-/** Bytes of keys and values, or number of rows, at which a chunk is closed: well under a millisecond of work. */
+/**
+ * Bytes of keys and values, or number of rows, at which a chunk is closed: well under a millisecond
+ * of work.
+ */
 export const CHUNK_BYTES = 64 * 1024;
 const CHUNK_ROWS = 512;
 
-/** A class and not a generator: a generator that is never started cannot be ended, and changes would be recorded for it for ever. */
+/**
+ * A class and not a generator: a generator that is never started cannot be ended, and changes would
+ * be recorded for it for ever.
+ */
 export class ChunkIterator implements Iterator<unknown> {
   readonly #version: Iterator<Entry>;
   readonly #chunkBytes: number;

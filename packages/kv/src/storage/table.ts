@@ -1,6 +1,7 @@
 /**
- * The table of all keys. It lies in memory (memory-table.ts) or on disk (disk-table.ts); both give the same answers and the same digests, which
- * are sums of the hashes of all entries: independent of order and history, and updated by subtraction when an entry is removed.
+ * The table of all keys. It lies in memory (memory-table.ts) or on disk (disk-table.ts); both give
+ * the same answers and the same digests, which are sums of the hashes of all entries: independent
+ * of order and history, and updated by subtraction when an entry is removed.
  */
 import { type Digest, Hash64 } from 'seedraft/codec';
 import type { KvType } from '../contract/command.ts';
@@ -12,7 +13,10 @@ export const NEVER = Infinity;
 /** The content of a key, without its expiry. */
 export interface Content {
   readonly type: KvType;
-  /** The canonical encoding of a plain value: immutable, comparable and of known size. For other types, see ring.ts, hyperloglog.ts and bloom.ts. */
+  /**
+   * The canonical encoding of a plain value: immutable, comparable and of known size. For other
+   * types, see ring.ts, hyperloglog.ts and bloom.ts.
+   */
   readonly bytes: Uint8Array;
   /** Only sketches have pages. */
   readonly pages: Pages | null;
@@ -47,11 +51,20 @@ export interface Table {
   /** Removes a namespace with all its keys, in constant time, and returns their number. */
   drop(namespace: string): number;
   count(namespace: string): number;
-  /** The entries that begin with `prefix` and come after the key `after`, in order of UTF-16 units: at least `limit` and one more, if there are. */
+  /**
+   * The entries that begin with `prefix` and come after the key `after`, in order of UTF-16 units:
+   * at least `limit` and one more, if there are.
+   */
   inOrder(namespace: string, prefix: string, after: string | null, limit: number): Iterable<Entry>;
-  /** The keys in order of their hashes, from the hash `cursor` on: those of at least `limit` hashes and one more, if there are. */
+  /**
+   * The keys in order of their hashes, from the hash `cursor` on: those of at least `limit` hashes
+   * and one more, if there are.
+   */
   byHash(namespace: string, cursor: number, limit: number): Iterable<HashedKey>;
-  /** Entries that expire at or before `time`: all, or a limited number from disk. Each must be removed before the next is taken. */
+  /**
+   * Entries that expire at or before `time`: all, or a limited number from disk. Each must be
+   * removed before the next is taken.
+   */
   due(time: number): Iterable<Entry>;
 }
 

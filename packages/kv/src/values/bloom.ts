@@ -1,10 +1,12 @@
 /**
- * Bloom filters (Bloom, 1970): they tell whether an element may have been added, or certainly was not, with a chosen rate of false positives.
- * Filters that grow consist of layers (Almeida et al., "Scalable Bloom Filters", 2007): each layer is twice as large as the one before and has
- * half its error, so that all together stay below the chosen rate.
+ * Bloom filters (Bloom, 1970): they tell whether an element may have been added, or certainly was
+ * not, with a chosen rate of false positives. Filters that grow consist of layers (Almeida et al.,
+ * "Scalable Bloom Filters", 2007): each layer is twice as large as the one before and has half its
+ * error, so that all together stay below the chosen rate.
  *
- * A layer for n elements has k = ceil(log2(1 / error)) hashes and 1.05 n k / ln 2 bits: with n elements fewer than half of its bits are set, and
- * the chance of a false positive is below 2^-k. No logarithm is computed, so the filter is the same on every engine.
+ * A layer for n elements has k = ceil(log2(1 / error)) hashes and 1.05 n k / ln 2 bits: with n
+ * elements fewer than half of its bits are set, and the chance of a false positive is below 2^-k.
+ * No logarithm is computed, so the filter is the same on every engine.
  *
  * Invariants: an added element is always found; no layer accepts more elements than its capacity.
  */
@@ -36,7 +38,10 @@ interface Layer {
   set: number;
 }
 
-/** A filter as it is stored: `bytes` is [capacity, error, fixed, [items, set, items, set, ...]], and `pages` holds the bits of all layers. */
+/**
+ * A filter as it is stored: `bytes` is [capacity, error, fixed, [items, set, items, set, ...]], and
+ * `pages` holds the bits of all layers.
+ */
 interface Filter {
   readonly options: BloomOptions;
   readonly layers: Layer[];
@@ -51,7 +56,10 @@ export function emptyBloom(options: BloomOptions): Content {
   return contentOf(filter, Pages.zeros(bytesOf(filter)));
 }
 
-/** Adds elements, and tells for each whether it was new. Throws a Refusal (FULL), and changes nothing, if one does not fit. */
+/**
+ * Adds elements, and tells for each whether it was new. Throws a Refusal (FULL), and changes
+ * nothing, if one does not fit.
+ */
 export function addToBloom(
   content: Content,
   elements: readonly KvElement[],
@@ -86,8 +94,9 @@ export function bloomHas(content: Content, elements: readonly KvElement[]): bool
 }
 
 /**
- * The bitwise union of filters that do not grow. It contains every element of each, and keeps the chosen error rate. Throws a Refusal: MISMATCH
- * if the filters have different parameters or may grow (the union of two full layers is too full), FULL if the union has more elements than the
+ * The bitwise union of filters that do not grow. It contains every element of each, and keeps the
+ * chosen error rate. Throws a Refusal: MISMATCH if the filters have different parameters or may
+ * grow (the union of two full layers is too full), FULL if the union has more elements than the
  * capacity.
  */
 export function mergeBlooms(contents: readonly Content[]): Content {
@@ -113,9 +122,12 @@ export function bloomFacts(content: Content): KvBloomFacts {
   };
 }
 
-// ------------------------------------------------------------------------------------------------------------------------- layers
+// --- layers
 
-/** Appends a layer. In a growing filter the first layer has half the chosen error, and each later one half the error of the one before. */
+/**
+ * Appends a layer. In a growing filter the first layer has half the chosen error, and each later
+ * one half the error of the one before.
+ */
 function addLayer({ options, layers }: Filter, code: 'TOO_LARGE' | 'FULL'): void {
   const last = layers.at(-1);
   const capacity = last === undefined ? options.capacity : 2 * last.capacity;
@@ -181,8 +193,9 @@ function merge({ options, layers }: Filter, pages: Pages, other: Content): Pages
 }
 
 /**
- * Upper estimate of the elements in a union, whose bits `mine` already holds. Elements that both had must not count twice, or a filter that is
- * merged repeatedly would become full. At its capacity, half of a filter's bits are set; the fewer are set, the more bits each element sets. So
+ * Upper estimate of the elements in a union, whose bits `mine` already holds. Elements that both
+ * had must not count twice, or a filter that is merged repeatedly would become full. At its
+ * capacity, half of a filter's bits are set; the fewer are set, the more bits each element sets. So
  * the elements are at most the same share of the capacity as the set bits are of that half.
  */
 function unitedItems(mine: Layer, other: Layer): number {
@@ -212,9 +225,12 @@ function bitsIn(byte: number): number {
   return count;
 }
 
-// --------------------------------------------------------------------------------------------------------------------------- bits
+// --- bits
 
-/** The bit of the i-th hash of an element. Two lanes give all hashes (Kirsch and Mitzenmacher, 2006), scrambled so that layers and moduli do not correlate. */
+/**
+ * The bit of the i-th hash of an element. Two lanes give all hashes (Kirsch and Mitzenmacher,
+ * 2006), scrambled so that layers and moduli do not correlate.
+ */
 function bitOf({ hi, lo }: Digest, i: number, bits: number): number {
   let x = (lo + Math.imul(i, hi | 1)) | 0;
   x = Math.imul(x ^ (x >>> 16), 0x21f0aaad);
@@ -252,7 +268,7 @@ function power(base: number, exponent: number): number {
   return product;
 }
 
-// -------------------------------------------------------------------------------------------------------------------------- bytes
+// --- bytes
 
 function contentOf({ options, layers }: Filter, pages: Pages): Content {
   const counts = layers.flatMap(({ items, set }) => [items, set]);

@@ -1,6 +1,6 @@
 /**
- * Hashes elements for sketches. The hash has 64 bits and must stay the same on every member and in every version, since snapshots contain what
- * follows from it.
+ * Hashes elements for sketches. The hash has 64 bits and must stay the same on every member and in
+ * every version, since snapshots contain what follows from it.
  */
 import { type Digest, hash64, utf8Encode } from 'seedraft/codec';
 import type { KvElement } from '../contract/command.ts';

@@ -1,11 +1,14 @@
 /**
- * HyperLogLog: estimates the number of distinct elements in at most 16 KiB (Flajolet et al., 2007), with the estimator of Ertl ("New cardinality
- * estimation algorithms for HyperLogLog sketches", 2017). That one needs no correction tables and no logarithms, only products, sums and square
+ * HyperLogLog: estimates the number of distinct elements in at most 16 KiB (Flajolet et al., 2007),
+ * with the estimator of Ertl ("New cardinality estimation algorithms for HyperLogLog sketches",
+ * 2017). That one needs no correction tables and no logarithms, only products, sums and square
  * roots, so the estimate is the same on every engine.
  *
- * There are 2^14 registers and a 64-bit hash: 14 bits select a register, which keeps the longest run of leading zeros (plus one) in the other
- * 50. The standard error is 1.04 / sqrt(2^14) = 0.81 %. Few registers are stored as a sorted list, many as pages with one byte each. The choice
- * depends on the registers alone, so that equal sets have equal bytes whatever their history.
+ * There are 2^14 registers and a 64-bit hash: 14 bits select a register, which keeps the longest
+ * run of leading zeros (plus one) in the other
+ * 50. The standard error is 1.04 / sqrt(2^14) = 0.81 %. Few registers are stored as a sorted list,
+ *     many as pages with one byte each. The choice depends on the registers alone, so that equal
+ *     sets have equal bytes whatever their history.
  */
 import type { KvElement } from '../contract/command.ts';
 import { Pages } from '../storage/pages.ts';
@@ -77,7 +80,7 @@ function rankOf(hi: number, low18: number): number {
   return 1 + 32 + Math.clz32(low18) - INDEX_BITS;
 }
 
-// ---------------------------------------------------------------------------------------------------------------------- registers
+// --- registers
 
 /** Returns the rank of a register, 0 if it was never set. */
 function registersOf({ bytes, pages }: Content): (register: number) => number {
@@ -157,7 +160,7 @@ function firstRecord(bytes: Uint8Array, register: number): number {
   return RECORD_BYTES * low;
 }
 
-// ----------------------------------------------------------------------------------------------------------------------- estimate
+// --- estimate
 
 /** Ertl, algorithm 6: estimates from the number of registers of each rank. */
 function estimate(histogram: readonly number[]): number {

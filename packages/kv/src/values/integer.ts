@@ -1,6 +1,7 @@
 /**
- * 64-bit integers, as Redis clients know them, on top of values that have only doubles: which values count as integers, and in which form a sum
- * is stored. A number stays a number while it is exact, a text stays a text, and bytes stay bytes.
+ * 64-bit integers, as Redis clients know them, on top of values that have only doubles: which
+ * values count as integers, and in which form a sum is stored. A number stays a number while it is
+ * exact, a text stays a text, and bytes stay bytes.
  */
 import { asciiDecode } from 'seedraft/codec';
 import type { KvValue } from '../contract/command.ts';
@@ -31,7 +32,10 @@ export function sumOf(left: bigint, right: bigint): bigint | null {
   return sum < LEAST || sum > MOST ? null : sum;
 }
 
-/** Converts the sum to the type of `like` (null: the key was absent). A number that a double cannot hold exactly becomes a text. */
+/**
+ * Converts the sum to the type of `like` (null: the key was absent). A number that a double cannot
+ * hold exactly becomes a text.
+ */
 export function storedAs(like: KvValue, sum: bigint): KvValue {
   const text = String(sum);
   if (like instanceof Uint8Array) return Uint8Array.from(text, (digit) => digit.charCodeAt(0));

@@ -4,7 +4,10 @@ import type { Entry } from '../storage/table.ts';
 import { ringOf } from './ring.ts';
 import { plainValue } from './value.ts';
 
-/** Keys are in the codec's order, so that they need no sorting when the result is encoded for the session. */
+/**
+ * Keys are in the codec's order, so that they need no sorting when the result is encoded for the
+ * session.
+ */
 export function itemOf(entry: Entry): KvItem {
   const { key, type, revision } = entry;
   const expires = entry.expires === Infinity ? null : entry.expires;

@@ -1,8 +1,10 @@
 /**
- * Refusal of a command: code anywhere in this package throws a Refusal before it changes anything, and `KvMachine` turns it into an answer.
+ * Refusal of a command: code anywhere in this package throws a Refusal before it changes anything,
+ * and `KvMachine` turns it into an answer.
  *
- * Sessions remember answers, so each sentence is part of the replicated state. If one version changes a sentence, members of different versions
- * get different digests. So a new wording needs a feature level (replica's levels.ts); test/released/state.test.ts fails without one.
+ * Sessions remember answers, so each sentence is part of the replicated state. If one version
+ * changes a sentence, members of different versions get different digests. So a new wording needs a
+ * feature level (replica's levels.ts); test/released/state.test.ts fails without one.
  */
 import type { KvType } from '../contract/command.ts';
 import type { KvRefusalCode, KvRefused } from '../contract/result.ts';

@@ -1,7 +1,9 @@
 /**
- * Places the vnodes of a ring, 0 to size - 1, on nodes. Once there is a node, each vnode belongs to exactly one, and every node has floor(size /
- * n) vnodes or one more. The strategy `continuous` gives blocks in the order of the nodes, the first size mod n nodes having one more, so that
- * size and nodes determine the placement. The strategy `minimal` moves only the vnodes that an even distribution forces to move.
+ * Places the vnodes of a ring, 0 to size - 1, on nodes. Once there is a node, each vnode belongs to
+ * exactly one, and every node has floor(size / n) vnodes or one more. The strategy `continuous`
+ * gives blocks in the order of the nodes, the first size mod n nodes having one more, so that size
+ * and nodes determine the placement. The strategy `minimal` moves only the vnodes that an even
+ * distribution forces to move.
  *
  * The result is deterministic: it depends only on loads and order.
  */
@@ -28,7 +30,10 @@ export function addNode(ring: KvRing, node: string): RingChange {
   return changed(ring, ids, ring.strategy === 'minimal' ? addMinimal : continuous);
 }
 
-/** Returns the ring unchanged if it does not have the node. Without nodes, the vnodes belong to nobody. */
+/**
+ * Returns the ring unchanged if it does not have the node. Without nodes, the vnodes belong to
+ * nobody.
+ */
 export function removeNode(ring: KvRing, node: string): RingChange {
   const ids = ring.nodes.map(({ id }) => id).filter((id) => id !== node);
   if (ids.length === ring.nodes.length) return { ring, relocations: [] };
@@ -62,8 +67,9 @@ function continuous({ size }: KvRing, ids: readonly string[]): Placement {
 }
 
 /**
- * The new node, last in `ids`, gets floor(size / n) vnodes, the fewest that are even. Each comes from the node that has the most, the later one
- * of equals; since loads were even before, this keeps them even.
+ * The new node, last in `ids`, gets floor(size / n) vnodes, the fewest that are even. Each comes
+ * from the node that has the most, the later one of equals; since loads were even before, this
+ * keeps them even.
  */
 function addMinimal({ size, nodes }: KvRing, ids: readonly string[]): Placement {
   const newcomer: number[] = [];
@@ -81,7 +87,10 @@ function addMinimal({ size, nodes }: KvRing, ids: readonly string[]): Placement 
   return placement;
 }
 
-/** Only the vnodes of the removed node move, each to the node that has the fewest then, the earlier one of equals. */
+/**
+ * Only the vnodes of the removed node move, each to the node that has the fewest then, the earlier
+ * one of equals.
+ */
 function removeMinimal({ nodes }: KvRing, ids: readonly string[]): Placement {
   const staying = new Set(ids);
   const placement: Placement = new Map();
@@ -110,7 +119,10 @@ function leastLoaded(placement: Placement): number[] {
   return least!;
 }
 
-/** Ordered by source, in the old order of nodes, then by destination, in the order in which it receives them. */
+/**
+ * Ordered by source, in the old order of nodes, then by destination, in the order in which it
+ * receives them.
+ */
 function relocationsOf({ nodes, size }: KvRing, placement: Placement): KvRelocation[] {
   const owners = new Array<string>(size);
   for (const [id, vnodes] of placement) for (const vnode of vnodes) owners[vnode] = id;
@@ -131,9 +143,12 @@ function relocationsOf({ nodes, size }: KvRing, placement: Placement): KvRelocat
   return relocations;
 }
 
-// -------------------------------------------------------------------------------------------------------------------------- bytes
+// --- bytes
 
-/** Encodes [size, strategy, [[id, [first, length, first, length, ...]] ...]]: vnodes as runs. A continuous ring has one run for each node. */
+/**
+ * Encodes [size, strategy, [[id, [first, length, first, length, ...]] ...]]: vnodes as runs. A
+ * continuous ring has one run for each node.
+ */
 export function ringContent({ size, strategy, nodes }: KvRing): Content {
   const rows = nodes.map(({ id, vnodes }) => [id, runsOf(vnodes)]);
   const bytes = encode([size, STRATEGIES.indexOf(strategy), rows]);

@@ -1,13 +1,17 @@
 /**
- * Encodes plain values for the table. Stored values return in answers, which are nested a few levels deeper and are encoded too. So the depth of
- * stored values is limited further than that of the codec.
+ * Encodes plain values for the table. Stored values return in answers, which are nested a few
+ * levels deeper and are encoded too. So the depth of stored values is limited further than that of
+ * the codec.
  */
 import { decodeOrThrow, tryEncode, utf8Encode } from 'seedraft/codec';
 import type { KvExpectation, KvValue } from '../contract/command.ts';
 import type { Content, Entry } from '../storage/table.ts';
 import { Refusal } from './refusal.ts';
 
-/** Half of the codec's limit: an item in the result of a transaction in a batch lies some ten levels down. */
+/**
+ * Half of the codec's limit: an item in the result of a transaction in a batch lies some ten levels
+ * down.
+ */
 export const MAX_VALUE_DEPTH = 32;
 
 export function contentOf(value: KvValue): Content {
@@ -23,7 +27,10 @@ export function plainValue(content: Content): KvValue {
   return decodeOrThrow(content.bytes) as KvValue;
 }
 
-/** Whether the entry meets the expectation. Values are compared by their canonical bytes, which is deep equality. */
+/**
+ * Whether the entry meets the expectation. Values are compared by their canonical bytes, which is
+ * deep equality.
+ */
 export function meets(current: Entry | undefined, expected: KvExpectation): boolean {
   switch (expected[0]) {
     case 'absent':

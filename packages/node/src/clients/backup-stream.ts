@@ -1,7 +1,9 @@
 /**
- * Sends a backup to a client: the state is frozen at an index, then its bytes are sent chunk by chunk, each when the system has taken the one
- * before (docs/wire-protocol.md). So a large state takes one chunk of work per turn and one chunk of memory, plus the changes that the state
- * machine records while it is read. These changes accumulate, so a client that stops reading is disconnected.
+ * Sends a backup to a client: the state is frozen at an index, then its bytes are sent chunk by
+ * chunk, each when the system has taken the one before (docs/wire-protocol.md). So a large state
+ * takes one chunk of work per turn and one chunk of memory, plus the changes that the state machine
+ * records while it is read. These changes accumulate, so a client that stops reading is
+ * disconnected.
  */
 import type { BackupHeader, Capture, CapturedState, ClientReply } from 'seedraft/replica';
 import { backupHeaderTuple, type ClientFrame } from 'seedraft/wire';
@@ -86,7 +88,10 @@ export class BackupStream implements Asker {
   }
 }
 
-/** The next chunk; null at the end; undefined while it is being read; a refusal if the state machine threw or returned a value that cannot be encoded, which changes nothing. */
+/**
+ * The next chunk; null at the end; undefined while it is being read; a refusal if the state machine
+ * threw or returned a value that cannot be encoded, which changes nothing.
+ */
 function pulled(capture: Capture): Uint8Array | null | undefined | ClientReply {
   try {
     return capture.next();

@@ -1,6 +1,7 @@
 /**
- * One client's connection (docs/wire-protocol.md): hello, then pipelined requests within its credits, each ended by one reply, in any order, and
- * watches. The resources that a client can use are limited (open requests, watches, bytes that it does not read). A slow or faulty client is
+ * One client's connection (docs/wire-protocol.md): hello, then pipelined requests within its
+ * credits, each ended by one reply, in any order, and watches. The resources that a client can use
+ * are limited (open requests, watches, bytes that it does not read). A slow or faulty client is
  * disconnected without effect on others.
  */
 import type { Socket } from 'node:net';
@@ -106,7 +107,7 @@ export class ClientConnection implements SocketOwner, Asker {
     if (this.#isDraining) this.#endIfDrained();
   }
 
-  // ------------------------------------------------------------------------------------------------------ events of the socket
+  // --- events of the socket
 
   onFrame(frame: Frame): void {
     if (!this.#isWelcome && frame.kind !== FRAME_KIND.hello && frame.kind !== FRAME_KIND.goodbye) {
@@ -192,7 +193,7 @@ export class ClientConnection implements SocketOwner, Asker {
     log({ type: 'ClientConnected', client: this.#name, address: this.#socket.remoteAddress });
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ requests
+  // --- requests
 
   #onRequest({ requestId, request }: RequestFrame): void {
     if (this.#open.has(requestId) || this.#watches.has(requestId)) {
@@ -277,7 +278,7 @@ export class ClientConnection implements SocketOwner, Asker {
     return { type: 'Refused', code, leader: this.#context.leader() };
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- answers
+  // --- answers
 
   /** `instead`: sent if the result cannot be encoded, or is too large for a frame. */
   #reply(
@@ -335,7 +336,10 @@ function start(text: string, length: number): string {
   return Buffer.from(text.slice(0, length)).toString();
 }
 
-/** The answer for a command that was applied, but whose result cannot be sent. It must not be a refusal, which would mean that the command did nothing. */
+/**
+ * The answer for a command that was applied, but whose result cannot be sent. It must not be a
+ * refusal, which would mean that the command did nothing.
+ */
 function unsaid(reply: ClientReply): ClientReply {
   return { type: 'Unknown', index: reply.type === 'Refused' ? 0 : reply.index, term: 0 };
 }

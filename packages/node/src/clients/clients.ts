@@ -1,4 +1,7 @@
-/** All client connections of a member. Their number is limited, separately for those before and after the hello. */
+/**
+ * All client connections of a member. Their number is limited, separately for those before and
+ * after the hello.
+ */
 import type { Socket } from 'node:net';
 import type { Entry, MemberId } from 'seedraft/core';
 import type { AskedRequest, Replica } from 'seedraft/replica';
@@ -115,7 +118,10 @@ export class ClientConnections {
     this.#strangers.add(new ClientConnection(socket, this.#context));
   }
 
-  /** Tells all clients who leads and where members serve clients, so that they need not search for the leader. */
+  /**
+   * Tells all clients who leads and where members serve clients, so that they need not search for
+   * the leader.
+   */
   tellNews(): void {
     if (this.#welcome.size === 0) return;
     const leader = this.#context.leader();

@@ -1,4 +1,7 @@
-/** Describes the progress of a founding (replica's founding.ts): which members have not answered yet, and which ones never confirm this member. */
+/**
+ * Describes the progress of a founding (replica's founding.ts): which members have not answered
+ * yet, and which ones never confirm this member.
+ */
 import type { Configuration, MemberId } from 'seedraft/core';
 import type { BootstrapStatus } from 'seedraft/replica';
 

@@ -1,7 +1,8 @@
 /**
- * Drives one Replica: in each turn it passes on all inputs that have arrived, and carries out the results on sockets and disk. The simulator
- * does the same with virtual time. This class has no rules of Raft. The clock is read immediately before each step; completions of the store
- * arrive on separate turns; after an error nothing enters or leaves any more.
+ * Drives one Replica: in each turn it passes on all inputs that have arrived, and carries out the
+ * results on sockets and disk. The simulator does the same with virtual time. This class has no
+ * rules of Raft. The clock is read immediately before each step; completions of the store arrive on
+ * separate turns; after an error nothing enters or leaves any more.
  */
 import type { Effects, Entry, Index, MemberId, Message } from 'seedraft/core';
 import {
@@ -188,7 +189,7 @@ export class ReplicaDriver implements Transport, Tracer {
     return this.#pending.size;
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- inputs
+  // --- inputs
 
   receive(incarnation: string, message: MemberMessage): void {
     this.#messages.push((replica, at) => replica.receive(at, incarnation, message));
@@ -209,7 +210,10 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#wake();
   }
 
-  /** Handles everything that arrived, then all requests together, then the tick if it is due. The results are sent and written afterwards. */
+  /**
+   * Handles everything that arrived, then all requests together, then the tick if it is due. The
+   * results are sent and written afterwards.
+   */
   turn(): void {
     if (this.#isStopped) return;
     this.#turnBegan = performance.now();
@@ -253,7 +257,10 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#clock.stop();
   }
 
-  /** Reports a new configuration, and reports it again when it is committed: only then are removed members really gone. */
+  /**
+   * Reports a new configuration, and reports it again when it is committed: only then are removed
+   * members really gone.
+   */
   #noteConfiguration(): void {
     const { commitIndex, configurationIndex } = this.replica.raft;
     const isCommitted = commitIndex >= configurationIndex;
@@ -303,7 +310,7 @@ export class ReplicaDriver implements Transport, Tracer {
     issued.splice(0, done);
   }
 
-  // --------------------------------------------------------------------------------------------------------- Transport, Tracer
+  // --- Transport, Tracer
 
   send(message: MemberMessage): void {
     this.#host.send(message);

@@ -1,6 +1,6 @@
 /**
- * Records the last messages that entered the core, to find out later why a member stopped. Its size is fixed, and it holds no references to
- * entries, so recording costs little time and memory.
+ * Records the last messages that entered the core, to find out later why a member stopped. Its size
+ * is fixed, and it holds no references to entries, so recording costs little time and memory.
  */
 import type { Effects, Message, PeerMessage } from 'seedraft/core';
 
@@ -9,7 +9,10 @@ const FIELDS = 8;
 
 export class FlightRecorder {
   readonly #types: string[] = new Array<string>(CAPACITY).fill('');
-  /** Per message: time, sender, term, three fields that depend on its type, number of messages sent, seq of the write that it caused. */
+  /**
+   * Per message: time, sender, term, three fields that depend on its type, number of messages sent,
+   * seq of the write that it caused.
+   */
   readonly #numbers = new Float64Array(CAPACITY * FIELDS);
   #count = 0;
 

@@ -26,7 +26,9 @@ export class Monitor {
   readonly #context: MonitorContext;
   readonly #commits: CommitMemory;
   readonly #stop: Cancel;
-  /** The address of a member without others, which only its settings can change; '': as in the log. */
+  /**
+   * The address of a member without others, which only its settings can change; '': as in the log.
+   */
   readonly #aloneAt: string;
   /** Index of the configuration in force. */
   #configurationAt = 0;

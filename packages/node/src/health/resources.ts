@@ -1,6 +1,6 @@
 /**
- * Problems with limited resources: disk space, slow disks, the size limit of the state, and client connections. This code only reports them; the
- * limits are enforced elsewhere.
+ * Problems with limited resources: disk space, slow disks, the size limit of the state, and client
+ * connections. This code only reports them; the limits are enforced elsewhere.
  */
 import type { Raft } from 'seedraft/core';
 import type { StateMachine } from 'seedraft/replica';
@@ -21,7 +21,9 @@ export interface Resources {
   readonly clock: HostClock;
   /** Null if the storage is not on a volume. */
   space(): DiskSpace | null;
-  /** How long entries have been waiting for the disk, without any progress, ms; 0: none are waiting. */
+  /**
+   * How long entries have been waiting for the disk, without any progress, ms; 0: none are waiting.
+   */
   writeAge(): number;
   stateBytes(): number;
   /** The part of the state on the JavaScript heap. */
@@ -33,11 +35,17 @@ export interface Resources {
 }
 
 const MIB = 1024 * 1024;
-/** Free space above the reserve, in addition to the size of a snapshot, below which a warning is given. */
+/**
+ * Free space above the reserve, in addition to the size of a snapshot, below which a warning is
+ * given.
+ */
 const FORESEEN = 192 * MIB;
 /** Time after which a write counts as slow, ms. */
 const SLOW_WRITE = 5000;
-/** A problem is over when it has not occurred for this long, ms, so that one that comes and goes is reported once. */
+/**
+ * A problem is over when it has not occurred for this long, ms, so that one that comes and goes is
+ * reported once.
+ */
 const CALM = 10_000;
 const NEAR = 0.85;
 
@@ -178,7 +186,10 @@ function limitBeyond(
   return null;
 }
 
-/** Keeps the first sentence, because free space changes all the time, and each new sentence would be logged. */
+/**
+ * Keeps the first sentence, because free space changes all the time, and each new sentence would be
+ * logged.
+ */
 function withFirstFigures(look: () => string | null): () => string | null {
   let said: string | null = null;
   return () => {

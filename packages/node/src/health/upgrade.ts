@@ -13,7 +13,10 @@ export function describeUpgrade({ levelHeldBackBy, peers, raft }: Replica): stri
   return reasons.length === 0 ? null : reasons.join(', ');
 }
 
-/** Names the members that are too old for the cluster's feature level, and have stopped or will stop; null: none. */
+/**
+ * Names the members that are too old for the cluster's feature level, and have stopped or will
+ * stop; null: none.
+ */
 export function describeTooOld({ level, peers, raft }: Replica): string | null {
   const old = raft.configuration.members.flatMap(({ id }) => {
     const about = peers.get(id);

@@ -1,4 +1,7 @@
-/** Checks and compares the addresses of members in settings and log. Some addresses, such as 0.0.0.0 and 127.0.0.1, mean another machine to each reader. */
+/**
+ * Checks and compares the addresses of members in settings and log. Some addresses, such as 0.0.0.0
+ * and 127.0.0.1, mean another machine to each reader.
+ */
 import type { Configuration, Member, MemberId } from 'seedraft/core';
 import { formatAddress, isLoopback, isWildcard, parseAddress } from '../net/address.ts';
 import type { FirstMember, NodeOptions } from '../settings/options.ts';
@@ -31,7 +34,9 @@ function firstMemberOf({ start }: Pick<NodeOptions, 'start'>): FirstMember | und
   return start.how === 'bootstrap' ? start.members.find(({ id }) => id === start.id) : undefined;
 }
 
-/** Addresses of other members from the settings; the log may be outdated if all of them have moved. */
+/**
+ * Addresses of other members from the settings; the log may be outdated if all of them have moved.
+ */
 export function addressesOf({ start, peers = [] }: NodeOptions): ReadonlyMap<MemberId, string> {
   const first = start.how === 'bootstrap' ? start.members : [];
   return new Map([
@@ -41,8 +46,9 @@ export function addressesOf({ start, peers = [] }: NodeOptions): ReadonlyMap<Mem
 }
 
 /**
- * The facts that a member announces to others. A client address from the settings is certain. An address on which the member merely listens may
- * be hidden behind another one that clients use, unless only the port differs.
+ * The facts that a member announces to others. A client address from the settings is certain. An
+ * address on which the member merely listens may be hidden behind another one that clients use,
+ * unless only the port differs.
  */
 export function factsOf(
   options: Pick<NodeOptions, 'advertise' | 'start' | 'name'>,
@@ -62,7 +68,10 @@ export function factsOf(
   };
 }
 
-/** The new address of the only member of a cluster, if its settings differ from the log; '' if they do not, or there are other members. */
+/**
+ * The new address of the only member of a cluster, if its settings differ from the log; '' if they
+ * do not, or there are other members.
+ */
 export function newPlaceOf(
   options: Pick<NodeOptions, 'start'>,
   peerAddress: string,
@@ -87,7 +96,8 @@ export function doubtfulAddresses({ members }: Configuration): string | null {
     if (heir !== undefined) {
       return `members ${id} and ${heir.id} have the same address, ${peerAddress}: if the disk of member ${id} is lost, remove it: \`npx seedraft member remove ${id}\``;
     }
-    // Members on one host have different ports. Equal ones are possible if several hosts forward the port to a container.
+    // Members on one host have different ports. Equal ones are possible if several hosts forward
+    // the port to a container.
     const isShared = later.some((other) => other.clientAddress === clientAddress);
     if (isSpread && isShared && isLoopback(clientAddress)) return doubt(id, clientAddress, LOCAL);
   }

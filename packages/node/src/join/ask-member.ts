@@ -1,4 +1,7 @@
-/** Sends one request to one member over the native client protocol, on a separate connection. A joiner needs this before it is a member itself. */
+/**
+ * Sends one request to one member over the native client protocol, on a separate connection. A
+ * joiner needs this before it is a member itself.
+ */
 import type { ClientReply } from 'seedraft/replica';
 import {
   encodeClient,

@@ -1,7 +1,8 @@
 /**
- * Joins a cluster: records the join request, gets an id through the cluster's log (so that no id is given twice), creates the data directory
- * with it, and asks to become a voter once the log has caught up. Every step can be repeated after a crash: by the incarnation, chosen first,
- * the cluster recognises the same joiner.
+ * Joins a cluster: records the join request, gets an id through the cluster's log (so that no id is
+ * given twice), creates the data directory with it, and asks to become a voter once the log has
+ * caught up. Every step can be repeated after a crash: by the incarnation, chosen first, the
+ * cluster recognises the same joiner.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -39,7 +40,10 @@ export type AskedOfCluster = Parameters<typeof import('./ask-member.ts').askMemb
 
 const PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 1000;
-/** Longest wait for an answer when the cluster may not exist yet, so that hosts that are down do not delay a start. */
+/**
+ * Longest wait for an answer when the cluster may not exist yet, so that hosts that are down do not
+ * delay a start.
+ */
 const ANSWER_MS = 1000;
 
 /** Repeating the request would give the same answer. */
@@ -54,8 +58,8 @@ interface Failure {
 type Joined = { readonly outcome: 'joined' } | StorageRefusal;
 
 /**
- * `wish`: the join request recorded by an earlier start, or null. `over`: the incarnation of a member that is given up for the new one; '':
- * none. Afterwards the directory holds a member.
+ * `wish`: the join request recorded by an earlier start, or null. `over`: the incarnation of a
+ * member that is given up for the new one; '': none. Afterwards the directory holds a member.
  */
 export async function join(
   joining: Joining,
@@ -181,9 +185,10 @@ async function findLeader(joining: Joining, clusterId: string): Promise<FoundLea
 }
 
 /**
- * Returns the id, or the reason why there is none yet, after which the caller must ask again. An id is valid once its entry is committed. If the
- * cluster already has this joiner (it asked before, and crashed before the answer), the entry is written again, since that is committed only
- * after the first one.
+ * Returns the id, or the reason why there is none yet, after which the caller must ask again. An id
+ * is valid once its entry is committed. If the cluster already has this joiner (it asked before,
+ * and crashed before the answer), the entry is written again, since that is committed only after
+ * the first one.
  */
 async function requestId(
   joining: Joining,

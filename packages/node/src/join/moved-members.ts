@@ -1,6 +1,7 @@
 /**
- * Corrects addresses and names of members in the log. A member that starts with another address tells its peers, and the leader records it, so
- * that clients, new members and later starts find it there.
+ * Corrects addresses and names of members in the log. A member that starts with another address
+ * tells its peers, and the leader records it, so that clients, new members and later starts find it
+ * there.
  */
 import type { Configuration, Member, MemberChange, MemberId } from 'seedraft/core';
 import type { ProcessFacts } from 'seedraft/replica';
@@ -15,8 +16,8 @@ export interface Seen {
 }
 
 /**
- * Settings of a member that differ from the log at its start; '' if they do not. If `peerAddress` is given, the client address counts only after
- * the member has moved.
+ * Settings of a member that differ from the log at its start; '' if they do not. If `peerAddress`
+ * is given, the client address counts only after the member has moved.
  */
 export type Facts = Pick<ProcessFacts, 'name' | 'peerAddress' | 'clientAddress'>;
 
@@ -55,7 +56,10 @@ export interface Corrected {
   change(changes: readonly MemberChange[]): Promise<unknown>;
 }
 
-/** While this member leads, checks at intervals whether something must be corrected. Returns a function that ends this. */
+/**
+ * While this member leads, checks at intervals whether something must be corrected. Returns a
+ * function that ends this.
+ */
 export function keepCorrect(clock: HostClock, { configuration, seen, change }: Corrected): Cancel {
   let isOver = false;
   let cancel: Cancel = () => {};

@@ -1,4 +1,7 @@
-/** Opens the data directory according to the start options: an existing member is used, and a new one is created only if the options ask for it. */
+/**
+ * Opens the data directory according to the start options: an existing member is used, and a new
+ * one is created only if the options ask for it.
+ */
 import { randomBytes } from 'node:crypto';
 import { firstConfiguration } from 'seedraft/core';
 import type { StoreInbox } from '../driver/driver.ts';
@@ -48,7 +51,10 @@ function open({ storage, inbox, onFailure }: OpeningContext): Promise<Opening> {
   return storage.open(inbox, onFailure);
 }
 
-/** If the directory holds a member, `bootstrap` and `join` start that member, provided that it belongs to the given cluster. */
+/**
+ * If the directory holds a member, `bootstrap` and `join` start that member, provided that it
+ * belongs to the given cluster.
+ */
 async function isMeant(
   context: OpeningContext,
   opened: OpenedStorage,
@@ -56,7 +62,8 @@ async function isMeant(
   const { start, directory } = context;
   const { clusterId, id, incarnation } = opened.identity;
   const mayJoin = joinRequestOf(start) !== null;
-  // If it was allowed to join, it may have received another id than the one it had as a first member.
+  // If it was allowed to join, it may have received another id than the one it had as a first
+  // member.
   const isIt =
     start.how !== 'bootstrap' || (clusterId === start.clusterId && (id === start.id || mayJoin));
   if (!isIt) {
@@ -86,7 +93,10 @@ async function isMeant(
   return joinAndOpen(context, null, incarnation);
 }
 
-/** Whether this is a first member that never voted and was not counted by any cluster, so that it can be given up. */
+/**
+ * Whether this is a first member that never voted and was not counted by any cluster, so that it
+ * can be given up.
+ */
 function needsBootstrap({ identity, recovered }: OpenedStorage): boolean {
   const { configuration, hardState, entries, snapshot } = recovered.core;
   const own = configuration.members.find(({ id }) => id === identity.id);
@@ -131,7 +141,8 @@ async function makeAndOpen(context: OpeningContext): Promise<OpenedStorage | Sto
   const incarnation = randomBytes(16).toString('hex');
   const members = start.members.map(({ id, name, peerAddress, clientAddress }) => ({
     id,
-    // The incarnations are recorded when the cluster is founded. A cluster of one has no other members to ask.
+    // The incarnations are recorded when the cluster is founded. A cluster of one has no other
+    // members to ask.
     incarnation: start.members.length === 1 ? incarnation : '',
     name,
     peerAddress,

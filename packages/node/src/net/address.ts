@@ -18,7 +18,10 @@ export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** 0.0.0.0 and ::, which listen on all interfaces. As a destination they mean the connecting machine itself. */
+/**
+ * 0.0.0.0 and ::, which listen on all interfaces. As a destination they mean the connecting machine
+ * itself.
+ */
 export function isWildcard(address: string): boolean {
   const host = parseAddress(address)?.host;
   return host === '0.0.0.0' || (host !== undefined && /^[0:]+$/.test(host));
@@ -35,7 +38,10 @@ export function isLoopbackHost(host: string): boolean {
   );
 }
 
-/** Whether `address`, as announced by a peer that connected from `host`, leads to the same machine from here. */
+/**
+ * Whether `address`, as announced by a peer that connected from `host`, leads to the same machine
+ * from here.
+ */
 export function isTrueFrom(address: string, host: string): boolean {
   return !isWildcard(address) && (!isLoopback(address) || isLoopbackHost(host));
 }

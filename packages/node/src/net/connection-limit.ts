@@ -1,6 +1,7 @@
 /**
- * Limits the number of client connections, over all protocols. They share the file descriptors of the process with parts that must not fail: the
- * store's next log file, the peers, and /metrics. So clients may use the descriptors that are free when the member starts, minus a reserve.
+ * Limits the number of client connections, over all protocols. They share the file descriptors of
+ * the process with parts that must not fail: the store's next log file, the peers, and /metrics. So
+ * clients may use the descriptors that are free when the member starts, minus a reserve.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';

@@ -41,7 +41,10 @@ export function describeFailure(code: string, host: string): string {
   }
 }
 
-/** Describes the TLS alerts of the other side, such as ERR_SSL_TLSV1_ALERT_UNKNOWN_CA. Null for other codes. */
+/**
+ * Describes the TLS alerts of the other side, such as ERR_SSL_TLSV1_ALERT_UNKNOWN_CA. Null for
+ * other codes.
+ */
 function describeAlert(code: string): string | null {
   const [, alert] = /^ERR_SSL_.*?_ALERT_(\w+)$/.exec(code) ?? [];
   if (alert === undefined) return null;

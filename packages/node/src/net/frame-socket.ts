@@ -1,6 +1,7 @@
 /**
- * Frames over a TCP or TLS connection; no other file uses sockets between members. Frames sent during a turn leave in one write at its end. A
- * damaged frame ends the connection. `backlog` counts the bytes that the other side has not read, and the owner decides how many are too many.
+ * Frames over a TCP or TLS connection; no other file uses sockets between members. Frames sent
+ * during a turn leave in one write at its end. A damaged frame ends the connection. `backlog`
+ * counts the bytes that the other side has not read, and the owner decides how many are too many.
  */
 import { connect as connectTcp, createServer, isIP, Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -26,11 +27,15 @@ export interface SocketOwner {
 /** How long a closed connection may take to send its last bytes, ms. */
 const LINGER_MS = 1000;
 /**
- * Limit for payloads before authentication. A handshake has a few hundred bytes. Unknown peers can make this member hold at most this much,
- * times the number of connections allowed before authentication.
+ * Limit for payloads before authentication. A handshake has a few hundred bytes. Unknown peers can
+ * make this member hold at most this much, times the number of connections allowed before
+ * authentication.
  */
 const STRANGER_BYTES = 64 * 1024;
-/** Frames up to this total size are copied into one buffer; larger ones are written separately with a corked socket. */
+/**
+ * Frames up to this total size are copied into one buffer; larger ones are written separately with
+ * a corked socket.
+ */
 const COPY_BYTES = 64 * 1024;
 
 export interface SocketMetrics {
@@ -184,8 +189,9 @@ export interface SocketContext {
 }
 
 /**
- * Opens a connection. The stream may be used at once; `onReady` is called when it is connected and, with TLS, both certificates were exchanged.
- * Errors are reported as an event of the stream, never thrown.
+ * Opens a connection. The stream may be used at once; `onReady` is called when it is connected and,
+ * with TLS, both certificates were exchanged. Errors are reported as an event of the stream, never
+ * thrown.
  */
 export function dial(address: Address, tls: TlsMaterial | null, onReady: () => void): Socket {
   try {

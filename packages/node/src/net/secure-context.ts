@@ -1,4 +1,6 @@
-/** Certificates: the checks before they are used, and the TLS settings for ports and connections. */
+/**
+ * Certificates: the checks before they are used, and the TLS settings for ports and connections.
+ */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 

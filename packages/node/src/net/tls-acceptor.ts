@@ -1,6 +1,6 @@
 /**
- * Serves TLS and plain text at one port, distinguished by the first byte. TLS clients speak first and at once, so a connection that stays silent
- * for a while counts as plain text.
+ * Serves TLS and plain text at one port, distinguished by the first byte. TLS clients speak first
+ * and at once, so a connection that stays silent for a while counts as plain text.
  */
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
@@ -12,7 +12,10 @@ const TIMEOUT_MS = 5000;
 
 export interface TlsAcceptorOptions {
   readonly material: TlsMaterial;
-  /** If set, clients must present a certificate; connections with an invalid one are passed to this function. */
+  /**
+   * If set, clients must present a certificate; connections with an invalid one are passed to this
+   * function.
+   */
   readonly onUntrusted?: (socket: TLSSocket, reason: string) => void;
   onSecure(socket: TLSSocket): void;
   onPlain(socket: Socket): void;

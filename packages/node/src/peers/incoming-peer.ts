@@ -141,7 +141,8 @@ export class IncomingPeer implements SocketOwner {
         return;
       case 'flaw':
         this.onFrameError(step.flaw);
-        // A client at the wrong port learns from any frame of the peer protocol that this port is for members.
+        // A client at the wrong port learns from any frame of the peer protocol that this port is
+        // for members.
         if (step.flaw.code === 'WRONG_KIND') this.#socket.close(encodeRefusal(FOR_MEMBERS));
         else if (!this.#socket.isClosing) this.#socket.destroy();
         return;
@@ -173,7 +174,10 @@ export class IncomingPeer implements SocketOwner {
     if (this.#isSettled) this.#peers.heardOf(this, read.message);
   }
 
-  /** The peer connected, authenticated itself, and found that this is not the member that it expected. */
+  /**
+   * The peer connected, authenticated itself, and found that this is not the member that it
+   * expected.
+   */
   #onRefused(frame: Frame): void {
     const read = readRefusalFrame(frame);
     const { id } = this.peer!;

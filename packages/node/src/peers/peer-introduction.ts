@@ -1,6 +1,7 @@
 /**
- * The handshake between members (docs/wire-protocol.md, Handshake) as a state machine for each side, without a socket. No other frame reaches
- * the member before the sender is authenticated, and a refusal that could stop this member is believed only from an authenticated one.
+ * The handshake between members (docs/wire-protocol.md, Handshake) as a state machine for each
+ * side, without a socket. No other frame reaches the member before the sender is authenticated, and
+ * a refusal that could stop this member is believed only from an authenticated one.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { MemberId } from 'seedraft/core';
@@ -116,14 +117,19 @@ abstract class Introduction {
     return null;
   }
 
-  /** The connecting member chooses the version of the connection, and the answer must have the same. */
+  /**
+   * The connecting member chooses the version of the connection, and the answer must have the same.
+   */
   protected abstract speaks(version: number): boolean;
   protected abstract onIntroduced(peer: Handshake): Step;
   protected abstract onProven(peer: Handshake): Step;
   protected abstract theirProof(): Uint8Array;
 }
 
-/** The side that opened the connection: it speaks first, proves its identity first, and then sends messages. */
+/**
+ * The side that opened the connection: it speaks first, proves its identity first, and then sends
+ * messages.
+ */
 export class Dialling extends Introduction {
   readonly #expected: MemberId;
   readonly #version: number;
@@ -168,7 +174,10 @@ export class Dialling extends Introduction {
   }
 }
 
-/** The side that accepted the connection: it answers, verifies the proof, and proves its own identity only then. */
+/**
+ * The side that accepted the connection: it answers, verifies the proof, and proves its own
+ * identity only then.
+ */
 export class Accepting extends Introduction {
   protected speaks(version: number): boolean {
     return version >= OLDEST_PEER_VERSION && version <= NEWEST_PEER_VERSION;

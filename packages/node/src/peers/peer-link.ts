@@ -1,7 +1,9 @@
 /**
- * The outgoing connection to one peer. After a refusal, it connects again with growing pauses; after a timeout without a pause, so that it is
- * back within two seconds after a network failure, however long that was. Messages for a peer that cannot be reached are dropped, since Raft
- * repeats the important ones. A few wait while the connection is being opened, so that the first election needs no second attempt.
+ * The outgoing connection to one peer. After a refusal, it connects again with growing pauses;
+ * after a timeout without a pause, so that it is back within two seconds after a network failure,
+ * however long that was. Messages for a peer that cannot be reached are dropped, since Raft repeats
+ * the important ones. A few wait while the connection is being opened, so that the first election
+ * needs no second attempt.
  */
 import type { MemberId } from 'seedraft/core';
 import type { MemberMessage } from 'seedraft/replica';
@@ -31,7 +33,10 @@ import { SILENCE_MS, Silence } from './silence.ts';
 const FIRST_PAUSE_MS = 20;
 /** Pause after a broken connection. The next attempt shows whether the process has ended. */
 const AT_ONCE_MS = 1;
-/** A connection that broke sooner counts as a failed attempt: two members that end each other's connections must not do so a hundred times a second. */
+/**
+ * A connection that broke sooner counts as a failed attempt: two members that end each other's
+ * connections must not do so a hundred times a second.
+ */
 const SHORTEST_MS = 1000;
 const NOBODY_LISTENS = 'ECONNREFUSED';
 const SUPERSEDED = 'it has connected again, so this connection may be dead';
@@ -39,7 +44,10 @@ const UPGRADED = 'it now speaks a newer version of the peer protocol';
 const LONGEST_PAUSE_MS = 1000;
 /** Most messages that wait while the connection is being opened. */
 const WAITING_MESSAGES = 64;
-/** If more bytes are waiting in the socket, messages stay in the queue, where urgent ones can overtake. */
+/**
+ * If more bytes are waiting in the socket, messages stay in the queue, where urgent ones can
+ * overtake.
+ */
 const SOCKET_BYTES = 1024 * 1024;
 
 export class PeerLink implements SocketOwner, Flushable {
@@ -51,7 +59,10 @@ export class PeerLink implements SocketOwner, Flushable {
   #address = '';
   /** Addresses that failed since the peer was last reached; the others are tried first. */
   readonly #failed = new Set<string>();
-  /** The address in the log, after the peer was not found there; '': it is connected there, or not at all. */
+  /**
+   * The address in the log, after the peer was not found there; '': it is connected there, or not
+   * at all.
+   */
   #left = '';
   /** Version of the peer protocol: the newest, until the peer refuses it. */
   #version = NEWEST_PEER_VERSION;
@@ -99,7 +110,10 @@ export class PeerLink implements SocketOwner, Flushable {
     return this.#queue.bytes + (this.#socket?.backlog ?? 0);
   }
 
-  /** The peer's current address, if the one in the log no longer leads to it; '': it does, or the peer is not connected. */
+  /**
+   * The peer's current address, if the one in the log no longer leads to it; '': it does, or the
+   * peer is not connected.
+   */
   get movedTo(): string {
     return this.#isOpen && this.#left !== '' && this.#left === this.#known[0] ? this.#address : '';
   }
@@ -110,12 +124,14 @@ export class PeerLink implements SocketOwner, Flushable {
   }
 
   /**
-   * The peer has opened a connection and authenticated itself, so it can be reached. It may have found its own connection dead, in which case
-   * this one is dead too. If the address in the log had failed, it is tried once more: a further failure means that the peer has moved.
-   * `version`: the version that the peer uses, so that an upgraded one is soon addressed in the new version.
+   * The peer has opened a connection and authenticated itself, so it can be reached. It may have
+   * found its own connection dead, in which case this one is dead too. If the address in the log
+   * had failed, it is tried once more: a further failure means that the peer has moved. `version`:
+   * the version that the peer uses, so that an upgraded one is soon addressed in the new version.
    */
   returned(version: number): void {
-    // This does not count as an answer: if one of two members could not answer, they would otherwise reconnect for ever.
+    // This does not count as an answer: if one of two members could not answer, they would
+    // otherwise reconnect for ever.
     this.#silence.reset();
     this.#failed.clear();
     if (version > this.#version) {
@@ -156,7 +172,8 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#socket = socket;
     this.#dialledAt = clock.now();
     this.#isReached = false;
-    // The operating system repeats an unanswered attempt after 1, 3 and 7 s. A new attempt notices sooner that the network is back.
+    // The operating system repeats an unanswered attempt after 1, 3 and 7 s. A new attempt notices
+    // sooner that the network is back.
     this.#cancel = clock.after(SILENCE_MS, () => {
       this.#pause = AT_ONCE_MS;
       this.#fail(NO_ANSWER);
@@ -224,7 +241,7 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#complain(null);
   }
 
-  // ------------------------------------------------------------------------------------------------------ events of the socket
+  // --- events of the socket
 
   onFrame(frame: Frame): void {
     const socket = this.#socket!;
@@ -298,7 +315,10 @@ export class PeerLink implements SocketOwner, Flushable {
     else this.#retryLater();
   }
 
-  /** Tries the next address at once. If all have failed, the attempt has failed, and a pause follows. */
+  /**
+   * Tries the next address at once. If all have failed, the attempt has failed, and a pause
+   * follows.
+   */
   #onFailed(reason: string): void {
     this.#failed.add(this.#address);
     const known = this.#known;
@@ -334,7 +354,8 @@ export class PeerLink implements SocketOwner, Flushable {
     }
     const logged = this.#known[0] ?? '';
     if (this.#address !== logged && !this.#failed.has(logged)) {
-      // The peer has returned during this attempt. Only another failure at the address in the log shows that it has moved.
+      // The peer has returned during this attempt. Only another failure at the address in the log
+      // shows that it has moved.
       this.#pause = AT_ONCE_MS;
       this.#fail(SUPERSEDED);
       return;
@@ -382,7 +403,10 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#socket?.destroy();
   }
 
-  /** Doubles the pause after each failure, with random variation, so that members that lost the same peer do not reconnect simultaneously. */
+  /**
+   * Doubles the pause after each failure, with random variation, so that members that lost the same
+   * peer do not reconnect simultaneously.
+   */
   #retryLater(shortly = 0): void {
     if (this.#isStopped) return;
     const pause = shortly || this.#pause * (0.5 + Math.random());

@@ -1,6 +1,7 @@
 /**
- * Messages that wait for one peer: first Raft's own, then chunks of snapshots. Both are limited. So a large snapshot does not delay heartbeats,
- * and a peer that does not read does not fill this member's memory.
+ * Messages that wait for one peer: first Raft's own, then chunks of snapshots. Both are limited. So
+ * a large snapshot does not delay heartbeats, and a peer that does not read does not fill this
+ * member's memory.
  */
 import type { MemberMessage } from 'seedraft/replica';
 

@@ -1,6 +1,7 @@
 /**
- * All peers of a member: one outgoing and one incoming connection each, and the rules for whom to accept. A message reaches the member only with
- * the incarnation that its connection proved. Only the newest incoming connection of a peer counts. The number of connections that are not
+ * All peers of a member: one outgoing and one incoming connection each, and the rules for whom to
+ * accept. A message reaches the member only with the incarnation that its connection proved. Only
+ * the newest incoming connection of a peer counts. The number of connections that are not
  * authenticated yet is limited.
  */
 import type { Socket } from 'node:net';
@@ -88,7 +89,9 @@ export class Peers {
   /** Addresses from other members, or from the settings of this one. */
   readonly #toldAddresses: Map<MemberId, string>;
   readonly #told = new Map<string, number>();
-  /** The address at which others reached this member, and the address that the log had for it then. */
+  /**
+   * The address at which others reached this member, and the address that the log had for it then.
+   */
   #ownMove = { from: '', to: '' };
   readonly #limits: NodeLimits;
   readonly figures: PeerMetrics = {
@@ -205,7 +208,7 @@ export class Peers {
     for (const stranger of this.#strangers) stranger.close();
   }
 
-  // ----------------------------------------------------------------------------------------------------- incoming connections
+  // --- incoming connections
 
   /** The peer is authenticated and has sent its facts; null: they have not arrived yet. */
   introduced(incoming: IncomingPeer, peer: Handshake, about: About | null): void {
@@ -222,8 +225,9 @@ export class Peers {
   }
 
   /**
-   * Two processes have the same identity: either the data directory was copied, or the earlier process ended with its host, which closes no
-   * connection. If the earlier one still answers, the later one is refused.
+   * Two processes have the same identity: either the data directory was copied, or the earlier
+   * process ended with its host, which closes no connection. If the earlier one still answers, the
+   * later one is refused.
    */
   #decide(before: IncomingPeer, later: IncomingPeer, accept: () => void): void {
     const id = later.peer?.id ?? 0;
@@ -314,7 +318,10 @@ export class Peers {
     this.#forgetStranger(peer.id);
   }
 
-  /** A peer that is in no configuration is forgotten when it disconnects. Otherwise this member would try to reach every such peer for ever. */
+  /**
+   * A peer that is in no configuration is forgotten when it disconnects. Otherwise this member
+   * would try to reach every such peer for ever.
+   */
   #forgetStranger(id: MemberId): void {
     const { latest, committed } = this.#host.configuration();
     if (find(latest, id) !== undefined || find(committed, id) !== undefined) return;
@@ -323,7 +330,7 @@ export class Peers {
     this.#links.delete(id);
   }
 
-  // ------------------------------------------------------------------------------------------------------------ whom to accept
+  // --- whom to accept
 
   #linkTo(id: MemberId): PeerLink {
     let link = this.#links.get(id);
@@ -345,7 +352,10 @@ export class Peers {
     return [...new Set(all)].filter((address) => address !== '' && !this.#isTaken(id, address));
   }
 
-  /** Whether a newer member has this address. It does not count if another member answers there, since the newer one then announced a wrong address. */
+  /**
+   * Whether a newer member has this address. It does not count if another member answers there,
+   * since the newer one then announced a wrong address.
+   */
   #isTaken(id: MemberId, address: string): boolean {
     const { latest } = this.#host.configuration();
     const isThere = (heir: MemberId): boolean =>
@@ -354,8 +364,8 @@ export class Peers {
   }
 
   /**
-   * An id that was assigned and is in no configuration that may be in force was removed. An id above all known ones may belong to a member that
-   * is newer than this log.
+   * An id that was assigned and is in no configuration that may be in force was removed. An id
+   * above all known ones may belong to a member that is newer than this log.
    */
   #judge(peer: Handshake): PeerRefusal | null {
     const { latest, committed } = this.#host.configuration();

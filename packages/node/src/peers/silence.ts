@@ -1,13 +1,17 @@
 /**
- * Detects that a peer is silent: it received a message that every live member answers, and sent nothing since. TCP alone would continue to send
- * into a connection that a network failure has cut, for about as long as the failure lasted.
+ * Detects that a peer is silent: it received a message that every live member answers, and sent
+ * nothing since. TCP alone would continue to send into a connection that a network failure has cut,
+ * for about as long as the failure lasted.
  */
 import type { MemberMessage } from 'seedraft/replica';
 import type { Cancel, HostClock } from '../runtime/clock.ts';
 
 /** Time without an answer after which a connection, or an attempt to connect, is given up, ms. */
 export const SILENCE_MS = 2000;
-/** If a peer accepts connections but never answers, the time limit grows up to this factor, so that it is not reconnected ever faster. */
+/**
+ * If a peer accepts connections but never answers, the time limit grows up to this factor, so that
+ * it is not reconnected ever faster.
+ */
 const MAX_TIMEOUT = 8;
 
 export class Silence {
@@ -58,7 +62,10 @@ export class Silence {
   };
 }
 
-/** Whether every live member answers this message at once, whatever its role. A RequestVote is not answered while a leader is known. */
+/**
+ * Whether every live member answers this message at once, whatever its role. A RequestVote is not
+ * answered while a leader is known.
+ */
 function isAnsweredByAll(message: MemberMessage): boolean {
   switch (message.type) {
     case 'AppendEntries':

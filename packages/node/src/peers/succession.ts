@@ -1,6 +1,7 @@
 /**
- * Succession: a member that joined at the address of another one replaces it, because two processes cannot listen there. This counts only when
- * the new member is bound to its directory: before that, first members with the same address are an error in the settings.
+ * Succession: a member that joined at the address of another one replaces it, because two processes
+ * cannot listen there. This counts only when the new member is bound to its directory: before that,
+ * first members with the same address are an error in the settings.
  */
 import type { Configuration, Member, MemberId } from 'seedraft/core';
 

@@ -1,6 +1,7 @@
 /**
- * The only access to real time, and the only timers: the member's monotonic clock in whole milliseconds, the tick at the replica's deadline, and
- * delays for sockets. Timers may be late, but are never early.
+ * The only access to real time, and the only timers: the member's monotonic clock in whole
+ * milliseconds, the tick at the replica's deadline, and delays for sockets. Timers may be late, but
+ * are never early.
  */
 import { timerDelay } from 'seedraft/wire';
 
@@ -21,7 +22,10 @@ export class HostClock {
     return Math.floor(performance.now());
   }
 
-  /** Calls `onDue` at `deadline` or soon after. An earlier pending deadline stays; after it, the caller must arm the clock again. */
+  /**
+   * Calls `onDue` at `deadline` or soon after. An earlier pending deadline stays; after it, the
+   * caller must arm the clock again.
+   */
   arm(deadline: number): void {
     if (deadline >= this.#armedFor) return;
     clearTimeout(this.#timer);

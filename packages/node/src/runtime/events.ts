@@ -1,6 +1,6 @@
 /**
- * Events of a node as typed data. The command `serve` writes them to its log, and tests wait for them. `level` is a suggestion: `error` needs
- * attention soon, `warn` at some time.
+ * Events of a node as typed data. The command `serve` writes them to its log, and tests wait for
+ * them. `level` is a suggestion: `error` needs attention soon, `warn` at some time.
  */
 import type { Event, MemberId } from 'seedraft/core';
 import type { PeerRefusalCode } from 'seedraft/wire';
@@ -15,10 +15,16 @@ type Happening =
       readonly incarnation: string;
       readonly peerAddress: string;
       readonly clientAddress: string;
-      /** Seed of the core's random numbers. With it and the messages, this run of the member can be repeated. */
+      /**
+       * Seed of the core's random numbers. With it and the messages, this run of the member can be
+       * repeated.
+       */
       readonly seed: readonly [number, number, number, number];
     }
-  /** The data directory was damaged; the sentence says whether the other members repair it, or an operator must. */
+  /**
+   * The data directory was damaged; the sentence says whether the other members repair it, or an
+   * operator must.
+   */
   | { readonly type: 'StorageWarning'; readonly sentence: string }
   /** The state moves between disk and memory. After `inMemory`, 0.1.0 can open the directory. */
   | {
@@ -26,7 +32,9 @@ type Happening =
       readonly step: 'toDisk' | 'toMemory' | 'inMemory';
       readonly sentence: string;
     }
-  /** A lasting state that an operator should know about; `ProblemCleared` follows when it is over. */
+  /**
+   * A lasting state that an operator should know about; `ProblemCleared` follows when it is over.
+   */
   | {
       readonly type: 'ProblemRaised' | 'ProblemCleared';
       readonly code: ProblemCode;

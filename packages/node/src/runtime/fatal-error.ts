@@ -1,4 +1,7 @@
-/** Reports a fatal error of a member: a code, a sentence, and a file that helps to find the cause. Never touches the data. */
+/**
+ * Reports a fatal error of a member: a code, a sentence, and a file that helps to find the cause.
+ * Never touches the data.
+ */
 import { renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { InvariantError } from 'seedraft/core';
@@ -34,7 +37,10 @@ export function stopReasonOf(thrown: unknown): StopReason {
 export const REPORT_FILE = 'last-stop.json';
 const EARLIER_REPORT_FILE = 'last-stop-before.json';
 
-/** Keeps at most two reports, so that a member that restarts again and again does not fill its disk. Returns the path, or '' if nothing could be written. */
+/**
+ * Keeps at most two reports, so that a member that restarts again and again does not fill its disk.
+ * Returns the path, or '' if nothing could be written.
+ */
 export function writeReport(directory: string, report: Record<string, unknown>): string {
   const file = path.join(directory, REPORT_FILE);
   try {

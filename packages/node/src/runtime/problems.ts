@@ -1,6 +1,7 @@
 /**
- * The problems of a member: lasting states that an operator should know about. The log, `status`, `/readyz`, `/metrics` and the alerts all read
- * this list. A problem is either raised and cleared explicitly, or watched by a function that tells whether it exists.
+ * The problems of a member: lasting states that an operator should know about. The log, `status`,
+ * `/readyz`, `/metrics` and the alerts all read this list. A problem is either raised and cleared
+ * explicitly, or watched by a function that tells whether it exists.
  */
 import type { Problem } from 'seedraft/wire';
 import type { Cancel, HostClock } from './clock.ts';
@@ -108,8 +109,9 @@ export class Problems {
   }
 
   /**
-   * `subject` distinguishes problems with the same code: the id of a member, a file; '' if there is only one. `sentence` names the cause, then
-   * the remedy. A problem is logged again only if its sentence changes.
+   * `subject` distinguishes problems with the same code: the id of a member, a file; '' if there is
+   * only one. `sentence` names the cause, then the remedy. A problem is logged again only if its
+   * sentence changes.
    */
   raise(code: ProblemCode, subject: string, sentence: string): void {
     const key = `${code} ${subject}`;
@@ -141,7 +143,10 @@ export class Problems {
     }
   }
 
-  /** `look` is called about once a second, and whenever the list is read; it returns null if the problem does not exist. */
+  /**
+   * `look` is called about once a second, and whenever the list is read; it returns null if the
+   * problem does not exist.
+   */
   watch(code: ProblemCode, look: () => string | null): void {
     this.#watched.push({ code, look });
     if (this.#watched.length === 1) this.#lookLater();

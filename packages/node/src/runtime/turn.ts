@@ -1,6 +1,7 @@
 /**
- * One turn of the event loop: handles everything that arrived while sockets and disk were polled, then flushes every socket once, then starts
- * disk operations. So batches grow by themselves with the load.
+ * One turn of the event loop: handles everything that arrived while sockets and disk were polled,
+ * then flushes every socket once, then starts disk operations. So batches grow by themselves with
+ * the load.
  */
 
 export interface Flushable {

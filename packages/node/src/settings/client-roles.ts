@@ -1,4 +1,7 @@
-/** Authorisation of clients: from tokens to roles, and from roles to requests. Tokens are compared by their hashes, in constant time. */
+/**
+ * Authorisation of clients: from tokens to roles, and from roles to requests. Tokens are compared
+ * by their hashes, in constant time.
+ */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { RequestFrame } from 'seedraft/wire';
 import type { ClientRole, ClientSecurity } from './options.ts';

@@ -1,6 +1,7 @@
 /**
- * The current certificates and tokens of a member, shared by all its ports and connections from before its start until it has stopped. A
- * replacement is first checked completely, and then applied as a whole or not at all.
+ * The current certificates and tokens of a member, shared by all its ports and connections from
+ * before its start until it has stopped. A replacement is first checked completely, and then
+ * applied as a whole or not at all.
  */
 
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
@@ -50,7 +51,9 @@ export class Credentials {
     return this.#clients.tls ?? null;
   }
 
-  /** A token with which this member can send requests to others as a client; '' if none is known. */
+  /**
+   * A token with which this member can send requests to others as a client; '' if none is known.
+   */
   get adminToken(): string {
     return this.#clients.tokens?.find(({ role }) => role === 'admin')?.token ?? '';
   }
@@ -69,7 +72,10 @@ export class Credentials {
     return this.#tokens.roleOf(token);
   }
 
-  /** Throws if a certificate cannot be used, and then changes nothing. TLS cannot be turned on here if it was off at the start. */
+  /**
+   * Throws if a certificate cannot be used, and then changes nothing. TLS cannot be turned on here
+   * if it was off at the start.
+   */
   replace({ peers, clients, tokens }: Renewal): void {
     for (const [name, material] of Object.entries({ peers, clients })) {
       const flaw = material === undefined ? null : validateTls(material);

@@ -1,7 +1,8 @@
 /**
- * Computes size limits from the memory of this process. V8's heap has its own limit, far below the memory of the host, and the
- * process ends when it is full. So the state gets a share of the heap, and the rest is for the log in memory, messages and garbage. Large values
- * lie outside the heap, where the memory of the host or container is the limit.
+ * Computes size limits from the memory of this process. V8's heap has its own limit, far below the
+ * memory of the host, and the process ends when it is full. So the state gets a share of the heap,
+ * and the rest is for the log in memory, messages and garbage. Large values lie outside the heap,
+ * where the memory of the host or container is the limit.
  */
 import { constants } from 'node:buffer';
 import { totalmem } from 'node:os';
@@ -10,10 +11,15 @@ import { getHeapStatistics } from 'node:v8';
 const MIB = 1024 * 1024;
 const BESIDE_STATE = 128 * MIB;
 const SHARE = 0.6;
-/** A member needs most memory while it starts: for its snapshot, the state read from it, and itself. Measured with values of 1 kB and 100 kB. */
+/**
+ * A member needs most memory while it starts: for its snapshot, the state read from it, and itself.
+ * Measured with values of 1 kB and 100 kB.
+ */
 const STATES_AT_START = 2.5;
 const MEMBER_ITSELF = 200 * MIB;
-/** A start reads the log, which takes up to three times its size in memory, and 10 s for a gigabyte. */
+/**
+ * A start reads the log, which takes up to three times its size in memory, and 10 s for a gigabyte.
+ */
 const MIN_STORED = 256 * MIB;
 const STORED_SHARE = 1 / 16;
 
@@ -21,7 +27,10 @@ export interface StateLimits {
   /** The default if no other limit is set. */
   readonly maxStateBytes: number;
   readonly maxHeapBytes: number;
-  /** Default for the log on the disk: a follower with a large state needs minutes for a snapshot, and then all entries since. */
+  /**
+   * Default for the log on the disk: a follower with a large state needs minutes for a snapshot,
+   * and then all entries since.
+   */
   readonly storedBytes: number;
 }
 

@@ -17,8 +17,9 @@ export interface FirstMember {
 }
 
 /**
- * `existing`: the directory holds a member. `bootstrap`: creates a cluster, with the same list on every first member. `join`: asks the cluster
- * at `endpoints` (client addresses) for an id; `promote` (default true): becomes a voter once it has caught up.
+ * `existing`: the directory holds a member. `bootstrap`: creates a cluster, with the same list on
+ * every first member. `join`: asks the cluster at `endpoints` (client addresses) for an id;
+ * `promote` (default true): becomes a voter once it has caught up.
  */
 export type Start =
   | { readonly how: 'existing' }
@@ -27,7 +28,10 @@ export type Start =
       readonly clusterId: string;
       readonly id: MemberId;
       readonly members: readonly FirstMember[];
-      /** Client addresses of the cluster. If it was already founded, an empty directory joins it instead. */
+      /**
+       * Client addresses of the cluster. If it was already founded, an empty directory joins it
+       * instead.
+       */
       readonly unlessBegun?: JoinRequest;
     }
   | ({ readonly how: 'join' } & JoinRequest);
@@ -50,14 +54,22 @@ export function joinRequestOf(start: Start): JoinRequest | null {
   return (start.how === 'bootstrap' && start.unlessBegun) || null;
 }
 
-/** How members authenticate each other. `open`: not at all; only for loopback and closed networks. */
+/**
+ * How members authenticate each other. `open`: not at all; only for loopback and closed networks.
+ */
 export type PeerSecurity =
   | { readonly kind: 'open' }
-  /** At least 16 characters, the same on every member. Authenticates connections, but does not encrypt them. */
+  /**
+   * At least 16 characters, the same on every member. Authenticates connections, but does not
+   * encrypt them.
+   */
   | { readonly kind: 'secret'; readonly secret: string }
   | ({ readonly kind: 'tls' } & TlsMaterial);
 
-/** `read`: queries, watches, status. `write`: also sessions and commands. `admin`: also changes of members, transfers and snapshots. */
+/**
+ * `read`: queries, watches, status. `write`: also sessions and commands. `admin`: also changes of
+ * members, transfers and snapshots.
+ */
 export type ClientRole = 'read' | 'write' | 'admin';
 
 export interface ClientSecurity {
@@ -69,7 +81,10 @@ export interface ClientSecurity {
 }
 
 export interface NodeLimits {
-  /** Most bytes and messages that may wait for one peer; beyond them it is disconnected, and must reconnect. */
+  /**
+   * Most bytes and messages that may wait for one peer; beyond them it is disconnected, and must
+   * reconnect.
+   */
   readonly peerQueueBytes: number;
   readonly peerQueueMessages: number;
   /** A peer or client that reads nothing for this long is disconnected, ms. */
@@ -108,17 +123,27 @@ export const defaultLimits: NodeLimits = Object.freeze({
 
 export interface NodeOptions {
   readonly directory: string;
-  /** `paranoid`: no acknowledged entry is lost even if a power loss and damage coincide; slower. Default `default`. */
+  /**
+   * `paranoid`: no acknowledged entry is lost even if a power loss and damage coincide; slower.
+   * Default `default`.
+   */
   readonly durability?: 'default' | 'paranoid';
   readonly machine: StateMachine | (() => StateMachine);
   /**
-   * `disk`: the state may be larger than the memory, and needs a state machine with `disk`. Both kinds of members form one cluster, and a member changes
-   * its kind when it starts. Default `memory`.
+   * `disk`: the state may be larger than the memory, and needs a state machine with `disk`. Both
+   * kinds of members form one cluster, and a member changes its kind when it starts. Default
+   * `memory`.
    */
   readonly state?: 'memory' | 'disk';
-  /** State on disk: memory for the parts of it that were read or written last, in bytes. Default 128 MiB. */
+  /**
+   * State on disk: memory for the parts of it that were read or written last, in bytes. Default 128
+   * MiB.
+   */
   readonly stateCacheBytes?: number;
-  /** Address for other members. Null: the caller listens, passes connections to `accept`, and sets `advertise.peer`. */
+  /**
+   * Address for other members. Null: the caller listens, passes connections to `accept`, and sets
+   * `advertise.peer`.
+   */
   readonly peerListen: Address | null;
   /** Address for clients. Null: only connections passed to `accept`. */
   readonly clientListen: Address | null;
@@ -126,18 +151,25 @@ export interface NodeOptions {
   readonly advertise?: { readonly peer?: string; readonly client?: string; readonly http?: string };
   /** Name for people. Default: unchanged. */
   readonly name?: string;
-  /** Current addresses of other members, `host:port`, if all of them have changed. One member with this option is enough, since it tells the others. */
+  /**
+   * Current addresses of other members, `host:port`, if all of them have changed. One member with
+   * this option is enough, since it tells the others.
+   */
   readonly peers?: readonly { readonly id: MemberId; readonly address: string }[];
   readonly start: Start;
   readonly raft?: Partial<RaftConfig>;
   readonly snapshot?: Partial<ReplicaOptions['snapshot']>;
   /**
-   * Size of the state above which only commands are accepted that cannot make it larger, in bytes. Default: from the memory of this process (heap.ts);
-   * on disk, no limit. The lowest limit of all voters holds for the cluster.
+   * Size of the state above which only commands are accepted that cannot make it larger, in bytes.
+   * Default: from the memory of this process (heap.ts); on disk, no limit. The lowest limit of all
+   * voters holds for the cluster.
    */
   readonly maxStateBytes?: number;
   readonly maxOpenRequests?: number;
-  /** Raises the cluster's feature level when every member has supported it for this many ms. Default: only on request. */
+  /**
+   * Raises the cluster's feature level when every member has supported it for this many ms.
+   * Default: only on request.
+   */
   readonly raiseLevelAfter?: number;
   readonly security?: Security;
   /** Replaces `security`, if certificates and tokens may change during the start or later. */
@@ -147,7 +179,10 @@ export interface NodeOptions {
   readonly log?: (event: NodeEvent) => void;
   /** Default: LevelDB in `directory`. */
   readonly storage?: Storage;
-  /** Ends the start, which may take long for a joiner, with the code INTERRUPTED. A running member is ended with `stop`. */
+  /**
+   * Ends the start, which may take long for a joiner, with the code INTERRUPTED. A running member
+   * is ended with `stop`.
+   */
   readonly signal?: AbortSignal;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Remembers over restarts up to which index entries were committed. The core does not need this, since it never drops committed entries. But
- * members whose disks were restored from old copies can elect a leader that lacks acknowledged entries. A member that still has them must not
- * drop them silently.
+ * Remembers over restarts up to which index entries were committed. The core does not need this,
+ * since it never drops committed entries. But members whose disks were restored from old copies can
+ * elect a leader that lacks acknowledged entries. A member that still has them must not drop them
+ * silently.
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -14,7 +15,10 @@ export class CommitMemory {
   readonly #incarnation: string;
   #known: Index;
 
-  /** `incarnation`: of this member; files of another one are ignored. `lastIndex`: the end of its log, since only existing entries can be dropped. */
+  /**
+   * `incarnation`: of this member; files of another one are ignored. `lastIndex`: the end of its
+   * log, since only existing entries can be dropped.
+   */
   constructor(directory: string, incarnation: string, lastIndex: Index) {
     this.#file = path.join(directory, FILE);
     this.#incarnation = incarnation;

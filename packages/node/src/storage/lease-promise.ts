@@ -1,6 +1,7 @@
 /**
- * Remembers a member's lease promises over restarts with other settings. An empty file `promised-<ms>` in the data directory says for how long
- * this member may have promised its leader not to vote for others. The name holds all the information, so the file is never incomplete.
+ * Remembers a member's lease promises over restarts with other settings. An empty file
+ * `promised-<ms>` in the data directory says for how long this member may have promised its leader
+ * not to vote for others. The name holds all the information, so the file is never incomplete.
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -20,7 +21,9 @@ export class LeasePromise {
   readonly #files = new DurableFiles();
   #cancel: Cancel = () => {};
 
-  /** Reads the promises of earlier starts, and records that of this one before any message is sent. */
+  /**
+   * Reads the promises of earlier starts, and records that of this one before any message is sent.
+   */
   constructor(directory: string, raft: RaftConfig, clock: HostClock) {
     this.#directory = directory;
     const own = raft.leaseReads ? raft.electionTimeoutMin : 0;

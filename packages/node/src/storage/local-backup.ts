@@ -1,6 +1,7 @@
 /**
- * A backup for the program that runs this member; backup-stream.ts sends one to a client. The state is frozen at an index, then read chunk by
- * chunk, at the pace of the reader. However reading ends, the state machine is told to stop recording changes.
+ * A backup for the program that runs this member; backup-stream.ts sends one to a client. The state
+ * is frozen at an index, then read chunk by chunk, at the pace of the reader. However reading ends,
+ * the state machine is told to stop recording changes.
  */
 import { setImmediate as aTurn } from 'node:timers/promises';
 import type { BackupHeader, Capture } from 'seedraft/replica';
@@ -11,7 +12,10 @@ export type LocalBackup =
       readonly about: BackupHeader;
       /** Can be read once. Throws the errors of the state machine. */
       readonly chunks: AsyncIterable<Uint8Array>;
-      /** Ends the backup. Until then, or until the end of `chunks`, the state machine keeps the frozen state. Further calls have no effect. */
+      /**
+       * Ends the backup. Until then, or until the end of `chunks`, the state machine keeps the
+       * frozen state. Further calls have no effect.
+       */
       close(): void;
     }
   | { readonly ok: false; readonly code: string; readonly sentence: string };

@@ -1,6 +1,6 @@
 /**
- * The storage port of a node: the identity of a data directory, and how to open and create it. The store's LevelDB engine implements it; tests
- * use one in memory.
+ * The storage port of a node: the identity of a data directory, and how to open and create it. The
+ * store's LevelDB engine implements it; tests use one in memory.
  */
 import type { Configuration } from 'seedraft/core';
 import type { RecoveredMember, RowStore, Store } from 'seedraft/replica';
@@ -57,9 +57,15 @@ export type Opening =
 export type Made = { readonly outcome: 'ok' } | StorageRefusal;
 
 export interface Storage {
-  /** `events` are reported on later turns. `onFailure`: the engine failed, and the member must stop, with `code` (default STORE_FAILED). */
+  /**
+   * `events` are reported on later turns. `onFailure`: the engine failed, and the member must stop,
+   * with `code` (default STORE_FAILED).
+   */
   open(events: StoreEvents, onFailure: (sentence: string, code?: string) => void): Promise<Opening>;
-  /** `over`: the incarnation of a member that is given up for the new one; '': the directory must be empty. */
+  /**
+   * `over`: the incarnation of a member that is given up for the new one; '': the directory must be
+   * empty.
+   */
   beginJoin(identity: Omit<Identity, 'id'>, over: string): Promise<Made>;
   create(identity: Identity, configuration: Configuration): Promise<Made>;
 }

@@ -1,12 +1,16 @@
 /**
- * The files of one simulated machine, with the rules of POSIX: what a program writes is in the machine's cache until an fsync, and a new or changed name
- * until its directory is synced; a power loss may take the rest. Directories themselves are durable at once.
+ * The files of one simulated machine, with the rules of POSIX: what a program writes is in the
+ * machine's cache until an fsync, and a new or changed name until its directory is synced; a power
+ * loss may take the rest. Directories themselves are durable at once.
  */
 import { posix } from 'node:path';
 import type { CrashFate, DiskFault, DiskKnobs } from 'seedraft/sim';
 import { type LevelFiles, resolveCrash, SimulatedFiles, TransientFault } from '#simulator';
 
-/** The host's interface for its disk. Everything scheduled or reported is dropped once the program has ended. */
+/**
+ * The host's interface for its disk. Everything scheduled or reported is dropped once the program
+ * has ended.
+ */
 export interface DiskHost {
   micros(): number;
   after(delay: number, action: () => void): void;
@@ -87,7 +91,7 @@ export class SimulatedFileSystem {
     for (const path of ['/', '/tmp', '/root', '/data']) this.#add(path, true);
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- faults
+  // --- faults
 
   /** `kept`: only the program has ended, and the machine's cache remains. */
   crash(how: CrashFate): void {
@@ -139,7 +143,7 @@ export class SimulatedFileSystem {
     this.#host.after(this.#hindrance[`${kind}Delay`](), go);
   }
 
-  // ---------------------------------------------------------------------------------------------------------------------- names
+  // --- names
 
   #add(path: string, isFolder: boolean, mode = isFolder ? 0o755 : 0o644): Entry {
     this.#numbers += 1;
@@ -293,7 +297,7 @@ export class SimulatedFileSystem {
     };
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ open files
+  // --- open files
 
   /** `flags`: as in Node, such as `r+` or `wx`. */
   open(path: string, flags: string, mode?: number): number {
@@ -364,7 +368,7 @@ export class SimulatedFileSystem {
     } else this.#files.fsync(path);
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- details
+  // --- details
 
   /** By path or descriptor. */
   about(file: string | number, syscall: string): About {

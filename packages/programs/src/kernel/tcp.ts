@@ -1,14 +1,16 @@
 /**
- * TCP as programs experience it, over the simulated network: bytes in order, acknowledgements, retransmission with a delay that doubles up to two
- * minutes, a window that closes while the receiver reads nothing, refused and reset connections, and half-open ones after a machine lost its power.
- * It belongs to the host, not to the program, so when a program dies the host tells the other side.
+ * TCP as programs experience it, over the simulated network: bytes in order, acknowledgements,
+ * retransmission with a delay that doubles up to two minutes, a window that closes while the
+ * receiver reads nothing, refused and reset connections, and half-open ones after a machine lost
+ * its power. It belongs to the host, not to the program, so when a program dies the host tells the
+ * other side.
  */
 import type { Stream } from 'seedraft/sim';
 import type { Timer, Timers } from './timers.ts';
 
 /**
- * A segment on the network. `connection` is the number of the receiving end. The two ends of a connection have adjacent numbers, and that of the
- * dialing side is even.
+ * A segment on the network. `connection` is the number of the receiving end. The two ends of a
+ * connection have adjacent numbers, and that of the dialing side is even.
  */
 export interface Segment {
   readonly type: 'Segment';
@@ -16,7 +18,10 @@ export interface Segment {
   readonly kind: 'open' | 'data' | 'end' | 'ack' | 'reset';
   /** The destination port; only in `open`. */
   readonly port: number;
-  /** The sequence number in its direction: the opening uses one number, each byte one, and the end one. */
+  /**
+   * The sequence number in its direction: the opening uses one number, each byte one, and the end
+   * one.
+   */
   readonly place: number;
   readonly bytes: Uint8Array | null;
   /** Everything before this sequence number of the other direction has arrived. */
@@ -40,7 +45,10 @@ export interface ConnectionOwner {
   forgotten(): void;
 }
 
-/** As in Linux: the first delay until a retransmission, the longest one, and the number of retransmissions before the connection fails. */
+/**
+ * As in Linux: the first delay until a retransmission, the longest one, and the number of
+ * retransmissions before the connection fails.
+ */
 const FIRST_WAIT_MS = 200;
 const LONGEST_WAIT_MS = 120_000;
 const MAX_REPEATS = 15;
@@ -54,11 +62,17 @@ const MAX_UNACKNOWLEDGED_BYTES = 1460;
 const STANDSTILLS = 3;
 const BUFFER_BYTES = 256 * 1024;
 const SEGMENT_BYTES = 64 * 1024;
-/** Interval of the probes on a silent connection once keepalive has begun, and the number of unanswered ones before it fails. */
+/**
+ * Interval of the probes on a silent connection once keepalive has begun, and the number of
+ * unanswered ones before it fails.
+ */
 const PROBE_EVERY_MS = 75_000;
 const MAX_PROBES = 9;
 const TIME_WAIT_MS = 60_000;
-/** Probability, in ppm, that a write is split at a random position, since parsers must not rely on how bytes are grouped. */
+/**
+ * Probability, in ppm, that a write is split at a random position, since parsers must not rely on
+ * how bytes are grouped.
+ */
 const CUT = 50_000;
 
 function otherEnd(id: number): number {
@@ -129,7 +143,7 @@ export class Connection {
     this.#send('open', null, 1);
   }
 
-  // -------------------------------------------------------------------------------------------------------- calls by the program
+  // --- calls by the program
 
   /** `onTaken`: the host has accepted the bytes, or has lost the connection. */
   write(bytes: Uint8Array, onTaken: () => void): void {
@@ -161,7 +175,10 @@ export class Connection {
     if (wasFull && this.#room >= SEGMENT_BYTES) this.#say('ack');
   }
 
-  /** The program closes its side. Bytes that it had written are still sent, unless it leaves received bytes unread, which resets the connection. */
+  /**
+   * The program closes its side. Bytes that it had written are still sent, unless it leaves
+   * received bytes unread, which resets the connection.
+   */
   close(): void {
     this.#owner = null;
     if (this.#isClosed) return;
@@ -192,7 +209,7 @@ export class Connection {
     this.#heard();
   }
 
-  // --------------------------------------------------------------------------------------------------------------------- sending
+  // --- sending
 
   get #room(): number {
     return Math.max(0, BUFFER_BYTES - this.#unreadBytes);
@@ -278,7 +295,7 @@ export class Connection {
     this.#say('data', { place: this.#place - 1, bytes: new Uint8Array(0) });
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- receiving
+  // --- receiving
 
   receive(segment: Segment): void {
     if (this.#isClosed) return;
@@ -315,7 +332,10 @@ export class Connection {
     this.#isRecovering = false;
   }
 
-  /** The same sequence number is acknowledged repeatedly: that segment is lost, while later ones arrive. */
+  /**
+   * The same sequence number is acknowledged repeatedly: that segment is lost, while later ones
+   * arrive.
+   */
   #onStandstill(): void {
     this.#standstills += 1;
     if (this.#standstills !== STANDSTILLS) return;
@@ -329,7 +349,10 @@ export class Connection {
     this.#awake()?.onOpen();
   }
 
-  /** Accepts bytes in order. Early segments are kept, as they fit into the window; duplicates are dropped. */
+  /**
+   * Accepts bytes in order. Early segments are kept, as they fit into the window; duplicates are
+   * dropped.
+   */
   #take(segment: Segment): void {
     const { kind, place } = segment;
     const isUsual = kind === 'data' && place === this.#expected && this.#early.size === 0;
@@ -393,7 +416,7 @@ export class Connection {
     return this.#owner;
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- keepalive
+  // --- keepalive
 
   #heard(): void {
     if (this.#keepAliveAfter === 0) return;
@@ -463,7 +486,10 @@ export class TcpStack {
     return this.#cuts.between(1, length - 1);
   }
 
-  /** `expected`: the connection ended normally. If its last acknowledgement is lost, the other side requests it again (TIME_WAIT). */
+  /**
+   * `expected`: the connection ended normally. If its last acknowledgement is lost, the other side
+   * requests it again (TIME_WAIT).
+   */
   forget(id: number, expected: number | null): void {
     this.#connections.delete(id);
     if (expected === null) return;

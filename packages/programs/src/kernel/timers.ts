@@ -1,12 +1,16 @@
 /**
- * The timers of one host, on its own clock. One fires per event, so that each callback has its own turn of the event loop, as in Node. A timer never
- * fires early by the clock that the program reads.
+ * The timers of one host, on its own clock. One fires per event, so that each callback has its own
+ * turn of the event loop, as in Node. A timer never fires early by the clock that the program
+ * reads.
  */
 import { EventQueue } from 'seedraft/sim';
 
 /** The return value of `setTimeout`. */
 export class Timer {
-  /** Only the latest setting counts: `refresh` and `clearTimeout` leave outdated entries in the queue, which are dropped when they come first. */
+  /**
+   * Only the latest setting counts: `refresh` and `clearTimeout` leave outdated entries in the
+   * queue, which are dropped when they come first.
+   */
   generation = 0;
   #hasRef = true;
   #isWaiting = false;

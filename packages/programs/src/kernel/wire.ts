@@ -1,4 +1,7 @@
-/** Configures the links between machines. TCP detects damaged segments by their checksum, so damage counts as loss, and segments are never encoded. */
+/**
+ * Configures the links between machines. TCP detects damaged segments by their checksum, so damage
+ * counts as loss, and segments are never encoded.
+ */
 import type { Wire } from '#simulator';
 
 const TYPES = ['Segment', 'ClientRequest', 'ClientReply'] as const;

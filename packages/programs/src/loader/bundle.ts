@@ -7,7 +7,9 @@ import { sharing } from './shared.ts';
 
 const BUILT_IN: ReadonlySet<string> = new Set([...builtinModules, 'classic-level']);
 
-/** Modules that the host provides become calls of `require`, as a function's body has no imports. */
+/**
+ * Modules that the host provides become calls of `require`, as a function's body has no imports.
+ */
 function provided(external: readonly string[]): Plugin {
   const isProvided = (name: string): boolean =>
     external.includes(name) || BUILT_IN.has(name.replace(/^node:/, ''));
@@ -57,7 +59,10 @@ function threads(
   };
 }
 
-/** Packages try to load others that need not be installed. As in Node, that fails only when it happens. */
+/**
+ * Packages try to load others that need not be installed. As in Node, that fails only when it
+ * happens.
+ */
 const OPTIONAL: Plugin = {
   name: 'optional modules',
   setup: (build) => {
@@ -83,7 +88,10 @@ const OWN_FUNCTIONS: Plugin = {
   },
 };
 
-/** Bundles a user's program, the same on every machine. `isClient`: its exports are the client's (visits.ts). */
+/**
+ * Bundles a user's program, the same on every machine. `isClient`: its exports are the client's
+ * (visits.ts).
+ */
 export async function bundleService(
   file: string,
   isClient: boolean,

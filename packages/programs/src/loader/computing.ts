@@ -1,6 +1,7 @@
 /**
- * Functions of Node that only compute, but answer from another thread. The run waits for them, one after the other, so that neither their duration nor
- * the order in which threads finish has an effect.
+ * Functions of Node that only compute, but answer from another thread. The run waits for them, one
+ * after the other, so that neither their duration nor the order in which threads finish has an
+ * effect.
  */
 let waiting = 0;
 let last: Promise<unknown> = Promise.resolve();

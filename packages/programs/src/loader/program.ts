@@ -1,6 +1,7 @@
 /**
- * A program: a file and all its imports, bundled once and compiled to one function. Each start calls the function again, which creates fresh modules
- * without parsing them again. The program can only access the function's parameters.
+ * A program: a file and all its imports, bundled once and compiled to one function. Each start
+ * calls the function again, which creates fresh modules without parsing them again. The program can
+ * only access the function's parameters.
  */
 import { named, scriptIn } from './source-lines.ts';
 
@@ -69,7 +70,10 @@ export class Program {
     this.#run = new AsyncFunction(...this.#names, code);
   }
 
-  /** Returns what the program exports. If its code throws, that is an unhandled rejection. `onLoaded`: nothing at its top level is awaited any more. */
+  /**
+   * Returns what the program exports. If its code throws, that is an unhandled rejection.
+   * `onLoaded`: nothing at its top level is awaited any more.
+   */
   start(globals: Values, extras: Values = {}, onLoaded = (): void => {}): Values {
     const module = { exports: {} };
     const own: Values = { ...extras, module, exports: module.exports };

@@ -1,6 +1,6 @@
 /**
- * Finds real asynchronous work that a program starts, such as reading a real file or waiting for a real timer. No seed can repeat it, as its duration
- * depends on the machine.
+ * Finds real asynchronous work that a program starts, such as reading a real file or waiting for a
+ * real timer. No seed can repeat it, as its duration depends on the machine.
  */
 import { createHook } from 'node:async_hooks';
 import { placeOfCaller } from './source-lines.ts';
@@ -39,7 +39,10 @@ export function unwatched(run: () => void): void {
   isWatching = true;
 }
 
-/** Returns a function that ends the watch. `onImmediate`: something continues in a later turn of the event loop. */
+/**
+ * Returns a function that ends the watch. `onImmediate`: something continues in a later turn of the
+ * event loop.
+ */
 export function watchRealWork(
   onFound: (error: Error) => void,
   onImmediate: () => void,
@@ -53,7 +56,8 @@ export function watchRealWork(
       if (place === '') return;
       onFound(new Error(`the program starts real work that no seed can repeat: ${type}${place}`));
     },
-    // Node 24 knows this. Older versions track promises, which takes time, and nobody asks about them.
+    // Node 24 knows this. Older versions track promises, which takes time, and nobody asks about
+    // them.
     trackPromises: false,
   };
   const hook = createHook(watch).enable();

@@ -1,6 +1,7 @@
 /**
- * The packages of seedraft itself, for programs that import them: evaluated once for all machines, since compiled code is fast only while it meets
- * the same classes. They keep no state between calls, and find the globals and Node modules of the machine whose program is running.
+ * The packages of seedraft itself, for programs that import them: evaluated once for all machines,
+ * since compiled code is fast only while it meets the same classes. They keep no state between
+ * calls, and find the globals and Node modules of the machine whose program is running.
  */
 import { fileURLToPath } from 'node:url';
 import type { BuildOptions, Plugin } from 'esbuild';

@@ -1,7 +1,10 @@
 /** Lines of a program's source files for positions in its bundle, as stacks of errors have them. */
 import { SourceMap } from 'node:module';
 
-/** Encoded maps, decoded when a position is looked up. By the number in the name under which a bundle is compiled. */
+/**
+ * Encoded maps, decoded when a position is looked up. By the number in the name under which a
+ * bundle is compiled.
+ */
 const maps: (string | SourceMap)[] = [];
 
 const POSITION = /program:(\d+):(\d+):(\d+)/g;

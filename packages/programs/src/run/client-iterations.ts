@@ -1,4 +1,7 @@
-/** The clients of programs: machines on each of which the user's visit runs again and again, with random pauses. */
+/**
+ * The clients of programs: machines on each of which the user's visit runs again and again, with
+ * random pauses.
+ */
 import type { Stream } from 'seedraft/sim';
 import { OwnMistake } from '#simulator';
 import type { ClientIteration } from '../define.ts';

@@ -1,6 +1,6 @@
 /**
- * The asynchronous driver of a run of programs: before each step the real event loop turns once, so that promises are settled. Nothing else may be
- * asynchronous, so that a seed determines a run.
+ * The asynchronous driver of a run of programs: before each step the real event loop turns once, so
+ * that promises are settled. Nothing else may be asynchronous, so that a seed determines a run.
  */
 import { isComputing } from '../loader/computing.ts';
 import { watchRealWork } from '../loader/real-work.ts';
@@ -34,7 +34,8 @@ export async function drive<T>(world: ProgramWorld, next: () => T | null): Promi
           reject(error as Error);
         }
       };
-      // One for each event: HTTP/2 goes on in native code, once in a turn, and nothing tells of that.
+      // One for each event: HTTP/2 goes on in native code, once in a turn, and nothing tells of
+      // that.
       const takeTurn = (): void => {
         setImmediate(turn);
         hasImmediates = false;

@@ -1,6 +1,7 @@
 /**
- * A simulated machine that runs one program: a process of the engine (sim/src/engine/process.ts) with its own clock, disk, files and TCP stack. If
- * the program dies, the machine continues to run and ends its connections; a machine without power sends nothing.
+ * A simulated machine that runs one program: a process of the engine (sim/src/engine/process.ts)
+ * with its own clock, disk, files and TCP stack. If the program dies, the machine continues to run
+ * and ends its connections; a machine without power sends nothing.
  */
 import { constants } from 'node:os';
 import { type CrashFate, EventKind, type Flight, type MemberView, type Stream } from 'seedraft/sim';
@@ -130,7 +131,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     return this.#chances.uint32();
   }
 
-  // --------------------------------------------------------------------------------------------------------- starting and ending
+  // --- starting and ending
 
   start(): void {
     this.isRunning = true;
@@ -151,7 +152,9 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     this.arm();
   }
 
-  /** Reaches the program's handlers in an event of its own. Without a handler it ends the program. */
+  /**
+   * Reaches the program's handlers in an event of its own. Without a handler it ends the program.
+   */
   signal(name: NodeJS.Signals): void {
     const { [name]: number } = constants.signals;
     this.timers.setImmediate(() => {
@@ -167,7 +170,10 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     return this.#process!.emit('uncaughtException', thrown, event);
   }
 
-  /** The program ends, and everything in its memory is lost. The machine notifies its peers, and keeps written files. */
+  /**
+   * The program ends, and everything in its memory is lost. The machine notifies its peers, and
+   * keeps written files.
+   */
   kill(): void {
     if (!this.isAlive) return;
     this.#world.witness?.onEnd(this);
@@ -200,7 +206,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     this.#leaving = 'no';
   }
 
-  // ---------------------------------------------------------------------------------------------------- threads, and the last one
+  // --- threads, and the last one
 
   addThread(thread: Thread): number {
     this.#threads.add(thread);
@@ -251,14 +257,17 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     this.#world.exited(this, code);
   }
 
-  // ---------------------------------------------------------------------------------------------------------------------- inputs
+  // --- inputs
 
   override input(kind: number, a: number, ordinal: number, item: unknown): void {
     if (kind === EventKind.Tick) this.#hasTick = true;
     super.input(kind, a, ordinal, item);
   }
 
-  /** Promises may set timers long after the step that armed the last tick. While a tick waits for a busy machine, no other one is needed. */
+  /**
+   * Promises may set timers long after the step that armed the last tick. While a tick waits for a
+   * busy machine, no other one is needed.
+   */
   override arm(): void {
     if (!this.#hasTick) super.arm();
   }
@@ -290,7 +299,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     throw new Error('nobody asks a program by requests of the engine');
   }
 
-  // ------------------------------------------------------------------------------------------------------------- calls by its parts
+  // --- calls by its parts
 
   /** `to`: 0 for an address that no machine has. */
   send(to: number, segment: Segment): void {

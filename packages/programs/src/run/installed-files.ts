@@ -1,8 +1,14 @@
-/** The files that an operator puts on a machine: before its first start, and again when there are newer ones, such as renewed certificates. */
+/**
+ * The files that an operator puts on a machine: before its first start, and again when there are
+ * newer ones, such as renewed certificates.
+ */
 import { posix } from 'node:path';
 import type { Files } from '../define.ts';
 
-/** Files of the project, and those in its folders, by the path in the config and the path below it (`''`: the file itself), in base64. */
+/**
+ * Files of the project, and those in its folders, by the path in the config and the path below it
+ * (`''`: the file itself), in base64.
+ */
 export type Copies = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 export class InstalledFiles {

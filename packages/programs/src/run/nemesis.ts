@@ -1,4 +1,7 @@
-/** The effects of faults on machines with programs: they lose power, their processes are killed, and links, clocks and disks fail. */
+/**
+ * The effects of faults on machines with programs: they lose power, their processes are killed, and
+ * links, clocks and disks fail.
+ */
 import { constants } from 'node:os';
 import type { MemberId } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
@@ -19,7 +22,10 @@ const CLIENTS = 0;
 export interface NemesisOptions {
   /** Their machines suffer from the network only. */
   readonly clients: readonly Host[];
-  /** Sets the rate of the clients' operations, in ppm of the planned one; returns a function that restores it. */
+  /**
+   * Sets the rate of the clients' operations, in ppm of the planned one; returns a function that
+   * restores it.
+   */
   readonly tune: (ratePpm: number) => () => void;
   /** Sends a request to a member of a Raft cluster, from within its program. */
   readonly ask?: (id: MemberId, request: ClientRequest) => void;
@@ -74,7 +80,10 @@ export class ProgramNemesis extends Injector<Host> {
     return this.#world.member(id).files.isWriting;
   }
 
-  /** An operator puts newer files there, if there are any, and sends a signal. After SIGTERM the program is started again when the fault is over, in its newest version. */
+  /**
+   * An operator puts newer files there, if there are any, and sends a signal. After SIGTERM the
+   * program is started again when the fault is over, in its newest version.
+   */
   strike(id: MemberId, name: string): () => void {
     const host = this.#world.member(id);
     if (!Object.hasOwn(constants.signals, name)) {

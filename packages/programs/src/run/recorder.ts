@@ -1,6 +1,7 @@
 /**
- * Records a run of programs for explanations and reports: the same recording as that of a protocol, whose members are machines, and whose messages are
- * HTTP requests and answers, or other data in connections.
+ * Records a run of programs for explanations and reports: the same recording as that of a protocol,
+ * whose members are machines, and whose messages are HTTP requests and answers, or other data in
+ * connections.
  */
 import type { MemberView, Observer, RecordedMessage, Recording, RunResult } from 'seedraft/sim';
 import { decodeChoices, type Flight, type Plan } from 'seedraft/sim';

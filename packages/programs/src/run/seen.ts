@@ -1,4 +1,6 @@
-/** Everything that the user's rules can see of a run: operations, exposed values, and printed lines. */
+/**
+ * Everything that the user's rules can see of a run: operations, exposed values, and printed lines.
+ */
 import type { Operation } from 'seedraft/check';
 import { hash64 } from 'seedraft/codec';
 import { type OperationCounts, Violation } from 'seedraft/sim';
@@ -152,7 +154,10 @@ export class RuleSet {
     }
   }
 
-  /** Counts the rules that hold now. Null: each has held at least once; otherwise one that has not, and why. */
+  /**
+   * Counts the rules that hold now. Null: each has held at least once; otherwise one that has not,
+   * and why.
+   */
   note(seen: Seen): { readonly name: string; readonly flaw: string } | null {
     let missing: { name: string; flaw: string } | null = null;
     for (const [name, rule] of Object.entries(this.#rules)) {

@@ -1,6 +1,7 @@
 /**
- * The user's programs and their clients as the system of a run. After the faults everything is healed, clients begin nothing new, and what they began
- * must end; then the `eventually` rules must hold.
+ * The user's programs and their clients as the system of a run. After the faults everything is
+ * healed, clients begin nothing new, and what they began must end; then the `eventually` rules must
+ * hold.
  */
 import type { RunningNode } from 'seedraft/node';
 import { type Observer, type Plan, type PlayOptions, Violation } from 'seedraft/sim';
@@ -26,7 +27,10 @@ import { ProgramWorld } from './world.ts';
 
 /** Once everything is healed, µs. */
 const HEALED_LATENCY = 5_000;
-/** Time for clients to end what they began, µs. A connection to a machine that lost its power may need minutes to notice. */
+/**
+ * Time for clients to end what they began, µs. A connection to a machine that lost its power may
+ * need minutes to notice.
+ */
 const LAST_WORDS = 180_000_000;
 const SETTLES_MS = 30_000;
 /** Time for the members of a cluster to come to one state, µs. */

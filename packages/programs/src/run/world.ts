@@ -1,6 +1,7 @@
 /**
- * The simulated world for whole programs: the engine of `sim`, with machines that run ordinary asynchronous code. After each event the real event
- * loop turns once, so that promises settle before the next event begins; nothing else is asynchronous, so a seed determines a run.
+ * The simulated world for whole programs: the engine of `sim`, with machines that run ordinary
+ * asynchronous code. After each event the real event loop turns once, so that promises settle
+ * before the next event begins; nothing else is asynchronous, so a seed determines a run.
  */
 import {
   Clock,
@@ -71,7 +72,10 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     return this.members[id - 1]!;
   }
 
-  /** Finds a host by name, address, or `#id`. The name of a group (`shop` for `shop-1` and `shop-2`) leads to each of them in turn. */
+  /**
+   * Finds a host by name, address, or `#id`. The name of a group (`shop` for `shop-1` and `shop-2`)
+   * leads to each of them in turn.
+   */
   hostNamed(name: string): Host | null {
     const found = this.members.find(
       (host) => host.name === name || host.address === name || `#${host.id}` === name,
@@ -105,14 +109,17 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     host.start();
   }
 
-  /** `kept`: the process is killed, and its machine continues to run. Otherwise the machine loses its power. */
+  /**
+   * `kept`: the process is killed, and its machine continues to run. Otherwise the machine loses
+   * its power.
+   */
   crash(host: Host, how: CrashFate): void {
     if (!host.isAlive) return;
     if (how === 'kept') host.kill();
     else host.powerOff(how);
   }
 
-  // ------------------------------------------------------------------------------------------------------------ programs' own code
+  // --- programs' own code
 
   /** The program of this machine goes on. Its promises must settle before the next event. */
   enter(host: Host): void {
@@ -163,7 +170,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     this.witness?.onPrint(host, shown);
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- the driver
+  // --- the driver
 
   protected override readonly eventsPerStep = 1;
 

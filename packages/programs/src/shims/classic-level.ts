@@ -1,6 +1,7 @@
 /**
- * `classic-level` for one program: a LevelDB over the machine's files (sim/src/disk/leveldb.ts), which writes real bytes in the real formats. Encodings,
- * sublevels and the like are those of the real one. Keys are text.
+ * `classic-level` for one program: a LevelDB over the machine's files (sim/src/disk/leveldb.ts),
+ * which writes real bytes in the real formats. Encodings, sublevels and the like are those of the
+ * real one. Keys are text.
  */
 import { posix } from 'node:path';
 import {
@@ -13,7 +14,10 @@ import { utf8Decode, utf8Encode } from 'seedraft/codec';
 import { SimulatedLevel } from '#simulator';
 import type { SimulatedFileSystem } from '../kernel/file-system.ts';
 
-/** LevelDB's default size of a memtable, and classic-level's limit of what an iterator reads at once. */
+/**
+ * LevelDB's default size of a memtable, and classic-level's limit of what an iterator reads at
+ * once.
+ */
 const WRITE_BUFFER_BYTES = 4 << 20;
 const PAGE_BYTES = 16 << 10;
 
@@ -190,7 +194,7 @@ export function classicLevelOf(files: SimulatedFileSystem): object {
       this.#level = null;
     }
 
-    // ------------------------------------------------------------------------------------------------------------------- reading
+    // --- reading
 
     #read(key: string): Uint8Array | undefined {
       const found = this.#level!.read(key);
@@ -235,7 +239,7 @@ export function classicLevelOf(files: SimulatedFileSystem): object {
       return new View(options, this.#rows);
     }
 
-    // ------------------------------------------------------------------------------------------------------------------- writing
+    // --- writing
 
     _put(key: Uint8Array, value: Uint8Array, options: Write): Promise<void> {
       return this._batch([{ type: 'put', key, value }], options);

@@ -1,6 +1,8 @@
 /**
- * `node:crypto` and the global `crypto` for one program: Node's own, with random bytes from the run's seed, and answers within the turn. Signatures that
- * contain random numbers (ECDSA, RSA-PSS, DSA) and RSA encryption are the exception: their bytes differ from run to run, their length and meaning do not.
+ * `node:crypto` and the global `crypto` for one program: Node's own, with random bytes from the
+ * run's seed, and answers within the turn. Signatures that contain random numbers (ECDSA, RSA-PSS,
+ * DSA) and RSA encryption are the exception: their bytes differ from run to run, their length and
+ * meaning do not.
  */
 import realCrypto, { type JsonWebKey, type KeyObject } from 'node:crypto';
 import { promisify } from 'node:util';

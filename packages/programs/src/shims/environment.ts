@@ -1,6 +1,7 @@
 /**
- * The environment of a program: globals and Node modules whose time, randomness, network and machine are those of its simulated host. Modules that
- * only compute are Node's own. Anything that would reach the real world throws an error with an explanation.
+ * The environment of a program: globals and Node modules whose time, randomness, network and
+ * machine are those of its simulated host. Modules that only compute are Node's own. Anything that
+ * would reach the real world throws an error with an explanation.
  */
 import { builtinModules, createRequire } from 'node:module';
 import { deserialize, serialize } from 'node:v8';
@@ -161,7 +162,10 @@ function isBuiltIn(name: string): boolean {
   return builtinModules.includes(name.replace(/^node:/, ''));
 }
 
-/** A module that reaches the real world: programs may load it, but using it throws an error that says that it is not simulated. */
+/**
+ * A module that reaches the real world: programs may load it, but using it throws an error that
+ * says that it is not simulated.
+ */
 function refused(host: EnvironmentHost, name: string): object {
   const real = require(`node:${name}`) as Record<string, unknown>;
   const entries = Object.entries(real).map(([key, value]) => [

@@ -1,4 +1,7 @@
-/** `fetch`, `WebSocket` and what belongs to them, for one program: Node's own implementation, evaluated again with the program's globals and modules. */
+/**
+ * `fetch`, `WebSocket` and what belongs to them, for one program: Node's own implementation,
+ * evaluated again with the program's globals and modules.
+ */
 import { Program } from '../loader/program.ts';
 
 const NAMES = [
@@ -26,7 +29,10 @@ function compile(): Program {
   return new Program(binding('natives')['internal/deps/undici/undici']!);
 }
 
-/** Adds the names to a program's globals. They are evaluated at the first use, as they take some milliseconds. */
+/**
+ * Adds the names to a program's globals. They are evaluated at the first use, as they take some
+ * milliseconds.
+ */
 export function addFetch(globals: object): void {
   let exported: Readonly<Record<string, unknown>> | null = null;
   for (const name of NAMES) {

@@ -1,4 +1,7 @@
-/** `node:fs` for one program, over the files of its machine. Calls with a callback or a promise take as long as the disk does. */
+/**
+ * `node:fs` for one program, over the files of its machine. Calls with a callback or a promise take
+ * as long as the disk does.
+ */
 import realFs from 'node:fs';
 import { posix } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -214,7 +217,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
     }
   }
 
-  // ------------------------------------------------------------------------------------------- the same with callbacks and promises
+  // --- the same with callbacks and promises
 
   const promised =
     (name: string, call: Call) =>

@@ -1,4 +1,7 @@
-/** Globals of a program that Node's own would connect with the real machine, except for those that tell the time (time.ts). */
+/**
+ * Globals of a program that Node's own would connect with the real machine, except for those that
+ * tell the time (time.ts).
+ */
 import { Duplex } from 'node:stream';
 import { GLOBAL_NAMES } from '../loader/program.ts';
 import type { Chance } from './crypto.ts';

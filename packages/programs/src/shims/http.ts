@@ -1,6 +1,7 @@
 /**
- * `node:http` and `node:https` for one program: Node's own servers and clients over simulated connections. What Node reads from the real clock is replaced: the Date
- * header, and the limits of time for receiving a request.
+ * `node:http` and `node:https` for one program: Node's own servers and clients over simulated
+ * connections. What Node reads from the real clock is replaced: the Date header, and the limits of
+ * time for receiving a request.
  */
 import type { EventEmitter } from 'node:events';
 import realHttp from 'node:http';

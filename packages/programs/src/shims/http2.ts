@@ -1,4 +1,7 @@
-/** `node:http2` for one program: Node's own sessions over simulated connections, with the host's Date header. */
+/**
+ * `node:http2` for one program: Node's own sessions over simulated connections, with the host's
+ * Date header.
+ */
 import type { EventEmitter } from 'node:events';
 import realHttp2 from 'node:http2';
 import { callbackOf, type NetHost } from './net-host.ts';

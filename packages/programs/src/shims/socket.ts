@@ -1,4 +1,7 @@
-/** Sockets for programs: Node's own streams over the host's TCP, with the names, events and error codes on which libraries rely. */
+/**
+ * Sockets for programs: Node's own streams over the host's TCP, with the names, events and error
+ * codes on which libraries rely.
+ */
 import { isIP } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { CloseReason, Connection, ConnectionOwner } from '../kernel/tcp.ts';
@@ -32,7 +35,10 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
   #localPort = 0;
   #idle: Timer | null = null;
   #waitsForOpen: Listener[] = [];
-  /** Takes the first bytes of a connection, and returns those that follow its own; null: it needs more. */
+  /**
+   * Takes the first bytes of a connection, and returns those that follow its own; null: it needs
+   * more.
+   */
   protected handshake: ((bytes: Buffer) => Buffer | null) | null = null;
   #early: Buffer = Buffer.alloc(0);
 
@@ -103,7 +109,8 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
     this.#host.handles.add(this);
     if (target.timeout !== undefined) this.setTimeout(target.timeout);
     if (target.keepAlive === true) this.setKeepAlive(true, target.keepAliveInitialDelay);
-    // Names are resolved first, and errors are emitted when the caller has had time to add listeners.
+    // Names are resolved first, and errors are emitted when the caller has had time to add
+    // listeners.
     this.#host.timers.setImmediate(() => this.#dial(target));
     return this;
   }
@@ -132,7 +139,7 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
     connection.open();
   }
 
-  // -------------------------------------------------------------------------------------------------- events of the connection
+  // --- events of the connection
 
   onOpen(): void {
     this.connecting = false;
@@ -184,7 +191,7 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
     (this as { readonly parser?: { close(): void } | null }).parser?.close();
   }
 
-  // ------------------------------------------------------------------------------------------------------- calls by the stream
+  // --- calls by the stream
 
   override _read(): void {
     this.#connection?.resume();
@@ -228,7 +235,7 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
     else go();
   }
 
-  // ---------------------------------------------------------------------------------------------------------- calls by libraries
+  // --- calls by libraries
 
   destroySoon(): void {
     if (this.writable) this.end();

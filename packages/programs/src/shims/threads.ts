@@ -1,6 +1,6 @@
 /**
- * `node:worker_threads` for one program. A thread is a further program of the same process, with globals of its own and messages that are copied.
- * Code takes no time, so no thread is ever busy.
+ * `node:worker_threads` for one program. A thread is a further program of the same process, with
+ * globals of its own and messages that are copied. Code takes no time, so no thread is ever busy.
  */
 import { EventEmitter } from 'node:events';
 import { Timers } from '../kernel/timers.ts';

@@ -1,4 +1,7 @@
-/** Globals and modules of Node that tell the time or wait, for one program: all by the clock of its host. */
+/**
+ * Globals and modules of Node that tell the time or wait, for one program: all by the clock of its
+ * host.
+ */
 import { constants, createHistogram } from 'node:perf_hooks';
 import { promisify } from 'node:util';
 import type { Timer } from '../kernel/timers.ts';

@@ -1,7 +1,8 @@
 /**
- * `node:tls` for one program. What TLS decides is simulated: who is believed, by certificate, name and date, and which protocol is spoken (ALPN). The
- * handshake takes the usual round trip. The bytes themselves are sent as they are, since real encryption would draw real random numbers; so damaged or
- * forged records, sessions and ciphers cannot be tested.
+ * `node:tls` for one program. What TLS decides is simulated: who is believed, by certificate, name
+ * and date, and which protocol is spoken (ALPN). The handshake takes the usual round trip. The
+ * bytes themselves are sent as they are, since real encryption would draw real random numbers; so
+ * damaged or forged records, sessions and ciphers cannot be tested.
  */
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -35,7 +36,10 @@ export interface TlsOptions extends Secrets {
   readonly SNICallback?: (name: string, done: OnContext) => void;
 }
 
-/** Messages of the handshake look like TLS in their first bytes, by which servers tell it from other protocols. */
+/**
+ * Messages of the handshake look like TLS in their first bytes, by which servers tell it from other
+ * protocols.
+ */
 const MAGIC = Buffer.from([0x16, 0x03, 0x01]);
 const HEADER_BYTES = 7;
 
@@ -139,7 +143,7 @@ export function tlsOf(
       this.destroy(error);
     }
 
-    // ------------------------------------------------------------------------------------------------------------- as a server
+    // --- as a server
 
     #answer({ name = '', protocols = [], certificates = '' }: Hello): void {
       const { SNICallback: choose, ALPNProtocols: own = [], requestCert } = this.#options;
@@ -166,7 +170,7 @@ export function tlsOf(
       }
     }
 
-    // ------------------------------------------------------------------------------------------------------------- as a client
+    // --- as a client
 
     #check({ certificates = '', protocol = false, failure }: Hello): void {
       if (failure !== undefined) {
@@ -190,7 +194,7 @@ export function tlsOf(
       this.#secured('secureConnect');
     }
 
-    // --------------------------------------------------------------------------------------------------------------------- both
+    // --- both
 
     #judge(ca: Secrets['ca']): void {
       if (this.#peers.length > 0) this.#believe(distrust(this.#peers, ca, hostDate.now()));

@@ -1,4 +1,7 @@
-/** `node:zlib` for programs: Node's own, but it compresses within the turn instead of on another thread. */
+/**
+ * `node:zlib` for programs: Node's own, but it compresses within the turn instead of on another
+ * thread.
+ */
 import realZlib from 'node:zlib';
 
 type Write = (...args: unknown[]) => void;

@@ -1,6 +1,7 @@
 /**
- * Handles a client's request until its one answer: refuses it, proposes it as an entry, or passes it to the core, and remembers who waits for
- * which result. Every accepted request is answered exactly once.
+ * Handles a client's request until its one answer: refuses it, proposes it as an entry, or passes
+ * it to the core, and remembers who waits for which result. Every accepted request is answered
+ * exactly once.
  */
 import { crc32c } from 'seedraft/codec';
 import type {
@@ -39,7 +40,10 @@ import type { StateLimits } from './state-limits.ts';
 import type { Timestamps } from './timestamps.ts';
 
 export interface ClientLimits {
-  /** Above this size of the state (`machine.size`, bytes), commands that may make it larger are refused. */
+  /**
+   * Above this size of the state (`machine.size`, bytes), commands that may make it larger are
+   * refused.
+   */
   readonly maxStateBytes: number;
   /** The same limit for `machine.heapBytes`. Default: none. */
   readonly maxHeapBytes?: number;
@@ -95,7 +99,10 @@ export class Clients {
     this.#jump = jump;
   }
 
-  /** Handles requests that arrived together, in order. Their commands are proposed together, which takes one write and one message to each follower. */
+  /**
+   * Handles requests that arrived together, in order. Their commands are proposed together, which
+   * takes one write and one message to each follower.
+   */
   ask(at: number, asked: readonly AskedRequest[]): void {
     const proposals: Proposal[] = [];
     for (const { requestId, request } of asked) {
@@ -119,13 +126,18 @@ export class Clients {
     if (answer !== null) this.#answer(answer.requestId, answer.reply);
   }
 
-  /** A snapshot replaced the state: the results of the entries that it contains are unknown here. */
+  /**
+   * A snapshot replaced the state: the results of the entries that it contains are unknown here.
+   */
   onRestored(): void {
     const skipped = this.#proposals.skipped(this.#member.state.index);
     for (const { requestId, reply } of skipped) this.#answer(requestId, reply);
   }
 
-  /** Answers the reads whose index has been applied, in order. With the state on disk, one that needs rows stops the others until they are loaded. */
+  /**
+   * Answers the reads whose index has been applied, in order. With the state on disk, one that
+   * needs rows stops the others until they are loaded.
+   */
   serveReads(): void {
     const { state } = this.#member;
     if (state.disk !== null) this.serveHeld();
@@ -165,8 +177,9 @@ export class Clients {
   }
 
   /**
-   * No leader is known, and only a leader brings entries beyond commitIndex. That may never happen (this member may have been removed, or cut
-   * off for good), so requests that wait for such entries are answered now.
+   * No leader is known, and only a leader brings entries beyond commitIndex. That may never happen
+   * (this member may have been removed, or cut off for good), so requests that wait for such
+   * entries are answered now.
    */
   failUncommittedRequests(): void {
     if (this.#open === 0) return;
@@ -179,7 +192,10 @@ export class Clients {
     }
   }
 
-  /** The disk is full: committed entries that are not applied yet wait for free space, so requests that wait for them are answered now. */
+  /**
+   * The disk is full: committed entries that are not applied yet wait for free space, so requests
+   * that wait for them are answered now.
+   */
   onFullDisk(): void {
     const { state, raft } = this.#member;
     for (const { requestId, reply } of this.#proposals.beyond(state.index)) {
@@ -355,8 +371,8 @@ export class Clients {
     try {
       return answer();
     } catch (thrown) {
-      // A returned promise is an error of the state machine, and stops the member. Any other throw may be the fault of the query, which changed
-      // nothing.
+      // A returned promise is an error of the state machine, and stops the member. Any other throw
+      // may be the fault of the query, which changed nothing.
       if (thrown instanceof MachineError || thrown instanceof MemberStopped) throw thrown;
       return this.#refusal('MACHINE_ERROR');
     }

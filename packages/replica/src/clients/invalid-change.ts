@@ -2,7 +2,9 @@ import { type Configuration, type MemberChange, memberOf } from 'seedraft/core';
 
 const SEE = '`npx seedraft member list` shows all members.';
 
-/** Names the cause of an INVALID_CHANGE, and the remedy; empty if only the general sentence fits. */
+/**
+ * Names the cause of an INVALID_CHANGE, and the remedy; empty if only the general sentence fits.
+ */
 export function whyInvalid(
   configuration: Configuration,
   changes: readonly MemberChange[],

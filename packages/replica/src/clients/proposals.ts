@@ -1,9 +1,11 @@
 /**
- * Open proposals. The core reports the outcome of each. A committed one is answered only after it was applied, because its result is the answer.
+ * Open proposals. The core reports the outcome of each. A committed one is answered only after it
+ * was applied, because its result is the answer.
  *
- * The outcomes of the core become these answers: committed -> Ok with the result, or the refusal of the session table; rejected -> Refused;
- * unknown -> Unknown; superseded -> Refused NOT_LEADER, but only if another entry is *committed* at that index. An entry that was merely
- * overwritten here may survive on another member and still be committed by a later leader, so its outcome is Unknown.
+ * The outcomes of the core become these answers: committed -> Ok with the result, or the refusal of
+ * the session table; rejected -> Refused; unknown -> Unknown; superseded -> Refused NOT_LEADER, but
+ * only if another entry is *committed* at that index. An entry that was merely overwritten here may
+ * survive on another member and still be committed by a later leader, so its outcome is Unknown.
  */
 import {
   type Entry,
@@ -56,7 +58,10 @@ export class Requests {
     if (forwardedAt >= 0) this.#forwarded += 1;
   }
 
-  /** The core reports the outcome of a proposal. Null: it must first be applied, and `applied` returns the answer. */
+  /**
+   * The core reports the outcome of a proposal. Null: it must first be applied, and `applied`
+   * returns the answer.
+   */
   decided(
     id: number,
     result: ProposalOutcome,
@@ -91,12 +96,18 @@ export class Requests {
     return { requestId: committed.requestId, reply: replyOf(entry.index, outcome, leader) };
   }
 
-  /** A snapshot replaced the state up to `index`: these commands took effect, but their results are unknown here. */
+  /**
+   * A snapshot replaced the state up to `index`: these commands took effect, but their results are
+   * unknown here.
+   */
   skipped(index: Index): readonly Answer[] {
     return this.#endUnseen((at) => at <= index);
   }
 
-  /** Gives up proposals committed at more than `index`: they took effect, but this member may never know their results. */
+  /**
+   * Gives up proposals committed at more than `index`: they took effect, but this member may never
+   * know their results.
+   */
   beyond(index: Index): readonly Answer[] {
     return this.#endUnseen((at) => at > index);
   }

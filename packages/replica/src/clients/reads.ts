@@ -1,6 +1,7 @@
 /**
- * Open reads (dissertation 6.4). First the core finds an index that covers everything acknowledged before the read began. The read then waits
- * until the state machine has applied that index, and is answered at once.
+ * Open reads (dissertation 6.4). First the core finds an index that covers everything acknowledged
+ * before the read began. The read then waits until the state machine has applied that index, and is
+ * answered at once.
  */
 import type { Index } from 'seedraft/core';
 import type { ReadMode } from '../contract/ports.ts';

@@ -19,8 +19,9 @@ import type { ClientRequest } from './request.ts';
 import { MemberStopped } from './stopped.ts';
 
 /**
- * The version that every member can read. An entry that needs a higher feature level carries that level as its version. A member that does not
- * support it stops there, because skipping the entry would make its state differ.
+ * The version that every member can read. An entry that needs a higher feature level carries that
+ * level as its version. A member that does not support it stops there, because skipping the entry
+ * would make its state differ.
  */
 const VERSION = 1;
 
@@ -61,7 +62,10 @@ export type CommandRequest = Extract<
   { type: 'OpenSession' | 'CloseSession' | 'Command' | 'Batch' }
 >;
 
-/** Encodes a request as an entry. Null: BAD_REQUEST (a number out of range, or a value that cannot be encoded). */
+/**
+ * Encodes a request as an entry. Null: BAD_REQUEST (a number out of range, or a value that cannot
+ * be encoded).
+ */
 export function encodeRequest(request: CommandRequest, time: number): Uint8Array | null {
   switch (request.type) {
     case 'OpenSession':
@@ -158,7 +162,10 @@ export function isJump({ kind, data }: Entry): boolean {
   return kind === 'command' && data[1] === JUMP_VERSION && data[2] === JUMP;
 }
 
-/** Decodes a committed entry. Throws if its checksum is wrong, or if it needs a feature level above `highest`. */
+/**
+ * Decodes a committed entry. Throws if its checksum is wrong, or if it needs a feature level above
+ * `highest`.
+ */
 export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope {
   if (crc32c(entry.data) !== entry.checksum) {
     throw new InvariantError(
@@ -184,7 +191,10 @@ export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope 
   };
 }
 
-/** The commands of an entry that is neither committed nor verified yet. Their byte strings are views of the entry. */
+/**
+ * The commands of an entry that is neither committed nor verified yet. Their byte strings are views
+ * of the entry.
+ */
 export function commandsIn({ kind, data }: Pick<Entry, 'kind' | 'data'>): readonly unknown[] {
   const decoded = kind === 'command' ? decodeShared(data) : null;
   if (!decoded?.ok || !Array.isArray(decoded.value)) return [];

@@ -15,7 +15,10 @@ export interface Meet {
 
 /** Facts that the driver knows about its own process. */
 export interface ProcessFacts {
-  /** 32 random hex digits, new at each start. Two processes never share them, though they may share a data directory. */
+  /**
+   * 32 random hex digits, new at each start. Two processes never share them, though they may share
+   * a data directory.
+   */
   readonly process: string;
   readonly version: string;
   readonly name: string;

@@ -1,6 +1,7 @@
 /**
- * The four ports of a member. The simulator connects them to a simulated network and disk, the production node to TCP and classic-level. Calls
- * to a port return at once; the driver reports their completion through a method of the replica.
+ * The four ports of a member. The simulator connects them to a simulated network and disk, the
+ * production node to TCP and classic-level. Calls to a port return at once; the driver reports
+ * their completion through a method of the replica.
  */
 import type {
   Configuration,
@@ -17,7 +18,9 @@ import type { About, Meet } from './messages.ts';
 import type { ClientReply } from './request.ts';
 import type { MachineOnDisk, Row } from './rows.ts';
 
-/** All messages between members: those of Raft, of the founding, and the announcements of members. */
+/**
+ * All messages between members: those of Raft, of the founding, and the announcements of members.
+ */
 export type MemberMessage = PeerMessage | Meet | About;
 
 /** Connection to peers and clients. Sending may fail silently; Raft repeats messages. */
@@ -29,41 +32,51 @@ export interface Transport {
 }
 
 /**
- * The disk of one member. Calls become durable in the order in which they are made: when one completes, all earlier ones are durable. No port
- * may call a method of the replica before its constructor has returned; later it may, even from within a call to the port. Completions are
- * reported by persisted / persistFailed, snapshotWritten / snapshotFailed, snapshotRead / snapshotFailed and bootstrapWritten / bootstrapFailed.
+ * The disk of one member. Calls become durable in the order in which they are made: when one
+ * completes, all earlier ones are durable. No port may call a method of the replica before its
+ * constructor has returned; later it may, even from within a call to the port. Completions are
+ * reported by persisted / persistFailed, snapshotWritten / snapshotFailed, snapshotRead /
+ * snapshotFailed and bootstrapWritten / bootstrapFailed.
  */
 export interface Store {
   /**
-   * Writes atomically and durably; the driver then calls `replica.persisted(at, seq)`. If the disk is full, it calls `persistFailed(at, seq,
-   * 'NO_SPACE')`: then nothing of `seq` or of any later write issued so far is or will be written, and the replica issues all of them again, in
-   * order.
+   * Writes atomically and durably; the driver then calls `replica.persisted(at, seq)`. If the disk
+   * is full, it calls `persistFailed(at, seq, 'NO_SPACE')`: then nothing of `seq` or of any later
+   * write issued so far is or will be written, and the replica issues all of them again, in order.
    */
   persist(write: Persist): void;
   /**
-   * Writes bytes of a snapshot, own or received; offset 0 starts over. The driver answers with `snapshotWritten(at, id, offset + bytes.length)`,
-   * or `snapshotFailed`: NO_SPACE, GAP and SNAPSHOT_INCOMPLETE (also for `sealSnapshot`) concern this snapshot alone. Any other code means that
-   * the store has failed, and the member stops.
+   * Writes bytes of a snapshot, own or received; offset 0 starts over. The driver answers with
+   * `snapshotWritten(at, id, offset + bytes.length)`, or `snapshotFailed`: NO_SPACE, GAP and
+   * SNAPSHOT_INCOMPLETE (also for `sealSnapshot`) concern this snapshot alone. Any other code means
+   * that the store has failed, and the member stops.
    */
   writeSnapshot(id: string, offset: number, bytes: Uint8Array): void;
   /**
-   * All bytes of an own snapshot are written: verifies `metadata.checksum` and records the snapshot durably as the base. Log entries up to
-   * `compactTo` may then be dropped. The driver answers with `snapshotSealed(at, id)`. A received snapshot is sealed by the Persist that
-   * contains it. Until the next call, `readEntries` finds the entries from `storedFrom` on, although a recovery leaves out those up to `compactTo`.
+   * All bytes of an own snapshot are written: verifies `metadata.checksum` and records the snapshot
+   * durably as the base. Log entries up to `compactTo` may then be dropped. The driver answers with
+   * `snapshotSealed(at, id)`. A received snapshot is sealed by the Persist that contains it. Until
+   * the next call, `readEntries` finds the entries from `storedFrom` on, although a recovery leaves
+   * out those up to `compactTo`.
    */
   sealSnapshot(metadata: SnapshotMetadata, compactTo: Index, storedFrom?: Index): void;
-  /** The driver answers with `snapshotRead(at, id, offset, bytes)`, with fewer bytes only at the end. Checksums are verified. */
+  /**
+   * The driver answers with `snapshotRead(at, id, offset, bytes)`, with fewer bytes only at the
+   * end. Checksums are verified.
+   */
   readSnapshot(id: string, offset: number, length: number): void;
   /**
-   * Reads entries that are no longer in memory: two, and more as long as they are within the limits. The driver answers with `entriesRead(at, from,
-   * entries)`, without entries if the first cannot be read. Absent: followers that need compacted entries always get a snapshot.
+   * Reads entries that are no longer in memory: two, and more as long as they are within the
+   * limits. The driver answers with `entriesRead(at, from, entries)`, without entries if the first
+   * cannot be read. Absent: followers that need compacted entries always get a snapshot.
    */
   readEntries?(from: Index, maxEntries: number, maxBytes: number): void;
   /** Deletes the bytes of a snapshot that was replaced, or whose transfer was given up. */
   dropSnapshot(id: string): void;
   /**
-   * Replaces the bootstrap configuration (index 0) durably; one call at a time. The driver answers with `bootstrapWritten(at)` or
-   * `bootstrapFailed(at, code)`. After NO_SPACE nothing was written, and the call may be repeated; after any other code the member stops.
+   * Replaces the bootstrap configuration (index 0) durably; one call at a time. The driver answers
+   * with `bootstrapWritten(at)` or `bootstrapFailed(at, code)`. After NO_SPACE nothing was written,
+   * and the call may be repeated; after any other code the member stops.
    */
   writeBootstrap(configuration: Configuration): void;
 }
@@ -88,8 +101,9 @@ export interface RowBatch {
 }
 
 /**
- * The database of a state on disk. Here the key of a row is its name, which begins with a letter for its kind (row-table.ts). Calls are carried
- * out in order. A damaged row is never returned: `get` and `content` throw MemberStopped, and `read` ends with `rowsFailed`.
+ * The database of a state on disk. Here the key of a row is its name, which begins with a letter
+ * for its kind (row-table.ts). Calls are carried out in order. A damaged row is never returned:
+ * `get` and `content` throw MemberStopped, and `read` ends with `rowsFailed`.
  */
 export interface RowStore {
   /** The value that was written last. */
@@ -99,15 +113,20 @@ export interface RowStore {
   /** The content that was written with the value. */
   content(name: string): Uint8Array | undefined;
   /**
-   * Writes atomically and durably; one call at a time. The driver answers with `rowsWritten(at, token)` or `rowsFailed(at, token, code)`. After
-   * NO_SPACE nothing was written, and the call may be repeated; after any other code the member stops.
+   * Writes atomically and durably; one call at a time. The driver answers with `rowsWritten(at,
+   * token)` or `rowsFailed(at, token, code)`. After NO_SPACE nothing was written, and the call may
+   * be repeated; after any other code the member stops.
    */
   write(token: number, batch: RowBatch): void;
-  /** Deletes all rows, durably. The state is not whole then until the next batch with `saved`. Answered like `write`. */
+  /**
+   * Deletes all rows, durably. The state is not whole then until the next batch with `saved`.
+   * Answered like `write`.
+   */
   clear(token: number): void;
   /**
-   * Reads the first rows from `from` (included) to `before` (excluded), at most `most`, in a frozen view or (0) as they are. The driver answers with
-   * `rowsRead(at, token, rows, isLast)` or `rowsFailed`.
+   * Reads the first rows from `from` (included) to `before` (excluded), at most `most`, in a frozen
+   * view or (0) as they are. The driver answers with `rowsRead(at, token, rows, isLast)` or
+   * `rowsFailed`.
    */
   read(
     token: number,
@@ -122,7 +141,10 @@ export interface RowStore {
   release(view: number): void;
 }
 
-/** The result of the store's recovery, from which a member starts. Snapshot bytes are read through `readSnapshot`. */
+/**
+ * The result of the store's recovery, from which a member starts. Snapshot bytes are read through
+ * `readSnapshot`.
+ */
 export interface RecoveredMember {
   readonly core: Recovered;
   readonly incarnation: string;
@@ -148,33 +170,49 @@ export interface ApplyContext {
 }
 
 /**
- * A deterministic, synchronous, replicated state machine. Commands, queries and results are plain values that `seedraft/codec` can encode: null,
- * booleans, finite numbers, strings, Uint8Array, arrays and objects with string keys. A returned promise is refused. `apply` must not throw for
+ * A deterministic, synchronous, replicated state machine. Commands, queries and results are plain
+ * values that `seedraft/codec` can encode: null, booleans, finite numbers, strings, Uint8Array,
+ * arrays and objects with string keys. A returned promise is refused. `apply` must not throw for
  * invalid commands, but return a value that says so.
  */
 export interface StateMachine {
-  /** Applies a committed command. The result goes to the client, and is remembered in the session table. */
+  /**
+   * Applies a committed command. The result goes to the client, and is remembered in the session
+   * table.
+   */
   apply(command: unknown, context: ApplyContext): unknown;
-  /** Answers a read without changing the state. `time` is the cluster time of the last applied entry. */
+  /**
+   * Answers a read without changing the state. `time` is the cluster time of the last applied
+   * entry.
+   */
   query(query: unknown, context: { readonly index: Index; readonly time: number }): unknown;
-  /** Iterates over a frozen version of the state, while further commands are applied. Each yielded value is a chunk of moderate size (about 64 KiB). */
+  /**
+   * Iterates over a frozen version of the state, while further commands are applied. Each yielded
+   * value is a chunk of moderate size (about 64 KiB).
+   */
   snapshot(): Iterator<unknown>;
   /** Replaces the whole state with the chunks of a snapshot. */
   restore(chunks: Iterable<unknown>): void;
-  /** The earliest cluster time at which something expires; Infinity: nothing does. At that time the leader proposes an entry that advances the time. */
+  /**
+   * The earliest cluster time at which something expires; Infinity: nothing does. At that time the
+   * leader proposes an entry that advances the time.
+   */
   nextDeadline?(): number;
   /**
-   * Expires what is due: cluster time has reached `time` with the entry at `index`. Called before the `apply` of that entry, and for entries
-   * that only advance the time.
+   * Expires what is due: cluster time has reached `time` with the entry at `index`. Called before
+   * the `apply` of that entry, and for entries that only advance the time.
    */
   onTime?(time: number, index: Index): void;
-  /** A digest of the whole state in two 32-bit lanes, updated incrementally. Equal states must have equal digests. */
+  /**
+   * A digest of the whole state in two 32-bit lanes, updated incrementally. Equal states must have
+   * equal digests.
+   */
   digest?(): { readonly hi: number; readonly lo: number };
   /** Approximate size of the state in bytes, for the limit of the state. */
   size?(): number;
   /**
-   * The part of the size that lies on the JavaScript heap. The heap is smaller than the memory of the host, and ends the process when it is
-   * full. Default: not limited.
+   * The part of the size that lies on the JavaScript heap. The heap is smaller than the memory of
+   * the host, and ends the process when it is full. Default: not limited.
    */
   heapBytes?(): number;
   /**
@@ -183,13 +221,15 @@ export interface StateMachine {
    */
   heapBytesOfChunk?(chunk: unknown): number;
   /**
-   * True if applying this command can never make the state larger, whatever the state is. Must depend only on the command. Such commands are
-   * accepted when the state has reached its limit, so that clients can free space. Default: false.
+   * True if applying this command can never make the state larger, whatever the state is. Must
+   * depend only on the command. Such commands are accepted when the state has reached its limit, so
+   * that clients can free space. Default: false.
    */
   neverGrows?(command: unknown): boolean;
   /**
-   * Calls `notify` with each change that `query` selects, in log order, as it is applied, until the returned function is called. Null: the query
-   * is malformed. Watches are not part of the state: `notify` must not throw, change its arguments or call the state machine. `restore` ends all
+   * Calls `notify` with each change that `query` selects, in log order, as it is applied, until the
+   * returned function is called. Null: the query is malformed. Watches are not part of the state:
+   * `notify` must not throw, change its arguments or call the state machine. `restore` ends all
    * watches without notice, since their watchers have missed changes.
    */
   watch?(query: unknown, notify: (index: Index, change: unknown) => void): (() => void) | null;
@@ -202,8 +242,8 @@ export interface Tracer {
   /** Called after each step of the core, before its effects are carried out. */
   onStep?(message: Message, effects: Effects): void;
   /**
-   * Called after an entry was applied. `result` is undefined for entries without a command, and `{ refused: code }` for a command that the
-   * session table refused.
+   * Called after an entry was applied. `result` is undefined for entries without a command, and `{
+   * refused: code }` for a command that the session table refused.
    */
   onApply?(
     entry: Entry,
@@ -215,13 +255,20 @@ export interface Tracer {
     snapshot: SnapshotMetadata,
     digest: { readonly hi: number; readonly lo: number },
   ): void;
-  /** A snapshot that was replacing an empty state was given up, and the state is empty again. As after `onRestore`, the machine has no watchers. */
+  /**
+   * A snapshot that was replacing an empty state was given up, and the state is empty again. As
+   * after `onRestore`, the machine has no watchers.
+   */
   onReset?(): void;
-  /** A read was answered at `appliedIndex`; `readIndex` is the index that it had to wait for (stale reads: 0). */
+  /**
+   * A read was answered at `appliedIndex`; `readIndex` is the index that it had to wait for (stale
+   * reads: 0).
+   */
   onRead?(requestId: number, mode: ReadMode, readIndex: Index, appliedIndex: Index): void;
   /**
-   * Called when a session's command ran, when a repeated one was answered from the session table, when a session expired (sequence 0), and when
-   * a command (sequence > 0) named an unknown or expired session. `index` is that of the entry.
+   * Called when a session's command ran, when a repeated one was answered from the session table,
+   * when a session expired (sequence 0), and when a command (sequence > 0) named an unknown or
+   * expired session. `index` is that of the entry.
    */
   onSession?(
     sessionId: number,

@@ -1,4 +1,7 @@
-/** Requests and answers of clients: the one interface that all client protocols use. Exactly one ClientReply ends each request, unless the member dies. */
+/**
+ * Requests and answers of clients: the one interface that all client protocols use. Exactly one
+ * ClientReply ends each request, unless the member dies.
+ */
 import {
   type Index,
   type MemberChange,
@@ -10,13 +13,16 @@ import {
 import type { ReadMode } from './ports.ts';
 
 export type ClientRequest =
-  /** Opens a session; the answer is its id, which is the index of its entry. `timeout`: ms of cluster time without a command after which it expires. */
+  /**
+   * Opens a session; the answer is its id, which is the index of its entry. `timeout`: ms of
+   * cluster time without a command after which it expires.
+   */
   | { readonly type: 'OpenSession'; readonly timeout: number }
   | { readonly type: 'CloseSession'; readonly sessionId: number }
   /**
-   * Replicates a command. In a session (`sessionId` > 0) it is applied exactly once, however often it is sent under the same `sequence` (>= 1);
-   * results below `firstIncomplete` may be forgotten. Without a session (`sessionId` 0), a command with the outcome Unknown must never be
-   * repeated.
+   * Replicates a command. In a session (`sessionId` > 0) it is applied exactly once, however often
+   * it is sent under the same `sequence` (>= 1); results below `firstIncomplete` may be forgotten.
+   * Without a session (`sessionId` 0), a command with the outcome Unknown must never be repeated.
    */
   | {
       readonly type: 'Command';
@@ -25,7 +31,9 @@ export type ClientRequest =
       readonly firstIncomplete: number;
       readonly command: unknown;
     }
-  /** Several commands as one entry, with one result each. One that fails does not undo the others. */
+  /**
+   * Several commands as one entry, with one result each. One that fails does not undo the others.
+   */
   | {
       readonly type: 'Batch';
       readonly sessionId: number;
@@ -43,7 +51,10 @@ export type ClientRequest =
   /** Takes a snapshot now; answered when it is durable. */
   | { readonly type: 'Snapshot' };
 
-/** Raises the cluster's feature level to the highest that every member supports; the answer is that level. Only the leader accepts it. */
+/**
+ * Raises the cluster's feature level to the highest that every member supports; the answer is that
+ * level. Only the leader accepts it.
+ */
 export interface RaiseLevelRequest {
   readonly type: 'RaiseLevel';
 }
@@ -60,8 +71,9 @@ export type ClientRefusalCode = RefusalCode | keyof typeof MESSAGES;
 export type ClientReply =
   | { readonly type: 'Ok'; readonly index: Index; readonly value: unknown }
   /**
-   * This request did nothing and never will; `leader` is 0 if unknown. It says nothing about earlier requests with the same sequence: if the
-   * first attempt was `Unknown` and its repetition is refused, the outcome of the first is still unknown.
+   * This request did nothing and never will; `leader` is 0 if unknown. It says nothing about
+   * earlier requests with the same sequence: if the first attempt was `Unknown` and its repetition
+   * is refused, the outcome of the first is still unknown.
    */
   | {
       readonly type: 'Refused';
@@ -70,7 +82,10 @@ export type ClientReply =
       /** Replaces the general sentence of the code by one with figures. */
       readonly reason?: string;
     }
-  /** The command may or may not take effect. Repeat it only in the same session with the same sequence. */
+  /**
+   * The command may or may not take effect. Repeat it only in the same session with the same
+   * sequence.
+   */
   | { readonly type: 'Unknown'; readonly index: Index; readonly term: Term };
 
 const MESSAGES = {
@@ -103,7 +118,10 @@ export function refusalMessage(code: ClientRefusalCode): string {
     : raftRefusalMessage(code as RefusalCode);
 }
 
-/** Sent by the driver of a member, never over the wire in this form. The answer is Ok with a Capture. */
+/**
+ * Sent by the driver of a member, never over the wire in this form. The answer is Ok with a
+ * Capture.
+ */
 export interface CaptureRequest {
   readonly type: 'Capture';
   /** How recent the state must be: like a read with this mode. */

@@ -1,6 +1,7 @@
 /**
- * State on disk: the rows that a member keeps for its state machine, and what a machine adds to `StateMachine` so that its state may lie there.
- * Log, snapshots, digests and answers are the same as with the state in memory, so members of both kinds form one cluster.
+ * State on disk: the rows that a member keeps for its state machine, and what a machine adds to
+ * `StateMachine` so that its state may lie there. Log, snapshots, digests and answers are the same
+ * as with the state in memory, so members of both kinds form one cluster.
  */
 
 /** A key is a string of code units below 256; keys are ordered as bytes. */
@@ -11,59 +12,91 @@ export interface Row {
   readonly content?: Uint8Array | undefined;
 }
 
-/** The rows from `from` (included) to `before` (excluded), in order, up to the first limit that is reached. */
+/**
+ * The rows from `from` (included) to `before` (excluded), in order, up to the first limit that is
+ * reached.
+ */
 export interface RowRange {
   readonly from: string;
   readonly before: string;
   /** Number of rows. */
   readonly limit: number;
-  /** The range ends with the row whose value and content bring the sum of their lengths to this many bytes. Default: no limit. */
+  /**
+   * The range ends with the row whose value and content bring the sum of their lengths to this many
+   * bytes. Default: no limit.
+   */
   readonly bytes?: number;
 }
 
-/** Each call sees all earlier writes. They become durable later, in batches, each with the log index up to which it is complete. */
+/**
+ * Each call sees all earlier writes. They become durable later, in batches, each with the log index
+ * up to which it is complete.
+ */
 export interface Rows {
-  /** Memory for what the machine keeps decoded: a quarter of `--state-cache`. The rows themselves have the rest. */
+  /**
+   * Memory for what the machine keeps decoded: a quarter of `--state-cache`. The rows themselves
+   * have the rest.
+   */
   readonly cacheBytes: number;
   /** The result is shared: it must not be changed. */
   get(key: string): Uint8Array | undefined;
   /** The content of a row, or undefined. It is not cached. */
   content(key: string): Uint8Array | undefined;
   /**
-   * `value` and `content` must not be changed afterwards. The content is a long part that can be read by itself. It lies apart, so that a write costs the same
-   * however large the state is.
+   * `value` and `content` must not be changed afterwards. The content is a long part that can be
+   * read by itself. It lies apart, so that a write costs the same however large the state is.
    */
   put(key: string, value: Uint8Array, content?: Uint8Array): void;
   delete(key: string): void;
-  /** Deletes all rows whose keys begin with `prefix`: at once for readers, while their space is freed later. No key may begin with it again. */
+  /**
+   * Deletes all rows whose keys begin with `prefix`: at once for readers, while their space is
+   * freed later. No key may begin with it again.
+   */
   drop(prefix: string): void;
   /** Throws for rows that no range named by `MachineOnDisk.ranges` for this call has reached. */
   range(range: RowRange): readonly Row[];
 }
 
-/** The methods `snapshot` and `restore` of a machine on disk are not called: `encoder` and `restorer` take their place. */
+/**
+ * The methods `snapshot` and `restore` of a machine on disk are not called: `encoder` and
+ * `restorer` take their place.
+ */
 export interface MachineOnDisk {
-  /** Called once, before anything else: the state is what the rows say. Never called: the state is in memory. */
+  /**
+   * Called once, before anything else: the state is what the rows say. Never called: the state is
+   * in memory.
+   */
   open(rows: Rows): void;
-  /** Writes totals that are kept in memory, such as digest and size. Called before each batch becomes durable. */
+  /**
+   * Writes totals that are kept in memory, such as digest and size. Called before each batch
+   * becomes durable.
+   */
   save(): void;
   /**
-   * The ranges that `apply(operation)` or `query(operation)` will read in the present state, or `onTime(time)` if `operation` is undefined. Single
-   * rows need not be named. `onTime` is called again while `nextDeadline() <= time`, so that each call can be short.
+   * The ranges that `apply(operation)` or `query(operation)` will read in the present state, or
+   * `onTime(time)` if `operation` is undefined. Single rows need not be named. `onTime` is called
+   * again while `nextDeadline() <= time`, so that each call can be short.
    */
   ranges(operation: unknown, time: number): readonly RowRange[];
   /**
-   * The single rows that `apply(command)` will probably read. Another thread reads them meanwhile. The command is not committed yet, so this must change
-   * nothing. A wrong answer only costs time.
+   * The single rows that `apply(command)` will probably read. Another thread reads them meanwhile.
+   * The command is not committed yet, so this must change nothing. A wrong answer only costs time.
    */
   keys?(command: unknown): readonly string[];
   /**
-   * Turns all rows of a frozen state into the chunks of `snapshot()`. It is given page after page, in order, and at least one. The same state may be
-   * encoded several times, later too, with the same result each time.
+   * Turns all rows of a frozen state into the chunks of `snapshot()`. It is given page after page,
+   * in order, and at least one. The same state may be encoded several times, later too, with the
+   * same result each time.
    */
   encoder(): (page: readonly Row[]) => readonly unknown[];
-  /** The first key after `key` whose row the encoder needs. Those between them may be given to it or not. Default: it needs all. */
+  /**
+   * The first key after `key` whose row the encoder needs. Those between them may be given to it or
+   * not. Default: it needs all.
+   */
   encodedAfter?(key: string): string;
-  /** Begins with an empty state, over empty rows, and takes the chunks of a snapshot one by one. If none comes, the state stays empty. */
+  /**
+   * Begins with an empty state, over empty rows, and takes the chunks of a snapshot one by one. If
+   * none comes, the state stays empty.
+   */
   restorer(): { take(chunk: unknown): void; end(): void };
 }

@@ -1,7 +1,8 @@
 /**
- * The byte format of snapshots ("data" in Figure 13): pieces [kind, length, value]. First comes the header (the feature level that a reader
- * needs, and cluster time), then the session table, then the chunks of the state machine. Pieces are produced one by one, so that a large state
- * is written in small steps. The chunks for store and network are cut independently of the pieces.
+ * The byte format of snapshots ("data" in Figure 13): pieces [kind, length, value]. First comes the
+ * header (the feature level that a reader needs, and cluster time), then the session table, then
+ * the chunks of the state machine. Pieces are produced one by one, so that a large state is written
+ * in small steps. The chunks for store and network are cut independently of the pieces.
  */
 import { crc32c, decodeOrThrow, encodeAfter } from 'seedraft/codec';
 
@@ -47,7 +48,10 @@ export function* readPieces(bytes: Uint8Array): Generator<Piece, undefined> {
   }
 }
 
-/** The feature level that a reader needs. `beginning`: the first bytes of a snapshot, at least its header. */
+/**
+ * The feature level that a reader needs. `beginning`: the first bytes of a snapshot, at least its
+ * header.
+ */
 export function levelOfSnapshot(beginning: Uint8Array): number {
   const [level] = readPieces(beginning).next().value!.value as [number, number];
   return level;
@@ -81,8 +85,8 @@ function endOfPieces(bytes: Uint8Array): number {
 }
 
 /**
- * Cuts a stream of pieces into chunks of at most `chunkBytes`, and computes size and checksum. A piece that is null is not there yet: `next` then
- * returns undefined, and is called again later.
+ * Cuts a stream of pieces into chunks of at most `chunkBytes`, and computes size and checksum. A
+ * piece that is null is not there yet: `next` then returns undefined, and is called again later.
  */
 export class SnapshotWriter {
   readonly #pieces: Iterator<Uint8Array | null>;

@@ -1,13 +1,15 @@
 /**
- * Errors that stop a member: MemberStopped (the environment failed) and MachineError (the state machine broke its contract). A third one is the
- * core's InvariantError, for bugs in this project. None of them may be caught to continue, since the memory no longer matches the durable state.
- * The driver ends the member, reports the reason, and starts a new one from its disk.
+ * Errors that stop a member: MemberStopped (the environment failed) and MachineError (the state
+ * machine broke its contract). A third one is the core's InvariantError, for bugs in this project.
+ * None of them may be caught to continue, since the memory no longer matches the durable state. The
+ * driver ends the member, reports the reason, and starts a new one from its disk.
  */
 import type { Index, MemberId } from 'seedraft/core';
 
 /**
- * Why a member stopped. The code of a failed write is passed on (`EIO`, ...): a failed fsync is never repeated, because the kernel may already
- * have dropped the pages. `SNAPSHOT_UNREADABLE`: the snapshot on which the log builds cannot be read. `NEWER_FORMAT`: an entry or a snapshot was
+ * Why a member stopped. The code of a failed write is passed on (`EIO`, ...): a failed fsync is
+ * never repeated, because the kernel may already have dropped the pages. `SNAPSHOT_UNREADABLE`: the
+ * snapshot on which the log builds cannot be read. `NEWER_FORMAT`: an entry or a snapshot was
  * written by a later version.
  */
 export class MemberStopped extends Error {
@@ -21,8 +23,8 @@ export class MemberStopped extends Error {
 }
 
 /**
- * The state machine threw, returned a promise, or returned a result that cannot be encoded. It would do so on every member, and again after each
- * restart, so it must be corrected first.
+ * The state machine threw, returned a promise, or returned a result that cannot be encoded. It
+ * would do so on every member, and again after each restart, so it must be corrected first.
  */
 export class MachineError extends Error {
   /** Index of the entry being applied; 0: a query, a snapshot or a restore. */
@@ -41,7 +43,9 @@ export function stoppedBefore(id: MemberId, death: unknown): MemberStopped {
   });
 }
 
-/** A row that was damaged or cannot be read: the next start fetches the state from another member. */
+/**
+ * A row that was damaged or cannot be read: the next start fetches the state from another member.
+ */
 export function rowsUnreadable(id: MemberId, code: string): MemberStopped {
   return new MemberStopped(
     code,
@@ -50,7 +54,10 @@ export function rowsUnreadable(id: MemberId, code: string): MemberStopped {
   );
 }
 
-/** Committed entries that had left the memory: the next start verifies the whole log, and says what helps. */
+/**
+ * Committed entries that had left the memory: the next start verifies the whole log, and says what
+ * helps.
+ */
 export function logUnreadable(id: MemberId, index: Index): MemberStopped {
   return new MemberStopped(
     'EIO',

@@ -1,14 +1,16 @@
 /**
- * Founding of a cluster. Command-line flags name the first members, and flags survive the loss of a disk. So a member that starts with them and
- * an empty directory cannot know whether it is new, or made promises that it has lost. Before it makes any, it asks the others.
+ * Founding of a cluster. Command-line flags name the first members, and flags survive the loss of a
+ * disk. So a member that starts with them and an empty directory cannot know whether it is new, or
+ * made promises that it has lost. Before it makes any, it asks the others.
  *
- * Every first member introduces itself to all others. Each records durably, for every id, the first incarnation that it heard, and never another
- * one. A member is *founded* once all others have recorded its own incarnation; it records that last. Until then it does not vote, acknowledge
- * entries or campaign. If it loses its disk later, its successor is never founded, because the members that kept their disks hold the id to the
- * old incarnation.
+ * Every first member introduces itself to all others. Each records durably, for every id, the first
+ * incarnation that it heard, and never another one. A member is *founded* once all others have
+ * recorded its own incarnation; it records that last. Until then it does not vote, acknowledge
+ * entries or campaign. If it loses its disk later, its successor is never founded, because the
+ * members that kept their disks hold the id to the old incarnation.
  *
- * The record is the bootstrap configuration, into which the incarnations are filled one by one. The cost: a cluster begins only after each first
- * member has heard from each other one.
+ * The record is the bootstrap configuration, into which the incarnations are filled one by one. The
+ * cost: a cluster begins only after each first member has heard from each other one.
  */
 
 import { type Configuration, changedMember, type MemberId, memberOf } from 'seedraft/core';
@@ -19,7 +21,9 @@ import type { RecoveredMember, Store, Transport } from '../contract/ports.ts';
 export interface BootstrapStatus {
   /** Members that have not confirmed this member yet. */
   readonly waitingFor: readonly MemberId[];
-  /** Members that have recorded this id for another data directory. They never confirm this member. */
+  /**
+   * Members that have recorded this id for another data directory. They never confirm this member.
+   */
   readonly refusedBy: readonly MemberId[];
 }
 
@@ -86,7 +90,10 @@ export class Bootstrap {
     return this.#isUnderWay ? this.#dueAt : Infinity;
   }
 
-  /** Introduces this member to all others that have not confirmed it, or have not been heard, and repeats that in case messages are lost. */
+  /**
+   * Introduces this member to all others that have not confirmed it, or have not been heard, and
+   * repeats that in case messages are lost.
+   */
   introduce(at: number): void {
     this.#dueAt = at + this.#spacing;
     for (const id of this.#others) {
@@ -140,7 +147,10 @@ export class Bootstrap {
     this.#store.writeBootstrap(this.#writing);
   }
 
-  /** Asks for an answer only while the sender may learn something new, so that two members do not answer each other for ever. */
+  /**
+   * Asks for an answer only while the sender may learn something new, so that two members do not
+   * answer each other for ever.
+   */
   #answer(id: MemberId): void {
     const isSettled = this.#vouchers.has(id) || this.#refusers.has(id);
     this.#send(id, this.#isUnderWay && !isSettled);
@@ -157,8 +167,8 @@ export class Bootstrap {
 }
 
 /**
- * Whether this is a first member that has not recorded its own incarnation. A member that has voted or holds an entry was founded, whatever the
- * record says: damage may have restored an older one.
+ * Whether this is a first member that has not recorded its own incarnation. A member that has voted
+ * or holds an entry was founded, whatever the record says: damage may have restored an older one.
  */
 function needsBootstrap(id: MemberId, { core, incarnation }: RecoveredMember): boolean {
   const { configuration, hardState, snapshot, entries } = core;

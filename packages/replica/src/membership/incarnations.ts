@@ -1,14 +1,17 @@
 /**
- * Binds ids to data directories. A data directory that was lost or restored from an old copy must not be used under its old id: the member would
- * vote a second time in a term, or deny entries that it acknowledged. So every directory has a random incarnation, the configuration binds each
- * id to an incarnation, and messages with another one are refused (MEMBER_WIPED).
+ * Binds ids to data directories. A data directory that was lost or restored from an old copy must
+ * not be used under its old id: the member would vote a second time in a term, or deny entries that
+ * it acknowledged. So every directory has a random incarnation, the configuration binds each id to
+ * an incarnation, and messages with another one are refused (MEMBER_WIPED).
  *
- * The first members of a cluster are bound when it is founded (founding.ts). A member that was added later may be unbound at first: the leader
- * binds it with an `update` change when it first hears it. Until that entry is in the log, each member accepts only the first incarnation that
- * it heard.
+ * The first members of a cluster are bound when it is founded (founding.ts). A member that was
+ * added later may be unbound at first: the leader binds it with an `update` change when it first
+ * hears it. Until that entry is in the log, each member accepts only the first incarnation that it
+ * heard.
  *
- * An id that is in no known configuration may send requests, since a member that lags must still hear from the replacements of members it knows.
- * But its promises are ignored: a member that was removed after it lost its disk is no longer bound to an incarnation.
+ * An id that is in no known configuration may send requests, since a member that lags must still
+ * hear from the replacements of members it knows. But its promises are ignored: a member that was
+ * removed after it lost its disk is no longer bound to an incarnation.
  */
 import {
   type ChangeMembership,
@@ -25,7 +28,9 @@ export class Incarnations {
   /** Number of refused messages. */
   refused = 0;
   readonly #heard = new Map<MemberId, string>();
-  /** Milliseconds between two attempts to bind: only one configuration change can be in progress. */
+  /**
+   * Milliseconds between two attempts to bind: only one configuration change can be in progress.
+   */
   readonly #spacing: number;
   #inFlight = 0;
   #notBefore = 0;
@@ -63,7 +68,10 @@ export class Incarnations {
     return this.#unbound && this.#inFlight === 0 ? this.#notBefore : Infinity;
   }
 
-  /** The change that binds all members that were heard and are unbound; null if there are none. `id` becomes the id of the proposal. */
+  /**
+   * The change that binds all members that were heard and are unbound; null if there are none. `id`
+   * becomes the id of the proposal.
+   */
   bind(at: number, id: number, configuration: Configuration): ChangeMembership | null {
     this.#notBefore = at + this.#spacing;
     // A joint configuration accepts no other change, and ends soon.

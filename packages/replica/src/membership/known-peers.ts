@@ -1,6 +1,6 @@
 /**
- * The facts that members announce about themselves each time they connect: software version, process and addresses. Raft does not use them;
- * status, addresses and the feature level do.
+ * The facts that members announce about themselves each time they connect: software version,
+ * process and addresses. Raft does not use them; status, addresses and the feature level do.
  */
 
 import { type Configuration, type MemberId, memberOf } from 'seedraft/core';
@@ -85,7 +85,10 @@ export class KnownPeers {
     this.#connected.delete(id);
   }
 
-  /** Leaves out facts that the log contains by now. If the log changes later, somebody changed it on purpose. */
+  /**
+   * Leaves out facts that the log contains by now. If the log changes later, somebody changed it on
+   * purpose.
+   */
   #news<F extends ProcessFacts>(id: MemberId, facts: F): F {
     const logged = memberOf(this.#configuration(), id);
     return {

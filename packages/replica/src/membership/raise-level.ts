@@ -1,7 +1,8 @@
 /**
- * Raises the cluster's feature level: the leader proposes it once every member, including learners, is connected and has announced a build that
- * supports more. The level never falls. An entry that needs a level stops each member that cannot read it, so a wrong decision here cannot make
- * states differ.
+ * Raises the cluster's feature level: the leader proposes it once every member, including learners,
+ * is connected and has announced a build that supports more. The level never falls. An entry that
+ * needs a level stops each member that cannot read it, so a wrong decision here cannot make states
+ * differ.
  */
 import { crc32c } from 'seedraft/codec';
 import type { MemberId, Proposal, Propose } from 'seedraft/core';
@@ -12,7 +13,10 @@ import type { KnownPeers } from './known-peers.ts';
 export class RaiseLevel {
   readonly #member: Member;
   readonly #peers: KnownPeers;
-  /** Milliseconds for which all members must have supported the level; Infinity: it rises only on request. */
+  /**
+   * Milliseconds for which all members must have supported the level; Infinity: it rises only on
+   * request.
+   */
   readonly #after: number;
   /** The highest level that all members support, and since when. */
   #reachable = 0;
@@ -26,7 +30,10 @@ export class RaiseLevel {
     this.#after = after;
   }
 
-  /** Members that do not support more than the cluster's level, as far as known here. Empty if this build does not either. */
+  /**
+   * Members that do not support more than the cluster's level, as far as known here. Empty if this
+   * build does not either.
+   */
   get heldBackBy(): readonly MemberId[] {
     const { raft, state, id } = this.#member;
     if (this.#peers.highestLevel <= state.level) return [];

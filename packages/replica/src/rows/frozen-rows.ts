@@ -1,6 +1,6 @@
 /**
- * The state of one batch, read page by page from a frozen view of the rows, as the pieces of a snapshot. They are the same as with the state in
- * memory.
+ * The state of one batch, read page by page from a frozen view of the rows, as the pieces of a
+ * snapshot. They are the same as with the state in memory.
  */
 import { decodeOrThrow } from 'seedraft/codec';
 import type { RowStore, SavedState } from '../contract/ports.ts';
@@ -57,7 +57,10 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
     this.#readSessions(SESSION_ROWS);
   }
 
-  /** The next piece; null: it is still being read. Throws if another state has replaced this one meanwhile. */
+  /**
+   * The next piece; null: it is still being read. Throws if another state has replaced this one
+   * meanwhile.
+   */
   next(): IteratorResult<Uint8Array | null, undefined> {
     if (this.#isReplaced) throw new Error('the state was replaced while it was being read');
     const piece = this.#pieces.shift();

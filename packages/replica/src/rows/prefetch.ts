@@ -1,6 +1,7 @@
 /**
- * Has the rows of the next entries read by another thread while these are written and replicated, so that applying them seldom waits for the disk. This
- * changes no result: an entry that is replaced has cost a read, and a row that comes too late is read at once.
+ * Has the rows of the next entries read by another thread while these are written and replicated,
+ * so that applying them seldom waits for the disk. This changes no result: an entry that is
+ * replaced has cost a read, and a row that comes too late is read at once.
  */
 import type { Index, Raft } from 'seedraft/core';
 import { commandsIn } from '../contract/envelope.ts';

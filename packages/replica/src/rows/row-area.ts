@@ -1,4 +1,7 @@
-/** The rows of a range that was read from the disk for one call of the state machine, with all later writes. */
+/**
+ * The rows of a range that was read from the disk for one call of the state machine, with all later
+ * writes.
+ */
 import { firstFrom } from 'seedraft/codec';
 import type { Row, RowRange } from '../contract/rows.ts';
 

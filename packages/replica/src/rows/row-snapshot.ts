@@ -1,6 +1,7 @@
 /**
- * A snapshot of a state on disk, for followers that are far behind. Its bytes are nowhere on the disk, since writing gigabytes would delay the log: they
- * are made from a frozen view of the rows whenever a follower is sent some, and are the same each time.
+ * A snapshot of a state on disk, for followers that are far behind. Its bytes are nowhere on the
+ * disk, since writing gigabytes would delay the log: they are made from a frozen view of the rows
+ * whenever a follower is sent some, and are the same each time.
  */
 import type { InstallSnapshot, MemberId } from 'seedraft/core';
 import type { FrozenRows } from './frozen-rows.ts';

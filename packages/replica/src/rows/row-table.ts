@@ -1,7 +1,8 @@
 /**
- * The rows that a state machine on disk sees: writes that are not durable yet, then a bounded cache, then the disk. Single rows are read at once;
- * a range is read before the call that needs it, since databases have no synchronous ranges.
- * Invariant: a row is given up here only when a later read of the disk returns it.
+ * The rows that a state machine on disk sees: writes that are not durable yet, then a bounded
+ * cache, then the disk. Single rows are read at once; a range is read before the call that needs
+ * it, since databases have no synchronous ranges. Invariant: a row is given up here only when a
+ * later read of the disk returns it.
  */
 import { PackedMap, Recent } from 'seedraft/codec';
 import type { RowBatch, RowStore } from '../contract/ports.ts';
@@ -48,7 +49,7 @@ export class RowTable implements Rows {
     this.#dropped = dropped;
   }
 
-  // ------------------------------------------------------------------------------------------------------------- for the machine
+  // --- for the machine
 
   get(key: string): Uint8Array | undefined {
     const name = MACHINE_ROWS + key;
@@ -104,7 +105,7 @@ export class RowTable implements Rows {
     );
   }
 
-  // -------------------------------------------------------------------------------------------------------------- for the driver
+  // --- for the driver
 
   write(name: string, value: Uint8Array | null, content?: Uint8Array): void {
     if (name === this.#missing) this.#missing = null;

@@ -1,4 +1,7 @@
-/** Rows that changed, by name; null: deleted. When a range is read, they are put in order, and stay so. */
+/**
+ * Rows that changed, by name; null: deleted. When a range is read, they are put in order, and stay
+ * so.
+ */
 import { firstFrom } from 'seedraft/codec';
 import type { Row } from '../contract/rows.ts';
 

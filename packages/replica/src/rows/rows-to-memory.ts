@@ -1,6 +1,7 @@
 /**
- * The rows of a member whose state was on disk and is in memory from this start on. They are turned into the bytes of a snapshot, and deleted when a
- * snapshot of the state in memory is durable: until then a start needs them.
+ * The rows of a member whose state was on disk and is in memory from this start on. They are turned
+ * into the bytes of a snapshot, and deleted when a snapshot of the state in memory is durable:
+ * until then a start needs them.
  */
 
 import type { RowStore, SavedState } from '../contract/ports.ts';

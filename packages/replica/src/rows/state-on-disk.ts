@@ -1,13 +1,16 @@
 /**
- * Writes the state of a member to its rows. The Raft log is the journal, so this happens seldom, in large batches, and the log may be compacted up to
- * the last one that is durable.
+ * Writes the state of a member to its rows. The Raft log is the journal, so this happens seldom, in
+ * large batches, and the log may be compacted up to the last one that is durable.
  *
  * What is durable, and what a crash leaves:
- * - A batch has all rows that changed since the one before, the changed sessions, and the index up to which they are complete. It is cut between two
- *   entries, atomic and synced, and the next one begins only afterwards. So the rows always are the state at one index, the `saved` one.
- * - Entries after that index are in the log, which is compacted only when the batch is durable. A start applies them again.
- * - A received snapshot is first durable in the store. Then the rows are deleted, and filled from its bytes by batches without `saved`. Until the first
- *   batch with it, a start finds no state in the rows, and begins again from the bytes.
+ * - A batch has all rows that changed since the one before, the changed sessions, and the index up
+ *   to which they are complete. It is cut between two entries, atomic and synced, and the next one
+ *   begins only afterwards. So the rows always are the state at one index, the `saved` one.
+ * - Entries after that index are in the log, which is compacted only when the batch is durable. A
+ *   start applies them again.
+ * - A received snapshot is first durable in the store. Then the rows are deleted, and filled from
+ *   its bytes by batches without `saved`. Until the first batch with it, a start finds no state in
+ *   the rows, and begins again from the bytes.
  */
 import { encode } from 'seedraft/codec';
 import type { Index, MemberId } from 'seedraft/core';
@@ -23,10 +26,16 @@ import { RowTable, SESSION_ROWS } from './row-table.ts';
 import { UnsavedRows } from './unsaved-rows.ts';
 
 export interface RowsPolicy {
-  /** Writes a batch when the unwritten rows have this size, and in any case this many ms after the first of them. */
+  /**
+   * Writes a batch when the unwritten rows have this size, and in any case this many ms after the
+   * first of them.
+   */
   readonly batchBytes: number;
   readonly batchAfter: number;
-  /** Nothing is applied while a batch is being written and the next one has this size, or while none is and it has twice the size above. */
+  /**
+   * Nothing is applied while a batch is being written and the next one has this size, or while none
+   * is and it has twice the size above.
+   */
   readonly mostBytes: number;
   readonly cacheBytes: number;
   /** Most rows that are read at once. */
@@ -45,7 +54,10 @@ const DEFAULTS: RowsPolicy = {
   fewestPrefetched: 12,
 };
 
-/** While a snapshot is read into the rows, so many batches may become one. More would keep the member busy for too long. */
+/**
+ * While a snapshot is read into the rows, so many batches may become one. More would keep the
+ * member busy for too long.
+ */
 const FILLED_BATCHES = 2;
 /** Of a dropped prefix, at most so many pages of rows are deleted with one batch. */
 const SWEPT_PAGES = 8;
@@ -99,8 +111,8 @@ export class StateOnDisk {
   }
 
   /**
-   * Whether nothing is applied until the next write is durable: more changes would take too much memory, or, when many entries are applied at once, keep
-   * the member busy for too long.
+   * Whether nothing is applied until the next write is durable: more changes would take too much
+   * memory, or, when many entries are applied at once, keep the member busy for too long.
    */
   get isFull(): boolean {
     const { batchBytes, mostBytes } = this.#policy;
@@ -120,7 +132,10 @@ export class StateOnDisk {
     return !this.isWriting && this.saved?.snapshot.lastIncludedIndex === index;
   }
 
-  /** When `write` is to be called, on the own clock; Infinity: nothing is due before the next answer. */
+  /**
+   * When `write` is to be called, on the own clock; Infinity: nothing is due before the next
+   * answer.
+   */
   get dueAt(): number {
     if (this.#isRefused) return this.#dueAt;
     return this.isWriting || this.#isFilling || this.rows.isHeld ? Infinity : this.#dueAt;
@@ -141,7 +156,10 @@ export class StateOnDisk {
     if (this.#isRefused && at >= this.#dueAt) this.#issue();
   }
 
-  /** Writes a batch if one is due at own time `at`. Called between two entries; `describe` returns the state there. */
+  /**
+   * Writes a batch if one is due at own time `at`. Called between two entries; `describe` returns
+   * the state there.
+   */
   write(at: number, sessions: Sessions, describe: () => Omit<SavedState, 'dropped'>): void {
     this.#turnBegan = this.isWriting ? this.rows.bytes : 0;
     if (this.isWriting || this.#isFilling || this.rows.isHeld) return;
@@ -161,7 +179,7 @@ export class StateOnDisk {
     }
   }
 
-  // ------------------------------------------------------------------------------------------------------ a received snapshot
+  // --- a received snapshot
 
   /** Deletes all rows. `isFilling`: a snapshot is read into them afterwards. */
   clear(isFilling = true): void {
@@ -177,7 +195,10 @@ export class StateOnDisk {
     this.#issue();
   }
 
-  /** Writes rows of a snapshot that is not whole yet. False: the next part of it must wait for this write. */
+  /**
+   * Writes rows of a snapshot that is not whole yet. False: the next part of it must wait for this
+   * write.
+   */
   fill(): boolean {
     const { batchBytes } = this.#policy;
     if (this.rows.bytes < batchBytes) return !this.#isClearing;
@@ -194,9 +215,12 @@ export class StateOnDisk {
     this.hurry();
   }
 
-  // ------------------------------------------------------------------------------------------------------------- frozen views
+  // --- frozen views
 
-  /** The saved state, whose pieces can be read while later batches are written. Only while nothing is being written. */
+  /**
+   * The saved state, whose pieces can be read while later batches are written. Only while nothing
+   * is being written.
+   */
   freeze(saved = this.saved!, view = 0, reads: RowReads | UnsavedRows = this.#reads): FrozenRows {
     const end = (one: FrozenRows): void => void this.#frozen.delete(one);
     const frozen = new FrozenRows(this.#store, reads, this.#machine, saved, end, view);
@@ -221,7 +245,7 @@ export class StateOnDisk {
     );
   }
 
-  // --------------------------------------------------------------------------------------------------- answers of the database
+  // --- answers of the database
 
   read(token: number, page: readonly Row[], isLast: boolean): void {
     this.#reads.arrived(token, page, isLast);

@@ -1,6 +1,7 @@
 /**
- * Finds the earliest deadline among items whose deadlines only ever move later. A session's deadline moves with each of its commands, which takes
- * no work here: an item keeps its place until it reaches the top.
+ * Finds the earliest deadline among items whose deadlines only ever move later. A session's
+ * deadline moves with each of its commands, which takes no work here: an item keeps its place until
+ * it reaches the top.
  */
 import { Heap } from 'seedraft/codec';
 
@@ -10,7 +11,10 @@ export interface Expiring {
   deadline: number;
   /** Closed items are dropped when they reach the top. */
   closed: boolean;
-  /** The deadline by which the queue placed the item; never later than `deadline`. Written only by the queue. */
+  /**
+   * The deadline by which the queue placed the item; never later than `deadline`. Written only by
+   * the queue.
+   */
   placed: number;
 }
 
@@ -27,7 +31,10 @@ export class ExpiryQueue<T extends Expiring> {
     this.#heap.add(item);
   }
 
-  /** The open item with the earliest deadline, the smaller id among equals; undefined if there is none. */
+  /**
+   * The open item with the earliest deadline, the smaller id among equals; undefined if there is
+   * none.
+   */
   first(): T | undefined {
     for (;;) {
       const top = this.#heap.first;
@@ -42,13 +49,19 @@ export class ExpiryQueue<T extends Expiring> {
     }
   }
 
-  /** Removes closed items, which would otherwise stay until their deadline. `open`, the number of open items, bounds the memory. */
+  /**
+   * Removes closed items, which would otherwise stay until their deadline. `open`, the number of
+   * open items, bounds the memory.
+   */
   trim(open: number): void {
     if (this.#heap.length > 2 * open + 64) this.#heap.keep((item) => !item.closed);
   }
 }
 
-/** Equal deadlines are ordered by id, since tracers see the order, and it must not depend on the history of the heap. */
+/**
+ * Equal deadlines are ordered by id, since tracers see the order, and it must not depend on the
+ * history of the heap.
+ */
 function isBefore(a: Expiring, b: Expiring): boolean {
   return a.placed < b.placed || (a.placed === b.placed && a.id < b.id);
 }

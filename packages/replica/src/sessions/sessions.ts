@@ -1,21 +1,26 @@
 /**
- * The session table, which executes each command exactly once (dissertation 6.3). It is part of the replicated state: only applied entries
- * change it, snapshots contain it, and the digest covers it.
+ * The session table, which executes each command exactly once (dissertation 6.3). It is part of the
+ * replicated state: only applied entries change it, snapshots contain it, and the digest covers it.
  *
- * The id of a session is the index of its entry, so no id is used twice. A command carries (session, sequence). The first one with a sequence
- * runs; later ones get its result. Results below the client's firstIncomplete are forgotten, because the client has them. A command of an
- * unknown or expired session never runs: without the results, a repetition could not be distinguished from a first attempt. Sessions expire by
- * cluster time, which is in the log, so they expire at the same entry on every member.
+ * The id of a session is the index of its entry, so no id is used twice. A command carries
+ * (session, sequence). The first one with a sequence runs; later ones get its result. Results below
+ * the client's firstIncomplete are forgotten, because the client has them. A command of an unknown
+ * or expired session never runs: without the results, a repetition could not be distinguished from
+ * a first attempt. Sessions expire by cluster time, which is in the log, so they expire at the same
+ * entry on every member.
  */
 import { type Digest, Hash64 } from 'seedraft/codec';
 import { type Expiring, ExpiryQueue } from './expiry.ts';
 
-/** Most results that a session may have open. Beyond this, commands are refused before they run, and the client must raise firstIncomplete (OVERLOADED). */
+/**
+ * Most results that a session may have open. Beyond this, commands are refused before they run, and
+ * the client must raise firstIncomplete (OVERLOADED).
+ */
 export const MAX_REMEMBERED = 4096;
 
 /**
- * What to do with a command: run it, answer it with the remembered result (bytes), or refuse it. STALE_SEQUENCE: the client has already
- * confirmed that it has this result.
+ * What to do with a command: run it, answer it with the remembered result (bytes), or refuse it.
+ * STALE_SEQUENCE: the client has already confirmed that it has this result.
  */
 export type Admission =
   | 'execute'
@@ -54,10 +59,16 @@ export class Sessions {
   /** By id. Ids grow with each registration, so the iteration order is the same on every member. */
   readonly #table = new Map<number, Session>();
   readonly #expiry = new ExpiryQueue<Session>();
-  /** Sums of the hashes of all sessions and results. They do not depend on order, and adding or removing one costs one addition. */
+  /**
+   * Sums of the hashes of all sessions and results. They do not depend on order, and adding or
+   * removing one costs one addition.
+   */
   #hi = 0;
   #lo = 0;
-  /** Ids of the sessions that changed since the last call of `takeChanged`; null: it is never called. */
+  /**
+   * Ids of the sessions that changed since the last call of `takeChanged`; null: it is never
+   * called.
+   */
   #changed: Set<number> | null = null;
 
   get size(): number {
@@ -104,7 +115,10 @@ export class Sessions {
     return first.id;
   }
 
-  /** Judges a command that is applied at cluster time `time`. Also extends the session, and forgets the results that the client has. */
+  /**
+   * Judges a command that is applied at cluster time `time`. Also extends the session, and forgets
+   * the results that the client has.
+   */
   admit(id: number, sequence: number, firstIncomplete: number, time: number): Admission {
     const session = this.#table.get(id);
     if (session === undefined) return 'SESSION_EXPIRED';
@@ -119,7 +133,10 @@ export class Sessions {
     return 'execute';
   }
 
-  /** Stores the result as bytes, because a state machine may later change the object that it returned. */
+  /**
+   * Stores the result as bytes, because a state machine may later change the object that it
+   * returned.
+   */
   remember(id: number, sequence: number, result: Uint8Array): void {
     const session = this.#table.get(id)!;
     hash.reset(id, 1).number(sequence).bytes(result);
@@ -130,7 +147,10 @@ export class Sessions {
     this.#lo = (this.#lo + lo) | 0;
   }
 
-  /** A copy of the whole table. It takes a few words per session; results are immutable, and are shared. */
+  /**
+   * A copy of the whole table. It takes a few words per session; results are immutable, and are
+   * shared.
+   */
   freeze(): FrozenSession[] {
     const frozen: FrozenSession[] = [];
     for (const session of this.#table.values()) frozen.push(frozenSession(session));

@@ -37,7 +37,10 @@ export class TickEntries {
     this.#deadline = Math.min(ofSessions, ofMachine, checkpoint);
   }
 
-  /** When the leader should propose, on its own clock; Infinity: nothing expires, or an entry is on its way. */
+  /**
+   * When the leader should propose, on its own clock; Infinity: nothing expires, or an entry is on
+   * its way.
+   */
   get dueAt(): number {
     if (this.#inFlight !== 0) return Infinity;
     return Math.max(this.#time.dueAt(this.#deadline), this.#notBefore);

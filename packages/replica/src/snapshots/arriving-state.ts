@@ -1,10 +1,12 @@
 /**
- * A received snapshot whose bytes become the state at once, and are written nowhere else: for a state on disk that is empty until then, as that of a new
- * member is.
+ * A received snapshot whose bytes become the state at once, and are written nowhere else: for a
+ * state on disk that is empty until then, as that of a new member is.
  *
  * What is durable, and what a crash leaves:
- * - The rows get their head when the snapshot is whole, and only then does the log name it. A start that does not find both begins with an empty state again.
- * - If the snapshot is given up, because another one follows, or entries from the first on, the rows are deleted.
+ * - The rows get their head when the snapshot is whole, and only then does the log name it. A start
+ *   that does not find both begins with an empty state again.
+ * - If the snapshot is given up, because another one follows, or entries from the first on, the
+ *   rows are deleted.
  */
 import type { SnapshotChunk, SnapshotMetadata } from 'seedraft/core';
 import type { Member } from '../member.ts';

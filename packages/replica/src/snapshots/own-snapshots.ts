@@ -1,7 +1,7 @@
 /**
- * Snapshots that this member takes itself (section 7): when to take one, how to write it chunk by chunk, and which ones to keep. Only one is
- * taken at a time. The log may be compacted only after the store has sealed the snapshot, because until then the entries are the only durable
- * copy.
+ * Snapshots that this member takes itself (section 7): when to take one, how to write it chunk by
+ * chunk, and which ones to keep. Only one is taken at a time. The log may be compacted only after
+ * the store has sealed the snapshot, because until then the entries are the only durable copy.
  */
 import type { Configuration, Index, SnapshotMetadata, Term } from 'seedraft/core';
 import type { Store } from '../contract/ports.ts';
@@ -15,8 +15,8 @@ export interface SnapshotPolicy {
   readonly everyEntries: number;
   readonly everyBytes: number;
   /**
-   * If the state is larger than `everyBytes`, the next snapshot waits until the log has grown by the size of the state, but at most by this many
-   * bytes. Default: `everyBytes`.
+   * If the state is larger than `everyBytes`, the next snapshot waits until the log has grown by
+   * the size of the state, but at most by this many bytes. Default: `everyBytes`.
    */
   readonly mostBytes?: number;
   /** Entries kept in the log before the snapshot, for followers that are slightly behind. */
@@ -24,18 +24,27 @@ export interface SnapshotPolicy {
   /** Limits the kept entries to this many bytes. Default: no limit. */
   readonly keepBytes?: number;
   /**
-   * While a follower receives a snapshot, the log after it stays on the leader's disk, at most this many bytes of entries, and is sent from there.
-   * Otherwise a follower could never catch up with a large state while clients write. Default: 0.
+   * While a follower receives a snapshot, the log after it stays on the leader's disk, at most this
+   * many bytes of entries, and is sent from there. Otherwise a follower could never catch up with a
+   * large state while clients write. Default: 0.
    */
   readonly storedBytes?: number;
 }
 
-/** The snapshot being taken. It shows the state at its beginning, while later entries are applied. */
+/**
+ * The snapshot being taken. It shows the state at its beginning, while later entries are applied.
+ */
 interface Taking {
   readonly id: string;
-  /** Null: the rows of the member hold the state, and the log is compacted to it without a snapshot's bytes. */
+  /**
+   * Null: the rows of the member hold the state, and the log is compacted to it without a
+   * snapshot's bytes.
+   */
   readonly writer: SnapshotWriter | null;
-  /** State on disk: makes the bytes again when they are sent. Here only their size and checksum are computed. */
+  /**
+   * State on disk: makes the bytes again when they are sent. Here only their size and checksum are
+   * computed.
+   */
   readonly rows: RowSnapshot | null;
   readonly index: Index;
   readonly term: Term;
@@ -55,11 +64,17 @@ export class OwnSnapshots {
   readonly #store: Store;
   readonly #neededAfter: () => Index;
   readonly #replacesLog: (snapshot: SnapshotMetadata) => boolean;
-  /** Begins the names of all snapshots of this boot. It is unique, because the seed is new at each boot. */
+  /**
+   * Begins the names of all snapshots of this boot. It is unique, because the seed is new at each
+   * boot.
+   */
   readonly #prefix: string;
   #ordinal = 0;
   #entries = 0;
-  /** Bytes of all applied entries, and their sum at the index of each snapshot from which on the log may stay on the disk; oldest first. */
+  /**
+   * Bytes of all applied entries, and their sum at the index of each snapshot from which on the log
+   * may stay on the disk; oldest first.
+   */
   #bytes = 0;
   #marks: { readonly index: Index; readonly bytes: number }[];
   /** The first entry that is on the disk, in memory or not. It never goes back. */
@@ -69,7 +84,9 @@ export class OwnSnapshots {
   #taking: Taking | null = null;
   /** The newest durable snapshot that can be read. */
   #base: SnapshotMetadata | null;
-  /** Durable snapshots, with the time at which a follower last asked for a chunk, on the own clock. */
+  /**
+   * Durable snapshots, with the time at which a follower last asked for a chunk, on the own clock.
+   */
   readonly #kept = new Map<string, number>();
   /** Those of them whose bytes are made from rows. */
   readonly #rows = new Map<string, RowSnapshot>();
@@ -113,7 +130,10 @@ export class OwnSnapshots {
     this.#isUnreadable = true;
   }
 
-  /** Whether the store must still have this entry. It may delete entries for a snapshot before it reports the seal. */
+  /**
+   * Whether the store must still have this entry. It may delete entries for a snapshot before it
+   * reports the seal.
+   */
   keeps(index: Index): boolean {
     return index >= Math.max(this.storedFrom, this.#taking?.storedFrom ?? 0);
   }
@@ -135,8 +155,9 @@ export class OwnSnapshots {
   }
 
   /**
-   * Freezes the state and writes the first chunk. The caller has checked that no other snapshot is being taken, and that a state on disk is saved.
-   * `hasBytes`: false for a state on disk that no follower asks for.
+   * Freezes the state and writes the first chunk. The caller has checked that no other snapshot is
+   * being taken, and that a state on disk is saved. `hasBytes`: false for a state on disk that no
+   * follower asks for.
    */
   begin(state: ReplicatedState, keep = this.#policy.keep, hasBytes = true): void {
     this.#entries = 0;
@@ -166,12 +187,18 @@ export class OwnSnapshots {
     if (this.#taking !== null) this.#writeNext(this.#taking);
   }
 
-  /** A chunk was written: writes the next one. Only one is in progress at a time, so that a large state never blocks a turn. */
+  /**
+   * A chunk was written: writes the next one. Only one is in progress at a time, so that a large
+   * state never blocks a turn.
+   */
   written(id: string): void {
     if (this.#taking?.id === id) this.#writeNext(this.#taking);
   }
 
-  /** The store sealed the snapshot. Returns its metadata, by which to compact the log; null if it was given up before. */
+  /**
+   * The store sealed the snapshot. Returns its metadata, by which to compact the log; null if it
+   * was given up before.
+   */
   sealed(id: string, retainSince: number): SnapshotMetadata | null {
     const metadata = this.#taking?.id === id ? this.#taking.sealing : null;
     if (metadata === null) {
@@ -186,7 +213,10 @@ export class OwnSnapshots {
     return metadata;
   }
 
-  /** The store failed. The next attempt follows after the usual number of entries. False if the failure concerns another snapshot. */
+  /**
+   * The store failed. The next attempt follows after the usual number of entries. False if the
+   * failure concerns another snapshot.
+   */
   failed(id: string): boolean {
     if (this.#taking?.id !== id) return false;
     this.#taking.writer?.giveUp();
@@ -196,14 +226,18 @@ export class OwnSnapshots {
     return true;
   }
 
-  /** Gives up the snapshot being taken: it failed, or a received one is about to replace the state that it shows. False if there is none. */
+  /**
+   * Gives up the snapshot being taken: it failed, or a received one is about to replace the state
+   * that it shows. False if there is none.
+   */
   giveUp(): boolean {
     const taking = this.#taking;
     if (taking === null) return false;
     taking.writer?.giveUp();
     taking.rows?.release();
     this.#taking = null;
-    // If it is being sealed, it is dropped when the store answers, since a drop could overtake the seal.
+    // If it is being sealed, it is dropped when the store answers, since a drop could overtake the
+    // seal.
     if (taking.sealing === null) this.#store.dropSnapshot(taking.id);
     return true;
   }
@@ -218,7 +252,10 @@ export class OwnSnapshots {
     this.#replaceBase(metadata, retainSince);
   }
 
-  /** The snapshot cannot be read, so it is no longer used, although the log before it is gone. Its bytes stay on the disk for a manual repair. */
+  /**
+   * The snapshot cannot be read, so it is no longer used, although the log before it is gone. Its
+   * bytes stay on the disk for a manual repair.
+   */
   forget(id: string): void {
     this.#kept.delete(id);
     if (this.#base?.id === id) this.#base = null;
@@ -229,7 +266,10 @@ export class OwnSnapshots {
     return this.#rows.get(id);
   }
 
-  /** A chunk was sent to a follower at own time `at`. The snapshot is then kept for a while, because otherwise a slow transfer would never end. */
+  /**
+   * A chunk was sent to a follower at own time `at`. The snapshot is then kept for a while, because
+   * otherwise a slow transfer would never end.
+   */
   noteSent(id: string, at: number): void {
     if (this.#kept.has(id)) this.#kept.set(id, at);
   }
@@ -239,7 +279,10 @@ export class OwnSnapshots {
     this.#isUnreadable = false;
   }
 
-  /** Drops older snapshots, except those from which a follower asked for a chunk since `retainSince`. */
+  /**
+   * Drops older snapshots, except those from which a follower asked for a chunk since
+   * `retainSince`.
+   */
   #replaceBase(metadata: SnapshotMetadata, retainSince: number): void {
     this.#base = metadata;
     this.#kept.delete(metadata.id);

@@ -1,11 +1,13 @@
 /**
- * All snapshots of a member: the one being taken, the one being received, those being sent, and the one being read into memory. This class
- * interprets the completions of the store.
+ * All snapshots of a member: the one being taken, the one being received, those being sent, and the
+ * one being read into memory. This class interprets the completions of the store.
  *
- * The state is *ready* unless a snapshot is about to replace it: from the moment when the core orders a received one to be made durable until it
- * is in memory, and from boot until the base snapshot is. Meanwhile committed entries wait, and the core continues.
+ * The state is *ready* unless a snapshot is about to replace it: from the moment when the core
+ * orders a received one to be made durable until it is in memory, and from boot until the base
+ * snapshot is. Meanwhile committed entries wait, and the core continues.
  *
- * With the state on disk, the log is compacted to the saved rows, and no bytes of a snapshot are written: those for followers are made from the rows.
+ * With the state on disk, the log is compacted to the saved rows, and no bytes of a snapshot are
+ * written: those for followers are made from the rows.
  */
 import {
   type AppendEntries,
@@ -34,7 +36,10 @@ import {
   unreadable,
 } from './transfer.ts';
 
-/** A replaced snapshot is kept for a follower that asked for a chunk of it within this many election timeouts. */
+/**
+ * A replaced snapshot is kept for a follower that asked for a chunk of it within this many election
+ * timeouts.
+ */
 const RETAIN_ELECTION_TIMEOUTS = 8;
 /** Failures that concern only one snapshot, while the store continues to work (ports.ts). */
 const SNAPSHOT_FAILURES: ReadonlySet<string> = new Set(['NO_SPACE', 'GAP', 'SNAPSHOT_INCOMPLETE']);
@@ -145,7 +150,10 @@ export class Snapshots {
     this.#unloadable += entrySize(entry);
   }
 
-  /** Takes a snapshot if the policy says so, or if the core asked for one and entries were applied since the last. */
+  /**
+   * Takes a snapshot if the policy says so, or if the core asked for one and entries were applied
+   * since the last.
+   */
   takeIfDue(): void {
     if (!this.isReady) return;
     const { state, isAheadOfLog } = this.#member;
@@ -172,7 +180,10 @@ export class Snapshots {
     return true;
   }
 
-  /** The bytes of a snapshot are still in the store, though the rows hold the state. A start would verify them, which takes long for gigabytes. */
+  /**
+   * The bytes of a snapshot are still in the store, though the rows hold the state. A start would
+   * verify them, which takes long for gigabytes.
+   */
   get #isReplacedByRows(): boolean {
     const { base } = this;
     const { disk, isComplete } = this.#member.state;
@@ -180,11 +191,15 @@ export class Snapshots {
     return base.size > 0 && this.#own.rowsOf(base.id) === undefined;
   }
 
-  /** The core needs free space in the log, or a snapshot for a follower that fell behind. It asks only once. */
+  /**
+   * The core needs free space in the log, or a snapshot for a follower that fell behind. It asks
+   * only once.
+   */
   want(reason: 'bytes' | 'lagging follower'): void {
     const { isLeader, raft, state, isAheadOfLog } = this.#member;
     if (reason !== 'bytes' || !this.#canUnload || isAheadOfLog) this.#wanted = true;
-    // A follower reads entries that wait for the state back from the disk. A leader refuses new commands instead (LOG_LIMIT), since clients wait for it.
+    // A follower reads entries that wait for the state back from the disk. A leader refuses new
+    // commands instead (LOG_LIMIT), since clients wait for it.
     else this.#unload(isLeader ? state.index : raft.deliveredIndex);
     this.takeIfDue();
   }
@@ -193,7 +208,10 @@ export class Snapshots {
     return this.#own.storedFrom > 0 && this.base !== null;
   }
 
-  /** Applied entries leave the memory when they take a quarter of its room, so that the log may be long, and snapshots of a large state rare. */
+  /**
+   * Applied entries leave the memory when they take a quarter of its room, so that the log may be
+   * long, and snapshots of a large state rare.
+   */
   #unloadApplied(): void {
     const { config, state } = this.#member;
     if (this.#unloadable * 4 > config.maxLogBytes) this.#unload(state.index);
@@ -253,7 +271,10 @@ export class Snapshots {
     return this.#own.giveUp() || wasAwaited;
   }
 
-  /** Writes up to `seq` are durable: if they included an installation, the snapshot replaces the state. True: it has done so. */
+  /**
+   * Writes up to `seq` are durable: if they included an installation, the snapshot replaces the
+   * state. True: it has done so.
+   */
   persisted(seq: number): boolean {
     if (this.#installing === null || seq < this.#installing.seq) return false;
     const { snapshot } = this.#installing;
@@ -274,7 +295,10 @@ export class Snapshots {
     return true;
   }
 
-  /** Entries were committed. If a snapshot is arriving for an empty state, they begin with the first one, and take its place. */
+  /**
+   * Entries were committed. If a snapshot is arriving for an empty state, they begin with the first
+   * one, and take its place.
+   */
   committed(): void {
     const { id } = this.#incoming;
     if (id !== null && this.#arriving.isUnderWay && this.#installing === null) this.#refuse(id);
@@ -302,7 +326,8 @@ export class Snapshots {
   entriesRead(from: Index, entries: readonly Entry[]): void {
     const messages = this.#outgoingEntries.fill(from, entries);
     for (const message of messages ?? []) this.#member.transport.send(message);
-    // The entries may also have been deleted while they were asked for. Then the core knows already, or will with the seal.
+    // The entries may also have been deleted while they were asked for. Then the core knows
+    // already, or will with the seal.
     if (messages !== null || this.base === null || !this.#own.keeps(from)) return;
     // They cannot be read: followers get a snapshot again.
     this.#own.noteUnreadable();
@@ -320,7 +345,10 @@ export class Snapshots {
     this.#tellUnavailable(id);
   }
 
-  /** The core knows that the snapshot is complete: it has ordered its installation, or does not need it any more. */
+  /**
+   * The core knows that the snapshot is complete: it has ordered its installation, or does not need
+   * it any more.
+   */
   received(): void {
     this.#incoming.abandon();
   }
@@ -343,7 +371,9 @@ export class Snapshots {
     return snapshot;
   }
 
-  /** A snapshot with bytes is durable: it is sent to followers that wait for one, and needs no rows. */
+  /**
+   * A snapshot with bytes is durable: it is sent to followers that wait for one, and needs no rows.
+   */
   #replaceRows(): void {
     for (const id of this.#asked) this.#tellUnavailable(id);
     this.#asked.clear();
@@ -357,7 +387,10 @@ export class Snapshots {
     this.#member.put({ type: 'Compact', at, snapshot, keep, storedFrom, unloadTo });
   }
 
-  /** Number of newest applied entries to keep within the limits of the policy: a few large ones can be larger than the snapshot. */
+  /**
+   * Number of newest applied entries to keep within the limits of the policy: a few large ones can
+   * be larger than the snapshot.
+   */
   #entriesToKeep(): number {
     const { keep, keepBytes } = this.#policy;
     if (keepBytes === undefined) return keep;
@@ -370,7 +403,9 @@ export class Snapshots {
     return keep;
   }
 
-  /** Handles bytes that were read. True: they completed the snapshot, and the state was replaced. */
+  /**
+   * Handles bytes that were read. True: they completed the snapshot, and the state was replaced.
+   */
   read(id: string, offset: number, bytes: Uint8Array): boolean {
     const reading = this.#reading;
     if (reading?.awaits(id, offset)) return this.#load(reading, bytes);
@@ -393,7 +428,8 @@ export class Snapshots {
       this.#stopIfStoreEnded(code);
       this.#refuse(id);
     } else if (this.#outgoing.abandon(id)) {
-      // No follower can be brought up to date with a snapshot that cannot be read. The core will ask for a new one, which is taken from memory.
+      // No follower can be brought up to date with a snapshot that cannot be read. The core will
+      // ask for a new one, which is taken from memory.
       this.#own.forget(id);
       this.#tellUnavailable(id);
     }
@@ -401,8 +437,9 @@ export class Snapshots {
   }
 
   /**
-   * A follower that receives a snapshot writes nothing else, so this may be the only way in which it notices that its store has failed. If it
-   * only refused the chunk, it would neither catch up nor stop.
+   * A follower that receives a snapshot writes nothing else, so this may be the only way in which
+   * it notices that its store has failed. If it only refused the chunk, it would neither catch up
+   * nor stop.
    */
   #stopIfStoreEnded(code: string): void {
     if (!SNAPSHOT_FAILURES.has(code)) throw writeFailed(this.#member.id, code);

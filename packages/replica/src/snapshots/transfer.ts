@@ -1,7 +1,8 @@
 /**
- * Transfer of snapshots between members (Figure 13). The core decides which chunk goes to which member. This code reads the bytes of outgoing
- * chunks, stores incoming ones, and reads a complete snapshot back to replace the state. A received snapshot is complete only if its total
- * checksum is right, since its chunks may come from different leaders.
+ * Transfer of snapshots between members (Figure 13). The core decides which chunk goes to which
+ * member. This code reads the bytes of outgoing chunks, stores incoming ones, and reads a complete
+ * snapshot back to replace the state. A received snapshot is complete only if its total checksum is
+ * right, since its chunks may come from different leaders.
  */
 import { crc32c } from 'seedraft/codec';
 import {
@@ -21,7 +22,10 @@ import { MemberStopped } from '../contract/stopped.ts';
 import { receivedRows } from '../state/state.ts';
 import type { ArrivingState } from './arriving-state.ts';
 
-/** Outgoing chunks that wait for their bytes. They leave in the order in which they were asked for, since followers take them only in order. */
+/**
+ * Outgoing chunks that wait for their bytes. They leave in the order in which they were asked for,
+ * since followers take them only in order.
+ */
 export class OutgoingSnapshots {
   readonly #store: Store;
   #waiting: InstallSnapshot[] = [];
@@ -35,7 +39,9 @@ export class OutgoingSnapshots {
     this.#store.readSnapshot(message.snapshot.id, message.offset, message.length);
   }
 
-  /** Completes the message that waited for these bytes. Returns the messages that can be sent now. */
+  /**
+   * Completes the message that waited for these bytes. Returns the messages that can be sent now.
+   */
   fill(id: string, offset: number, bytes: Uint8Array): readonly PeerMessage[] {
     const at = this.#waiting.findIndex(
       (one) => one.data === null && one.snapshot.id === id && one.offset === offset,
@@ -77,7 +83,9 @@ export class OutgoingEntries {
     this.#store.readEntries!(message.prevLogIndex, maxAppendEntries + 1, maxAppendBytes);
   }
 
-  /** Completes the messages that waited for these entries. Null: there is nothing to send to them. */
+  /**
+   * Completes the messages that waited for these entries. Null: there is nothing to send to them.
+   */
   fill(from: Index, [previous, ...entries]: readonly Entry[]): AppendEntries[] | null {
     const waiting = [...this.#waiting].filter(({ prevLogIndex }) => prevLogIndex === from);
     for (const message of waiting) this.#waiting.delete(message);
@@ -137,7 +145,10 @@ export class IncomingSnapshot {
     return true;
   }
 
-  /** Everything before `offset` is stored. Returns the message for the core; null if the transfer was given up. */
+  /**
+   * Everything before `offset` is stored. Returns the message for the core; null if the transfer
+   * was given up.
+   */
   written(at: number, id: string, offset: number): Message | null {
     const metadata = this.#metadata;
     if (metadata?.id !== id || offset !== this.#ends[0]) return null;
@@ -187,7 +198,10 @@ export class SnapshotReading {
   readonly #chunkBytes: number;
   readonly #sink: SnapshotSink;
   #offset = 0;
-  /** Checksum of the bytes so far. Computing it over all bytes at the end would block the member for a second or more. */
+  /**
+   * Checksum of the bytes so far. Computing it over all bytes at the end would block the member for
+   * a second or more.
+   */
   #checksum = 0;
   #isReading = false;
 
@@ -202,7 +216,10 @@ export class SnapshotReading {
     return id === this.metadata.id && offset === this.#offset;
   }
 
-  /** True if the snapshot is complete, its checksum is right, and the state was replaced. Otherwise calls `readOn` before it uses these bytes. */
+  /**
+   * True if the snapshot is complete, its checksum is right, and the state was replaced. Otherwise
+   * calls `readOn` before it uses these bytes.
+   */
   add(bytes: Uint8Array, readOn: () => void): boolean {
     const offset = this.#offset;
     const room = this.metadata.size - offset;

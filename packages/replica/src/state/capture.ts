@@ -1,8 +1,9 @@
 /**
- * The whole replicated state at one index, to be copied out of the cluster as a backup. It has the same bytes as a snapshot, in chunks of the
- * caller's size, but nothing is written to this member's disk and the log is not compacted. The metadata is read at the moment of the freeze, so
- * bytes and digest belong to the same index. The capture must be read to its end or released: until then the state machine records changes for
- * it.
+ * The whole replicated state at one index, to be copied out of the cluster as a backup. It has the
+ * same bytes as a snapshot, in chunks of the caller's size, but nothing is written to this member's
+ * disk and the log is not compacted. The metadata is read at the moment of the freeze, so bytes and
+ * digest belong to the same index. The capture must be read to its end or released: until then the
+ * state machine records changes for it.
  */
 import { hexOf } from 'seedraft/codec';
 import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
@@ -46,8 +47,9 @@ export class Capture {
   }
 
   /**
-   * The next chunk. Null: there are no more, and `size` and `checksum` are final. Undefined: it is being read from the disk; call again after `more`.
-   * Throws the errors of the state machine, and CodecError for values that cannot be encoded.
+   * The next chunk. Null: there are no more, and `size` and `checksum` are final. Undefined: it is
+   * being read from the disk; call again after `more`. Throws the errors of the state machine, and
+   * CodecError for values that cannot be encoded.
    */
   next(): Uint8Array | null | undefined {
     return this.#writer.next();

@@ -1,6 +1,7 @@
 /**
- * The replicated state: the user's state machine, the session table and cluster time. Only applied entries change it. The same entries give the
- * same state on every member (Figure 3, State Machine Safety), which `digest` makes verifiable.
+ * The replicated state: the user's state machine, the session table and cluster time. Only applied
+ * entries change it. The same entries give the same state on every member (Figure 3, State Machine
+ * Safety), which `digest` makes verifiable.
  */
 import { CodecError, type Digest, decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
 import type { Configuration, Entry, Index, SnapshotMetadata, Term } from 'seedraft/core';
@@ -76,14 +77,20 @@ export class ReplicatedState {
   term: Term = 0;
   /** The last entry that has begun to change the state. On disk it may still wait for rows. */
   startedIndex: Index = 0;
-  /** The configuration in force at `index`, which a snapshot must contain; the log may already hold a later one. */
+  /**
+   * The configuration in force at `index`, which a snapshot must contain; the log may already hold
+   * a later one.
+   */
   configuration: Configuration;
   configurationIndex: Index = 0;
-  /** The configuration that it started with may be a later one than that of index 0: a repair takes the one of the snapshot that was lost. */
+  /**
+   * The configuration that it started with may be a later one than that of index 0: a repair takes
+   * the one of the snapshot that was lost.
+   */
   isBootstrapDoubted = false;
   /**
-   * State on disk: an entry that waits for its rows has begun, with these results so far, or a snapshot is being read. Before that, the state had this
-   * digest.
+   * State on disk: an entry that waits for its rows has begun, with these results so far, or a
+   * snapshot is being read. Before that, the state had this digest.
    */
   #begun: { readonly results: unknown[]; readonly digest: Digest } | null = null;
   /** The rows hold this snapshot, and the log does not name it yet. */
@@ -117,8 +124,8 @@ export class ReplicatedState {
   }
 
   /**
-   * Whether the state can be copied. A member that was added to a cluster first applies entries from before its addition, and learns from a later one
-   * which configuration it belongs to.
+   * Whether the state can be copied. A member that was added to a cluster first applies entries
+   * from before its addition, and learns from a later one which configuration it belongs to.
    */
   get isComplete(): boolean {
     const isKnown = this.configurationIndex > 0 || !this.isBootstrapDoubted;
@@ -151,19 +158,25 @@ export class ReplicatedState {
     return hash.digest();
   }
 
-  /** Whether the state must not be read or changed by anything but what waits for rows at the moment. */
+  /**
+   * Whether the state must not be read or changed by anything but what waits for rows at the
+   * moment.
+   */
   get isHeld(): boolean {
     return this.#begun !== null || this.disk?.rows.isLoading === true;
   }
 
-  /** Whether the next entry must wait until rows are written. Before that, one that has begun must end, and the state be complete. */
+  /**
+   * Whether the next entry must wait until rows are written. Before that, one that has begun must
+   * end, and the state be complete.
+   */
   get isFull(): boolean {
     return this.disk?.isFull === true && this.#begun === null && this.isComplete;
   }
 
   /**
-   * Applies the next committed entry. The state changes only here and in `restore`. Null: the entry waits for rows, and the same call continues it
-   * when they are loaded.
+   * Applies the next committed entry. The state changes only here and in `restore`. Null: the entry
+   * waits for rows, and the same call continues it when they are loaded.
    */
   apply(entry: Entry, at: number, leading?: boolean): Outcome | null {
     let outcome: Outcome | null = NOTHING;
@@ -190,8 +203,8 @@ export class ReplicatedState {
   }
 
   /**
-   * Throws MachineError if the state machine returns a promise. Other errors of the state machine are passed on. On disk, `hasRowsFor` must have
-   * returned true.
+   * Throws MachineError if the state machine returns a promise. Other errors of the state machine
+   * are passed on. On disk, `hasRowsFor` must have returned true.
    */
   query(query: unknown): unknown {
     try {
@@ -203,7 +216,10 @@ export class ReplicatedState {
     }
   }
 
-  /** False: the rows that this operation reads are being loaded, and the caller asks again when they are there. */
+  /**
+   * False: the rows that this operation reads are being loaded, and the caller asks again when they
+   * are there.
+   */
   hasRowsFor(operation: unknown): boolean {
     if (this.disk === null || this.disk.rows.hasLoaded()) return true;
     const ranges = this.#machine.disk!.ranges(operation, this.time.now);
@@ -213,9 +229,10 @@ export class ReplicatedState {
   }
 
   /**
-   * The current state as pieces, which may be read while further entries are applied, to the end or until `return()`: the state machine may
-   * record changes for it. The first chunk is read at once, because a `snapshot` that is a generator function freezes its state only then. On disk,
-   * this is the saved state unless the disk is full, and a piece is null while it is being read.
+   * The current state as pieces, which may be read while further entries are applied, to the end or
+   * until `return()`: the state machine may record changes for it. The first chunk is read at once,
+   * because a `snapshot` that is a generator function freezes its state only then. On disk, this is
+   * the saved state unless the disk is full, and a piece is null while it is being read.
    */
   freeze(): Iterator<Uint8Array | null> {
     if (this.disk?.isRefused) return this.disk.freezeUnsaved(this.sessions, this.#describe());
@@ -276,7 +293,9 @@ export class ReplicatedState {
     };
   }
 
-  /** Deletes the state on disk. `isFilling`: a snapshot replaces it; otherwise `reset` must follow. */
+  /**
+   * Deletes the state on disk. `isFilling`: a snapshot replaces it; otherwise `reset` must follow.
+   */
   empty(isFilling = true): void {
     this.#begun = { results: [], digest: this.digest() };
     this.#filled = null;
@@ -292,7 +311,10 @@ export class ReplicatedState {
     this.#tracer?.onReset?.();
   }
 
-  /** Fills the state on disk, which is empty, with a snapshot, whose bytes are given part by part. `adopt` must follow. */
+  /**
+   * Fills the state on disk, which is empty, with a snapshot, whose bytes are given part by part.
+   * `adopt` must follow.
+   */
   refill(snapshot: SnapshotMetadata, at: number): { take(bytes: Uint8Array): void; end(): void } {
     const pieces = new PieceReader();
     const machine = this.#machine.disk!.restorer();
@@ -360,7 +382,10 @@ export class ReplicatedState {
     this.isBootstrapDoubted = false;
   }
 
-  /** Runs before the entry's own command, which must no longer see what expired at its time. False: it waits for rows. */
+  /**
+   * Runs before the entry's own command, which must no longer see what expired at its time. False:
+   * it waits for rows.
+   */
   #expire(index: Index): boolean {
     const time = this.time.now;
     for (let id = this.sessions.expireOne(time); id !== 0; id = this.sessions.expireOne(time)) {

@@ -21,7 +21,10 @@ export const STORES: Readonly<Record<ChaosApi, OpenStore>> = {
 
 export const CHAOS_APIS = ['native', ...Object.keys(PROTOCOLS)] as readonly ChaosApi[];
 
-/** Each protocol has its own shared keys, so that an error appears under the name of the protocol that caused it. */
+/**
+ * Each protocol has its own shared keys, so that an error appears under the name of the protocol
+ * that caused it.
+ */
 export function sharedKey(api: ChaosApi, at: number): string {
   return api === 'native' ? `k${at}` : `${api}/k${at}`;
 }

@@ -1,7 +1,8 @@
 /**
- * The requests of one client: gets, puts, swaps and deletes of a few shared keys with distinct values, which only a linearizable store answers
- * correctly, and puts of keys that are written once, all of which must exist at the end; if there is a ring, also adding and removing nodes. For an
- * operation that failed, the history records exactly what the protocol guarantees.
+ * The requests of one client: gets, puts, swaps and deletes of a few shared keys with distinct
+ * values, which only a linearizable store answers correctly, and puts of keys that are written
+ * once, all of which must exist at the end; if there is a ring, also adding and removing nodes. For
+ * an operation that failed, the history records exactly what the protocol guarantees.
  */
 import type { Draw, Plan } from 'seedraft/sim';
 import { type ChaosApi, sharedKey } from './apis.ts';

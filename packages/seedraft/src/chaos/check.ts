@@ -1,6 +1,7 @@
 /**
- * Determines the verdict of a run from its evidence. These are pure functions, so that tests can pass false evidence. A run passes only if everything
- * was decided: a history that could not be checked, or a cluster that did not converge, is never a pass.
+ * Determines the verdict of a run from its evidence. These are pure functions, so that tests can
+ * pass false evidence. A run passes only if everything was decided: a history that could not be
+ * checked, or a cluster that did not converge, is never a pass.
  */
 import { checkHistory, explain, type HistoryEvent, kv, type Model, ring } from 'seedraft/check';
 import { EXIT } from '../support/exit-codes.ts';
@@ -15,7 +16,9 @@ export interface Evidence {
   readonly convergence: Convergence;
   /** Members that ended unexpectedly and answers that violate a protocol, a sentence each. */
   readonly findings: readonly string[];
-  /** Number of answered operations by protocol; 0 in spite of clients means that nothing was tested. */
+  /**
+   * Number of answered operations by protocol; 0 in spite of clients means that nothing was tested.
+   */
   readonly answered: ReadonlyMap<string, number>;
   readonly isInterrupted: boolean;
 }
@@ -33,7 +36,10 @@ export interface CheckResult {
 
 const LOST_SHOWN = 5;
 
-/** Operations on the ring; all others are on the store. The two are checked separately, since a history is linearizable if that of each object is. */
+/**
+ * Operations on the ring; all others are on the store. The two are checked separately, since a
+ * history is linearizable if that of each object is.
+ */
 const OF_THE_RING: ReadonlySet<string> = new Set(['size', 'add', 'remove', 'nodes']);
 
 export function histories(events: readonly HistoryEvent[]): {

@@ -1,6 +1,7 @@
 /**
- * The fault classes that `--faults` accepts, from which a schedule is drawn by a seed. Each class draws faults in the format of scenario files, so
- * that a drawn plan reads like a written one. Their times are drawn too; their effect on a cluster in real time is not reproducible.
+ * The fault classes that `--faults` accepts, from which a schedule is drawn by a seed. Each class
+ * draws faults in the format of scenario files, so that a drawn plan reads like a written one.
+ * Their times are drawn too; their effect on a cluster in real time is not reproducible.
  */
 import { type Draw, expandSeed, type FaultPlan, faultNamed, Randomness } from 'seedraft/sim';
 
@@ -123,11 +124,17 @@ export const CHAOS_CLASSES = {
 export type ChaosClassName = keyof typeof CHAOS_CLASSES;
 export const CHAOS_CLASS_NAMES = Object.keys(CHAOS_CLASSES) as ChaosClassName[];
 
-/** There are no faults in this time at the beginning, so that the cluster can start, and at the end, so that their effects can be observed. Microseconds. */
+/**
+ * There are no faults in this time at the beginning, so that the cluster can start, and at the end,
+ * so that their effects can be observed. Microseconds.
+ */
 const QUIET_BEGINNING = 500_000;
 const QUIET_END = 500_000;
 
-/** The result is the same for the same seed, classes, duration and interval. `every`: average microseconds between two faults. */
+/**
+ * The result is the same for the same seed, classes, duration and interval. `every`: average
+ * microseconds between two faults.
+ */
 export function drawSchedule(
   seed: string,
   classes: readonly ChaosClassName[],
@@ -141,7 +148,8 @@ export function drawSchedule(
     const draw = randomness.draw('chaos', id);
     at += draw.between('gap', Math.ceil(every / 2), Math.ceil(every * 1.5));
     if (at > duration - QUIET_END) return faults;
-    // Each class occurs once before the choice is random, so that a short run includes all requested ones.
+    // Each class occurs once before the choice is random, so that a short run includes all
+    // requested ones.
     const name = id < classes.length ? classes[id]! : draw.pick('class', classes);
     const { fault, parameters, duration: span } = CHAOS_CLASSES[name].draw(draw);
     faults.push({ id, at, duration: span, fault, parameters });

@@ -1,6 +1,7 @@
 /**
- * The cluster under test: its processes, their proxies, and all operations on a process from outside. Signals are only sent to processes that were
- * started here. A member that ends unexpectedly is a finding, and is restarted as a supervisor would do.
+ * The cluster under test: its processes, their proxies, and all operations on a process from
+ * outside. Signals are only sent to processes that were started here. A member that ends
+ * unexpectedly is a finding, and is restarted as a supervisor would do.
  */
 import { createWriteStream, mkdirSync, readFileSync, type WriteStream } from 'node:fs';
 import path from 'node:path';
@@ -31,7 +32,10 @@ const JOIN_ATTEMPTS = 3;
 const STATUS_WITHIN_MS = 400;
 /** Members must end within 10 s of being told to; this allows for a busy machine. */
 const STOP_WITHIN_MS = 30_000;
-/** While a member was down, another process may have taken its port. It is started again, and this is not a finding. */
+/**
+ * While a member was down, another process may have taken its port. It is started again, and this
+ * is not a finding.
+ */
 const PORT_LOST = /PORT_TAKEN|EADDRINUSE|address already in use|Another process listens/;
 
 export class ChaosCluster {
@@ -146,7 +150,7 @@ export class ChaosCluster {
     again();
   }
 
-  // ----------------------------------------------------------------------------------------------------------------- processes
+  // --- processes
 
   kill(member: ChaosMember): void {
     if (!member.isRunning) return;
@@ -249,7 +253,10 @@ export class ChaosCluster {
     return member;
   }
 
-  /** Removes all network rules, resumes paused processes, and starts all members that are still in the cluster. */
+  /**
+   * Removes all network rules, resumes paused processes, and starts all members that are still in
+   * the cluster.
+   */
   heal(): void {
     this.rules.clear();
     for (const member of this.members) {
@@ -296,7 +303,7 @@ export class ChaosCluster {
     return proxy.listen();
   }
 
-  // ----------------------------------------------------------------------------------------------------- output of processes
+  // --- output of processes
 
   #onLine(local: LocalMember, line: string): void {
     this.#lastLines.set(local, line);

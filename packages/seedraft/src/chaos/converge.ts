@@ -1,6 +1,6 @@
 /**
- * The end of a run: after healing, all members must reach the same applied index with the same state within a time limit, and return all acknowledged
- * writes.
+ * The end of a run: after healing, all members must reach the same applied index with the same
+ * state within a time limit, and return all acknowledged writes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Kv, SeedraftError } from 'seedraft/client';
@@ -76,7 +76,9 @@ function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
   };
 }
 
-/** Members must have the same state at the same index, even if they were asked at different times. */
+/**
+ * Members must have the same state at the same index, even if they were asked at different times.
+ */
 function divergence(statuses: readonly MemberStatus[]): string | null {
   const byIndex = new Map<number, MemberStatus>();
   for (const status of statuses) {
@@ -89,7 +91,10 @@ function divergence(statuses: readonly MemberStatus[]): string | null {
   return null;
 }
 
-/** Reads the keys that were written once and, for the history, the shared ones. Null: no member answered. */
+/**
+ * Reads the keys that were written once and, for the history, the shared ones. Null: no member
+ * answered.
+ */
 export async function readBack(
   cluster: ChaosCluster,
   recorder: HistoryRecorder,

@@ -1,6 +1,7 @@
 /**
- * The folder of a run against real processes. It always contains the plan and the clients' history, so that anyone can check it again; logs and data
- * directories (with the members' last-stop reports) are kept after a failure, or on request.
+ * The folder of a run against real processes. It always contains the plan and the clients' history,
+ * so that anyone can check it again; logs and data directories (with the members' last-stop
+ * reports) are kept after a failure, or on request.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -18,7 +19,9 @@ export class ChaosFolder {
   readonly histories: { readonly file: string; readonly model: 'kv' | 'ring' }[] = [];
   readonly #ownsData: boolean;
 
-  /** `data`: the parent of the members' directories, if outside of this folder. Throws UsageError. */
+  /**
+   * `data`: the parent of the members' directories, if outside of this folder. Throws UsageError.
+   */
   constructor(parent: string, plan: Plan, data: string | null) {
     try {
       this.path = createFolder(parent, runFolderName(plan.scenario, plan.seed));

@@ -1,18 +1,27 @@
 /**
- * The current state of the network between members: rules that can overlap, each removed separately, and their combined effect on one link. A link is
- * directed, from the member that dials to the one that is dialed, since a member only sends on connections that it dialed.
+ * The current state of the network between members: rules that can overlap, each removed
+ * separately, and their combined effect on one link. A link is directed, from the member that dials
+ * to the one that is dialed, since a member only sends on connections that it dialed.
  */
 import type { MemberId } from 'seedraft/core';
 
 /** The effect on every link of the rule. */
 export interface LinkRule {
-  /** No data arrives, and neither side gets an error. Data sent meanwhile arrives some time after the rule has ended, as TCP retransmits it. */
+  /**
+   * No data arrives, and neither side gets an error. Data sent meanwhile arrives some time after
+   * the rule has ended, as TCP retransmits it.
+   */
   readonly lost?: true;
   /** Data waits until the rule ends, and then arrives in order. */
   readonly held?: true;
-  /** Additional delay of each chunk in ms, varied by up to half of it; chunks are never reordered. */
+  /**
+   * Additional delay of each chunk in ms, varied by up to half of it; chunks are never reordered.
+   */
   readonly delay?: number;
-  /** The probability, in ppm, that a chunk is lost, and with it the connection and all data in flight on it. */
+  /**
+   * The probability, in ppm, that a chunk is lost, and with it the connection and all data in
+   * flight on it.
+   */
   readonly loss?: number;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Clients that compete for one lock while faults are injected. They run in one process, so one clock
- * tells whether two hold it. Each also writes its token under the lock, and reads the one before.
+ * Clients that compete for one lock while faults are injected. They run in one process, so one
+ * clock tells whether two hold it. Each also writes its token under the lock, and reads the one
+ * before.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Lock, SeedraftError } from 'seedraft/client';

@@ -1,8 +1,10 @@
 /**
- * A proxy in front of the port on which one member listens for the others. The member advertises the proxy's address, and each connection is
- * forwarded according to the rules of its link. The proxy reads the dialing member from the handshake at the start of every connection between
- * members (docs/wire-protocol.md, Handshake): a configuration contains only one address per member for all others, so there cannot be one for each
- * source, and the id of a joining member is not known before it dials. Therefore members in chaos runs do not use TLS.
+ * A proxy in front of the port on which one member listens for the others. The member advertises
+ * the proxy's address, and each connection is forwarded according to the rules of its link. The
+ * proxy reads the dialing member from the handshake at the start of every connection between
+ * members (docs/wire-protocol.md, Handshake): a configuration contains only one address per member
+ * for all others, so there cannot be one for each source, and the id of a joining member is not
+ * known before it dials. Therefore members in chaos runs do not use TLS.
  */
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';

@@ -1,4 +1,7 @@
-/** A member as the nemesis knows it: the faults applied to its process, and the last status that it reported. */
+/**
+ * A member as the nemesis knows it: the faults applied to its process, and the last status that it
+ * reported.
+ */
 import type { MemberId, Raft } from 'seedraft/core';
 import type { MemberView } from 'seedraft/sim';
 import type { MemberStatus } from 'seedraft/wire';
@@ -42,7 +45,10 @@ export class ChaosMember implements MemberView {
     return this.status === 'up' || this.status === 'paused';
   }
 
-  /** The state by which faults choose their targets; the rest of the core is not visible from outside. */
+  /**
+   * The state by which faults choose their targets; the rest of the core is not visible from
+   * outside.
+   */
   get raft(): Raft | null {
     const { lastStatus } = this;
     if (lastStatus === null || !this.isRunning) return null;

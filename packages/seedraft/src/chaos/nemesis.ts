@@ -1,6 +1,7 @@
 /**
- * Executes the planned faults at their times, ends those that have a duration, and counts them. Most are the simulator's own. OWN contains those that
- * work differently with real processes (a joining member gets its id from the cluster, so membership changes are made by the operator).
+ * Executes the planned faults at their times, ends those that have a duration, and counts them.
+ * Most are the simulator's own. OWN contains those that work differently with real processes (a
+ * joining member gets its id from the cluster, so membership changes are made by the operator).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -19,7 +20,10 @@ import type { ChaosWorld } from './world.ts';
 type Parameters = Readonly<Record<string, unknown>>;
 type Inject = (world: ChaosWorld, parameters: Parameters, draw: Draw) => Injected | null;
 
-/** Fewer voters tolerate no failure, and more are slow on one machine. Membership changes by the nemesis stay within these limits. */
+/**
+ * Fewer voters tolerate no failure, and more are slow on one machine. Membership changes by the
+ * nemesis stay within these limits.
+ */
 const MIN_VOTERS = 3;
 const MAX_VOTERS = 7;
 
@@ -84,7 +88,9 @@ const OWN: Readonly<Record<string, Inject>> = {
 const OPERATED: readonly string[] = ['add', 'remove', 'replace', 'promote', 'demote', 'wipe'];
 const TIMEOUT = 10_000_000;
 
-/** The classes by which planned faults are counted, where they are not called as in scenario files. */
+/**
+ * The classes by which planned faults are counted, where they are not called as in scenario files.
+ */
 const CLASSES: Readonly<Record<string, string>> = {
   crash: 'kill',
   'crash-all': 'kill',
@@ -98,7 +104,10 @@ const CLASSES: Readonly<Record<string, string>> = {
   demote: 'churn',
 };
 
-/** The class by which a planned fault is counted: a name of `--faults`, or for others the name in scenario files. */
+/**
+ * The class by which a planned fault is counted: a name of `--faults`, or for others the name in
+ * scenario files.
+ */
 export function classOf({ fault, parameters }: FaultPlan): string {
   if (fault === 'partition') return parameters.direction === 'symmetric' ? fault : 'one-way';
   if (fault === 'network') return parameters.drop === undefined ? 'delay' : 'drop';
@@ -124,7 +133,10 @@ export class Nemesis {
     }
   }
 
-  /** Runs until the end of the plan, or until the signal is aborted. Faults are not ended before their time. */
+  /**
+   * Runs until the end of the plan, or until the signal is aborted. Faults are not ended before
+   * their time.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const { plan } = this.#world;
     const faults = [...plan.faults].sort((one, other) => one.at - other.at || one.id - other.id);

@@ -1,7 +1,8 @@
 /**
- * The operator, who makes all membership changes, one at a time, and repeats each request until it is done. This makes the loss of a disk survivable:
- * it may only happen while no other disk is lost, no change is in progress or in doubt, and the remaining members are a majority. The loss is only
- * repaired once the configuration without the lost member is committed.
+ * The operator, who makes all membership changes, one at a time, and repeats each request until it
+ * is done. This makes the loss of a disk survivable: it may only happen while no other disk is
+ * lost, no change is in progress or in doubt, and the remaining members are a majority. The loss is
+ * only repaired once the configuration without the lost member is committed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, SeedraftError } from 'seedraft/client';
@@ -38,7 +39,10 @@ export class Operator {
     return this.#lost;
   }
 
-  /** Resolves when no operation is in progress; rejects if one failed in a way that no retry can resolve. */
+  /**
+   * Resolves when no operation is in progress; rejects if one failed in a way that no retry can
+   * resolve.
+   */
   async idle(): Promise<void> {
     await this.#work;
     if (this.#failure !== null) throw this.#failure;
@@ -52,7 +56,7 @@ export class Operator {
     return voters.length >= 3 && configuration.members.some(({ id }) => id === member.id);
   }
 
-  // --------------------------------------------------------------------------------------------------------------- procedures
+  // --- procedures
 
   /** `asLearner`: it is not promoted. */
   add(asLearner: boolean): void {
@@ -120,7 +124,7 @@ export class Operator {
     this.#tell(`${leaving.name} is removed`);
   }
 
-  // --------------------------------------------------------------------------------------------------------------- persistence
+  // --- persistence
 
   #begin(procedure: () => Promise<void>): void {
     if (this.#work !== null) throw new Error('the operator does one thing at a time');
@@ -137,7 +141,10 @@ export class Operator {
     return this.#insist(null, isDone);
   }
 
-  /** Repeats a request until the change is done, by this request or by an earlier one whose answer was lost. */
+  /**
+   * Repeats a request until the change is done, by this request or by an earlier one whose answer
+   * was lost.
+   */
   async #insist(
     ask: ((client: Client) => Promise<void>) | null,
     isDone: (configuration: Configuration) => boolean,
@@ -172,8 +179,8 @@ export class Operator {
   }
 
   /**
-   * A configuration is in force as soon as it is in a log, and may be undone until it is committed. It is committed once the leader that reported it
-   * commits a later entry of its own term.
+   * A configuration is in force as soon as it is in a log, and may be undone until it is committed.
+   * It is committed once the leader that reported it commits a later entry of its own term.
    */
   async #isCommitted(
     client: Client,

@@ -1,10 +1,11 @@
 /**
- * One connection through a proxy. Data to the dialed member is forwarded according to the rules of the link: immediately, late, or not before the
- * link is restored. The only data in the other direction is the end of the handshake, which is always forwarded.
- * A partition behaves as with TCP: neither side notices it, and a connection on which data was sent remains silent after it, for up to the same time
- * again, since retransmissions become less frequent. A connection that is dialed during it is retried each second, so it works immediately
- * afterwards.
- * Invariants: bytes are never reordered, and after a lost byte nothing follows: the connection ends instead.
+ * One connection through a proxy. Data to the dialed member is forwarded according to the rules of
+ * the link: immediately, late, or not before the link is restored. The only data in the other
+ * direction is the end of the handshake, which is always forwarded. A partition behaves as with
+ * TCP: neither side notices it, and a connection on which data was sent remains silent after it,
+ * for up to the same time again, since retransmissions become less frequent. A connection that is
+ * dialed during it is retried each second, so it works immediately afterwards. Invariants: bytes
+ * are never reordered, and after a lost byte nothing follows: the connection ends instead.
  */
 import { connect, type Socket } from 'node:net';
 import { timerDelay } from 'seedraft/wire';
@@ -27,7 +28,10 @@ interface Piece {
   readonly at: number;
 }
 
-/** Limit of waiting bytes above which the proxy stops reading, so that the sender experiences back-pressure as on a real link. */
+/**
+ * Limit of waiting bytes above which the proxy stops reading, so that the sender experiences
+ * back-pressure as on a real link.
+ */
 const MAX_WAITING = 1 << 20;
 
 export class Passage {
@@ -38,7 +42,10 @@ export class Passage {
   readonly #unwatch: () => void;
   /** Whether it was dialed while the link was interrupted. */
   readonly #isNew: boolean;
-  /** The time of the first byte on an interrupted link, on `performance.now`; null: there was none, or the link is restored. */
+  /**
+   * The time of the first byte on an interrupted link, on `performance.now`; null: there was none,
+   * or the link is restored.
+   */
   #lostAt: number | null = null;
   #silentUntil = 0;
   #waiting = 0;
@@ -120,7 +127,9 @@ export class Passage {
     this.#flush();
   }
 
-  /** Nothing is forwarded: the link is interrupted, or was, and the next retransmission is not due. */
+  /**
+   * Nothing is forwarded: the link is interrupted, or was, and the next retransmission is not due.
+   */
   #isSilent(): boolean {
     const now = performance.now();
     if (this.#options.state().lost) {

@@ -1,6 +1,7 @@
 /**
- * Records the operations of the clients in order: the history to be checked, and the written values that must still exist at the end. A process has
- * one open operation at a time. If an operation is never answered, its process ends, and another one replaces it.
+ * Records the operations of the clients in order: the history to be checked, and the written values
+ * that must still exist at the end. A process has one open operation at a time. If an operation is
+ * never answered, its process ends, and another one replaces it.
  */
 import type { HistoryEvent, Phase } from 'seedraft/check';
 import type { ChaosApi } from './apis.ts';

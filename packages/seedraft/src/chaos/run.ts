@@ -1,6 +1,6 @@
 /**
- * One run against real processes: start, inject faults under load, heal, converge, read all values, determine the verdict. In any case, every process
- * that was started here has ended at the end.
+ * One run against real processes: start, inject faults under load, heal, converge, read all values,
+ * determine the verdict. In any case, every process that was started here has ended at the end.
  */
 import type { NetworkKnobs, Plan } from 'seedraft/sim';
 import { type ChaosApi, STORES, sharedKey } from './apis.ts';
@@ -31,7 +31,10 @@ export interface ChaosOptions {
   readonly folder: ChaosFolder;
   /** The protocols of the clients; there are at least as many clients as protocols. */
   readonly apis: readonly ChaosApi[];
-  /** The client of each protocol. Tests replace it with one that returns false results, which must be detected. */
+  /**
+   * The client of each protocol. Tests replace it with one that returns false results, which must
+   * be detected.
+   */
   readonly stores?: typeof STORES;
   readonly signal: AbortSignal;
   readonly onSentence: (line: string) => void;
@@ -50,7 +53,10 @@ export interface ChaosResult extends CheckResult, Omit<ChaosProgress, 'faults'>,
   readonly story: readonly string[];
 }
 
-/** Time limit for recovery after healing, ms: starts, elections, snapshots and a replacement, on a busy machine. */
+/**
+ * Time limit for recovery after healing, ms: starts, elections, snapshots and a replacement, on a
+ * busy machine.
+ */
 const BOUND = 60_000;
 const PROGRESS_MS = 250;
 

@@ -1,7 +1,8 @@
 /**
- * Determines which scenario files can run on real processes. Everything in a file either has the same meaning as in the simulator, or is refused by
- * name, since a scenario that is only partly executed would be mistaken for one that passed. Real time, disks and clocks cannot be controlled, so
- * those faults only exist in the simulator.
+ * Determines which scenario files can run on real processes. Everything in a file either has the
+ * same meaning as in the simulator, or is refused by name, since a scenario that is only partly
+ * executed would be mistaken for one that passed. Real time, disks and clocks cannot be controlled,
+ * so those faults only exist in the simulator.
  */
 import {
   defineScenario,
@@ -14,7 +15,10 @@ import {
   scenarioToPlan,
 } from 'seedraft/sim';
 
-/** Checks whether a fault of a scenario file can be executed with these parameters. Returns a sentence if not. */
+/**
+ * Checks whether a fault of a scenario file can be executed with these parameters. Returns a
+ * sentence if not.
+ */
 type Support = (parameters: Readonly<Record<string, unknown>>) => string | null;
 
 const always: Support = () => null;
@@ -64,7 +68,10 @@ const SUPPORTED: Readonly<Record<string, Support>> = {
 export const ELECTION_TIMEOUT = [300, 600] as const;
 const HEARTBEAT = 60;
 
-/** Lists everything in the file that only the simulator supports, each with its location; empty: it can run here. */
+/**
+ * Lists everything in the file that only the simulator supports, each with its location; empty: it
+ * can run here.
+ */
 export function refusalsOf(scenario: Scenario): string[] {
   const { cluster, workload, swarm, clocks, disk, expect } = scenario;
   const { kind, mix, reads } = workload;

@@ -1,6 +1,7 @@
 /**
- * The interface of a store for the workload, independent of the protocol. An adapter must not claim more than its protocol guarantees: a lost answer
- * is `unknown`, and only a request that was refused or never sent is `not applied`. Operations that a store does not support are absent.
+ * The interface of a store for the workload, independent of the protocol. An adapter must not claim
+ * more than its protocol guarantees: a lost answer is `unknown`, and only a request that was
+ * refused or never sent is `not applied`. Operations that a store does not support are absent.
  */
 import type { RingNodes } from 'seedraft/check';
 
@@ -16,7 +17,10 @@ export interface Store {
   close(): Promise<void>;
 }
 
-/** The single ring of a cluster, as uring's clients see it: the protocol does not report which vnodes moved. */
+/**
+ * The single ring of a cluster, as uring's clients see it: the protocol does not report which
+ * vnodes moved.
+ */
 export interface RingStore {
   /** Returns whether it created the ring; false: it exists already. */
   size(size: number): Promise<boolean>;
@@ -40,7 +44,9 @@ export class NotDone extends Error {
   }
 }
 
-/** An answer that violates the protocol, which is a finding. The effect of the request is unknown. */
+/**
+ * An answer that violates the protocol, which is a finding. The effect of the request is unknown.
+ */
 export class UnexpectedAnswer extends NotDone {
   constructor(protocol: string, request: string, answer: string) {
     super('unknown', `${protocol} answered ${request} with ${answer.slice(0, 200)}`);
@@ -48,8 +54,9 @@ export class UnexpectedAnswer extends NotDone {
 }
 
 /**
- * `endpoints`: the current addresses of this protocol. A store uses any of them, and leaves one that does not answer. `patience`: time limit of one
- * operation in ms. Null: no member can be reached now.
+ * `endpoints`: the current addresses of this protocol. A store uses any of them, and leaves one
+ * that does not answer. `patience`: time limit of one operation in ms. Null: no member can be
+ * reached now.
  */
 export type OpenStore = (
   endpoints: () => readonly string[],

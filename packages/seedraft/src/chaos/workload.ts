@@ -1,6 +1,6 @@
 /**
- * The clients that send requests while faults are injected: their number, protocols and rate, and when one of them reconnects. Each has one open
- * request at a time; asker.ts chooses the requests.
+ * The clients that send requests while faults are injected: their number, protocols and rate, and
+ * when one of them reconnects. Each has one open request at a time; asker.ts chooses the requests.
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +10,10 @@ import { Asker } from './asker.ts';
 import type { HistoryRecorder } from './recorder.ts';
 import type { OpenStore, Store } from './store.ts';
 
-/** After this many requests in a row without an answer, a client gets the current addresses, since all members that it knew may have left. */
+/**
+ * After this many requests in a row without an answer, a client gets the current addresses, since
+ * all members that it knew may have left.
+ */
 const MAX_SILENCES = 2;
 
 export interface WorkloadOptions {
@@ -46,7 +49,10 @@ export class Workload {
     this.#running.catch(() => {});
   }
 
-  /** Resolves once every client has an answer to, or has given up, the request that it sent before the signal was aborted. */
+  /**
+   * Resolves once every client has an answer to, or has given up, the request that it sent before
+   * the signal was aborted.
+   */
   async finished(): Promise<void> {
     await this.#running;
   }
@@ -85,7 +91,8 @@ export class Workload {
     while (!signal.aborted && silences < MAX_SILENCES) {
       await pause(Math.min(next - performance.now(), 100), signal);
       if (this.#pace === 0 || performance.now() < next) continue;
-      // A delayed client does not catch up, since a burst after each outage would be a different test.
+      // A delayed client does not catch up, since a burst after each outage would be a different
+      // test.
       next = Math.max(next, performance.now() - gap) + gap * (1_000_000 / this.#pace);
       if (!signal.aborted) silences = (await asker.ask()) ? 0 : silences + 1;
     }

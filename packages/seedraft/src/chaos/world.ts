@@ -1,7 +1,8 @@
 /**
- * Presents the real cluster as the world that the simulator's faults expect, so that the same fault files choose targets, cut links and kill members
- * in both. Faults that real processes do not support are refused before a run (scenario.ts); if one is still called here, it throws, since that is a
- * bug.
+ * Presents the real cluster as the world that the simulator's faults expect, so that the same fault
+ * files choose targets, cut links and kill members in both. Faults that real processes do not
+ * support are refused before a run (scenario.ts); if one is still called here, it throws, since
+ * that is a bug.
  */
 import { openBackup } from 'seedraft/client';
 import type { MemberId } from 'seedraft/core';
@@ -75,7 +76,7 @@ export class ChaosWorld implements RaftFaultWorld {
     return this.cluster.leader;
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- network
+  // --- network
 
   block(from: MemberId, to: MemberId): () => void {
     return this.cluster.rules.place(from, to, { lost: true });
@@ -96,7 +97,7 @@ export class ChaosWorld implements RaftFaultWorld {
     });
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- process
+  // --- process
 
   crash(id: MemberId): void {
     this.cluster.kill(this.cluster.byId(id));
@@ -123,7 +124,7 @@ export class ChaosWorld implements RaftFaultWorld {
     return lost === null ? [] : [lost.id];
   }
 
-  // ----------------------------------------------------------------------------------------------------------------- operations
+  // --- operations
 
   /** Sent once, and the result is ignored. */
   ask(id: MemberId, request: ClientRequest): void {
@@ -159,7 +160,7 @@ export class ChaosWorld implements RaftFaultWorld {
     this.#tell(sentence);
   }
 
-  // ----------------------------------------------------------------------------------------------------------------------- time
+  // --- time
 
   after(delay: number, action: () => void): void {
     const timer = setTimeout(
@@ -189,7 +190,7 @@ export class ChaosWorld implements RaftFaultWorld {
     this.#timers.clear();
   }
 
-  // ------------------------------------------------------------------------------------------------------ only in the simulator
+  // --- only in the simulator
 
   isPersisting = (): boolean => false;
   slow = (): never => onlySimulated('slow');

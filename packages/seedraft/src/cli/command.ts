@@ -32,7 +32,9 @@ export class CliCommand extends Command {
     return this.addHelpText('after', examples(...lines));
   }
 
-  /** The action gets the arguments, then the flags; the process ends with the code that it returns. */
+  /**
+   * The action gets the arguments, then the flags; the process ends with the code that it returns.
+   */
   runs<Given extends unknown[]>(action: (...given: Given) => number | Promise<number>): this {
     return this.action(async (...given) => {
       process.exitCode = await action(...(given as Given));

@@ -1,4 +1,6 @@
-/** `seedraft --help`, which fits on one screen, and `seedraft help`, which has the details by topic. */
+/**
+ * `seedraft --help`, which fits on one screen, and `seedraft help`, which has the details by topic.
+ */
 import pc from 'picocolors';
 import { EXIT, EXIT_MEANINGS, UsageError } from '../support/exit-codes.ts';
 import { commandLine } from '../support/shell.ts';

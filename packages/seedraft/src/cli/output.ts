@@ -1,6 +1,7 @@
 /**
- * Output of commands: results on stdout, everything else on stderr. If a result cannot be written to stdout, this is reported once on stderr.
- * The verdict stays, but a command that would have succeeded ends with an error.
+ * Output of commands: results on stdout, everything else on stderr. If a result cannot be written
+ * to stdout, this is reported once on stderr. The verdict stays, but a command that would have
+ * succeeded ends with an error.
  */
 import { fstatSync, writeFileSync } from 'node:fs';
 import pc from 'picocolors';
@@ -20,7 +21,8 @@ export const outputClosed: AbortSignal = closing.signal;
 export const out = (text: string): void => {
   try {
     isFile ??= fstatSync(STDOUT).isFile();
-    // A stream reports a partial write to a full disk to nobody, so files are written synchronously.
+    // A stream reports a partial write to a full disk to nobody, so files are written
+    // synchronously.
     if (isFile) writeFileSync(STDOUT, `${text}\n`);
     else process.stdout.write(`${text}\n`);
   } catch (error) {
@@ -44,12 +46,17 @@ export const note = (text: string): void => {
 /** A problem besides the result. */
 export const warn = (text: string): void => note(`${pc.yellow('warning:')} ${harmless(text)}`);
 
-/** The exit code if part of the result was lost: findings keep their code, and success becomes an error. */
+/**
+ * The exit code if part of the result was lost: findings keep their code, and success becomes an
+ * error.
+ */
 export function exitWith(verdict: number, isSomethingLost: boolean): number {
   return isSomethingLost && verdict === EXIT.pass ? EXIT.refused : verdict;
 }
 
-/** Reports that stdout cannot be written. A pipe that was closed early (`| head`) is not an error. */
+/**
+ * Reports that stdout cannot be written. A pipe that was closed early (`| head`) is not an error.
+ */
 function onOutputError(error: NodeJS.ErrnoException): void {
   closing.abort();
   if (error.code === 'EPIPE' || isLost) return;

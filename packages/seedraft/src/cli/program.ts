@@ -7,7 +7,10 @@ const WIDTH = 100;
 
 const operate = () => import('./commands/operate.ts');
 
-/** SIGHUP would end the process until it is handled. Ignoring it at first is safe, since the files that it refers to are read later anyway. */
+/**
+ * SIGHUP would end the process until it is handled. Ignoring it at first is safe, since the files
+ * that it refers to are read later anyway.
+ */
 async function serve() {
   process.on('SIGHUP', () => {});
   // Node opens all files of an import at once, and a process may be allowed only a few.
@@ -15,7 +18,10 @@ async function serve() {
   return (await import('./commands/serve.ts')).addServe;
 }
 
-/** Each command is loaded only when it is used, so that reading a key does not wait for the simulator. */
+/**
+ * Each command is loaded only when it is used, so that reading a key does not wait for the
+ * simulator.
+ */
 const COMMANDS: Readonly<Record<string, () => Promise<(program: CliCommand) => void>>> = {
   init: async () => (await import('./commands/init.ts')).addInit,
   fuzz: async () => (await import('./commands/fuzz.ts')).addFuzz,

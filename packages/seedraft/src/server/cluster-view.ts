@@ -1,7 +1,8 @@
 /**
- * The state of a cluster, combined from the answers of all members. For a member that does not answer, only the configuration of the best
- * informed member is known: that of the leader with the highest term, otherwise that with the highest commit index. The cluster works if a
- * majority answers, of both halves during a joint change.
+ * The state of a cluster, combined from the answers of all members. For a member that does not
+ * answer, only the configuration of the best informed member is known: that of the leader with the
+ * highest term, otherwise that with the highest commit index. The cluster works if a majority
+ * answers, of both halves during a joint change.
  */
 import { type Client, SeedraftError, type SeedraftErrorCode } from 'seedraft/client';
 import { type Configuration, type Member, quorumSize } from 'seedraft/core';
@@ -95,7 +96,10 @@ function countIn(ids: readonly number[], among: ReadonlySet<number>): number {
   return ids.filter((id) => among.has(id)).length;
 }
 
-/** The members in their order, then all other addresses. A member that answers at several addresses appears once. */
+/**
+ * The members in their order, then all other addresses. A member that answers at several addresses
+ * appears once.
+ */
 function placesOf({ members }: Configuration, answers: readonly Answer[]): readonly Place[] {
   const rest = new Set(answers);
   const take = (isIt: (answer: Answer) => boolean): Answer | undefined => {
@@ -156,7 +160,10 @@ export function title({ clusterId, leader, places, hasMajority }: Seen): string 
   return `cluster ${clusterId}: ${nameOf(leads)} claims to lead in term ${term}, but no majority answers`;
 }
 
-/** The feature level, and what prevents a higher one; null: all members that answered have version 0.1.0, without levels. */
+/**
+ * The feature level, and what prevents a higher one; null: all members that answered have version
+ * 0.1.0, without levels.
+ */
 export function levelLine({ leader, places }: Seen): string | null {
   const statuses = [leader, ...places.map(({ status }) => status)];
   const known = statuses.find((status) => status?.level !== undefined);
@@ -213,7 +220,9 @@ export function advice(
   return lines.map(withLocalCommands);
 }
 
-/** Whether a member reports a problem that may prevent an election, so that waiting may not help. */
+/**
+ * Whether a member reports a problem that may prevent an election, so that waiting may not help.
+ */
 function hasReason({ status }: Place, seen: Seen): boolean {
   if (status === null) return false;
   const { founding, damaged } = status;
@@ -222,7 +231,10 @@ function hasReason({ status }: Place, seen: Seen): boolean {
   return founding !== null || damaged !== null || problemsOf(status).some(mayHinder);
 }
 
-/** Silent members and a missing majority have their own lines, so the reports of other members about them are left out. */
+/**
+ * Silent members and a missing majority have their own lines, so the reports of other members about
+ * them are left out.
+ */
 function isToldAnyway({ code, subject }: Problem, { places, hasMajority }: Seen): boolean {
   if (code === 'NO_LEADER') return !hasMajority;
   const isSilent = ({ id, status }: Place): boolean => status === null && `${id}` === subject;

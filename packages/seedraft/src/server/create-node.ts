@@ -1,6 +1,7 @@
 /**
- * The front door to a real member: `startNode` of the room node, with words for the common case. The same options serve the first start and
- * every later one: a directory that holds a member is started as that member, and only an empty one is told what to become.
+ * The front door to a real member: `startNode` of the room node, with words for the common case.
+ * The same options serve the first start and every later one: a directory that holds a member is
+ * started as that member, and only an empty one is told what to become.
  */
 import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
 import type { Ticket } from 'seedraft/client';
@@ -34,9 +35,14 @@ export interface PeerAddress {
   readonly clientAddress?: string;
 }
 
-/** Options of `createNode`. Only `address` and `data` are required; a first member also needs `id`. */
+/**
+ * Options of `createNode`. Only `address` and `data` are required; a first member also needs `id`.
+ */
 export interface CreateNodeOptions {
-  /** Id of this member: 1, 2, ... An id must never be used for another member. Leave it out to join a cluster. */
+  /**
+   * Id of this member: 1, 2, ... An id must never be used for another member. Leave it out to join
+   * a cluster.
+   */
   readonly id?: number;
   /** Address on which this member listens for other members, `host:port`. */
   readonly address: string;
@@ -44,47 +50,78 @@ export interface CreateNodeOptions {
   readonly clientAddress?: string;
   /** Data directory. It is created at the first start; later starts continue with its contents. */
   readonly data: string;
-  /** Creates the state machine, which must be deterministic and synchronous. Default: the built-in key-value store. */
+  /**
+   * Creates the state machine, which must be deterministic and synchronous. Default: the built-in
+   * key-value store.
+   */
   readonly machine?: () => StateMachine;
   /**
-   * Ports for clients of other systems, by protocol: `{ redis: '127.0.0.1:6379' }`. Port 0 takes a free one, see `NodeHandle.apis`. Needs the
-   * built-in key-value store.
+   * Ports for clients of other systems, by protocol: `{ redis: '127.0.0.1:6379' }`. Port 0 takes a
+   * free one, see `NodeHandle.apis`. Needs the built-in key-value store.
    */
   readonly apis?: Readonly<Partial<Record<ProtocolName, string>>>;
   /**
-   * Origins of web pages that may use these ports over HTTP and WebSocket (`https://host:port`; `*`: all). Default: only pages from the port
-   * itself.
+   * Origins of web pages that may use these ports over HTTP and WebSocket (`https://host:port`;
+   * `*`: all). Default: only pages from the port itself.
    */
   readonly apiOrigins?: readonly string[];
-  /** The other first members of a new cluster; each member must list all others. Default: a cluster of one, which others can join. */
+  /**
+   * The other first members of a new cluster; each member must list all others. Default: a cluster
+   * of one, which others can join.
+   */
   readonly peers?: readonly PeerAddress[];
-  /** Client addresses of a running cluster that this member joins, instead of `peers`. It becomes a voter once it has caught up. */
+  /**
+   * Client addresses of a running cluster that this member joins, instead of `peers`. It becomes a
+   * voter once it has caught up.
+   */
   readonly join?: readonly string[];
-  /** Joins a running cluster with the id that `requestId` reserved for `address`. The member is a learner until `join` is called with the ticket. */
+  /**
+   * Joins a running cluster with the id that `requestId` reserved for `address`. The member is a
+   * learner until `join` is called with the ticket.
+   */
   readonly ticket?: Ticket;
   /** Name of the cluster. Members of another one are refused. Default `seedraft`. */
   readonly cluster?: string;
   /**
-   * Settings of Raft, in ms and bytes: `electionTimeoutMin`, `heartbeatInterval`, `leaseReads`, ... Followers forward commands to the leader,
-   * unless `forwardProposals` is false.
+   * Settings of Raft, in ms and bytes: `electionTimeoutMin`, `heartbeatInterval`, `leaseReads`, ...
+   * Followers forward commands to the leader, unless `forwardProposals` is false.
    */
   readonly config?: Partial<RaftConfig>;
-  /** When to take snapshots. Default: after the log has grown by 16 MiB or by the size of the state, at the latest after 64 MiB or 200,000 entries. */
+  /**
+   * When to take snapshots. Default: after the log has grown by 16 MiB or by the size of the state,
+   * at the latest after 64 MiB or 200,000 entries.
+   */
   readonly snapshot?: NodeOptions['snapshot'];
-  /** `paranoid` protects acknowledged entries even if a power loss and disk damage coincide, with one more fsync per commit. Default `default`. */
+  /**
+   * `paranoid` protects acknowledged entries even if a power loss and disk damage coincide, with
+   * one more fsync per commit. Default `default`.
+   */
   readonly durability?: NodeOptions['durability'];
   /**
-   * `disk`: the state may be larger than the memory. It needs a state machine with `disk` (`MachineOnDisk`). Members of both kinds form one cluster, and
-   * a member changes its kind when it starts. Default `memory`.
+   * `disk`: the state may be larger than the memory. It needs a state machine with `disk`
+   * (`MachineOnDisk`). Members of both kinds form one cluster, and a member changes its kind when
+   * it starts. Default `memory`.
    */
   readonly state?: NodeOptions['state'];
-  /** State on disk: memory for the parts of it that were read or written last, in bytes or as `64MiB`. Default 128 MiB. */
+  /**
+   * State on disk: memory for the parts of it that were read or written last, in bytes or as
+   * `64MiB`. Default 128 MiB.
+   */
   readonly stateCacheBytes?: number | string;
-  /** Size of the state, in bytes or as `2GiB`, above which writes are refused. Default: what fits into the memory of this process; on disk, no limit. */
+  /**
+   * Size of the state, in bytes or as `2GiB`, above which writes are refused. Default: what fits
+   * into the memory of this process; on disk, no limit.
+   */
   readonly maxStateBytes?: number | string;
-  /** Raises the feature level by itself when every member has supported it for this long, in ms or as `10m`. Default: only `raiseLevel` does. */
+  /**
+   * Raises the feature level by itself when every member has supported it for this long, in ms or
+   * as `10m`. Default: only `raiseLevel` does.
+   */
   readonly raiseLevelAfter?: number | string;
-  /** Secret that members use to authenticate each other, at least 16 characters, the same on every member. It does not encrypt connections. */
+  /**
+   * Secret that members use to authenticate each other, at least 16 characters, the same on every
+   * member. It does not encrypt connections.
+   */
   readonly secret?: string;
   /** Tokens of clients with their roles. Default: every client has full access. */
   readonly tokens?: readonly { readonly token: string; readonly role: ClientRole }[];
@@ -97,7 +134,8 @@ export interface CreateNodeOptions {
 }
 
 /**
- * Thrown by `createNode` if the member could not start. `code` is stable; the message names cause and remedy.
+ * Thrown by `createNode` if the member could not start. `code` is stable; the message names cause
+ * and remedy.
  */
 export class NodeStartError extends Error {
   readonly code: StartCode;
@@ -109,11 +147,11 @@ export class NodeStartError extends Error {
 }
 
 /**
- * Starts a member of a cluster inside this program. The same options serve the first start and all later ones: if the data directory holds a
- * member, that member is started.
+ * Starts a member of a cluster inside this program. The same options serve the first start and all
+ * later ones: if the data directory holds a member, that member is started.
  *
- * The promise resolves when the member runs, which may be before there is a leader. It rejects with a NodeStartError, and then leaves nothing
- * running.
+ * The promise resolves when the member runs, which may be before there is a leader. It rejects with
+ * a NodeStartError, and then leaves nothing running.
  *
  * @example A cluster of one member
  * ```ts
@@ -223,7 +261,10 @@ function wishesOf(
   });
 }
 
-/** A directory that holds a member is started as that one: a ticket for another was meant for another directory. */
+/**
+ * A directory that holds a member is started as that one: a ticket for another was meant for
+ * another directory.
+ */
 async function refuseOther(node: RunningNode, { ticket, data }: CreateNodeOptions): Promise<void> {
   if (ticket === undefined || ticket.reservedId === node.id) return;
   await node.stop();
@@ -272,7 +313,10 @@ function joinOf({ join, ticket, ...options }: CreateNodeOptions): Start | null {
   return { how: 'join', endpoints, token, id: ticket.reservedId, promote: false };
 }
 
-/** What this member shows to the others' client ports; '': they ask for nothing, or it has nothing to show. */
+/**
+ * What this member shows to the others' client ports; '': they ask for nothing, or it has nothing
+ * to show.
+ */
 function adminToken(options: CreateNodeOptions): string {
   const tokens = securityOf(options).clients?.tokens ?? [];
   return tokens.find(({ role }) => role === 'admin')?.token ?? '';

@@ -1,7 +1,8 @@
 /**
- * The running member that `createNode` returns: requests to the cluster through this member, and its state. Commands and reads reach the leader
- * through the core; changes of members and transfers use a connection to the leader. Refusals are thrown as a SeedraftError, like those of a
- * client, and a promise resolves only when its change is committed.
+ * The running member that `createNode` returns: requests to the cluster through this member, and
+ * its state. Commands and reads reach the leader through the core; changes of members and transfers
+ * use a connection to the leader. Refusals are thrown as a SeedraftError, like those of a client,
+ * and a promise resolves only when its change is committed.
  */
 import { type GatewayRequest, MemberGateway } from 'seedraft/api';
 import {
@@ -29,15 +30,19 @@ import { askStatus, leaderAsker } from './serve/ask-leader.ts';
 const TIMEOUT_MS = 10_000;
 
 /**
- * A running member, created by `createNode`. Its methods work on every member, whoever leads. Requests that fail throw a `SeedraftError` with a
- * `code`, and an `outcome` that tells whether they may have taken effect. They give up after 10 s.
+ * A running member, created by `createNode`. Its methods work on every member, whoever leads.
+ * Requests that fail throw a `SeedraftError` with a `code`, and an `outcome` that tells whether
+ * they may have taken effect. They give up after 10 s.
  */
 export class NodeHandle implements RunningNode {
   /** Id of this member. */
   readonly id: MemberId;
   /** Name of the cluster. */
   readonly clusterId: string;
-  /** Resolves when the member has stopped, with the code and the reason. The code after `stop()` is STOPPED. */
+  /**
+   * Resolves when the member has stopped, with the code and the reason. The code after `stop()` is
+   * STOPPED.
+   */
   readonly stopped: RunningNode['stopped'];
   /**
    * The state machine of this member, for reading. Only commands may change it. With the state on
@@ -72,7 +77,7 @@ export class NodeHandle implements RunningNode {
     this.#door = new MemberGateway(node, { askLeader, within: TIMEOUT_MS });
   }
 
-  // ------------------------------------------------------------------------------------------------------------- what it is like
+  // --- what it is like
 
   /** Whether this member is the leader, as far as it knows. */
   get isLeader(): boolean {
@@ -93,11 +98,11 @@ export class NodeHandle implements RunningNode {
     return this.peers.length;
   }
 
-  // ------------------------------------------------------------------------------------------------------- what it may be asked
+  // --- what it may be asked
 
   /**
-   * Replicates a command, and returns the answer of the state machine once this member has applied it. A command that is answered was applied
-   * exactly once.
+   * Replicates a command, and returns the answer of the state machine once this member has applied
+   * it. A command that is answered was applied exactly once.
    *
    * @example
    * ```ts
@@ -109,14 +114,18 @@ export class NodeHandle implements RunningNode {
   }
 
   /**
-   * Asks the state machine without changing it. `linearizable` reads include every acknowledged write; `lease` reads do too, without asking
-   * other members, if clocks run at nearly the same speed; `stale` reads return this member's own state.
+   * Asks the state machine without changing it. `linearizable` reads include every acknowledged
+   * write; `lease` reads do too, without asking other members, if clocks run at nearly the same
+   * speed; `stale` reads return this member's own state.
    */
   async query(query: unknown, mode: ReadMode = 'linearizable'): Promise<unknown> {
     return (await this.#ask({ type: 'Query', mode, query })).value;
   }
 
-  /** Adds, promotes, demotes, removes or updates members. Resolves once the change is committed. Several changes at once need the mode `joint`. */
+  /**
+   * Adds, promotes, demotes, removes or updates members. Resolves once the change is committed.
+   * Several changes at once need the mode `joint`.
+   */
   async changeMembership(
     changes: readonly MemberChange[],
     mode: 'single' | 'joint' | 'explicit' = 'single',
@@ -140,7 +149,10 @@ export class NodeHandle implements RunningNode {
     return this.changeMembership([], 'explicit');
   }
 
-  /** Transfers leadership to member `target`, or to the most suitable one. Resolves with the id of the new leader. */
+  /**
+   * Transfers leadership to member `target`, or to the most suitable one. Resolves with the id of
+   * the new leader.
+   */
   async transferLeader(target: MemberId = 0): Promise<MemberId> {
     return (await this.#ask({ type: 'TransferLeadership', target })).value as MemberId;
   }
@@ -159,7 +171,10 @@ export class NodeHandle implements RunningNode {
     if (this.isLeader) await this.transferLeader();
   }
 
-  /** Removes this member from the cluster for good. It then stops by itself (`stopped`: MEMBER_REMOVED). */
+  /**
+   * Removes this member from the cluster for good. It then stops by itself (`stopped`:
+   * MEMBER_REMOVED).
+   */
   leave(): Promise<void> {
     return this.changeMembership([{ type: 'remove', id: this.id }]);
   }
@@ -183,7 +198,7 @@ export class NodeHandle implements RunningNode {
     };
   }
 
-  // ------------------------------------------------------------------------------------------------------ the member underneath
+  // --- the member underneath
 
   /** Address on which this member listens for other members. */
   get peerAddress(): string {
@@ -210,14 +225,17 @@ export class NodeHandle implements RunningNode {
     return this.#node.backup();
   }
 
-  /** Calls a function with each new role of this member, and with its role when the members change. Returns a function that ends this. */
+  /**
+   * Calls a function with each new role of this member, and with its role when the members change.
+   * Returns a function that ends this.
+   */
   onChange(...change: Parameters<RunningNode['onChange']>): () => void {
     return this.#node.onChange(...change);
   }
 
   /**
-   * Reports changes of the state machine on this member. Returns a function that ends the watch, or null if the state machine does not support
-   * the query.
+   * Reports changes of the state machine on this member. Returns a function that ends the watch, or
+   * null if the state machine does not support the query.
    */
   watch(...watch: Parameters<RunningNode['watch']>): ReturnType<RunningNode['watch']> {
     return this.#node.watch(...watch);

@@ -1,6 +1,7 @@
 /**
- * Creates a new cluster from a backup: its name, its first members, and their data directories. The new name always differs from the old one.
- * Every handshake contains it, so members of the two clusters can never connect.
+ * Creates a new cluster from a backup: its name, its first members, and their data directories. The
+ * new name always differs from the old one. Every handshake contains it, so members of the two
+ * clusters can never connect.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { firstConfiguration } from 'seedraft/core';
@@ -13,7 +14,10 @@ import { UsageError } from '../support/exit-codes.ts';
 /** The suffix of a restored cluster; it is replaced if that cluster is restored again. */
 const SUFFIX = /-(restored|forced)-[0-9a-f]{8}$/;
 
-/** The same for everybody who restores this backup for this `occasion`, and different for all others. */
+/**
+ * The same for everybody who restores this backup for this `occasion`, and different for all
+ * others.
+ */
 export function restoredClusterId({ about, chunks }: BackupFile, occasion: string): string {
   const { clusterId, index, term, takenAt } = about;
   const what = JSON.stringify([clusterId, index, term, takenAt, chunks.checksum, occasion]);
@@ -35,7 +39,10 @@ export function needsDisk(backup: BackupFile): boolean {
   return !snapshotFits(parts(), new KvMachine(), { bytes, heapBytes });
 }
 
-/** Creates the data directory of member `id`. Throws UsageError if that fails, and then leaves nothing behind. */
+/**
+ * Creates the data directory of member `id`. Throws UsageError if that fails, and then leaves
+ * nothing behind.
+ */
 export async function restoreMember(
   backup: BackupFile,
   directory: string,

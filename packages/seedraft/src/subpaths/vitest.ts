@@ -1,5 +1,6 @@
 /**
- * Scenarios as vitest tests, and matchers for runs and histories. Importing this module adds the matchers to vitest's `expect`.
+ * Scenarios as vitest tests, and matchers for runs and histories. Importing this module adds the
+ * matchers to vitest's `expect`.
  *
  * @module seedraft/vitest
  */

@@ -1,6 +1,7 @@
 /**
- * Identifies the code of this build. A seed has a meaning only together with the code that ran it, so every run folder records the version, the
- * commit (if known) and a hash of the compiled packages. A replay with another build is refused.
+ * Identifies the code of this build. A seed has a meaning only together with the code that ran it,
+ * so every run folder records the version, the commit (if known) and a hash of the compiled
+ * packages. A replay with another build is refused.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -1,4 +1,7 @@
-/** Errors of the environment of a command: permissions, a full disk, a port in use. They are not errors of this program. */
+/**
+ * Errors of the environment of a command: permissions, a full disk, a port in use. They are not
+ * errors of this program.
+ */
 import { EXIT } from './exit-codes.ts';
 import { reasonOf, writeProblem } from './write-problem.ts';
 

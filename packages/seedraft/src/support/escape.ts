@@ -1,7 +1,8 @@
 /**
- * Makes foreign text safe to print: sentences, names and values from runs, files and user code. Such text must not move a terminal's cursor,
- * ring its bell, change the reading direction, or be a command for the runner of GitHub Actions. The runner executes lines that begin with `::`,
- * also after blanks, and `##[` anywhere.
+ * Makes foreign text safe to print: sentences, names and values from runs, files and user code.
+ * Such text must not move a terminal's cursor, ring its bell, change the reading direction, or be a
+ * command for the runner of GitHub Actions. The runner executes lines that begin with `::`, also
+ * after blanks, and `##[` anywhere.
  */
 
 /** Includes line breaks. */

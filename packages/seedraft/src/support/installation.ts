@@ -1,4 +1,7 @@
-/** Location of this package, in a checkout or in node_modules. Its top folder contains the manifest, the scenarios and the compiled packages. */
+/**
+ * Location of this package, in a checkout or in node_modules. Its top folder contains the manifest,
+ * the scenarios and the compiled packages.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,7 @@
-/** Suggests names that somebody may have meant: those that share most pairs of letters, or contain the given one. */
+/**
+ * Suggests names that somebody may have meant: those that share most pairs of letters, or contain
+ * the given one.
+ */
 
 const MOST = 5;
 /** Less similar suggestions would confuse more than help. */

@@ -1,4 +1,7 @@
-/** Reads files that the user names. Any problem (missing, a folder, too large, no permission) is a UsageError, and never a crash. */
+/**
+ * Reads files that the user names. Any problem (missing, a folder, too large, no permission) is a
+ * UsageError, and never a crash.
+ */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { UsageError } from './exit-codes.ts';
 
@@ -20,7 +23,10 @@ export function fileProblem(error: unknown): string {
   return REASONS[code ?? ''] ?? `cannot be used (${message})`;
 }
 
-/** The bytes of a file, pipe or standard input (`-`). Throws UsageError. `mostMebibytes` prevents a device or a wrong file from filling the memory. */
+/**
+ * The bytes of a file, pipe or standard input (`-`). Throws UsageError. `mostMebibytes` prevents a
+ * device or a wrong file from filling the memory.
+ */
 export function readInput(file: string, mostMebibytes: number, name = file): Buffer {
   try {
     const descriptor = file === '-' ? 0 : openSync(file, 'r');

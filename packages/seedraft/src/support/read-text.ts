@@ -17,7 +17,10 @@ interface Reading {
   readonly isLenient?: boolean;
 }
 
-/** The text of a file, pipe or standard input (`-`), without its byte-order mark. Throws UsageError, with the place of a byte that is not UTF-8. */
+/**
+ * The text of a file, pipe or standard input (`-`), without its byte-order mark. Throws UsageError,
+ * with the place of a byte that is not UTF-8.
+ */
 export function readText(file: string, reading: Reading = {}): string {
   const { name = file, mostMebibytes = LARGEST_MEBIBYTES, isLenient = false } = reading;
   const bytes = readInput(file, mostMebibytes, name);

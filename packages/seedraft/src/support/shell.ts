@@ -1,4 +1,7 @@
-/** Creates command lines that people can copy: words are quoted where needed, paths are short, and the program works from the current directory. */
+/**
+ * Creates command lines that people can copy: words are quoted where needed, paths are short, and
+ * the program works from the current directory.
+ */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +11,10 @@ import { foldersUp, packageManager } from './package-manager.ts';
 
 const PLAIN = /^[\w@%+=:,./-]+$/;
 
-/** The text as one word of a POSIX shell. Unsafe characters (`harmless.ts`) are escaped, except line breaks at the end. */
+/**
+ * The text as one word of a POSIX shell. Unsafe characters (`harmless.ts`) are escaped, except line
+ * breaks at the end.
+ */
 export function shellWord(text: string): string {
   if (PLAIN.test(text)) return text;
   const [, body = '', breaks = ''] = /^(.*?)(\n*)$/su.exec(text) ?? [];
@@ -42,8 +48,8 @@ export function shownPath(file: string, cwd: string = process.cwd()): string {
 }
 
 /**
- * `npx seedraft`, or the equivalent of the project's package manager, if that runs this program; otherwise node with its path, since npx would
- * query a registry.
+ * `npx seedraft`, or the equivalent of the project's package manager, if that runs this program;
+ * otherwise node with its path, since npx would query a registry.
  */
 function program(): string {
   const bin = fileURLToPath(new URL('../../bin/seedraft.js', import.meta.url));
@@ -71,7 +77,10 @@ function isLinked(modules: string, bin: string): boolean {
   );
 }
 
-/** Whether the shell finds the program by its name. Package managers add folders of the project to the PATH of programs that they start. */
+/**
+ * Whether the shell finds the program by its name. Package managers add folders of the project to
+ * the PATH of programs that they start.
+ */
 function isGlobal(bin: string): boolean {
   const folders = (process.env.PATH ?? '').split(path.delimiter);
   return folders
@@ -88,6 +97,9 @@ export function commandLine(...words: readonly string[]): string {
   return [known, ...words.map(shellWord)].join(' ');
 }
 
-/** Members and clients write commands as `npx seedraft status`, in backticks. Returns the text with the commands as this project runs them. */
+/**
+ * Members and clients write commands as `npx seedraft status`, in backticks. Returns the text with
+ * the commands as this project runs them.
+ */
 export const withLocalCommands = (text: string): string =>
   text.replaceAll('`npx seedraft ', () => `\`${commandLine()} `);

@@ -1,4 +1,7 @@
-/** When a file that was to be written could not be: why, in words that go after its name, and what is left of it. */
+/**
+ * When a file that was to be written could not be: why, in words that go after its name, and what
+ * is left of it.
+ */
 import { lstatSync, rmSync } from 'node:fs';
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -25,7 +28,9 @@ export function reasonOf(error: unknown): string {
   return REASONS[code ?? ''] ?? message;
 }
 
-/** What was begun is no file to be found later. Leaves devices, pipes and links alone; never throws. */
+/**
+ * What was begun is no file to be found later. Leaves devices, pipes and links alone; never throws.
+ */
 export function removeRest(file: string): void {
   try {
     if (lstatSync(file).isFile()) rmSync(file);

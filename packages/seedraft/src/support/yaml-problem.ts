@@ -1,7 +1,10 @@
 /** Values that YAML does not read as text, such as `*.example.org` and `[::1]:7400`. */
 const SPECIAL = /^[*@`%]|^\[[\da-f:.]*\]:/i;
 
-/** Rewords messages of the YAML parser about its own limits and terms. `line`: the text of the line that it names. */
+/**
+ * Rewords messages of the YAML parser about its own limits and terms. `line`: the text of the line
+ * that it names.
+ */
 export function yamlProblem(message: string, line = ''): string {
   if (/^ *\t/.test(line)) return 'indented with a tab; YAML takes only spaces there';
   if (/call stack/.test(message)) return 'nested too deeply';

@@ -1,4 +1,7 @@
-/** Writes a run's operations as a history file, for which `seedraft check` and Jepsen's tools give the same verdict. */
+/**
+ * Writes a run's operations as a history file, for which `seedraft check` and Jepsen's tools give
+ * the same verdict.
+ */
 import type { HistoryEvent, Operation } from 'seedraft/check';
 
 interface Placed {
@@ -7,12 +10,15 @@ interface Placed {
 }
 
 /**
- * Processes whose numbers differ by this much belong to one client: a batch counts as several simultaneous operations, and a process has only
- * one open operation.
+ * Processes whose numbers differ by this much belong to one client: a batch counts as several
+ * simultaneous operations, and a process has only one open operation.
  */
 const LANE = 10_000;
 
-/** `time` is the position in the order of invocations and completions, which is sufficient for linearizability. */
+/**
+ * `time` is the position in the order of invocations and completions, which is sufficient for
+ * linearizability.
+ */
 export function historyEvents(operations: readonly Operation[]): HistoryEvent[] {
   const lanes = new Map<string, number>();
   const placed: Placed[] = [];

@@ -38,7 +38,10 @@ const OTHERS: readonly Definition[] = [
 export const ruleDefinition = (id: string): Definition | undefined =>
   [...RULE_DEFINITIONS, ...OTHERS].find((rule) => rule.id === id);
 
-/** The definition of a broken rule: a built-in one, or one of the user's protocol, which has only a name. */
+/**
+ * The definition of a broken rule: a built-in one, or one of the user's protocol, which has only a
+ * name.
+ */
 export function brokenRule({
   rule,
   definition,

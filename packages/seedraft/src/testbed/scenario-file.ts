@@ -1,4 +1,7 @@
-/** Parses scenario files (YAML, which includes JSON), and reports problems with line and column. Never throws, whatever the file contains. */
+/**
+ * Parses scenario files (YAML, which includes JSON), and reports problems with line and column.
+ * Never throws, whatever the file contains.
+ */
 import { faultNamed, formatPath, type Problem, readScenario, type Scenario } from 'seedraft/sim';
 import {
   type Document,
@@ -30,7 +33,10 @@ export type ScenarioFile =
   | { readonly ok: true; readonly scenario: Scenario }
   | { readonly ok: false; readonly problems: readonly FileProblem[] };
 
-/** Parses the text of a scenario file. Returns the scenario, or all problems in the order of the file. `members`: see readScenario. */
+/**
+ * Parses the text of a scenario file. Returns the scenario, or all problems in the order of the
+ * file. `members`: see readScenario.
+ */
 export function parseScenario(text: string, members?: readonly string[]): ScenarioFile {
   if (text.trim() === '') return { ok: false, problems: [atStart('the file is empty')] };
   const lines = new LineCounter();
@@ -64,7 +70,10 @@ function atStart(message: string): FileProblem {
 const byPlace = (left: FileProblem, right: FileProblem): number =>
   left.line - right.line || left.column - right.column;
 
-/** Duplicate keys are errors in YAML, and unknown tags count as errors here, although YAML only warns. One problem per position. */
+/**
+ * Duplicate keys are errors in YAML, and unknown tags count as errors here, although YAML only
+ * warns. One problem per position.
+ */
 function syntaxProblems(
   document: Document,
   lines: LineCounter,
@@ -92,7 +101,10 @@ function locate(root: Node | null, lines: LineCounter, problem: Problem): FilePr
   };
 }
 
-/** Position of the deepest existing part of the path: of the key in a map, since people look for that. */
+/**
+ * Position of the deepest existing part of the path: of the key in a map, since people look for
+ * that.
+ */
 function offsetOf(root: Node | null, path: Problem['path']): number {
   let node: unknown = root;
   let offset = root?.range?.[0] ?? 0;
@@ -113,7 +125,8 @@ function stepInto(node: unknown, part: string | number): { offset: number; node:
   if (!isMap(node)) return null;
   const pair = node.items.find((candidate) => keyOf(candidate) === String(part));
   if (pair !== undefined) return placeOf(pair);
-  // A fault's parameter may be one level deeper (`partition: { groups: ... }`), or be the value itself (`crash: n9`).
+  // A fault's parameter may be one level deeper (`partition: { groups: ... }`), or be the value
+  // itself (`crash: n9`).
   const fault = node.items.find((candidate) => faultNamed(keyOf(candidate) ?? '') !== null);
   return fault === undefined ? null : (stepInto(fault.value, part) ?? placeOf(fault));
 }

@@ -1,4 +1,7 @@
-/** Finds scenario files: shipped ones, and those that a user names (a file, a folder, or the name of a shipped one such as `paper/figure-8`). */
+/**
+ * Finds scenario files: shipped ones, and those that a user names (a file, a folder, or the name of
+ * a shipped one such as `paper/figure-8`).
+ */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { isUsersSystem, type Scenario } from 'seedraft/sim';
@@ -47,7 +50,9 @@ function filesAt(place: string): string[] {
   return statSync(place).isDirectory() ? filesBelow(place) : [place];
 }
 
-/** An existing path takes precedence over a shipped name, unless it is a folder without scenarios. */
+/**
+ * An existing path takes precedence over a shipped name, unless it is a folder without scenarios.
+ */
 function resolveName(name: string): string[] {
   const shipped = path.join(shippedFolder(), name);
   for (const place of [name, shipped, `${shipped}.yaml`, `${shipped}.yml`, `${shipped}.json`]) {
@@ -68,8 +73,9 @@ function resolveName(name: string): string[] {
 }
 
 /**
- * Finds scenarios by name: files, folders, shipped scenarios, or those of the config. Without names, returns the scenarios of the config, or
- * else all shipped ones. Throws UsageError, with line and column, if a file is not valid.
+ * Finds scenarios by name: files, folders, shipped scenarios, or those of the config. Without
+ * names, returns the scenarios of the config, or else all shipped ones. Throws UsageError, with
+ * line and column, if a file is not valid.
  */
 export function findScenarios(
   names: readonly string[],

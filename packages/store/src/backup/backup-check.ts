@@ -1,6 +1,7 @@
 /**
- * Verifies a backup while its bytes arrive, from a file or over the network. The backup counts as valid only after its last record has confirmed
- * all others. One record is held at a time, so that a backup of any size needs little memory.
+ * Verifies a backup while its bytes arrive, from a file or over the network. The backup counts as
+ * valid only after its last record has confirmed all others. One record is held at a time, so that
+ * a backup of any size needs little memory.
  */
 import { allocate } from 'seedraft/codec';
 import { ChunkIndex } from '../format/chunk.ts';
@@ -54,7 +55,9 @@ export class BackupCheck {
     this.#name = name;
   }
 
-  /** Checks the next bytes, which are not kept afterwards. Null: no flaw so far. A flaw is final. */
+  /**
+   * Checks the next bytes, which are not kept afterwards. Null: no flaw so far. A flaw is final.
+   */
   push(bytes: Uint8Array): BackupError | null {
     this.#bytes += bytes.length;
     if (bytes.length > 0) this.#parts.push(bytes);

@@ -1,13 +1,13 @@
 /**
- * The file format of backups: a state that was copied out of a cluster. It can be verified without a cluster, and is complete only with its
- * last record.
+ * The file format of backups: a state that was copied out of a cluster. It can be verified without
+ * a cluster, and is complete only with its last record.
  *
  *   magic "seedraft backup\n" (16 bytes) | frame ...
  *   frame: length of the record (4 bytes, little-endian), record (record.ts)
  *
- * Records: header [0, ...], chunks [1, offset, bytes], end [2, size, checksum]. The CRC of a record also covers its number in the file, so a
- * lost, repeated or moved record is detected. The chunks together are the bytes of a snapshot as the replica writes it; this code does not
- * interpret them.
+ * Records: header [0, ...], chunks [1, offset, bytes], end [2, size, checksum]. The CRC of a record
+ * also covers its number in the file, so a lost, repeated or moved record is detected. The chunks
+ * together are the bytes of a snapshot as the replica writes it; this code does not interpret them.
  */
 import { allocate, crc32c } from 'seedraft/codec';
 import type { BackupHeader } from 'seedraft/replica';
@@ -69,7 +69,9 @@ export class BackupEncoder {
   }
 }
 
-/** Opens record number `ordinal` of a file, counted from 0. Its byte strings are views of `bytes`. */
+/**
+ * Opens record number `ordinal` of a file, counted from 0. Its byte strings are views of `bytes`.
+ */
 export function openBackupRecord(ordinal: number, bytes: Uint8Array): OpenedBackupRecord {
   const opened = openRecord(keyOf(ordinal), bytes);
   if (opened.status !== 'intact') return opened;

@@ -1,6 +1,7 @@
 /**
- * The base record: it says where the chain of groups begins after older groups were deleted. It is written under a new key, and is durable
- * before the first deletion, so at any moment the disk holds a base and all groups that follow it.
+ * The base record: it says where the chain of groups begins after older groups were deleted. It is
+ * written under a new key, and is durable before the first deletion, so at any moment the disk
+ * holds a base and all groups that follow it.
  */
 import type { Digest } from 'seedraft/codec';
 import type { Configuration, Index, SnapshotMetadata } from 'seedraft/core';
@@ -17,7 +18,10 @@ export interface Base {
   readonly incarnation: string;
   /** Last index of the log before the first group; no group holds entries up to here any more. */
   readonly floor: Index;
-  /** The snapshot in force when this base was written; it covers everything up to `floor` and possibly more. Null only while floor is 0. */
+  /**
+   * The snapshot in force when this base was written; it covers everything up to `floor` and
+   * possibly more. Null only while floor is 0.
+   */
   readonly snapshot: SnapshotMetadata | null;
   /** The bootstrap configuration (index 0). */
   readonly configuration: Configuration;

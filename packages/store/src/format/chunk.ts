@@ -1,6 +1,6 @@
 /**
- * Snapshot bytes, in records of at most 256 KiB, whose keys contain snapshot and offset. A snapshot exists only if the chain holds a seal or an
- * install for it; other chunks are garbage.
+ * Snapshot bytes, in records of at most 256 KiB, whose keys contain snapshot and offset. A snapshot
+ * exists only if the chain holds a seal or an install for it; other chunks are garbage.
  */
 import { crc32c, firstFrom } from 'seedraft/codec';
 import type { SnapshotMetadata } from 'seedraft/core';

@@ -1,6 +1,7 @@
 /**
- * The port to the storage engine: the simulated LevelDB, classic-level, or memory. Calls return at once; the driver reports their end through a
- * method of MemberStore with the same token. Engines do not interpret the bytes.
+ * The port to the storage engine: the simulated LevelDB, classic-level, or memory. Calls return at
+ * once; the driver reports their end through a method of MemberStore with the same token. Engines
+ * do not interpret the bytes.
  */
 import type { Slot } from './tail-marker.ts';
 
@@ -16,21 +17,32 @@ export interface Batch {
 }
 
 /**
- * NO_SPACE guarantees that nothing of the batch was written; an engine that cannot guarantee this reports EIO. After any other code, the result
- * is unknown until the next recovery. A write is never repeated after FSYNC_FAILED: the kernel has dropped the pages, and would report success.
+ * NO_SPACE guarantees that nothing of the batch was written; an engine that cannot guarantee this
+ * reports EIO. After any other code, the result is unknown until the next recovery. A write is
+ * never repeated after FSYNC_FAILED: the kernel has dropped the pages, and would report success.
  */
 export type WriteFailure = 'NO_SPACE' | 'EIO' | 'FSYNC_FAILED';
 
 export interface Engine {
-  /** Writes durably; one call at a time. Ends with `store.written(token)` or `store.writeFailed(token, code)`. */
+  /**
+   * Writes durably; one call at a time. Ends with `store.written(token)` or
+   * `store.writeFailed(token, code)`.
+   */
   write(token: number, batch: Batch): void;
-  /** Replaces both copies of one slot in place, with an fsync if `sync`. Ends with `store.witnessWritten(token)` or `store.witnessFailed(token, code)`. */
+  /**
+   * Replaces both copies of one slot in place, with an fsync if `sync`. Ends with
+   * `store.witnessWritten(token)` or `store.witnessFailed(token, code)`.
+   */
   writeWitness(token: number, slot: Slot, bytes: Uint8Array, sync: boolean): void;
-  /** Reads the current value of a key from the disk. Ends with `store.valueRead(token, value)` (null: none) or `store.readFailed(token, code)`. */
+  /**
+   * Reads the current value of a key from the disk. Ends with `store.valueRead(token, value)`
+   * (null: none) or `store.readFailed(token, code)`.
+   */
   read(token: number, key: string): void;
   /**
-   * Hint that everything between two keys was deleted durably, so that its space can be freed. Never reports back. Meant for engines that only
-   * mark deletions, and free the space at some later time.
+   * Hint that everything between two keys was deleted durably, so that its space can be freed.
+   * Never reports back. Meant for engines that only mark deletions, and free the space at some
+   * later time.
    */
   reclaim?(first: string, last: string): void;
 }
@@ -49,8 +61,9 @@ export interface Defect extends Place {
   /** Continues a sentence such as "WITNESS, offset 0: ". */
   readonly reason: string;
   /**
-   * `torn`: at the end of the last written bytes, with nothing intact after it. A crash causes this, and so does damage to the last record; only
-   * the witness file tells them apart. `damage`: cannot be caused by a crash.
+   * `torn`: at the end of the last written bytes, with nothing intact after it. A crash causes
+   * this, and so does damage to the last record; only the witness file tells them apart. `damage`:
+   * cannot be caused by a crash.
    */
   readonly kind: 'torn' | 'damage';
 }
@@ -66,7 +79,10 @@ export interface Scan {
   readonly witness: readonly [SlotCopies, SlotCopies] | null;
   /** Neither a witness file nor a database exists. */
   readonly empty: boolean;
-  /** The engine must not open these files, even if nothing is missing (a damaged MANIFEST): they must be written again. */
+  /**
+   * The engine must not open these files, even if nothing is missing (a damaged MANIFEST): they
+   * must be written again.
+   */
   readonly rewrite: boolean;
   /** Start of a torn tail, at which the file must be truncated before the engine opens it. */
   readonly cut: Place | null;

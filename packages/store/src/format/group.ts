@@ -1,6 +1,7 @@
 /**
- * The group record: everything that one fsync made durable, as one value under a new key. Hard state, entries and snapshots are stored only
- * here. Each group contains the hash of the previous one, so the newest group of an unbroken chain defines the state of the member.
+ * The group record: everything that one fsync made durable, as one value under a new key. Hard
+ * state, entries and snapshots are stored only here. Each group contains the hash of the previous
+ * one, so the newest group of an unbroken chain defines the state of the member.
  */
 import type { Digest } from 'seedraft/codec';
 import { crc32c, hash64, putBytes, putList, putNumber, putText, putValue } from 'seedraft/codec';

@@ -1,6 +1,7 @@
 /**
- * All comparisons of checksums in this package: of records, witness slots, LevelDB's framing and blocks, snapshots and entries, and the hashes
- * of the chain. They are in one place so that a planted bug (test/mutants) can disable them all.
+ * All comparisons of checksums in this package: of records, witness slots, LevelDB's framing and
+ * blocks, snapshots and entries, and the hashes of the chain. They are in one place so that a
+ * planted bug (test/mutants) can disable them all.
  */
 import type { Digest } from 'seedraft/codec';
 

@@ -1,4 +1,7 @@
-/** Invariants of this package. Refusals are values, but a broken invariant throws: the member stops, and a replay shows the cause. */
+/**
+ * Invariants of this package. Refusals are values, but a broken invariant throws: the member stops,
+ * and a replay shows the cause.
+ */
 
 export class StoreInvariantError extends Error {
   constructor(sentence: string) {
@@ -7,7 +10,9 @@ export class StoreInvariantError extends Error {
   }
 }
 
-/** `sentence` states the invariant. It is a constant, so that a check that holds builds no string. */
+/**
+ * `sentence` states the invariant. It is a constant, so that a check that holds builds no string.
+ */
 export function assertStore(condition: boolean, sentence: string): asserts condition {
   if (!condition) throw new StoreInvariantError(sentence);
 }

@@ -1,6 +1,6 @@
 /**
- * Keys of records. Each record has a new key, so nothing is ever overwritten. Numbers have a fixed width, so that the order of keys is the order
- * of sequence numbers and offsets.
+ * Keys of records. Each record has a new key, so nothing is ever overwritten. Numbers have a fixed
+ * width, so that the order of keys is the order of sequence numbers and offsets.
  */
 
 import { asciiDecode, crc32c, utf8Decode, utf8Encode } from 'seedraft/codec';
@@ -39,7 +39,10 @@ export function parseKey(key: string): ParsedKey | null {
   return { kind: 'chunk', id: prefix.slice('chunk/'.length), offset: number };
 }
 
-/** Encodes a key as UTF-8. Nearly every key is short and ASCII, for which a loop is faster than the platform's encoder. */
+/**
+ * Encodes a key as UTF-8. Nearly every key is short and ASCII, for which a loop is faster than the
+ * platform's encoder.
+ */
 export function bytesOfKey(key: string): Uint8Array {
   const bytes = new Uint8Array(key.length);
   for (let i = 0; i < key.length; i += 1) {

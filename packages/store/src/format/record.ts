@@ -1,13 +1,17 @@
 /**
- * The envelope of all records in this package: CRC32C (4 bytes, little-endian), format version (1 byte), body (canonical CBOR). The CRC covers
- * the key, the version and the body, so a record under a wrong key counts as damaged. These five bytes must stay the same in all future
- * versions, so that an older reader can distinguish "newer" from "damaged".
+ * The envelope of all records in this package: CRC32C (4 bytes, little-endian), format version (1
+ * byte), body (canonical CBOR). The CRC covers the key, the version and the body, so a record under
+ * a wrong key counts as damaged. These five bytes must stay the same in all future versions, so
+ * that an older reader can distinguish "newer" from "damaged".
  */
 import { crc32c, decodeShared, encodeBy, putValue } from 'seedraft/codec';
 import { isIntact } from './integrity.ts';
 import { checksumOfKey } from './keys.ts';
 
-/** The highest version that can be read. Records that need its features are written in it, all others in the first. */
+/**
+ * The highest version that can be read. Records that need its features are written in it, all
+ * others in the first.
+ */
 export const FORMAT_VERSION = 3;
 const FIRST_VERSION = 1;
 

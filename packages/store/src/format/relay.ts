@@ -1,4 +1,7 @@
-/** Returns an object with the methods of `target` that passes each call to `pass`, which decides when to make it. */
+/**
+ * Returns an object with the methods of `target` that passes each call to `pass`, which decides
+ * when to make it.
+ */
 export function relay<T extends object>(target: T, pass: (call: () => void) => void): T {
   const get = (_: T, name: string | symbol) => {
     const method = target[name as keyof T] as ((...given: unknown[]) => void) | undefined;

@@ -1,9 +1,15 @@
 import type { Entry, Index } from 'seedraft/core';
 import type { Row } from 'seedraft/replica';
 
-/** Events of a store, each reported when it becomes true. The driver calls the method of the replica with the same name. */
+/**
+ * Events of a store, each reported when it becomes true. The driver calls the method of the replica
+ * with the same name.
+ */
 export interface StoreEvents {
-  /** The group with persist `seq` and everything before it are on the disk. The member has not been told yet. */
+  /**
+   * The group with persist `seq` and everything before it are on the disk. The member has not been
+   * told yet.
+   */
   durable(seq: number): void;
   persisted(seq: number): void;
   persistFailed(seq: number, code: string): void;
@@ -11,7 +17,10 @@ export interface StoreEvents {
   snapshotSealed(id: string): void;
   snapshotRead(id: string, offset: number, bytes: Uint8Array): void;
   snapshotFailed(id: string, code: string): void;
-  /** `entries` begins with `from`; empty: it is not on the disk any more, or cannot be read. Needed only by drivers that call `readEntries`. */
+  /**
+   * `entries` begins with `from`; empty: it is not on the disk any more, or cannot be read. Needed
+   * only by drivers that call `readEntries`.
+   */
   entriesRead?(from: Index, entries: readonly Entry[]): void;
   /** Needed only for a state on disk, like the next two. */
   rowsRead?(token: number, rows: readonly Row[], isLast: boolean): void;

@@ -1,9 +1,11 @@
 /**
- * The witness file: a small file beside the database that records the end of the chain of groups, after each sync and before its completion is
- * reported. An end marker inside the database would prove nothing, since damage that shortens the chain would remove the marker too; a torn tail
- * and a damaged last record look alike, and only a second file can distinguish them. It has two slots, written in turn, each in two copies, and
- * each copy lies within one sector of its own page. So a write replaces a copy completely or not at all, leaves the other slot unchanged, and
- * cannot be lost as a whole, which would leave an older record that looks valid.
+ * The witness file: a small file beside the database that records the end of the chain of groups,
+ * after each sync and before its completion is reported. An end marker inside the database would
+ * prove nothing, since damage that shortens the chain would remove the marker too; a torn tail and
+ * a damaged last record look alike, and only a second file can distinguish them. It has two slots,
+ * written in turn, each in two copies, and each copy lies within one sector of its own page. So a
+ * write replaces a copy completely or not at all, leaves the other slot unchanged, and cannot be
+ * lost as a whole, which would leave an older record that looks valid.
  */
 import { allocate, type Digest, putList, putNumber, putText } from 'seedraft/codec';
 import type { HardState, Index } from 'seedraft/core';
@@ -12,7 +14,10 @@ import { encodeRecordBy, type Opened, openRecord } from './record.ts';
 
 /** Disks write at least this much at once. */
 export const SLOT_BYTES = 512;
-/** Offsets of the copies of each slot. They lie on separate pages, so that writing one cannot damage another on any disk. */
+/**
+ * Offsets of the copies of each slot. They lie on separate pages, so that writing one cannot damage
+ * another on any disk.
+ */
 export const SLOT_OFFSETS = [
   [0, 8192],
   [4096, 12_288],
@@ -28,7 +33,10 @@ export interface TailMarker {
   readonly seq: number;
   readonly hash: Digest;
   readonly hardState: HardState;
-  /** During a repair, the index that the log must reach again: the groups that say so may be damaged too. */
+  /**
+   * During a repair, the index that the log must reach again: the groups that say so may be damaged
+   * too.
+   */
   readonly lastIndex: Index;
 }
 

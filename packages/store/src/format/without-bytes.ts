@@ -1,6 +1,7 @@
 /**
- * Snapshots without bytes: the log of a member with its state on disk is compacted to its rows. Such a snapshot has the size 0, which no other one
- * has. An older version would start with an empty state, so records that name one have a newer format.
+ * Snapshots without bytes: the log of a member with its state on disk is compacted to its rows.
+ * Such a snapshot has the size 0, which no other one has. An older version would start with an
+ * empty state, so records that name one have a newer format.
  */
 import type { SnapshotMetadata } from 'seedraft/core';
 import { OWN_ROWS, type RecoveredMember } from 'seedraft/replica';
@@ -14,8 +15,9 @@ export function versionFor(snapshot: SnapshotMetadata | null): number | undefine
 }
 
 /**
- * The rows of a directory, if its log knows their state. Rows that were filled from a snapshot bear its id, and are complete before the log names it.
- * `named` are the snapshots in the log: any at that index will do, since an own one may have replaced the received one.
+ * The rows of a directory, if its log knows their state. Rows that were filled from a snapshot bear
+ * its id, and are complete before the log names it. `named` are the snapshots in the log: any at
+ * that index will do, since an own one may have replaced the received one.
  */
 export function rowsInForce<T extends SnapshotMetadata | null | undefined>(
   rows: T,
@@ -36,7 +38,10 @@ export function withRows(
   return { ...member, core: { ...core, snapshot: rows, applied: rows.lastIncludedIndex } };
 }
 
-/** Whether the rows of a directory hold the state that `snapshot` describes, or a later one. Undefined: the rows were not looked at. */
+/**
+ * Whether the rows of a directory hold the state that `snapshot` describes, or a later one.
+ * Undefined: the rows were not looked at.
+ */
 export function isInRows(
   snapshot: SnapshotMetadata,
   rows: SnapshotMetadata | null | undefined,

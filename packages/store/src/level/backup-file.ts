@@ -1,6 +1,7 @@
 /**
- * Backup files (format: backup.ts). A file gets its name only when it is complete and durable, and replaces another one only if that is asked
- * for. A backup is used only after every byte of it was checked.
+ * Backup files (format: backup.ts). A file gets its name only when it is complete and durable, and
+ * replaces another one only if that is asked for. A backup is used only after every byte of it was
+ * checked.
  */
 import { closeSync, existsSync, fsyncSync, openSync, readSync, rmSync } from 'node:fs';
 import path from 'node:path';
@@ -39,8 +40,8 @@ export async function* encodeBackup(
 }
 
 /**
- * Writes a backup file. If the file exists, this is refused before anything is read from `bytes`. Errors of `bytes` are passed on, and leave no
- * file behind.
+ * Writes a backup file. If the file exists, this is refused before anything is read from `bytes`.
+ * Errors of `bytes` are passed on, and leave no file behind.
  */
 export async function writeBackup(
   file: string,

@@ -1,4 +1,7 @@
-/** The contents of rows in files, each named by the place of its first byte (14 hex digits). Bytes are only added at the end, and whole files are deleted at the beginning. */
+/**
+ * The contents of rows in files, each named by the place of its first byte (14 hex digits). Bytes
+ * are only added at the end, and whole files are deleted at the beginning.
+ */
 import {
   close,
   fdatasync,
@@ -26,7 +29,10 @@ const FILE_BYTES = 32 << 20;
 const VERIFIED_BYTES = 1 << 20;
 /** How long contents of a page may be read at once, before the rest is left to other threads. */
 const READ_NOW_MS = 2;
-/** A read that takes longer has waited for the disk. Then none is made at once for so long, since the member does nothing else meanwhile. */
+/**
+ * A read that takes longer has waited for the disk. Then none is made at once for so long, since
+ * the member does nothing else meanwhile.
+ */
 const CACHED_READ_MS = 0.5;
 const COLD_MS = 100;
 

@@ -1,6 +1,6 @@
 /**
- * Distinguishes the files in a data directory: those of the member, those of the file system or volume, and others. Only those of the member are
- * counted, checked and missed.
+ * Distinguishes the files in a data directory: those of the member, those of the file system or
+ * volume, and others. Only those of the member are counted, checked and missed.
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -21,7 +21,10 @@ export function ownBytes(directory: string): number {
   return bytesBelow(directory, isOwn);
 }
 
-/** True if a member can be created here without losing data: there are only files of the volume, and the remains of an interrupted creation. */
+/**
+ * True if a member can be created here without losing data: there are only files of the volume, and
+ * the remains of an interrupted creation.
+ */
 export function isFree(directory: string): boolean {
   const unfinished = /\.new$/;
   return readdirSync(directory).every(
@@ -30,7 +33,10 @@ export function isFree(directory: string): boolean {
   );
 }
 
-/** A refusal if a member used this directory and its store is missing, perhaps only until a volume is mounted; otherwise null. */
+/**
+ * A refusal if a member used this directory and its store is missing, perhaps only until a volume
+ * is mounted; otherwise null.
+ */
 export function refusalOfAbandoned(directory: string): Refused | null {
   if (!isVacant(directory)) return null;
   const traces = readdirSync(directory).filter(isOwn);

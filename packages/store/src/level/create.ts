@@ -1,4 +1,7 @@
-/** Creates a data directory: a join request, or a member. It needs an explicit call and exclusive access, and leaves either a complete directory or none. */
+/**
+ * Creates a data directory: a join request, or a member. It needs an explicit call and exclusive
+ * access, and leaves either a complete directory or none.
+ */
 import type { Configuration } from 'seedraft/core';
 import { createDirectory as layOutNew } from '../log/fresh.ts';
 import { exclusively } from './exclusive.ts';
@@ -10,8 +13,8 @@ import { type Refused, refused } from './refusal.ts';
 export type Created = { readonly outcome: 'ok' } | Refused;
 
 /**
- * Records the request to join, with an incarnation of 32 hex digits. Refused if the directory is in use, except by the member with incarnation
- * `over`, which is given up.
+ * Records the request to join, with an incarnation of 32 hex digits. Refused if the directory is in
+ * use, except by the member with incarnation `over`, which is given up.
  */
 export function beginJoin(
   directory: string,
@@ -29,8 +32,9 @@ export function beginJoin(
 }
 
 /**
- * Creates a member: at bootstrap in an empty directory, and for a joiner that has received its id in the directory with its join request.
- * Crash-safe: until the call returns, the directory counts as unchanged.
+ * Creates a member: at bootstrap in an empty directory, and for a joiner that has received its id
+ * in the directory with its join request. Crash-safe: until the call returns, the directory counts
+ * as unchanged.
  */
 export function createDirectory(
   directory: string,

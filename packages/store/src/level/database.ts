@@ -1,6 +1,7 @@
 /**
- * LevelDB through classic-level. No other file imports it, and it is loaded only when a directory is opened. Compression is off, because our own
- * reader must be able to verify every byte; every write is synced. Errors are converted to codes here.
+ * LevelDB through classic-level. No other file imports it, and it is loaded only when a directory
+ * is opened. Compression is off, because our own reader must be able to verify every byte; every
+ * write is synced. Errors are converted to codes here.
  */
 import type { ClassicLevel, DatabaseOptions } from 'classic-level';
 import { offHeap } from 'seedraft/codec';
@@ -17,7 +18,10 @@ export interface Database {
   get(key: string): Promise<Uint8Array | null>;
   getMany(keys: readonly string[]): Promise<readonly (Uint8Array | null)[]>;
   getNow(key: string): Uint8Array | null;
-  /** The first records from `from` (included) to `before` (excluded): at most `most`, some 256 KiB, and at least one if there is one. */
+  /**
+   * The first records from `from` (included) to `before` (excluded): at most `most`, some 256 KiB,
+   * and at least one if there is one.
+   */
   read(from: string, before: string, most: number, view?: View): Promise<Page>;
   freeze(): View;
   /** Compacts a range of keys in LevelDB's own thread, which frees the space of deleted values. */
@@ -34,8 +38,8 @@ export type Tuning = Pick<
 export type View = ReturnType<Level['snapshot']>;
 
 /**
- * `existing`: must exist. `fresh`: must not. `either`: created if needed. Throws errors with LevelDB's codes: LEVEL_LOCKED, LEVEL_CORRUPTION,
- * LEVEL_IO_ERROR.
+ * `existing`: must exist. `fresh`: must not. `either`: created if needed. Throws errors with
+ * LevelDB's codes: LEVEL_LOCKED, LEVEL_CORRUPTION, LEVEL_IO_ERROR.
  */
 export async function openDatabase(
   location: string,
@@ -100,8 +104,9 @@ async function readPage(
 }
 
 /**
- * The code for every failed write. LevelDB does not tell whether the write or its sync failed, nor how much of a record was written before the
- * disk was full, so NO_SPACE can never be guaranteed here. Instead, free space is checked before each write (level-engine.ts).
+ * The code for every failed write. LevelDB does not tell whether the write or its sync failed, nor
+ * how much of a record was written before the disk was full, so NO_SPACE can never be guaranteed
+ * here. Instead, free space is checked before each write (level-engine.ts).
  */
 export const WRITE_FAILED: WriteFailure = 'EIO';
 

@@ -1,16 +1,27 @@
-/** Syncs a directory when the names in it have changed: a file whose name is not durable is lost with its synced bytes. */
+/**
+ * Syncs a directory when the names in it have changed: a file whose name is not durable is lost
+ * with its synced bytes.
+ */
 import { closeSync, fstatSync, fsync, openSync } from 'node:fs';
 
 type Sync = (descriptor: number, done: (error: Error | null) => void) => void;
 
-/** Nanoseconds. Two changes within one tick of the kernel's clock have the same modification time. */
+/**
+ * Nanoseconds. Two changes within one tick of the kernel's clock have the same modification time.
+ */
 const TICK = 20_000_000n;
 
 export class DirectoryNames {
   readonly #sync: Sync;
-  /** -1 on Windows, which has no sync of directories: a new name is durable by itself, or not at all. */
+  /**
+   * -1 on Windows, which has no sync of directories: a new name is durable by itself, or not at
+   * all.
+   */
   readonly #descriptor: number;
-  /** Modification time of the directory at the last sync; null: a later change may have the same time. */
+  /**
+   * Modification time of the directory at the last sync; null: a later change may have the same
+   * time.
+   */
   #syncedAt: bigint | null = null;
 
   constructor(directory: string, sync: Sync = fsync) {

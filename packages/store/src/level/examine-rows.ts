@@ -1,4 +1,7 @@
-/** Verifies all files of a state on disk without LevelDB, and changes nothing: for commands that examine a directory. */
+/**
+ * Verifies all files of a state on disk without LevelDB, and changes nothing: for commands that
+ * examine a directory.
+ */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { SnapshotMetadata } from 'seedraft/core';

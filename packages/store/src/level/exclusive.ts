@@ -1,7 +1,9 @@
 /**
- * Exclusive access of one process to a data directory, from before the first read. LevelDB's own lock is taken too late, while the database is
- * opened, and Node has no function for file locks. So this code holds LevelDB's lock on a separate, empty database. The operating system
- * releases it when the process ends, however that happens, and it works across containers; a file with a process id does neither.
+ * Exclusive access of one process to a data directory, from before the first read. LevelDB's own
+ * lock is taken too late, while the database is opened, and Node has no function for file locks. So
+ * this code holds LevelDB's lock on a separate, empty database. The operating system releases it
+ * when the process ends, however that happens, and it works across containers; a file with a
+ * process id does neither.
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -11,7 +13,10 @@ import { type Found, findGeneration } from './generation.ts';
 import { lockedRefusal, type Refused, refusalOf } from './refusal.ts';
 
 export const LOCK_DIRECTORY = 'lock';
-/** The empty database may be damaged, or be deleted by another process at that moment. It is then created again. */
+/**
+ * The empty database may be damaged, or be deleted by another process at that moment. It is then
+ * created again.
+ */
 const ATTEMPTS = 5;
 
 export interface Exclusive {
@@ -37,8 +42,8 @@ export async function takeExclusively(
 }
 
 /**
- * Does `work` while no other process has the directory. `prepare` comes before that, and may refuse. Errors of the operating system become
- * refusals.
+ * Does `work` while no other process has the directory. `prepare` comes before that, and may
+ * refuse. Errors of the operating system become refusals.
  */
 export async function exclusively<Done>(
   files: DurableFiles,
@@ -61,7 +66,10 @@ export async function exclusively<Done>(
   }
 }
 
-/** Deletes everything but the lock file itself: otherwise two processes could each lock a file of their own. */
+/**
+ * Deletes everything but the lock file itself: otherwise two processes could each lock a file of
+ * their own.
+ */
 function clear(files: DurableFiles, location: string): void {
   for (const name of readdirSync(location)) {
     if (name !== 'LOCK') files.remove(path.join(location, name));

@@ -1,6 +1,7 @@
 /**
- * Access to real files: reading for recovery, and writing what must survive a power loss. A name is made durable only after the bytes to which
- * it leads. Apart from the witness file of a running member, no other code in this package changes files that LevelDB does not own.
+ * Access to real files: reading for recovery, and writing what must survive a power loss. A name is
+ * made durable only after the bytes to which it leads. Apart from the witness file of a running
+ * member, no other code in this package changes files that LevelDB does not own.
  */
 import {
   closeSync,
@@ -20,7 +21,10 @@ import path from 'node:path';
 import type { Directory } from '../leveldb-reader/directory.ts';
 import { codeOf } from './refusal.ts';
 
-/** The directory port of recovery, for a real directory. It opens only the files that are read, because closing a file would release LevelDB's lock on it. */
+/**
+ * The directory port of recovery, for a real directory. It opens only the files that are read,
+ * because closing a file would release LevelDB's lock on it.
+ */
 export class RealDirectory implements Directory {
   readonly #path: string;
 
@@ -152,7 +156,10 @@ export function writeFully(descriptor: number, bytes: Uint8Array, offset: number
   }
 }
 
-/** False if the open file has no name any more, because somebody removed the directory of a running member. */
+/**
+ * False if the open file has no name any more, because somebody removed the directory of a running
+ * member.
+ */
 export function isLinked(descriptor: number): boolean {
   return fstatSync(descriptor).nlink > 0;
 }

@@ -1,10 +1,11 @@
 /**
- * The last resort when a majority of the members is lost for good, or too damaged to repair itself: the member in this directory continues
- * alone, under a new cluster id. It keeps everything that is intact, and adds one entry, in a term above all known ones, which makes it the only
- * voter.
+ * The last resort when a majority of the members is lost for good, or too damaged to repair itself:
+ * the member in this directory continues alone, under a new cluster id. It keeps everything that is
+ * intact, and adds one entry, in a term above all known ones, which makes it the only voter.
  *
- * The change is one rename (generation.ts), so after a crash the directory holds either the old member or the new one. Members with the old
- * cluster id cannot connect to the new one. A directory in which anything was damaged is kept beside the new one.
+ * The change is one rename (generation.ts), so after a crash the directory holds either the old
+ * member or the new one. Members with the old cluster id cannot connect to the new one. A directory
+ * in which anything was damaged is kept beside the new one.
  */
 import path from 'node:path';
 import { type Configuration, firstConfiguration } from 'seedraft/core';
@@ -49,9 +50,10 @@ export type Forced =
   | Refused;
 
 /**
- * `decide` is called once, after the directory was locked and verified. It returns the new cluster id, or null to change nothing. The operation
- * needs as much free space as the directory takes. `others`: directories of other members, or copies of them. They are only read, to replace
- * what is damaged here. `jump`: as for `restoreDirectory`.
+ * `decide` is called once, after the directory was locked and verified. It returns the new cluster
+ * id, or null to change nothing. The operation needs as much free space as the directory takes.
+ * `others`: directories of other members, or copies of them. They are only read, to replace what is
+ * damaged here. `jump`: as for `restoreDirectory`.
  */
 export async function forceConfiguration(
   directory: string,
@@ -122,7 +124,10 @@ async function force(
   return { outcome: 'forced', identity: renamed, kept };
 }
 
-/** For a member without usable rows: whether the state on which its log builds is lost, so that it cannot be forced to continue. */
+/**
+ * For a member without usable rows: whether the state on which its log builds is lost, so that it
+ * cannot be forced to continue.
+ */
 export function isGroundless(directory: string): boolean {
   const own = read(directory, () => null);
   return !('outcome' in own) && salvageFor(own, []).outcome === 'groundless';
@@ -139,7 +144,10 @@ function salvageFor({ identity, sources }: Holder, others: readonly Holder[]): S
   return salvage([...sources, ...others.flatMap((other) => other.sources)], aloneBy(identity));
 }
 
-/** Only the member that continues can use its state on disk. Returns the one that loses least, unless the first of `all` does. */
+/**
+ * Only the member that continues can use its state on disk. Returns the one that loses least,
+ * unless the first of `all` does.
+ */
 function betterThan(salvaged: Salvage, all: readonly Holder[]): Holder | undefined {
   let best: Holder | undefined;
   let least = entriesLost(salvaged);
@@ -159,7 +167,10 @@ function entriesLost(salvaged: Salvage): number {
 const without = (one: Holder, all: readonly Holder[]): Holder[] =>
   all.filter((other) => other !== one);
 
-/** Reads the identity of a directory and everything that it holds, including files kept by an unfinished repair. */
+/**
+ * Reads the identity of a directory and everything that it holds, including files kept by an
+ * unfinished repair.
+ */
 function read(directory: string, rowsOf = examineRows): Holder | Refused {
   const { newest, replaced } = findGeneration(directory);
   const newestPlace = generationPath(directory, newest);

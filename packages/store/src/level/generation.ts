@@ -1,9 +1,11 @@
 /**
- * A data directory holds one generation: a folder `store-000001` with LevelDB's files, WITNESS and IDENTITY. Its replacement is created under
- * the next number with the suffix `.new`, made durable, verified as at a start, and then renamed. The highest number counts. So there is always
- * exactly one complete state, and unfinished ones are recognised by their names.
+ * A data directory holds one generation: a folder `store-000001` with LevelDB's files, WITNESS and
+ * IDENTITY. Its replacement is created under the next number with the suffix `.new`, made durable,
+ * verified as at a start, and then renamed. The highest number counts. So there is always exactly
+ * one complete state, and unfinished ones are recognised by their names.
  *
- * A damaged generation may hold entries that its successor lacks. It is kept with the suffix `.kept` until a leader has sent them.
+ * A damaged generation may hold entries that its successor lacks. It is kept with the suffix
+ * `.kept` until a leader has sent them.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -63,7 +65,10 @@ export function removeReplaced(files: DurableFiles, directory: string): void {
   for (const name of replaced) files.remove(path.join(directory, name));
 }
 
-/** Like `removeReplaced`, but in the background while the member runs. After a crash, the next start deletes the rest. */
+/**
+ * Like `removeReplaced`, but in the background while the member runs. After a crash, the next start
+ * deletes the rest.
+ */
 export async function forgetReplaced(directory: string): Promise<void> {
   for (const name of findGeneration(directory).replaced) {
     await rm(path.join(directory, name), { recursive: true, force: true }).catch(() => {});
@@ -71,8 +76,8 @@ export async function forgetReplaced(directory: string): Promise<void> {
 }
 
 /**
- * Renames replaced generations so that no version mistakes them for the current one: `kept` until a repair is complete, `old` until somebody
- * deletes them. Returns their paths.
+ * Renames replaced generations so that no version mistakes them for the current one: `kept` until a
+ * repair is complete, `old` until somebody deletes them. Returns their paths.
  */
 export function keepReplaced(
   files: DurableFiles,
@@ -88,8 +93,8 @@ export function keepReplaced(
 }
 
 /**
- * Creates an empty unfinished generation before anything else. So a lock without any generation means that the store was lost, and not that its
- * creation was interrupted.
+ * Creates an empty unfinished generation before anything else. So a lock without any generation
+ * means that the store was lost, and not that its creation was interrupted.
  */
 export function announceFirst(files: DurableFiles, directory: string): void {
   if (isVacant(directory)) files.makeDirectory(`${generationPath(directory, 1)}.new`);
@@ -102,7 +107,10 @@ export function isVacant(directory: string): boolean {
   return newest === 0 && unfinished.length === 0;
 }
 
-/** Creates generation `number`. If `fresh` is null, it holds an identity without a database. Throws errors of files and of LevelDB. */
+/**
+ * Creates generation `number`. If `fresh` is null, it holds an identity without a database. Throws
+ * errors of files and of LevelDB.
+ */
 export async function makeGeneration(
   files: DurableFiles,
   directory: string,

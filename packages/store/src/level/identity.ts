@@ -1,6 +1,7 @@
 /**
- * The identity of a data directory, in the file IDENTITY. It is written once, with the directory. It holds a record (record.ts) in two copies on
- * separate pages, so that one damaged place loses nothing.
+ * The identity of a data directory, in the file IDENTITY. It is written once, with the directory.
+ * It holds a record (record.ts) in two copies on separate pages, so that one damaged place loses
+ * nothing.
  */
 import path from 'node:path';
 import type { MemberId } from 'seedraft/core';

@@ -1,6 +1,7 @@
 /**
- * Inspects a directory without locking it, for people who examine a member that runs, or that no longer starts. The log is read from a copy, everything is
- * judged as at a start, and nothing is repaired. Tables are hard links where the file system allows it, since they never change.
+ * Inspects a directory without locking it, for people who examine a member that runs, or that no
+ * longer starts. The log is read from a copy, everything is judged as at a start, and nothing is
+ * repaired. Tables are hard links where the file system allows it, since they never change.
  */
 import { copyFileSync, linkSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -83,7 +84,10 @@ function inspect(place: string): Inspection {
   }
 }
 
-/** The rows are too large for a copy. Undefined: a running member has written them since `stamp`, and verifies them itself. */
+/**
+ * The rows are too large for a copy. Undefined: a running member has written them since `stamp`,
+ * and verifies them itself.
+ */
 function rowsIfAtRest(
   directory: string,
   { incarnation }: Identity,
@@ -100,8 +104,9 @@ function rowsIfAtRest(
 }
 
 /**
- * Copies the witness file first, since the logs that are copied later contain everything that it names. Then the files that name the tables,
- * then the rest. If a table is missing by then, it was replaced, and the copy starts again.
+ * Copies the witness file first, since the logs that are copied later contain everything that it
+ * names. Then the files that name the tables, then the rest. If a table is missing by then, it was
+ * replaced, and the copy starts again.
  */
 function copyFiles(from: string, to: string): void {
   const names = readdirSync(from).filter((name) => statSync(path.join(from, name)).isFile());

@@ -1,6 +1,7 @@
 /**
- * Wraps the store for the node: it reports events only on later turns, never within a call, so that a caller in the middle of a step is not
- * called back. The order of events is kept, and after `end` there are none.
+ * Wraps the store for the node: it reports events only on later turns, never within a call, so that
+ * a caller in the middle of a step is not called back. The order of events is kept, and after `end`
+ * there are none.
  */
 import type { Store } from 'seedraft/replica';
 import { relay } from '../format/relay.ts';
@@ -52,7 +53,8 @@ export class LaterEvents {
 
   #drain(): void {
     const waiting = this.#waiting;
-    // They stay in the list while they are reported, so that events caused by them are queued behind.
+    // They stay in the list while they are reported, so that events caused by them are queued
+    // behind.
     for (let i = 0; i < waiting.length; i += 1) if (!this.#hasEnded) waiting[i]!();
     this.#waiting = [];
   }

@@ -1,9 +1,10 @@
 /**
- * The storage engine over classic-level and the witness file. It checks free space before each write, syncs the witness file at most
- * TAIL_MARKER_DELAY after its last change, and ends with an explanation at the first failure.
+ * The storage engine over classic-level and the witness file. It checks free space before each
+ * write, syncs the witness file at most TAIL_MARKER_DELAY after its last change, and ends with an
+ * explanation at the first failure.
  *
- * Completions are reported on a later turn than the call. The exception is an unsynced write of the witness file, whose bytes are in the
- * kernel's cache when the call returns.
+ * Completions are reported on a later turn than the call. The exception is an unsynced write of the
+ * witness file, whose bytes are in the kernel's cache when the call returns.
  */
 import { closeSync, fdatasync, openSync } from 'node:fs';
 import type { Batch, Engine } from '../format/engine.ts';
@@ -14,7 +15,10 @@ import { DirectoryNames } from './directory-names.ts';
 import { isLinked, writeFully } from './files.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
-/** Milliseconds for which the last change of the witness file may be only in the cache. Limits the risk of `durability: default`. */
+/**
+ * Milliseconds for which the last change of the witness file may be only in the cache. Limits the
+ * risk of `durability: default`.
+ */
 const TAIL_MARKER_DELAY = 100;
 
 export interface LevelEngineOptions {
@@ -61,7 +65,7 @@ export class LevelEngine implements Engine {
     this.#store = store;
   }
 
-  // ------------------------------------------------------------------------------------------------------------- the port
+  // --- the port
 
   write(token: number, batch: Batch): void {
     this.#underWay += 1;
@@ -113,8 +117,9 @@ export class LevelEngine implements Engine {
   }
 
   /**
-   * Compacts deleted ranges. LevelDB by itself moves records with ever new keys down its levels without merging them, so that deleted values
-   * take space until hundreds of megabytes have been written. One range is compacted at a time, followed by a pause of the same length, because
+   * Compacts deleted ranges. LevelDB by itself moves records with ever new keys down its levels
+   * without merging them, so that deleted values take space until hundreds of megabytes have been
+   * written. One range is compacted at a time, followed by a pause of the same length, because
    * LevelDB has one thread, and prefers requested compactions to those that new writes wait for.
    */
   reclaim(first: string, last: string): void {
@@ -128,7 +133,8 @@ export class LevelEngine implements Engine {
       await this.#database.compact(first, last);
       await this.#pause(performance.now() - began);
     } catch {
-      // A failing disk also fails the next write, which reports it, and a database that is being closed needs no space.
+      // A failing disk also fails the next write, which reports it, and a database that is being
+      // closed needs no space.
     }
   }
 
@@ -147,7 +153,7 @@ export class LevelEngine implements Engine {
     });
   }
 
-  // --------------------------------------------------------------------------------------------------------------- the end
+  // --- the end
 
   /** Resolves when no operation is open. */
   async settled(): Promise<void> {
@@ -155,7 +161,10 @@ export class LevelEngine implements Engine {
     await this.#reclaiming;
   }
 
-  /** Waits for open operations, syncs the witness file, and closes the database. The store must not be used any more. */
+  /**
+   * Waits for open operations, syncs the witness file, and closes the database. The store must not
+   * be used any more.
+   */
   async close(): Promise<void> {
     this.#isClosing = true;
     this.#endPause();
@@ -169,7 +178,10 @@ export class LevelEngine implements Engine {
     this.#names.close();
   }
 
-  /** An operation ended. A failed engine still reports to the store, which then acknowledges nothing. */
+  /**
+   * An operation ended. A failed engine still reports to the store, which then acknowledges
+   * nothing.
+   */
   #end(report: (store: MemberStore) => void): void {
     this.#underWay -= 1;
     if (this.#store !== null && !this.#isClosed) report(this.#store);
@@ -195,7 +207,7 @@ export class LevelEngine implements Engine {
     );
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ time
+  // --- time
 
   #flushSoon(): void {
     this.#timer ??= setTimeout(() => this.#flush(), TAIL_MARKER_DELAY);

@@ -1,4 +1,7 @@
-/** The rows of a state on disk in a LevelDB of their own (row-folders.ts), with their contents beside it. An empty one means that there is no state in it. */
+/**
+ * The rows of a state on disk in a LevelDB of their own (row-folders.ts), with their contents
+ * beside it. An empty one means that there is no state in it.
+ */
 import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { Batch, WriteFailure } from '../format/engine.ts';
@@ -15,13 +18,20 @@ import { type RowFiles, RowVerifier, VERIFICATION, type Verification } from './r
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
 /**
- * Rows are changed all over, so LevelDB merges a full buffer with all others: the larger it is, the cheaper is a write. But a start reads its log
- * again, which takes up to 2 s. The first thousand files are mapped into memory, and others are read more slowly, so they are larger, too.
+ * Rows are changed all over, so LevelDB merges a full buffer with all others: the larger it is, the
+ * cheaper is a write. But a start reads its log again, which takes up to 2 s. The first thousand
+ * files are mapped into memory, and others are read more slowly, so they are larger, too.
  */
 const TUNING = { writeBufferSize: 64 << 20, maxFileSize: 4 << 20, maxOpenFiles: 10_000 };
-/** A long log is recovered a third faster through a buffer that fits into the caches of the CPU. With eight tables or more from it, LevelDB would delay writes. */
+/**
+ * A long log is recovered a third faster through a buffer that fits into the caches of the CPU.
+ * With eight tables or more from it, LevelDB would delay writes.
+ */
 const RECOVERY = { ...TUNING, writeBufferSize: 10 << 20 };
-/** For the log beside them. LevelDB merges all databases in one thread, and writes to the log would wait for seconds until rows are merged. */
+/**
+ * For the log beside them. LevelDB merges all databases in one thread, and writes to the log would
+ * wait for seconds until rows are merged.
+ */
 export const LOG_TUNING = { writeBufferSize: 16 << 20 };
 
 interface Opened extends RowFiles {
@@ -33,8 +43,9 @@ interface Opened extends RowFiles {
 const UNREADABLE = new Uint8Array(0);
 
 /**
- * Opens the rows of a directory; they are created if there are none, and emptied if they are damaged. `onDamage` is called if that is found later: then
- * the next start empties them, and the member must stop.
+ * Opens the rows of a directory; they are created if there are none, and emptied if they are
+ * damaged. `onDamage` is called if that is found later: then the next start empties them, and the
+ * member must stop.
  */
 export async function openRows(
   files: DurableFiles,
@@ -104,7 +115,10 @@ export class LevelRows implements RowEngine {
     this.#isGivenUp = false;
   }
 
-  /** Deletes earlier databases in the background, since gigabytes take seconds. The next start deletes what a failure leaves. */
+  /**
+   * Deletes earlier databases in the background, since gigabytes take seconds. The next start
+   * deletes what a failure leaves.
+   */
   deleteEarlier(): void {
     for (const location of earlierIn(this.#directory)) {
       this.#deleting = this.#deleting.then(() => deleteSlowly(location)).catch(() => {});

@@ -1,6 +1,7 @@
 /**
- * Opens a data directory to start a member: takes exclusive access, verifies the files before LevelDB may open them, repairs them where that is
- * proven to be safe, and opens the database. Every obstacle is a refusal with an explanation. Nothing is created here.
+ * Opens a data directory to start a member: takes exclusive access, verifies the files before
+ * LevelDB may open them, repairs them where that is proven to be safe, and opens the database.
+ * Every obstacle is a refusal with an explanation. Nothing is created here.
  */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -62,7 +63,10 @@ export interface OpenDirectory {
   /** The rows of a state on disk; null if there are none, and none are wanted. */
   readonly rows: RowStore | null;
   readonly recovered: RecoveredMember;
-  /** Describes repaired damage, and entries that are missing until a leader sends them; null if there are none. */
+  /**
+   * Describes repaired damage, and entries that are missing until a leader sends them; null if
+   * there are none.
+   */
   readonly warning: string | null;
   /**
    * Present if the state is in memory, and records of a state on disk are left. Resolves when they
@@ -71,7 +75,10 @@ export interface OpenDirectory {
   readonly rowsForgotten?: Promise<void>;
   /** Resolves when all calls so far have been reported. */
   settled(): Promise<void>;
-  /** Call it when the store is no longer used. Waits for open operations, syncs the witness file, and releases the directory. */
+  /**
+   * Call it when the store is no longer used. Waits for open operations, syncs the witness file,
+   * and releases the directory.
+   */
   close(): Promise<void>;
   bytesOnDisk(): Promise<number>;
 }
@@ -182,8 +189,9 @@ class Start {
   }
 
   /**
-   * The rows are given to the member if they hold the state with which it starts. Otherwise they are emptied, or removed if they are not wanted.
-   * During a repair their files stay, since the other members may be damaged, too: until it ends, or for good if there are none.
+   * The rows are given to the member if they hold the state with which it starts. Otherwise they
+   * are emptied, or removed if they are not wanted. During a repair their files stay, since the
+   * other members may be damaged, too: until it ends, or for good if there are none.
    */
   async #withRows(
     verdict: Usable,
@@ -205,7 +213,10 @@ class Start {
     return verdict;
   }
 
-  /** Carries out the repairs that recovery asks for, before the database is opened. Returns the folder to open. */
+  /**
+   * Carries out the repairs that recovery asks for, before the database is opened. Returns the
+   * folder to open.
+   */
   async #makeReady(
     verdict: Usable,
     number: number,

@@ -1,4 +1,7 @@
-/** Refusals to use a data directory or a backup: a code for programs, and a sentence with cause and remedy. */
+/**
+ * Refusals to use a data directory or a backup: a code for programs, and a sentence with cause and
+ * remedy.
+ */
 
 export type RefusalCode =
   /** Another process, or this one, has the directory open. */
@@ -6,9 +9,15 @@ export type RefusalCode =
   /** The newest vote or acknowledged entries cannot be proven to be intact. */
   | 'DIRECTORY_DAMAGED'
   | 'FORMAT_NEWER'
-  /** The directory belongs to another member than expected, or its files belong to different members. */
+  /**
+   * The directory belongs to another member than expected, or its files belong to different
+   * members.
+   */
   | 'IDENTITY_MISMATCH'
-  /** An error of the operating system: permissions, a file instead of a directory, a full or broken disk. */
+  /**
+   * An error of the operating system: permissions, a file instead of a directory, a full or broken
+   * disk.
+   */
   | 'DIRECTORY_UNUSABLE'
   /** The directory already holds a member, which is never overwritten. */
   | 'DIRECTORY_NOT_EMPTY'
@@ -50,7 +59,10 @@ const ADVICE: Readonly<Record<string, string>> = {
   ENFILE: 'raise the limit of open files',
 };
 
-/** Converts errors of the operating system and of LevelDB to refusals. Any other error is a bug, and is thrown again. */
+/**
+ * Converts errors of the operating system and of LevelDB to refusals. Any other error is a bug, and
+ * is thrown again.
+ */
 export function refusalOf(thrown: unknown, directory: string): Refused {
   const code = codeOf(thrown);
   if (code === null || !(thrown instanceof Error)) throw thrown;

@@ -1,4 +1,7 @@
-/** Remedies for a damaged directory: complete commands that can be copied, with the known addresses and paths. */
+/**
+ * Remedies for a damaged directory: complete commands that can be copied, with the known addresses
+ * and paths.
+ */
 import type { Configuration, Member, MemberId } from 'seedraft/core';
 
 export const REMEDY_OF_LOST_STATE =
@@ -9,7 +12,10 @@ export function otherVoters(id: MemberId, { members }: Configuration): readonly 
   return members.filter((member) => member.role === 'voter' && member.id !== id);
 }
 
-/** For a member that runs and waits for entries that it has lost. Continues a sentence that names them. */
+/**
+ * For a member that runs and waits for entries that it has lost. Continues a sentence that names
+ * them.
+ */
 export function remedyOfRepair(
   directory: string,
   id: MemberId,
@@ -31,7 +37,10 @@ export function remedyOfRepair(
   );
 }
 
-/** For a member that must not start any more, because its id is not safe to use. `id` and `configuration` are null if unknown. */
+/**
+ * For a member that must not start any more, because its id is not safe to use. `id` and
+ * `configuration` are null if unknown.
+ */
 export function remedyFor(
   directory: string,
   id: MemberId | null,

@@ -1,6 +1,6 @@
 /**
- * Creates the data directory of a first member of a new cluster from a backup. As at bootstrap, this needs exclusive access, and leaves either a
- * complete directory or none.
+ * Creates the data directory of a first member of a new cluster from a backup. As at bootstrap,
+ * this needs exclusive access, and leaves either a complete directory or none.
  */
 import type { Configuration } from 'seedraft/core';
 import { encodeChunk } from '../format/chunk.ts';
@@ -18,10 +18,10 @@ import { planJump } from './planned-jump.ts';
 import { type Refused, refused } from './refusal.ts';
 
 /**
- * `configuration`: the first members, the same for all of them, with '' as their incarnations (the leader binds each when it first hears it).
- * Refused if the directory holds anything but the remains of an interrupted attempt.
- * `jump`: revisions and fencing tokens continue at least this far beyond the backup's index, and
- * beyond the clock in microseconds. Default and least: 10^9.
+ * `configuration`: the first members, the same for all of them, with '' as their incarnations (the
+ * leader binds each when it first hears it). Refused if the directory holds anything but the
+ * remains of an interrupted attempt. `jump`: revisions and fencing tokens continue at least this
+ * far beyond the backup's index, and beyond the clock in microseconds. Default and least: 10^9.
  */
 export async function restoreDirectory(
   directory: string,

@@ -1,4 +1,7 @@
-/** The folders of a state on disk: `rows-000001` in the data directory. The highest number counts, so deleting all rows means beginning the next folder. */
+/**
+ * The folders of a state on disk: `rows-000001` in the data directory. The highest number counts,
+ * so deleting all rows means beginning the next folder.
+ */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import type { DurableFiles } from './files.ts';
@@ -27,7 +30,10 @@ export function earlierIn(directory: string): readonly string[] {
   return numbers.map((number) => locationOf(directory, number));
 }
 
-/** Renames the folders that no longer count, so that they stay until somebody deletes them. Returns their paths. */
+/**
+ * Renames the folders that no longer count, so that they stay until somebody deletes them. Returns
+ * their paths.
+ */
 export function keepEarlier(files: DurableFiles, directory: string): string[] {
   return earlierIn(directory).map((location) => {
     files.rename(location, `${location}.old`);

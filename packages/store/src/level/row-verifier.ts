@@ -1,4 +1,7 @@
-/** Looks for damage in the rows of a running member, in small steps between which it serves clients. LevelDB verifies nothing, and a damaged key would hide its row. */
+/**
+ * Looks for damage in the rows of a running member, in small steps between which it serves clients.
+ * LevelDB verifies nothing, and a damaged key would hide its row.
+ */
 import { readdirSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,11 +13,17 @@ import { type Database, isCorrupt } from './database.ts';
 import { codeOf } from './refusal.ts';
 
 export interface Verification {
-  /** Tables are verified before the start if they have at most this many bytes together, and otherwise right after it. So are contents. */
+  /**
+   * Tables are verified before the start if they have at most this many bytes together, and
+   * otherwise right after it. So are contents.
+   */
   readonly bytesBefore: number;
   /** Milliseconds between two steps. */
   readonly pause: number;
-  /** Milliseconds until a table without its end counts as damaged: LevelDB may just be writing it. A pass that failed is repeated as much later. */
+  /**
+   * Milliseconds until a table without its end counts as damaged: LevelDB may just be writing it. A
+   * pass that failed is repeated as much later.
+   */
   readonly confirmation: number;
   /** Milliseconds until all is verified again. */
   readonly interval: number;
@@ -116,7 +125,10 @@ export class RowVerifier {
     return null;
   }
 
-  /** A merge writes damaged rows into tables with new checksums. Then only their own checksums show the damage. */
+  /**
+   * A merge writes damaged rows into tables with new checksums. Then only their own checksums show
+   * the damage.
+   */
   async #damagedRow(): Promise<string | null> {
     const { database, location } = this.#files;
     try {

@@ -1,6 +1,7 @@
 /**
- * Verifies a generation before LevelDB may open it: its identity, the verdict of recovery on its bytes, and whether the two belong together.
- * Every use of a member's data begins with this check, which changes nothing.
+ * Verifies a generation before LevelDB may open it: its identity, the verdict of recovery on its
+ * bytes, and whether the two belong together. Every use of a member's data begins with this check,
+ * which changes nothing.
  */
 import path from 'node:path';
 import type { Configuration, MemberId, SnapshotMetadata } from 'seedraft/core';
@@ -25,7 +26,9 @@ export interface Verified {
   readonly verdict: Usable | Extract<Verdict, { outcome: 'empty' }>;
 }
 
-/** `place`: the folder of a generation. `rowsOf`: the state in the rows of a member; see `recover`. */
+/**
+ * `place`: the folder of a generation. `rowsOf`: the state in the rows of a member; see `recover`.
+ */
 export function verify(
   place: string,
   rowsOf?: (incarnation: string) => SnapshotMetadata | null,

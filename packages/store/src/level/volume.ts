@@ -2,8 +2,9 @@
 import { statfsSync } from 'node:fs';
 
 /**
- * Free bytes below which nothing is written. LevelDB needs room to finish a memtable and a compaction: after it has met a full disk it refuses
- * all writes, and a partly written record cannot be undone.
+ * Free bytes below which nothing is written. LevelDB needs room to finish a memtable and a
+ * compaction: after it has met a full disk it refuses all writes, and a partly written record
+ * cannot be undone.
  */
 export const RESERVE_BYTES = 64 << 20;
 

@@ -1,4 +1,7 @@
-/** Reads LevelDB's primitive values: fixed little-endian integers, varints, length-prefixed slices. Sets `failed` instead of throwing. */
+/**
+ * Reads LevelDB's primitive values: fixed little-endian integers, varints, length-prefixed slices.
+ * Sets `failed` instead of throwing.
+ */
 
 export class ByteReader {
   readonly #bytes: Uint8Array;

@@ -1,10 +1,16 @@
-/** The directory port of recovery: synchronous and read-only. The simulator implements it with simulated bytes, the node with real files. */
+/**
+ * The directory port of recovery: synchronous and read-only. The simulator implements it with
+ * simulated bytes, the node with real files.
+ */
 
 export interface Directory {
   /** File names in any order. */
   list(): readonly string[];
   size(name: string): number;
-  /** Reads at most `length` bytes. A partial read is allowed, and an empty one means the end of the file. Null: the disk reports an error (EIO). */
+  /**
+   * Reads at most `length` bytes. A partial read is allowed, and an empty one means the end of the
+   * file. Null: the disk reports an error (EIO).
+   */
   read(name: string, offset: number, length: number): Uint8Array | null;
 }
 
@@ -14,7 +20,10 @@ export interface FileContents {
   readonly unreadable: readonly number[];
 }
 
-/** After an unreadable position, reading continues at the next page, since the bytes behind it may be intact. */
+/**
+ * After an unreadable position, reading continues at the next page, since the bytes behind it may
+ * be intact.
+ */
 const PAGE_BYTES = 4096;
 
 /** Reads a whole file in as many reads as needed. */

@@ -1,6 +1,7 @@
 /**
- * The framing of LevelDB's write-ahead logs and MANIFESTs: blocks of 32 KiB hold fragments (masked CRC32C, length, type), and a record is one
- * FULL fragment, or FIRST, MIDDLE..., LAST. Source: LevelDB's doc/log_format.md.
+ * The framing of LevelDB's write-ahead logs and MANIFESTs: blocks of 32 KiB hold fragments (masked
+ * CRC32C, length, type), and a record is one FULL fragment, or FIRST, MIDDLE..., LAST. Source:
+ * LevelDB's doc/log_format.md.
  */
 import { crc32c } from 'seedraft/codec';
 
@@ -12,7 +13,10 @@ export const FIRST = 2;
 export const MIDDLE = 3;
 export const LAST = 4;
 
-/** LevelDB stores rotated and shifted CRCs, because the CRC of data that contains its own CRC detects nothing. */
+/**
+ * LevelDB stores rotated and shifted CRCs, because the CRC of data that contains its own CRC
+ * detects nothing.
+ */
 export function maskChecksum(checksum: number): number {
   return ((((checksum >>> 15) | (checksum << 17)) >>> 0) + 0xa282ead8) >>> 0;
 }

@@ -1,7 +1,8 @@
 /**
- * Reads a write-ahead log or MANIFEST, and reports for each damaged place whether an intact record follows it. LevelDB's own reader silently
- * skips to the next block. This one searches for the next intact record byte by byte, because that record decides whether the place is a torn
- * tail or damage.
+ * Reads a write-ahead log or MANIFEST, and reports for each damaged place whether an intact record
+ * follows it. LevelDB's own reader silently skips to the next block. This one searches for the next
+ * intact record byte by byte, because that record decides whether the place is a torn tail or
+ * damage.
  */
 import { isIntact } from '../format/integrity.ts';
 import {
@@ -112,7 +113,10 @@ class LogReader {
     this.#records.push({ offset, bytes: join(parts) });
   }
 
-  /** Only the first damaged place before an intact record counts. A record that was begun before it belongs to it. */
+  /**
+   * Only the first damaged place before an intact record counts. A record that was begun before it
+   * belongs to it.
+   */
   #spoil(offset: number, reason: string): void {
     const from = this.#begun?.offset ?? offset;
     this.#begun = null;

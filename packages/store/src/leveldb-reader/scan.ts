@@ -1,11 +1,14 @@
 /**
- * Reads and verifies a LevelDB directory and the witness file before LevelDB may open them: CURRENT, MANIFEST, every record of every live log,
- * every block of every live table. LevelDB would silently skip damage, or abort the process.
+ * Reads and verifies a LevelDB directory and the witness file before LevelDB may open them:
+ * CURRENT, MANIFEST, every record of every live log, every block of every live table. LevelDB would
+ * silently skip damage, or abort the process.
  *
- * If CURRENT or the MANIFEST is damaged, every log and table in the directory is read instead. Keys are never written twice, so an obsolete file
- * can only add records that are no longer needed, and the chain of groups tells which.
+ * If CURRENT or the MANIFEST is damaged, every log and table in the directory is read instead. Keys
+ * are never written twice, so an obsolete file can only add records that are no longer needed, and
+ * the chain of groups tells which.
  *
- * Memory: the live logs, one table at a time, and for each key the position of its newest value. Values in tables are read when they are used.
+ * Memory: the live logs, one table at a time, and for each key the position of its newest value.
+ * Values in tables are read when they are used.
  */
 import { utf8Decode } from 'seedraft/codec';
 import type { Defect, FoundRecord, Place, Scan, SlotCopies } from '../format/engine.ts';
@@ -33,14 +36,18 @@ export function scanLevelDirectory(directory: Directory): Scan {
 }
 
 /**
- * Checks a database whose keys are written more than once before LevelDB opens it, which leaves out damaged batches of its logs and keeps later ones. A torn
- * tail is no damage. Returns the names of its tables, which are not read; null: it must not be opened.
+ * Checks a database whose keys are written more than once before LevelDB opens it, which leaves out
+ * damaged batches of its logs and keeps later ones. A torn tail is no damage. Returns the names of
+ * its tables, which are not read; null: it must not be opened.
  */
 export function tablesOf(directory: Directory): readonly string[] | null {
   return new DirectoryScan(directory).tables();
 }
 
-/** Like `tablesOf`, but verifies the tables, too. Returns the records that are wanted; null: something is damaged. */
+/**
+ * Like `tablesOf`, but verifies the tables, too. Returns the records that are wanted; null:
+ * something is damaged.
+ */
 export function recordsOf(
   directory: Directory,
   isWanted: (key: string) => boolean,
@@ -136,7 +143,10 @@ class DirectoryScan {
     return [SLOT_OFFSETS[0].map(copy), SLOT_OFFSETS[1].map(copy)];
   }
 
-  /** Null if CURRENT or the MANIFEST is damaged. `isTornAllowed`: the last edit may be incomplete, as for LevelDB. */
+  /**
+   * Null if CURRENT or the MANIFEST is damaged. `isTornAllowed`: the last edit may be incomplete,
+   * as for LevelDB.
+   */
   #readVersion(isTornAllowed = false): Version | null {
     if (!this.#names.has(CURRENT_FILE)) return this.#distrust(CURRENT_FILE, 0, 'is missing');
     const line = utf8Decode(this.#readFile(CURRENT_FILE));
@@ -153,7 +163,8 @@ class DirectoryScan {
     }
     if (records.length === 0) return this.#distrust(name, 0, 'has no intact edit');
     if (tail === null || isTornAllowed) return version;
-    // The cause is either a crash during an append, or damage to the last edit. Reading all files is right for both.
+    // The cause is either a crash during an append, or damage to the last edit. Reading all files
+    // is right for both.
     this.#add('torn', name, tail);
     this.#rewrite = true;
     return null;
@@ -188,7 +199,10 @@ class DirectoryScan {
     }
   }
 
-  /** Reads logs in order. A damaged tail counts as torn only if no later log holds anything intact. `areTaken`: false if only damage matters. */
+  /**
+   * Reads logs in order. A damaged tail counts as torn only if no later log holds anything intact.
+   * `areTaken`: false if only damage matters.
+   */
   #readLogs(numbers: readonly number[], areTaken = true): void {
     let torn: { readonly file: string; readonly place: BadPlace } | null = null;
     for (const number of numbers) {

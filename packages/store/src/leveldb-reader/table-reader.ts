@@ -1,6 +1,7 @@
 /**
- * Reads a sorted table and verifies the checksum of every block. LevelDB verifies them only on request, and its binding cannot request it. Our
- * databases are not compressed, so that one flipped bit stays one flipped bit. Source: LevelDB's doc/table_format.md.
+ * Reads a sorted table and verifies the checksum of every block. LevelDB verifies them only on
+ * request, and its binding cannot request it. Our databases are not compressed, so that one flipped
+ * bit stays one flipped bit. Source: LevelDB's doc/table_format.md.
  */
 import { copyInto, crc32c } from 'seedraft/codec';
 import { isIntact } from '../format/integrity.ts';
@@ -39,8 +40,8 @@ export function readTable(bytes: Uint8Array, trusting = false): TableContents {
 }
 
 /**
- * Verifies all checksums without decoding the records, which takes most of the time. A table may have 32 MB, so each step verifies a part of it. Returns
- * whether there is no damage.
+ * Verifies all checksums without decoding the records, which takes most of the time. A table may
+ * have 32 MB, so each step verifies a part of it. Returns whether there is no damage.
  */
 export function verifyTable(bytes: Uint8Array): Generator<void, boolean> {
   return new TableReader(bytes, false).verify();
@@ -109,7 +110,9 @@ class TableReader {
     if (!isRead) this.#bad(index.offset, 'the index cannot be decoded');
   }
 
-  /** The metaindex names the filter block. A damaged filter would hide existing values from LevelDB. */
+  /**
+   * The metaindex names the filter block. A damaged filter would hide existing values from LevelDB.
+   */
   #verifyMeta(metaindex: Handle): void {
     if (!this.#verify(metaindex, 'the metaindex')) return;
     const isRead = this.#forEach(metaindex, (_key, _length, value) => {
@@ -159,8 +162,9 @@ class TableReader {
   }
 
   /**
-   * Visits the entries of a block; false if it cannot be decoded. A key consists of a prefix shared with the previous key and the rest, so each
-   * is built over the one before, in the first `length` bytes of the same array.
+   * Visits the entries of a block; false if it cannot be decoded. A key consists of a prefix shared
+   * with the previous key and the rest, so each is built over the one before, in the first `length`
+   * bytes of the same array.
    */
   #forEach(
     { offset, size }: Handle,

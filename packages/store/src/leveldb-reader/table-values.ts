@@ -1,8 +1,10 @@
 /**
- * Reads values of tables when they are used, because a directory may hold far more than fits into memory (snapshots, and deleted values that are
- * not compacted yet), and recovery needs each value once. The last files are cached, so that a small directory is read only once.
+ * Reads values of tables when they are used, because a directory may hold far more than fits into
+ * memory (snapshots, and deleted values that are not compacted yet), and recovery needs each value
+ * once. The last files are cached, so that a small directory is read only once.
  *
- * The second read of a value may differ from the one whose block was verified. Each record has its own checksum, which detects this.
+ * The second read of a value may differ from the one whose block was verified. Each record has its
+ * own checksum, which detects this.
  */
 import type { FoundRecord } from '../format/engine.ts';
 import { type Directory, type FileContents, readExtent, readWhole } from './directory.ts';

@@ -1,4 +1,7 @@
-/** The live files of a LevelDB directory: the sum of the edits in its MANIFEST. Source: LevelDB's version_edit.cc. */
+/**
+ * The live files of a LevelDB directory: the sum of the edits in its MANIFEST. Source: LevelDB's
+ * version_edit.cc.
+ */
 import { ByteReader } from './byte-reader.ts';
 
 export const TAG_COMPARATOR = 1;

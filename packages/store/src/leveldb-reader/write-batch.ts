@@ -1,4 +1,7 @@
-/** The contents of a record in the write-ahead log: first sequence (8 bytes), count (4 bytes), then puts and deletions. */
+/**
+ * The contents of a record in the write-ahead log: first sequence (8 bytes), count (4 bytes), then
+ * puts and deletions.
+ */
 import { textOfKey } from '../format/keys.ts';
 import { ByteReader } from './byte-reader.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Combines pending operations into one batch: a group record for its persists and seals, snapshot chunks, and deletions that are now safe. One
- * batch costs one fsync. A batch always builds on the state that the previous batch made durable.
+ * Combines pending operations into one batch: a group record for its persists and seals, snapshot
+ * chunks, and deletions that are now safe. One batch costs one fsync. A batch always builds on the
+ * state that the previous batch made durable.
  */
 import type { Configuration, HardState, Index, Persist, SnapshotMetadata } from 'seedraft/core';
 import type { Base } from '../format/base.ts';
@@ -78,7 +79,10 @@ export function buildFlight(
   return { operations, batch: { deletes, puts }, group, base };
 }
 
-/** Combines the operations: the newest hard state (null if there is no persist), the repair that begins (0: none), and the steps, with simple appends merged. */
+/**
+ * Combines the operations: the newest hard state (null if there is no persist), the repair that
+ * begins (0: none), and the steps, with simple appends merged.
+ */
 function foldSteps(operations: readonly Operation[]): {
   steps: Step[];
   hardState: HardState | null;

@@ -1,7 +1,8 @@
 /**
- * The chain of groups, without the entries themselves: which group holds which entries, what the next group must link to, and how far the base
- * can move. Recovery builds it with the same `append` as the running store, so both accept the same groups. Invariants: every live entry above
- * the base's floor lies in exactly one live group; the newest group is never given up.
+ * The chain of groups, without the entries themselves: which group holds which entries, what the
+ * next group must link to, and how far the base can move. Recovery builds it with the same `append`
+ * as the running store, so both accept the same groups. Invariants: every live entry above the
+ * base's floor lies in exactly one live group; the newest group is never given up.
  */
 import type { Digest } from 'seedraft/codec';
 import type { Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
@@ -93,7 +94,10 @@ export class Chain {
     this.#repairUntil = group.repairUntil;
   }
 
-  /** A new base after which all groups are unnecessary that hold only entries up to `compactTo`; null if there are none. */
+  /**
+   * A new base after which all groups are unnecessary that hold only entries up to `compactTo`;
+   * null if there are none.
+   */
   baseFor(compactTo: Index): Base | null {
     const newest = this.#groups.at(-1);
     if (newest === undefined) return null;
@@ -108,7 +112,10 @@ export class Chain {
     return { firstSeq, previous, incarnation, floor, snapshot, configuration };
   }
 
-  /** The places of `from` and the next entry, and of more as long as they are within the limits; empty if `from` is no longer there. */
+  /**
+   * The places of `from` and the next entry, and of more as long as they are within the limits;
+   * empty if `from` is no longer there.
+   */
   spansFrom(from: Index, maxEntries: number, maxBytes: number): readonly Span[] {
     const first = this.#spans.findIndex((span) => span.to >= from);
     if (first === -1 || this.#spans[first]!.from > from) return [];
@@ -201,8 +208,9 @@ export function lastIndexAfterAppend(
 }
 
 /**
- * A repair is complete once one append or install from a leader has reached `repairUntil`. The log up to there is then a leader's, with a term
- * at least as high as any in which this member acknowledged entries, so it holds all of them (leader completeness).
+ * A repair is complete once one append or install from a leader has reached `repairUntil`. The log
+ * up to there is then a leader's, with a term at least as high as any in which this member
+ * acknowledged entries, so it holds all of them (leader completeness).
  */
 export function repairUntilAfter(repairUntil: Index, steps: readonly Step[]): Index {
   for (const step of steps) {

@@ -1,4 +1,7 @@
-/** Reads entries of the log that are no longer in memory, for a follower that is far behind. Their groups are verified like those of a recovery. */
+/**
+ * Reads entries of the log that are no longer in memory, for a follower that is far behind. Their
+ * groups are verified like those of a recovery.
+ */
 import type { Entry, Index } from 'seedraft/core';
 import { decodeGroup } from '../format/group.ts';
 import { groupKey } from '../format/keys.ts';

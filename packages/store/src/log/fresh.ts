@@ -1,7 +1,7 @@
 /**
- * Creates the contents of a new directory: for a new member, and after damage, when no database may open the old files. Base, groups, snapshot
- * chunks and both slots of the witness file are one state. The driver writes them under another name, and renames the directory when it is
- * complete.
+ * Creates the contents of a new directory: for a new member, and after damage, when no database may
+ * open the old files. Base, groups, snapshot chunks and both slots of the witness file are one
+ * state. The driver writes them under another name, and renames the directory when it is complete.
  */
 import type { Digest } from 'seedraft/codec';
 import { hash64 } from 'seedraft/codec';
@@ -92,7 +92,9 @@ export function layOut(state: FreshState): FreshDirectory {
   };
 }
 
-/** Splits entries into groups of about one MiB; at least one, because the hard state needs a group. */
+/**
+ * Splits entries into groups of about one MiB; at least one, because the hard state needs a group.
+ */
 function portions(entries: readonly Entry[]): Entry[][] {
   const all: Entry[][] = [[]];
   let bytes = 0;

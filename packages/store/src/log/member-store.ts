@@ -1,9 +1,11 @@
 /**
  * The store of a running member: implements the replica's `Store` port over an `Engine`.
  *
- * There is one fsync at a time; operations that arrive meanwhile form the next group. For each group, first its batch is written and synced,
- * then the witness file is updated, then completions are reported; the next batch may be written while the witness file is. Invariants: no
- * completion before the witness file is updated; completions in the order of the calls; nothing is deleted before its replacement is durable.
+ * There is one fsync at a time; operations that arrive meanwhile form the next group. For each
+ * group, first its batch is written and synced, then the witness file is updated, then completions
+ * are reported; the next batch may be written while the witness file is. Invariants: no completion
+ * before the witness file is updated; completions in the order of the calls; nothing is deleted
+ * before its replacement is durable.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Configuration, HardState, Index, Persist, SnapshotMetadata } from 'seedraft/core';
@@ -29,8 +31,9 @@ export interface MemberStoreOptions {
   readonly events: StoreEvents;
   readonly resumption: Resumption;
   /**
-   * `default`: the witness file is synced when the hard state has changed, and by `flush` (100 ms later, and at stop). The remaining risk: a
-   * power loss together with damage within the last ~100 ms of commits may go unnoticed. `paranoid`: always synced, without that risk.
+   * `default`: the witness file is synced when the hard state has changed, and by `flush` (100 ms
+   * later, and at stop). The remaining risk: a power loss together with damage within the last ~100
+   * ms of commits may go unnoticed. `paranoid`: always synced, without that risk.
    */
   readonly durability: 'default' | 'paranoid';
   /** Called when all entries that were missing at the start are durable again. */
@@ -45,7 +48,10 @@ export interface BatchPolicy {
   readonly chunkBytes: number;
   /** Limit for the deletions in one batch, so that a long backlog does not slow down a sync. */
   readonly deletes: number;
-  /** Most chunks reported at once, some 16 MB: while the engine compacts them, writes may have to wait. */
+  /**
+   * Most chunks reported at once, some 16 MB: while the engine compacts them, writes may have to
+   * wait.
+   */
   readonly reclaimedChunks: number;
 }
 
@@ -55,7 +61,10 @@ const DEFAULTS: BatchPolicy = {
   deletes: 512,
   reclaimedChunks: 64,
 };
-/** Fewest deleted neighbours that are reported to the engine: under load, a group or chunk may have a megabyte. */
+/**
+ * Fewest deleted neighbours that are reported to the engine: under load, a group or chunk may have
+ * a megabyte.
+ */
 const MIN_RECLAIMED = 4;
 
 export class MemberStore implements Store {
@@ -74,7 +83,10 @@ export class MemberStore implements Store {
   #token = 0;
   /** Durable batches whose completions wait for the witness file. */
   #unwitnessed: Flight[] = [];
-  /** Number of these batches that the current write of the witness file covers; -1: none is in progress. */
+  /**
+   * Number of these batches that the current write of the witness file covers; -1: none is in
+   * progress.
+   */
   #witnessing = -1;
   #witnessToken = 0;
   #nextSlot: Slot;
@@ -93,7 +105,10 @@ export class MemberStore implements Store {
   #forgetting: { readonly keys: Set<string>; readonly done: () => void } | null = null;
   /** Set by any failure but NO_SPACE: only a new start with recovery helps. */
   #broken: string | null = null;
-  /** After NO_SPACE, the persist that must be repeated first. Later ones were sent before the member heard of it, and are ignored. */
+  /**
+   * After NO_SPACE, the persist that must be repeated first. Later ones were sent before the member
+   * heard of it, and are ignored.
+   */
   #refusedFrom: number | null = null;
 
   constructor(options: MemberStoreOptions) {
@@ -117,7 +132,10 @@ export class MemberStore implements Store {
     return this.#flight !== null || this.#queue.length > 0 || this.#unwitnessed.length > 0;
   }
 
-  /** False if a power loss now would lose the last change of the witness file; `flush` then writes it. */
+  /**
+   * False if a power loss now would lose the last change of the witness file; `flush` then writes
+   * it.
+   */
   get isWitnessSynced(): boolean {
     return this.#isWitnessSynced;
   }
@@ -177,7 +195,10 @@ export class MemberStore implements Store {
     if (this.#flight === null && this.#isCluttered) this.#writeNext();
   }
 
-  /** Whether a batch of deletions is worth a sync of its own. Otherwise they wait for the next write. */
+  /**
+   * Whether a batch of deletions is worth a sync of its own. Otherwise they wait for the next
+   * write.
+   */
   get #isCluttered(): boolean {
     if (this.#forgetting !== null && (this.#pendingBase !== null || this.#garbage.size > 0)) {
       return true;
@@ -218,8 +239,8 @@ export class MemberStore implements Store {
   }
 
   /**
-   * Syncs the witness file. Call it at most 100 ms after an unsynced write, and at stop. False: a write is in progress that may not be the last
-   * one; call again.
+   * Syncs the witness file. Call it at most 100 ms after an unsynced write, and at stop. False: a
+   * write is in progress that may not be the last one; call again.
    */
   flush(): boolean {
     if (this.#isWitnessSynced || this.#broken !== null) return true;
@@ -228,7 +249,7 @@ export class MemberStore implements Store {
     return true;
   }
 
-  // ---------------------------------------------------------------------------------------------------- completions of the engine
+  // --- completions of the engine
 
   written(token: number): void {
     const flight = this.#flight;
@@ -291,7 +312,7 @@ export class MemberStore implements Store {
     this.#reads.ended(token, null, code);
   }
 
-  // ----------------------------------------------------------------------------------------------------------------- groups
+  // --- groups
 
   #enqueue(operation: Operation): void {
     this.#queue.push(operation);
@@ -299,7 +320,8 @@ export class MemberStore implements Store {
   }
 
   #writeNext(): void {
-    // After a failed write, half a record may lie there. With another behind it, the next start would take that for damage.
+    // After a failed write, half a record may lie there. With another behind it, the next start
+    // would take that for damage.
     if (this.#broken !== null) return;
     this.#settleDrops();
     const operations = this.#takeGroup();
@@ -355,9 +377,12 @@ export class MemberStore implements Store {
     this.#pendingBase = this.#chain.baseFor(upTo) ?? this.#pendingBase;
   }
 
-  // ---------------------------------------------------------------------------------------------------------------- witness
+  // --- witness
 
-  /** Reports completions that need no witness, and starts the write of the witness file for the others. */
+  /**
+   * Reports completions that need no witness, and starts the write of the witness file for the
+   * others.
+   */
   #advance(): void {
     if (this.#witnessing !== -1) return;
     while (this.#unwitnessed.length > 0 && this.#unwitnessed[0]!.group === null) {
@@ -382,7 +407,7 @@ export class MemberStore implements Store {
     this.#engine.writeWitness(this.#witnessToken, slot, bytes, sync);
   }
 
-  // ------------------------------------------------------------------------------------------------------------ completions
+  // --- completions
 
   #report(flight: Flight): void {
     const seq = lastSeqOf(flight);
@@ -418,7 +443,7 @@ export class MemberStore implements Store {
     }
   }
 
-  // -------------------------------------------------------------------------------------------------------------- snapshots
+  // --- snapshots
 
   /** Starts an empty index for this id; its old chunks are garbage. */
   #beginAfresh(id: string): void {
@@ -458,7 +483,10 @@ export class MemberStore implements Store {
     return keys;
   }
 
-  /** After all garbage was deleted, reports each run of adjacent deleted keys separately, so that no needed key lies between them. */
+  /**
+   * After all garbage was deleted, reports each run of adjacent deleted keys separately, so that no
+   * needed key lies between them.
+   */
   #reclaim(deletes: readonly string[]): void {
     for (const key of deletes) this.#deleted.add(key);
     if (this.#garbage.size > 0 || this.#deleted.size === 0) return;
@@ -496,7 +524,10 @@ function lastSeqOf(flight: Flight): number | null {
   return seq;
 }
 
-/** Entries whose bytes changed since they were proposed, in memory or on another member, are not written. */
+/**
+ * Entries whose bytes changed since they were proposed, in memory or on another member, are not
+ * written.
+ */
 function spoiltEntryIn(write: Persist): string | null {
   const { entries } = write;
   for (let i = 0; i < entries.length; i += 1) {

@@ -1,6 +1,7 @@
 /**
- * An engine in memory, for tests and as the reference for other engines. Writes take effect in order, and `crash` undoes those that are not
- * settled. Completions wait for `settle`, so that a test controls what happens between a write and its end.
+ * An engine in memory, for tests and as the reference for other engines. Writes take effect in
+ * order, and `crash` undoes those that are not settled. Completions wait for `settle`, so that a
+ * test controls what happens between a write and its end.
  */
 import type { Batch, Engine, FoundRecord, Scan, WriteFailure } from '../format/engine.ts';
 import type { Slot } from '../format/tail-marker.ts';

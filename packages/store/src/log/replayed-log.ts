@@ -26,7 +26,10 @@ export class ReplayedLog {
     }
   }
 
-  /** The log is of use afterwards only if the snapshot is complete: otherwise the entries that it covers may be all that is left. */
+  /**
+   * The log is of use afterwards only if the snapshot is complete: otherwise the entries that it
+   * covers may be all that is left.
+   */
   compact(): void {
     const drop = Math.min(this.#compactTo - this.floor, this.entries.length);
     if (drop <= 0) return;

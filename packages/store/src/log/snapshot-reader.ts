@@ -1,4 +1,7 @@
-/** Reads snapshot bytes while the member runs. They may have been damaged since recovery, so every chunk is verified again before it is sent to a peer. */
+/**
+ * Reads snapshot bytes while the member runs. They may have been damaged since recovery, so every
+ * chunk is verified again before it is sent to a peer.
+ */
 import { type ChunkExtent, type ChunkIndex, openChunk } from '../format/chunk.ts';
 import { chunkKey } from '../format/keys.ts';
 import type { StoreEvents } from '../format/store-events.ts';

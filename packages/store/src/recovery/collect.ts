@@ -1,4 +1,7 @@
-/** Opens all records that a scan found, and sorts them into groups, bases and chunks. Records that fail their checks are listed as defects. */
+/**
+ * Opens all records that a scan found, and sorts them into groups, bases and chunks. Records that
+ * fail their checks are listed as defects.
+ */
 import type { Digest } from 'seedraft/codec';
 import type { Configuration, SnapshotMetadata } from 'seedraft/core';
 import { type Base, decodeBase } from '../format/base.ts';
@@ -29,8 +32,8 @@ export interface FoundGroup {
 }
 
 /**
- * A leader may have a gigabyte of log for a follower that catches up. Beyond this size, groups whose entries are in the state on disk do not stay in
- * memory.
+ * A leader may have a gigabyte of log for a follower that catches up. Beyond this size, groups
+ * whose entries are in the state on disk do not stay in memory.
  */
 const KEPT_BYTES = 32 << 20;
 
@@ -69,7 +72,9 @@ export class Collection {
   readonly bases: Base[] = [];
   /** Chunks by snapshot id, including those of unfinished snapshots. */
   readonly snapshots = new Map<string, FoundSnapshot>();
-  /** Snapshots that were sealed or installed. Each is a committed state if its bytes are complete. */
+  /**
+   * Snapshots that were sealed or installed. Each is a committed state if its bytes are complete.
+   */
   readonly sealed: SnapshotMetadata[] = [];
   /** Keys of the groups and bases that name a snapshot without bytes. */
   readonly withoutBytes: string[] = [];
@@ -201,7 +206,10 @@ export class Collection {
     }
   }
 
-  /** Chunks arrive in order of offset. Overlapping ones remain from an earlier transfer, and are skipped. */
+  /**
+   * Chunks arrive in order of offset. Overlapping ones remain from an earlier transfer, and are
+   * skipped.
+   */
   #addChunk(id: string, offset: number, bytes: Uint8Array, record: FoundRecord): void {
     const found = this.snapshots.get(id) ?? { index: new ChunkIndex(), records: [] };
     this.snapshots.set(id, found);
@@ -210,7 +218,10 @@ export class Collection {
     found.records.push(record);
   }
 
-  /** The newest intact copy counts for its slot; an older one remains from a write that did not reach it. */
+  /**
+   * The newest intact copy counts for its slot; an older one remains from a write that did not
+   * reach it.
+   */
   #takeSlot(slot: Slot, copies: SlotCopies): void {
     let newest: TailMarker | null = null;
     for (const [i, bytes] of copies.entries()) {

@@ -1,6 +1,7 @@
 /**
- * Stretches of a log: entries that are known to follow one another. Damage leaves several stretches, and this code combines them. Two stretches
- * connect without a gap if the last entry of the lower one has the same term as the first entry of the upper one. Only the leader of that term
+ * Stretches of a log: entries that are known to follow one another. Damage leaves several
+ * stretches, and this code combines them. Two stretches connect without a gap if the last entry of
+ * the lower one has the same term as the first entry of the upper one. Only the leader of that term
  * created both, in order, so the same entries precede them wherever they are found.
  */
 
@@ -54,8 +55,8 @@ export function stretchesIn({ groups }: Pick<Collection, 'groups'>, incarnation:
 }
 
 /**
- * The log below `top`, down to `ground`, from the available stretches: lowest first, with a gap between each and the next. A gap may be empty,
- * if nothing proves that the two connect.
+ * The log below `top`, down to `ground`, from the available stretches: lowest first, with a gap
+ * between each and the next. A gap may be empty, if nothing proves that the two connect.
  */
 export function assemble(top: Stretch, others: readonly Stretch[], ground: Index): Stretch[] {
   const log = [top];

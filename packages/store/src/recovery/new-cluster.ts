@@ -1,7 +1,8 @@
 /**
- * Directories of members that start under a new cluster id by an operator's decision: from a backup, or as the only member left after a majority
- * was lost for good. Votes and acknowledgements of the old cluster do not bind them, because its members cannot connect: every handshake
- * contains the cluster id.
+ * Directories of members that start under a new cluster id by an operator's decision: from a
+ * backup, or as the only member left after a majority was lost for good. Votes and acknowledgements
+ * of the old cluster do not bind them, because its members cannot connect: every handshake contains
+ * the cluster id.
  */
 import { crc32c, hash64 } from 'seedraft/codec';
 import type {
@@ -21,7 +22,10 @@ import { type FreshDirectory, layOut } from '../log/fresh.ts';
 import type { IndexRange } from './log-segment.ts';
 import type { Salvaged } from './salvage.ts';
 
-/** The snapshot with which all members of a restored cluster begin. It is the same on each, whichever host creates it. */
+/**
+ * The snapshot with which all members of a restored cluster begin. It is the same on each,
+ * whichever host creates it.
+ */
 export function restoredSnapshot(
   { index, term }: BackupAbout,
   { size, checksum }: ChunkIndex,
@@ -32,15 +36,18 @@ export function restoredSnapshot(
     lastIncludedIndex: index,
     lastIncludedTerm: term,
     configuration,
-    // The configuration belongs to the snapshot itself: the new cluster's log has no entry for it, and the index of the old cluster does not
-    // count.
+    // The configuration belongs to the snapshot itself: the new cluster's log has no entry for it,
+    // and the index of the old cluster does not count.
     configurationIndex: index,
     size,
     checksum,
   };
 }
 
-/** Contents for a member whose whole history is that snapshot. Its term is the snapshot's, in which nobody ever votes, since candidates begin above it. */
+/**
+ * Contents for a member whose whole history is that snapshot. Its term is the snapshot's, in which
+ * nobody ever votes, since candidates begin above it.
+ */
 export function layOutRestored(
   incarnation: string,
   snapshot: SnapshotMetadata,
@@ -75,7 +82,10 @@ export interface Forcing {
   readonly lastIndex: Index;
   /** Above lastIndex: entries up to here were durable once, and are lost. 0: none. */
   readonly lostUntil: Index;
-  /** All entries that were durable once and are lost. Those up to lastIndex are replaced by entries without effect. */
+  /**
+   * All entries that were durable once and are lost. Those up to lastIndex are replaced by entries
+   * without effect.
+   */
   readonly missing: readonly IndexRange[];
 }
 

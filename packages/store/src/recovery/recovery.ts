@@ -7,9 +7,10 @@
  *               votes nor acknowledges entries. This verdict is also given if no entry is missing, so that damage is always reported.
  *   damaged     The newest hard state is not proven: this id must never vote again.
  *
- * The proof: a group is acknowledged only after the witness file names it. So the newest hard state that this member can have acted on is
- * that of the newest witness, or of a later group. An unreadable slot of the witness file may have been the newer one; then the directory
- * counts as intact only if it shows no other damage.
+ * The proof: a group is acknowledged only after the witness file names it. So the newest hard state
+ * that this member can have acted on is that of the newest witness, or of a later group. An
+ * unreadable slot of the witness file may have been the newer one; then the directory counts as
+ * intact only if it shows no other damage.
  */
 import type { Configuration, SnapshotMetadata } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
@@ -38,7 +39,10 @@ export type Verdict =
       readonly rewrite: FreshDirectory | null;
       /** A torn tail that must be cut off before the engine opens the file. */
       readonly cut: Place | null;
-      /** Must be written and synced before the member starts: the newest witness may have been lost, or a slot may be unreadable. */
+      /**
+       * Must be written and synced before the member starts: the newest witness may have been lost,
+       * or a slot may be unreadable.
+       */
       readonly witness: SlotWrite | null;
     }
   | {
@@ -66,8 +70,9 @@ export interface SlotWrite {
 }
 
 /**
- * `rows`: the state on disk in this directory, as a snapshot without bytes; null: there is none. Default: the rows were not looked at, and hold what the
- * log needs. If they hold the newest state, the member starts from them.
+ * `rows`: the state on disk in this directory, as a snapshot without bytes; null: there is none.
+ * Default: the rows were not looked at, and hold what the log needs. If they hold the newest state,
+ * the member starts from them.
  */
 export function recover(scan: Scan, rows?: SnapshotMetadata | null): Verdict {
   if (scan.empty) return { outcome: 'empty' };
@@ -186,7 +191,10 @@ class Recovery {
     return { outcome: 'repairable', sentence, missing: [], ...asItIs };
   }
 
-  /** Groups or bytes of the snapshot are missing: starts from the newest complete snapshot, with all entries that are known to follow it. */
+  /**
+   * Groups or bytes of the snapshot are missing: starts from the newest complete snapshot, with all
+   * entries that are known to follow it.
+   */
   #pieces(witness: TailMarker, { incarnation, configuration }: Base): Verdict {
     const { groups, newestSeq } = this.#found;
     const stretches = stretchesIn(this.#found, incarnation);
@@ -208,7 +216,8 @@ class Recovery {
     const repairUntil = isWhole
       ? repairBefore
       : Math.max(lastIndex, repairBefore, witness.lastIndex);
-    // Without a snapshot, the configuration of the lost one replaces the bootstrap configuration, so that the member knows where the others are.
+    // Without a snapshot, the configuration of the lost one replaces the bootstrap configuration,
+    // so that the member knows where the others are.
     const known = this.#newestSealedConfiguration();
     const isFromStart = snapshot !== null || isGrounded;
     return this.#rewritten(
@@ -267,7 +276,9 @@ class Recovery {
     return { chain, snapshots, garbage, withoutBytes: this.#found.withoutBytes, nextSlot };
   }
 
-  /** Null if bytes of the snapshot are missing or damaged; an empty index if there is no snapshot. */
+  /**
+   * Null if bytes of the snapshot are missing or damaged; an empty index if there is no snapshot.
+   */
   #chunksOf(snapshot: SnapshotMetadata | null): ChunkIndex | null {
     if (snapshot === null) return new ChunkIndex();
     const index = this.#found.snapshots.get(snapshot.id)?.index ?? new ChunkIndex();
@@ -286,7 +297,10 @@ class Recovery {
     return this.#found.snapshots.get(snapshot?.id ?? '')?.records ?? [];
   }
 
-  /** The configuration of the newest snapshot, even if that is incomplete; null if none was ever sealed. */
+  /**
+   * The configuration of the newest snapshot, even if that is incomplete; null if none was ever
+   * sealed.
+   */
   #newestSealedConfiguration(): Configuration | null {
     const newest = this.#found.sealed.reduce<SnapshotMetadata | null>(
       (best, one) =>
@@ -329,8 +343,8 @@ function memberOf(state: FreshState): RecoveredMember {
 }
 
 /**
- * The remaining entries may end before the snapshot, or contradict it if their replacements are missing. The snapshot then replaces them all,
- * and the log continues after it, as in the core.
+ * The remaining entries may end before the snapshot, or contradict it if their replacements are
+ * missing. The snapshot then replaces them all, and the log continues after it, as in the core.
  */
 function withoutSuperseded(state: FreshState): FreshState {
   const { snapshot, floor, entries } = state;

@@ -1,8 +1,10 @@
 /**
- * Combines the data of several directories of one cluster, whether or not their members may still vote, into the newest possible state: a
- * complete snapshot and the log after it. Used for a member that continues alone under a new cluster id.
+ * Combines the data of several directories of one cluster, whether or not their members may still
+ * vote, into the newest possible state: a complete snapshot and the log after it. Used for a member
+ * that continues alone under a new cluster id.
  *
- * An entry that is intact in no directory is replaced by one without effect, so that all later entries keep their index.
+ * An entry that is intact in no directory is replaced by one without effect, so that all later
+ * entries keep their index.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
@@ -42,11 +44,17 @@ export type Salvage =
   | Salvaged
   /** Nothing was ever written. */
   | { readonly outcome: 'nothing' }
-  /** The log builds on a snapshot that is complete in no directory, so no state machine can start from it. */
+  /**
+   * The log builds on a snapshot that is complete in no directory, so no state machine can start
+   * from it.
+   */
   | { readonly outcome: 'groundless'; readonly upTo: Index }
   | { readonly outcome: 'newer'; readonly sentence: string };
 
-/** The first source belongs to the member that continues. `otherwise`: the configuration to use if no record contains one. */
+/**
+ * The first source belongs to the member that continues. `otherwise`: the configuration to use if
+ * no record contains one.
+ */
 export function salvage(
   sources: readonly [Source, ...Source[]],
   otherwise: Configuration,

@@ -1,11 +1,17 @@
-/** Places that lie close together are read at once: each call of the system costs as much as copying some kilobytes. */
+/**
+ * Places that lie close together are read at once: each call of the system costs as much as copying
+ * some kilobytes.
+ */
 import type { Place } from './sealed-row.ts';
 
 /** Most bytes between two places that are read with them. */
 const GAP = 8 << 10;
 const MAX_BYTES = 1 << 20;
 
-/** Ranges, in order, that contain all `places`. `isTogether`: whether two places can be read at once. */
+/**
+ * Ranges, in order, that contain all `places`. `isTogether`: whether two places can be read at
+ * once.
+ */
 export function joinedPlaces(
   places: readonly Place[],
   isTogether: (one: number, other: number) => boolean,

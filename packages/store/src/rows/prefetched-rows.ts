@@ -1,6 +1,6 @@
 /**
- * Rows that are read before they are needed, still sealed. Invariant: no write of a row that is here has ended since its read began. Its content may have
- * moved, so only its value may be used.
+ * Rows that are read before they are needed, still sealed. Invariant: no write of a row that is
+ * here has ended since its read began. Its content may have moved, so only its value may be used.
  */
 import type { RowEngine } from './rows.ts';
 

@@ -1,6 +1,7 @@
 /**
- * The sizes of contents that were read or written last, by the names of their rows: among them are nearly all that are about to be replaced. Each name
- * has one slot, which the next name with the same slot takes over.
+ * The sizes of contents that were read or written last, by the names of their rows: among them are
+ * nearly all that are about to be replaced. Each name has one slot, which the next name with the
+ * same slot takes over.
  */
 import { checksumOfKey } from '../format/keys.ts';
 

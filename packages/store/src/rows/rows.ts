@@ -1,4 +1,7 @@
-/** The rows of a state on disk. The record `head` says what they hold; without it, they hold nothing that can be used. */
+/**
+ * The rows of a state on disk. The record `head` says what they hold; without it, they hold nothing
+ * that can be used.
+ */
 import {
   MemberStopped,
   type RecoveredMember,
@@ -29,7 +32,10 @@ export const STATE_REMEDY =
 /** Without this record, the rows are not used. */
 export const HEAD_KEY = 'head';
 
-/** The port to the database of the rows, and to their contents. Calls are carried out in order, and `done` is called on a later turn. */
+/**
+ * The port to the database of the rows, and to their contents. Calls are carried out in order, and
+ * `done` is called on a later turn.
+ */
 export interface RowEngine {
   /** Null: there is none. */
   get(key: string): Uint8Array | null;
@@ -38,7 +44,10 @@ export interface RowEngine {
   /** Atomic and durable. Null: it succeeded. */
   write(batch: Batch, done: (failure: WriteFailure | null) => void): void;
   clear(done: (failure: WriteFailure | null) => void): void;
-  /** The first rows from `from` (included) to `before` (excluded), at most `most`; null: they cannot be read. */
+  /**
+   * The first rows from `from` (included) to `before` (excluded), at most `most`; null: they cannot
+   * be read.
+   */
   read(
     view: number,
     from: string,
@@ -48,7 +57,10 @@ export interface RowEngine {
   ): void;
   freeze(): number;
   release(view: number): void;
-  /** Writes contents durably, from a place that is at most the end of those written. Nothing lies behind them afterwards. */
+  /**
+   * Writes contents durably, from a place that is at most the end of those written. Nothing lies
+   * behind them afterwards.
+   */
   append(place: number, contents: Uint8Array, done: (failure: WriteFailure | null) => void): void;
   /** Null: they cannot be read. */
   contentAt(place: Place): Uint8Array | null;
@@ -196,7 +208,9 @@ export class MemberRows implements RowStore {
     else this.#events.rowsFailed?.(token, failure);
   }
 
-  /** Without its record, the next start does not use this state, and fetches it from another member. */
+  /**
+   * Without its record, the next start does not use this state, and fetches it from another member.
+   */
   #damaged(name: string): MemberStopped {
     this.#engine.write({ deletes: [HEAD_KEY], puts: [] }, () => {});
     const what = `the state on the disk is damaged (row ${JSON.stringify(name)} fails its checksum)`;

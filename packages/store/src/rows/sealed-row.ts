@@ -1,9 +1,11 @@
 /**
- * Rows and contents as they lie on the disk. Each has a CRC32C (4 bytes, little-endian), which is tested at each read, since LevelDB never verifies what it reads.
+ * Rows and contents as they lie on the disk. Each has a CRC32C (4 bytes, little-endian), which is
+ * tested at each read, since LevelDB never verifies what it reads.
  *
- * - A row: the checksum of its key and the rest, then its value. If all bits of the checksum are inverted, the row has a content, and [value, content] or
- *   [value, place, length] follow.
- * - A content that lies apart: its length (4 bytes), the checksum of its place and itself, then the content. The place is its offset among all contents.
+ * - A row: the checksum of its key and the rest, then its value. If all bits of the checksum are
+ *   inverted, the row has a content, and [value, content] or [value, place, length] follow.
+ * - A content that lies apart: its length (4 bytes), the checksum of its place and itself, then the
+ *   content. The place is its offset among all contents.
  */
 import {
   allocate,
@@ -120,8 +122,9 @@ export function openContent(place: number, stored: Uint8Array): Uint8Array | nul
 }
 
 /**
- * Verifies the contents in `bytes`, which begin at `place`. Returns the number of bytes of those that are whole: less than all if the last one is longer, and if
- * one is damaged, less than `CONTENT_HEADER` or the length that it claims.
+ * Verifies the contents in `bytes`, which begin at `place`. Returns the number of bytes of those
+ * that are whole: less than all if the last one is longer, and if one is damaged, less than
+ * `CONTENT_HEADER` or the length that it claims.
  */
 export function lengthOfWhole(place: number, bytes: Uint8Array): number {
   let at = 0;

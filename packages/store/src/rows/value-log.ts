@@ -1,9 +1,12 @@
 /**
- * The contents of rows. LevelDB merges rows again and again while it grows, so contents lie apart, in the order in which they are written: thus a write costs the
- * same however many there are. A content is durable before the row that names it.
+ * The contents of rows. LevelDB merges rows again and again while it grows, so contents lie apart,
+ * in the order in which they are written: thus a write costs the same however many there are. A
+ * content is durable before the row that names it.
  *
- * Contents are never replaced. When they have too much space, all rows are read, page by page between other writes. Those whose contents are among the oldest are
- * written again, and then the oldest contents are deleted. A crash leaves at most contents of one batch that no row names, and the next ones take their place.
+ * Contents are never replaced. When they have too much space, all rows are read, page by page
+ * between other writes. Those whose contents are among the oldest are written again, and then the
+ * oldest contents are deleted. A crash leaves at most contents of one batch that no row names, and
+ * the next ones take their place.
  */
 import type { Row } from 'seedraft/replica';
 import type { Put, WriteFailure } from '../format/engine.ts';
@@ -26,7 +29,10 @@ export interface ContentsPolicy {
   readonly shortest: number;
   /** Contents have at most twice the space of those in use, and this much. */
   readonly spare: number;
-  /** While space is freed, rows that are read at once, and bytes of contents that are written again at once. */
+  /**
+   * While space is freed, rows that are read at once, and bytes of contents that are written again
+   * at once.
+   */
   readonly rows: number;
   readonly movedBytes: number;
   /** Bytes of the contents on one page of rows. */
@@ -198,7 +204,7 @@ export class Contents {
     }
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ space
+  // --- space
 
   /** Keeps the contents that rows name now, or in a view that is held. */
   hold(reader: unknown, view = 0): void {

@@ -1,4 +1,7 @@
-/** The page of a member: who leads, what is wrong and what helps, how far each member is, and figures of the last minutes. */
+/**
+ * The page of a member: who leads, what is wrong and what helps, how far each member is, and
+ * figures of the last minutes.
+ */
 import { useEffect, useState } from 'preact/hooks';
 import { Charts } from './charts.tsx';
 import type { ClusterReport } from './cluster-report.ts';

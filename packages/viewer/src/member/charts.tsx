@@ -1,4 +1,7 @@
-/** Figures of the last minutes, each as a line; the value under the pointer is told instead of the newest. */
+/**
+ * Figures of the last minutes, each as a line; the value under the pointer is told instead of the
+ * newest.
+ */
 import { useState } from 'preact/hooks';
 import type { Sample } from './cluster-report.ts';
 import { bytes, count, duration } from './words.ts';

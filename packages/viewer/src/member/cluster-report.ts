@@ -1,4 +1,7 @@
-/** What a member tells its page at /cluster: the cluster as this member sees it, and its own figures of the last minutes. */
+/**
+ * What a member tells its page at /cluster: the cluster as this member sees it, and its own figures
+ * of the last minutes.
+ */
 
 export interface ClusterReport {
   /** Who leads, or that nobody does, or what a member that starts waits for. */

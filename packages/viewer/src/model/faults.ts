@@ -14,7 +14,9 @@ export interface PlacedFault {
 /** More overlapping bars share the last column. */
 const COLUMNS = 4;
 
-/** Faults that last until they are healed, or to the end of the run. All others have no duration. */
+/**
+ * Faults that last until they are healed, or to the end of the run. All others have no duration.
+ */
 const LASTING: ReadonlySet<string> = new Set([
   'partition',
   'network',

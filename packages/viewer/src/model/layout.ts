@@ -1,6 +1,6 @@
 /**
- * Layout of the shown events and messages: one row for each event, and a message from the row that sent it to the row that received it. An index
- * finds the messages that cross a range of rows.
+ * Layout of the shown events and messages: one row for each event, and a message from the row that
+ * sent it to the row that received it. An index finds the messages that cross a range of rows.
  */
 import type { RecordedMessage } from 'seedraft/sim';
 import { countWhile } from './count-while.ts';
@@ -97,7 +97,10 @@ export function rowFrom({ rows, rowOf }: Layout, position: Position): Row {
   return (rows[row] ?? Infinity) < position ? row + 1 : row;
 }
 
-/** The next of these positions after (or, backwards, before) `from` that has a row; `from` itself if there is none. */
+/**
+ * The next of these positions after (or, backwards, before) `from` that has a row; `from` itself if
+ * there is none.
+ */
 export function nextAmong(
   layout: Layout,
   wanted: ReadonlySet<Position>,

@@ -1,6 +1,7 @@
 /**
- * The drawn run, without a layout: lanes, bands of role and term, interesting events, and the violation's causal past. Events are identified by their
- * position in the recording, which differs from their number in a cut recording.
+ * The drawn run, without a layout: lanes, bands of role and term, interesting events, and the
+ * violation's causal past. Events are identified by their position in the recording, which differs
+ * from their number in a cut recording.
  */
 import {
   type Action,
@@ -39,7 +40,10 @@ export interface RunModel {
   readonly timeline: StateTimeline;
   /** By the event that sent them. */
   readonly sent: ReadonlyMap<EventNumber, readonly RecordedMessage[]>;
-  /** The event that broke the rule, or the last one if the rule was judged at the end; null: none was broken. */
+  /**
+   * The event that broke the rule, or the last one if the rule was judged at the end; null: none
+   * was broken.
+   */
   readonly violation: Position | null;
   /** The violation and its causal past. */
   readonly past: ReadonlySet<Position>;

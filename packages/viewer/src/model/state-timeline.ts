@@ -1,4 +1,7 @@
-/** The members' states at any event. Snapshots at regular intervals keep this fast while the scrubber is dragged. */
+/**
+ * The members' states at any event. Snapshots at regular intervals keep this fast while the
+ * scrubber is dragged.
+ */
 import { type EventNumber, type MemberState, type Recording, stateAt } from 'seedraft/sim';
 import { countWhile } from './count-while.ts';
 

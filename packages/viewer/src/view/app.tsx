@@ -1,4 +1,7 @@
-/** The page: headline, scrubber, diagram and panel. It owns the selected run and event, from which everything else is drawn. */
+/**
+ * The page: headline, scrubber, diagram and panel. It owns the selected run and event, from which
+ * everything else is drawn.
+ */
 import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
 import { type Filter, layoutOf, nextAmong } from '../model/layout.ts';
 import { modelOf, type Position, type RunModel } from '../model/run-model.ts';
@@ -90,7 +93,10 @@ function following(filter: Filter): Filter {
   return FILTERS[(FILTERS.indexOf(filter) + 1) % FILTERS.length]!;
 }
 
-/** The position of the event in the address, or of the nearest one before it. Default: the violation, or the first event. */
+/**
+ * The position of the event in the address, or of the nearest one before it. Default: the
+ * violation, or the first event.
+ */
 function positionIn({ events, violation, positionOf }: RunModel, event: number | null): Position {
   if (event === null) return violation ?? 0;
   const exact = positionOf(event);

@@ -1,4 +1,7 @@
-/** A message as an arrow between lanes. A lost one stops halfway and is crossed out; a reply is dashed. */
+/**
+ * A message as an arrow between lanes. A lost one stops halfway and is crossed out; a reply is
+ * dashed.
+ */
 import type { PlacedArrow } from '../model/layout.ts';
 import { type Geometry, middleOf } from './geometry.ts';
 import { type Tell, telling } from './tooltip.tsx';

@@ -1,4 +1,7 @@
-/** The space-time diagram: a row for each event, a lane for each member and client. Only visible rows are rendered. */
+/**
+ * The space-time diagram: a row for each event, a lane for each member and client. Only visible
+ * rows are rendered.
+ */
 import type { TargetedEvent } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Filter, Layout } from '../model/layout.ts';

@@ -53,7 +53,9 @@ function actionsOf(doing: Doing): Readonly<Record<string, () => unknown>> {
   };
 }
 
-/** Everywhere on the page: what a focused control would do with these keys is what they do anyway. */
+/**
+ * Everywhere on the page: what a focused control would do with these keys is what they do anyway.
+ */
 export function useKeys(doing: Doing): void {
   useLayoutEffect(() => {
     const actions = actionsOf(doing);

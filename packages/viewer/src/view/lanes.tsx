@@ -1,4 +1,7 @@
-/** The drawn part of the diagram: bands of role and term, faults, operations, messages, and a mark for each event. */
+/**
+ * The drawn part of the diagram: bands of role and term, faults, operations, messages, and a mark
+ * for each event.
+ */
 import type { Layout, PlacedArrow } from '../model/layout.ts';
 import { rowFrom } from '../model/layout.ts';
 import { answerText, askedText } from '../model/operations.ts';

@@ -1,4 +1,7 @@
-/** The logs at the selected event: a cell for each entry, with its term. The heavy line is the commit index; entries that are not durable are faint. */
+/**
+ * The logs at the selected event: a cell for each entry, with its term. The heavy line is the
+ * commit index; entries that are not durable are faint.
+ */
 import { useEffect, useState } from 'preact/hooks';
 import { type GridRow, type LogGrid, logGrid } from '../model/log-grid.ts';
 import type { RunModel } from '../model/run-model.ts';

@@ -1,4 +1,7 @@
-/** The scrubber: the whole run with faults above, leaders below, the violation, and the selected event, which can be dragged. */
+/**
+ * The scrubber: the whole run with faults above, leaders below, the violation, and the selected
+ * event, which can be dragged.
+ */
 import type { ComponentChildren, TargetedInputEvent } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { barColumns } from '../model/faults.ts';

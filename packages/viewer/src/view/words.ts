@@ -60,7 +60,9 @@ export function roleText({ status, role }: Pick<MemberState, 'status' | 'role'>)
   return status === 'up' ? role : status;
 }
 
-/** `leader T3`, or `L T3` in narrow lanes; followers show only the term. A protocol has no terms. */
+/**
+ * `leader T3`, or `L T3` in narrow lanes; followers show only the term. A protocol has no terms.
+ */
 export function standing(
   { status, role, term }: Pick<MemberState, 'status' | 'role' | 'term'>,
   isNarrow: boolean,

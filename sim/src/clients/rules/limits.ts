@@ -1,6 +1,6 @@
 /**
- * Rules for the engine of the production client, whatever happens to it: its limits hold (S22), it makes no useless work for members (S25), and it finds
- * those that answer (L2).
+ * Rules for the engine of the production client, whatever happens to it: its limits hold (S22), it
+ * makes no useless work for members (S25), and it finds those that answer (L2).
  */
 import {
   type Ask,
@@ -19,7 +19,10 @@ import type { Connection } from '../connection.ts';
 
 /** A client gives up its session after five timeouts without a write. */
 const MAX_IDLE = 6;
-/** In a search for the leader it asks a member some 30 times a second, and more often if elections follow each other. */
+/**
+ * In a search for the leader it asks a member some 30 times a second, and more often if elections
+ * follow each other.
+ */
 const MAX_ASKED = 100;
 const SECOND: Micros = 1_000_000;
 /** A request may have been refused because of others that were sent with it. */
@@ -141,7 +144,10 @@ export class ClientLimitRules {
     this.#refused.set(operation, (this.#refused.get(operation) ?? 0) + 1);
   }
 
-  /** Members refuse commands of a session that has too many open. An empty batch, which keeps a session alive, needs no room. */
+  /**
+   * Members refuse commands of a session that has too many open. An empty batch, which keeps a
+   * session alive, needs no room.
+   */
   #writes(now: Micros, request: Extract<RequestFrame['request'], { sequence: number }>): void {
     const { window, sessionTimeout } = this.#limits;
     const { sessionId, sequence, firstIncomplete } = request;

@@ -1,6 +1,7 @@
 /**
- * What the engine of the production client must do without delay (S25). Every operation ends somehow, if only by a timeout, so no other rule notices a
- * client that waits without a reason. All times are ms on the client's clock.
+ * What the engine of the production client must do without delay (S25). Every operation ends
+ * somehow, if only by a timeout, so no other rule notices a client that waits without a reason. All
+ * times are ms on the client's clock.
  */
 import { type Backoff, type Batching, type Call, verdictOn } from 'seedraft/client/engine';
 import { encode } from 'seedraft/codec';
@@ -111,7 +112,9 @@ export class ClientProgressRules {
     this.#tried.push(line.member);
   }
 
-  /** A new request has the commands of `calls`. `next`: the oldest write that still waits for one. */
+  /**
+   * A new request has the commands of `calls`. `next`: the oldest write that still waits for one.
+   */
   groups(calls: readonly Call[], next: Call | undefined): void {
     const { maxCommands, maxBytes } = this.#duties.batching;
     if (next === undefined || calls.length >= maxCommands) return;

@@ -1,12 +1,16 @@
 /**
- * The members, terms, indexes and operations that a violation names. Rules write their sentences in a fixed vocabulary (`n1`, `term 3`, `index 7`,
- * `7@3`, `client 2`, `session 5, sequence 8`), so this one parser reads them all. It finds client operations by their session, time or place in
- * the history.
+ * The members, terms, indexes and operations that a violation names. Rules write their sentences in
+ * a fixed vocabulary (`n1`, `term 3`, `index 7`, `7@3`, `client 2`, `session 5, sequence 8`), so
+ * this one parser reads them all. It finds client operations by their session, time or place in the
+ * history.
  */
 import type { About, RecordedOperation } from '../format/recording.ts';
 import { originsOf } from './origins.ts';
 
-/** `operations`: all of the run. `isProtocol`: `term 3` and `index 7` in a user's sentence are not Raft's. */
+/**
+ * `operations`: all of the run. `isProtocol`: `term 3` and `index 7` in a user's sentence are not
+ * Raft's.
+ */
 export function aboutSentence(
   sentence: string | null,
   operations: readonly RecordedOperation[],
@@ -26,7 +30,10 @@ export function aboutSentence(
   };
 }
 
-/** Removes the member states that end a liveness rule's sentence: the indexes in them are not what was violated. */
+/**
+ * Removes the member states that end a liveness rule's sentence: the indexes in them are not what
+ * was violated.
+ */
 function withoutStates(text: string): string {
   return text.replace(/ \(at [0-9.]+ s: [^()]*\)$/, '');
 }

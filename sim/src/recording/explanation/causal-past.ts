@@ -1,10 +1,14 @@
 /**
- * Lamport's happened-before relation. An event follows from the message it received, from the request it completes, and from the previous event of
- * the same member or client. Faults and operators count only where they act on members.
+ * Lamport's happened-before relation. An event follows from the message it received, from the
+ * request it completes, and from the previous event of the same member or client. Faults and
+ * operators count only where they act on members.
  */
 import type { EventNumber, RecordedEvent, Recording } from '../format/recording.ts';
 
-/** The causal past of these events, including them: ascending, and complete as far as the recording goes. */
+/**
+ * The causal past of these events, including them: ascending, and complete as far as the recording
+ * goes.
+ */
 export function causalPast(
   recording: Pick<Recording, 'events'>,
   ...events: readonly EventNumber[]

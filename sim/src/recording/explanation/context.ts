@@ -1,6 +1,6 @@
 /**
- * Crashes, restarts, elections and faults around the relevant steps, for the members that took part. They need not be in the causal past: a fault
- * acts through messages that do not arrive.
+ * Crashes, restarts, elections and faults around the relevant steps, for the members that took
+ * part. They need not be in the causal past: a fault acts through messages that do not arrive.
  */
 
 import type { EventNumber, FaultBar, RecordedEvent, Recording } from '../format/recording.ts';
@@ -28,7 +28,8 @@ export function contextOf(
   for (const bar of faults) {
     const isOver = (bar.healedBy ?? Infinity) < since;
     if (bar.event > end || isOver || !touches(bar, involved)) continue;
-    // Earlier faults without a duration already show in the states; a scheduled crash is shown when it happens.
+    // Earlier faults without a duration already show in the states; a scheduled crash is shown when
+    // it happens.
     const isDamage = DAMAGE.has(bar.name);
     if (bar.to === null && bar.event < since && !LASTING.has(bar.name) && !isDamage) continue;
     if (bar.name === 'crash' && / will crash /.test(bar.sentence)) continue;

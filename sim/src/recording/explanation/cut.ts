@@ -1,6 +1,7 @@
 /**
- * Cuts a long recording to a range of events and the relevant steps before it. The header counts what is left out, a missing cause is replaced by its
- * nearest causes that are kept, and state changes move to the next event that is kept, so `stateAt` stays exact there.
+ * Cuts a long recording to a range of events and the relevant steps before it. The header counts
+ * what is left out, a missing cause is replaced by its nearest causes that are kept, and state
+ * changes move to the next event that is kept, so `stateAt` stays exact there.
  */
 import { ownPatch } from '../format/own-state.ts';
 import type {
@@ -20,7 +21,10 @@ export type Range =
   /** The last so many events. */
   | { readonly last: number };
 
-/** Returns the recording unchanged if the range covers it. `recording` must not have been cut before. */
+/**
+ * Returns the recording unchanged if the range covers it. `recording` must not have been cut
+ * before.
+ */
 export function cutRecording(recording: Recording, range: Range): Recording {
   const { events, messages, operations, header } = recording;
   if (header.leftOut !== null) throw new Error('this recording has been cut already');

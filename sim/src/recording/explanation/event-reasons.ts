@@ -1,4 +1,7 @@
-/** Shared by the reasons for both kinds of run: the messages that events receive, and descriptions of clients' operations. */
+/**
+ * Shared by the reasons for both kinds of run: the messages that events receive, and descriptions
+ * of clients' operations.
+ */
 import type {
   Action,
   EventNumber,

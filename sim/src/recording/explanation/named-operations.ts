@@ -1,6 +1,7 @@
 /**
- * The client operations that a violation is about: the ones in its sentence, and the write at each log index in it. If the latest index has no write,
- * the first read that was answered from there. For a liveness failure: the requests that were never answered.
+ * The client operations that a violation is about: the ones in its sentence, and the write at each
+ * log index in it. If the latest index has no write, the first read that was answered from there.
+ * For a liveness failure: the requests that were never answered.
  */
 import type { RecordedOperation, Recording } from '../format/recording.ts';
 import { owedRequests } from './waiting.ts';

@@ -1,7 +1,9 @@
 /**
- * The subject of a protocol's violation. The meaning of a user's fields is unknown, but messages and operations about the same thing share marks such
- * as `tx=2` or `who=guest 1` (shown.ts). The subject is the marks of the message or operation that broke the rule, first of all those in the rule's
- * sentence. Marks that occur together with the rarest of them are related, such as those of the request that became a transaction.
+ * The subject of a protocol's violation. The meaning of a user's fields is unknown, but messages
+ * and operations about the same thing share marks such as `tx=2` or `who=guest 1` (shown.ts). The
+ * subject is the marks of the message or operation that broke the rule, first of all those in the
+ * rule's sentence. Marks that occur together with the rarest of them are related, such as those of
+ * the request that became a transaction.
  */
 
 import type { EventNumber, RecordedOperation, Recording } from '../format/recording.ts';
@@ -16,7 +18,10 @@ export interface Subject {
   readonly operations: ReadonlyMap<number, RecordedOperation>;
   /** The same without the related ones. */
   readonly central: ReadonlySet<number>;
-  /** Events in which members in the sentence heard of the subject. They need not be in the causal past of the violation. */
+  /**
+   * Events in which members in the sentence heard of the subject. They need not be in the causal
+   * past of the violation.
+   */
   readonly events: readonly EventNumber[];
 }
 
@@ -83,7 +88,9 @@ function seedsOf(
   return [...named, ...(taken?.facts.marks ?? []), ...ofOperations];
 }
 
-/** The marks with a value in the sentence, or all if there are none. Names of members do not count. */
+/**
+ * The marks with a value in the sentence, or all if there are none. Names of members do not count.
+ */
 function namedFirst(marks: readonly string[], { header }: Recording): readonly string[] {
   const members = new Set(header.members.map(({ name }) => name));
   const things = marks.filter((mark) => !members.has(valueIn(mark)));

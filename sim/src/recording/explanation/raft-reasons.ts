@@ -90,7 +90,7 @@ export class RaftReasons extends EventReasons {
     ]);
   }
 
-  // ------------------------------------------------------------------------------------------------------------------- messages
+  // --- messages
 
   #ofMessage(message: RecordedMessage, event: RecordedEvent): Weighed | null {
     const { from, to, type, facts } = message;
@@ -152,7 +152,7 @@ export class RaftReasons extends EventReasons {
     return { why: `${follower} acknowledges entries up to ${upTo} to ${leader}`, weight: 4 };
   }
 
-  // ---------------------------------------------------------------------------------------------------------------------- actions
+  // --- actions
 
   #ofAction(event: EventNumber, action: Action): Weighed | null {
     const member = action.member ?? '';
@@ -285,7 +285,10 @@ export class RaftReasons extends EventReasons {
   }
 }
 
-/** A candidate always votes for itself in a new term, and a vote in a new term always moves the voter to it. */
+/**
+ * A candidate always votes for itself in a new term, and a vote in a new term always moves the
+ * voter to it.
+ */
 function isImplied(action: Action, { did }: RecordedEvent): boolean {
   const campaigns = did.some((one) => one.type === 'role' && one.role === 'candidate');
   const votes = did.some(({ type }) => type === 'vote');

@@ -1,4 +1,6 @@
-/** The refusal that is repeated the most while a demand of liveness is not met: its likely cause. */
+/**
+ * The refusal that is repeated the most while a demand of liveness is not met: its likely cause.
+ */
 import { lastIn } from '../format/log-runs.ts';
 import type { MessageFacts, RecordedMessage, Recording } from '../format/recording.ts';
 import { stateAt, UNBORN } from '../format/state-at.ts';
@@ -35,8 +37,8 @@ function refusalIn({ from, to, type, facts }: RecordedMessage): string | null {
 }
 
 /**
- * For votes: the voter has the newer log, follows a leader, or has voted for another candidate. For entries: the follower lacks the one before them,
- * or has another one there.
+ * For votes: the voter has the newer log, follows a leader, or has voted for another candidate. For
+ * entries: the follower lacks the one before them, or has another one there.
  */
 function reasonOf(recording: Recording, refusal: RecordedMessage): string {
   const { from, to, type, facts, sentBy } = refusal;

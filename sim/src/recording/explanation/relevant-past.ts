@@ -1,9 +1,10 @@
 /**
- * The relevant part of a violation's causal past, with a reason for each step: elections, votes and terms in the violation's sentence, the life of its
- * entries (written, acknowledged, committed, dropped), its operations, and crashes and faults in between.
+ * The relevant part of a violation's causal past, with a reason for each step: elections, votes and
+ * terms in the violation's sentence, the life of its entries (written, acknowledged, committed,
+ * dropped), its operations, and crashes and faults in between.
  *
- * Events in the sentence need not be causes of the violation: a stale read misses a write that another leader committed. So the search starts from
- * them as well as from the violation.
+ * Events in the sentence need not be causes of the violation: a stale read misses a write that
+ * another leader committed. So the search starts from them as well as from the violation.
  */
 
 import type { EventNumber, RecordedEvent, Recording } from '../format/recording.ts';

@@ -1,5 +1,6 @@
 /**
- * The state of each member at a liveness failure, and the requests that members received since their last start and never answered.
+ * The state of each member at a liveness failure, and the requests that members received since
+ * their last start and never answered.
  */
 import { lastIn } from '../format/log-runs.ts';
 import type {

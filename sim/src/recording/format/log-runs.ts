@@ -1,5 +1,6 @@
 /**
- * Run-length encoding of a log by term. Runs are ascending and without gaps, and neighbours differ in term, so equal logs have equal runs.
+ * Run-length encoding of a log by term. Runs are ascending and without gaps, and neighbours differ
+ * in term, so equal logs have equal runs.
  */
 import type { Entry, Index, LogView, Term } from 'seedraft/core';
 import type { LogPatch, LogRun } from './recording.ts';

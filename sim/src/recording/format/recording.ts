@@ -1,10 +1,11 @@
 /**
- * A recording: one run as plain JSON, with enough detail to draw it, explain it, and show the state at any event. An observer writes it while the
- * plan is run again (record.ts).
+ * A recording: one run as plain JSON, with enough detail to draw it, explain it, and show the state
+ * at any event. An observer writes it while the plan is run again (record.ts).
  *
- * Events are numbered as in traces and choice logs, from 0. Times are true simulated time in integer microseconds; in a run of `schedule:` steps
- * each step counts a millisecond. Endpoints are `n1` for members, `c0` for clients, and `world` for faults and operators. Lists are in the order of
- * events. Null stands for what did not happen.
+ * Events are numbered as in traces and choice logs, from 0. Times are true simulated time in
+ * integer microseconds; in a run of `schedule:` steps each step counts a millisecond. Endpoints are
+ * `n1` for members, `c0` for clients, and `world` for faults and operators. Lists are in the order
+ * of events. Null stands for what did not happen.
  */
 
 import type { Index, Role, Term } from 'seedraft/core';
@@ -56,7 +57,10 @@ export interface RecordingHeader {
   readonly clients: number;
   /** A run of `schedule:` steps: times only give the order. */
   readonly isSchedule: boolean;
-  /** The event that broke the rule, or the last one if the rule was judged at the end; null: none was broken. */
+  /**
+   * The event that broke the rule, or the last one if the rule was judged at the end; null: none
+   * was broken.
+   */
   readonly violation: EventNumber | null;
   /** The rule was judged after the last event: LIN, S21, or a liveness bound. */
   readonly isJudgedAtEnd: boolean;
@@ -73,7 +77,9 @@ export interface RecordingHeader {
     readonly name: string;
     /** The types of its messages. */
     readonly messages: readonly string[];
-    /** The definition of the broken rule; null: none was broken, or it is one of the simulator's. */
+    /**
+     * The definition of the broken rule; null: none was broken, or it is one of the simulator's.
+     */
     readonly definition: string | null;
   };
   /** Null: this is the whole run. */
@@ -101,7 +107,8 @@ export interface RecordedEvent {
   /** The input, in one line. */
   readonly what: string;
   /**
-   * Its direct causes, ascending: the event that sent the message, the event that made the request, and the previous event at the same endpoint.
+   * Its direct causes, ascending: the event that sent the message, the event that made the request,
+   * and the previous event at the same endpoint.
    */
   readonly causes: readonly EventNumber[];
   /** Its actions, in order. For sent messages see `RecordedMessage.sentBy`. */
@@ -109,7 +116,9 @@ export interface RecordedEvent {
 }
 
 interface AnyAction {
-  /** The member concerned, which need not be the event's own: a fault crashes others. Null: none. */
+  /**
+   * The member concerned, which need not be the event's own: a fault crashes others. Null: none.
+   */
   readonly member: string | null;
   /** In the words of a trace. */
   readonly line: string;
@@ -148,7 +157,9 @@ export type Action = AnyAction &
     | { readonly type: 'start' }
     | {
         readonly type: 'write';
-        /** `kept`, `torn` and `undone`: by a crash. Null: the write was pending when the run ended. */
+        /**
+         * `kept`, `torn` and `undone`: by a crash. Null: the write was pending when the run ended.
+         */
         readonly fate: 'durable' | 'kept' | 'torn' | 'undone' | null;
       }
     | { readonly type: 'answer'; readonly operation: number }
@@ -179,7 +190,10 @@ export interface RecordedMessage {
   readonly facts: MessageFacts;
   readonly sentBy: EventNumber;
   readonly sentAt: Micros;
-  /** The planned arrival; a held message arrives later. Null: lost at once, or never delivered in a schedule. */
+  /**
+   * The planned arrival; a held message arrives later. Null: lost at once, or never delivered in a
+   * schedule.
+   */
   readonly arrivesAt: Micros | null;
   /** The event that received it; null: lost, or still on its way when the run ended. */
   readonly deliveredAt: EventNumber | null;
@@ -241,7 +255,10 @@ export interface MemberState {
   readonly firstIndex: Index;
   /** The entries in its log, ascending and without gaps. */
   readonly log: readonly LogRun[];
-  /** A user's protocol: only this, `status` and `role` have a meaning then; `leads` decides the role. */
+  /**
+   * A user's protocol: only this, `status` and `role` have a meaning then; `leads` decides the
+   * role.
+   */
   readonly own?: OwnState;
 }
 
@@ -327,6 +344,8 @@ export interface About {
   readonly indexes: readonly Index[];
   /** Ids of client operations. */
   readonly operations: readonly number[];
-  /** Protocols only: the values in the sentence that an operation wrote. Absent if there are none. */
+  /**
+   * Protocols only: the values in the sentence that an operation wrote. Absent if there are none.
+   */
   readonly values?: readonly string[];
 }

@@ -1,6 +1,6 @@
 /**
- * Formats values of users' protocols and state machines, and extracts marks that explanations compare: `tx=2` stands in a Prepare and in its
- * Commit.
+ * Formats values of users' protocols and state machines, and extracts marks that explanations
+ * compare: `tx=2` stands in a Prepare and in its Commit.
  */
 import type { Texts } from './recording.ts';
 
@@ -70,7 +70,10 @@ export function fieldsOf(state: unknown): Texts {
   return Object.fromEntries(told.map(([field, value]) => [field, shown(value)]));
 }
 
-/** `tx=2`, `who=guest 1`: the numbers and short texts in a value, each with its field's name; without the type of a message. */
+/**
+ * `tx=2`, `who=guest 1`: the numbers and short texts in a value, each with its field's name;
+ * without the type of a message.
+ */
 export function marksOf(value: unknown): readonly string[] {
   const marks = new Set<string>();
   collect('', value, marks, 0);

@@ -19,8 +19,8 @@ export const UNBORN: MemberState = {
 };
 
 /**
- * Every member's state, by name, after event `event` (-1: before the first). Members that have not booted by then are absent. `before`: the states
- * to which the changes are applied.
+ * Every member's state, by name, after event `event` (-1: before the first). Members that have not
+ * booted by then are absent. `before`: the states to which the changes are applied.
  */
 export function stateAt(
   recording: Pick<Recording, 'states'>,

@@ -1,4 +1,7 @@
-/** Removes events and keeps their order: a missing cause is replaced by its nearest causes that are kept. */
+/**
+ * Removes events and keeps their order: a missing cause is replaced by its nearest causes that are
+ * kept.
+ */
 import type { EventNumber, RecordedEvent } from './recording.ts';
 
 /** `events`: ascending. */

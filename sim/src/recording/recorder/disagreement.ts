@@ -1,6 +1,7 @@
 /**
- * Finds an entry that two members applied with different results, or one member before and after a restart. This is a fault of the state machine, so
- * its author is shown the command, both answers, the difference between the states, and the likely cause.
+ * Finds an entry that two members applied with different results, or one member before and after a
+ * restart. This is a fault of the state machine, so its author is shown the command, both answers,
+ * the difference between the states, and the likely cause.
  */
 import type { Entry, Index, SnapshotMetadata } from 'seedraft/core';
 import { COMMAND, decodeEnvelope, type StateMachine } from 'seedraft/replica';
@@ -84,7 +85,10 @@ export function haveSameAnswer({ answer: one }: Side, { answer: other }: Side): 
 
 export type Watch = (world: { readonly choices: Pick<ChoiceLog, 'events'> }) => readonly Observer[];
 
-/** Both answers or states, and the likely cause. `again` runs the plan once more, to read the machines' states at the disagreement. */
+/**
+ * Both answers or states, and the likely cause. `again` runs the plan once more, to read the
+ * machines' states at the disagreement.
+ */
 export function explained(
   { request, index, sides }: Disagreement,
   again: (watch: Watch) => void,

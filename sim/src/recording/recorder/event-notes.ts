@@ -1,6 +1,7 @@
 /**
- * Notes on each event while a run goes on: its input, its actions, the events it answers, the members it took down, and the operations it belongs to.
- * `RaftNotes` and `ProtocolNotes` add the steps of members.
+ * Notes on each event while a run goes on: its input, its actions, the events it answers, the
+ * members it took down, and the operations it belongs to. `RaftNotes` and `ProtocolNotes` add the
+ * steps of members.
  */
 
 import { CLIENT_BASE, endpointName } from '../../engine/link.ts';
@@ -67,7 +68,7 @@ export class EventNotes implements Observer {
   /** Faults pause and resume members. */
   protected lookAround(): void {}
 
-  // ----------------------------------------------------------------------------------------------------------------- operations
+  // --- operations
 
   onInvoke(operation: AnyOperation, event: EventNumber = this.moment.event): void {
     const line = lineOf(operation);
@@ -117,7 +118,7 @@ export class EventNotes implements Observer {
     return this.#operations.map(recorded);
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- writing
+  // --- writing
 
   /** The first line stands. */
   protected input(line: string): void {

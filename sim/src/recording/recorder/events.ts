@@ -1,6 +1,6 @@
 /**
- * Executed events from the choice log, each with its direct causes. Every cause has a smaller number, and the events of one member or client form a
- * chain.
+ * Executed events from the choice log, each with its direct causes. Every cause has a smaller
+ * number, and the events of one member or client form a chain.
  */
 
 import { endpointName } from '../../engine/link.ts';
@@ -80,7 +80,10 @@ export function messageLine(message: RecordedMessage): string {
   return `${from}->${to} ${type}#${ordinal}${isCopy ? ' (copy)' : ''} ${detail}`;
 }
 
-/** The fault's or operator's event within which a member was booted or given an order; null if there is none. */
+/**
+ * The fault's or operator's event within which a member was booted or given an order; null if there
+ * is none.
+ */
 function enclosing(choices: readonly Choice[], number: EventNumber): EventNumber | null {
   const { kind, time } = choices[number]!;
   const isHanded =

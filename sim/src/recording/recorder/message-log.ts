@@ -1,6 +1,7 @@
 /**
- * Every message of a run, from sending to delivery or loss. The network (in a schedule: the mail) reports what is sent and lost. Deliveries come
- * from the choice log, which identifies a message by its link and key.
+ * Every message of a run, from sending to delivery or loss. The network (in a schedule: the mail)
+ * reports what is sent and lost. Deliveries come from the choice log, which identifies a message by
+ * its link and key.
  */
 
 import type { MemberMessage } from 'seedraft/replica';
@@ -68,7 +69,10 @@ export class MessageLog implements NetworkTrace, Mail {
     if (row !== undefined) row.lost = { reason: 'dropped', at: this.#moment.now };
   }
 
-  /** Marks a message as delivered; a second delivery is that of a copy. Null: its sending was not seen (clients of a schedule). */
+  /**
+   * Marks a message as delivered; a second delivery is that of a copy. Null: its sending was not
+   * seen (clients of a schedule).
+   */
   take(
     from: number,
     to: number,

@@ -1,6 +1,7 @@
 /**
- * A columnar form of recordings that compresses three times as well, for the report page. Numbers are stored as differences, and the line of an
- * event that receives a message is derived from the message.
+ * A columnar form of recordings that compresses three times as well, for the report page. Numbers
+ * are stored as differences, and the line of an event that receives a message is derived from the
+ * message.
  */
 
 import type {

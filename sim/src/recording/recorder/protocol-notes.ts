@@ -1,6 +1,6 @@
 /**
- * The actions of a user's protocol, event by event: starts, crashes, answers and writes. A crash keeps a pending write, drops it, or leaves a part of
- * it, so the disk is checked after each crash.
+ * The actions of a user's protocol, event by event: starts, crashes, answers and writes. A crash
+ * keeps a pending write, drops it, or leaves a part of it, so the disk is checked after each crash.
  */
 import { encode } from 'seedraft/codec';
 import type { MemberView } from '../../plan/observer.ts';

@@ -1,4 +1,7 @@
-/** The actions of a Raft cluster, event by event: roles, terms, votes, writes, commits, answers, boots and crashes. */
+/**
+ * The actions of a Raft cluster, event by event: roles, terms, votes, writes, commits, answers,
+ * boots and crashes.
+ */
 
 import type { Effects, Entry, MemberId, Message, Persist, SnapshotMetadata } from 'seedraft/core';
 import type { ReadMode, RecoveredMember } from 'seedraft/replica';
@@ -39,7 +42,7 @@ export class RaftNotes extends EventNotes {
     this.#world = world;
   }
 
-  // ----------------------------------------------------------------------------------------------------------- life of members
+  // --- life of members
 
   onBoot(member: MemberView, { core }: RecoveredMember): void {
     const { name } = member;
@@ -61,7 +64,7 @@ export class RaftNotes extends EventNotes {
     this.did({ type: 'wiped', member: name, line: `${name} has lost its disk` });
   }
 
-  // -------------------------------------------------------------------------------------------------------------------- steps
+  // --- steps
 
   onStep(member: MemberView, message: Message, effects: Effects): void {
     const { name, raft } = member;
@@ -159,7 +162,7 @@ export class RaftNotes extends EventNotes {
     this.did({ type: 'read', member: name, line, operation: operation?.id ?? null, readIndex });
   }
 
-  // --------------------------------------------------------------------------------------------------------- clients and faults
+  // --- clients and faults
 
   /** In a schedule an operation is invoked just before the event in which a member receives it. */
   override onInvoke(operation: ClientOperation): void {
@@ -173,7 +176,7 @@ export class RaftNotes extends EventNotes {
     this.liveness = { at: now, event: event + 1, core: core.map((id) => `n${id}`) };
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ writing
+  // --- writing
 
   protected override lookAround(): void {
     for (const { name, status } of this.#world.members) this.#status(name, status);

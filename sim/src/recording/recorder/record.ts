@@ -1,6 +1,6 @@
 /**
- * Runs a plan again and records it. The recorder observes each step before the rules do, so the step that breaks a rule is recorded. It changes
- * nothing: the run keeps its hash.
+ * Runs a plan again and records it. The recorder observes each step before the rules do, so the
+ * step that breaks a rule is recorded. It changes nothing: the run keeps its hash.
  */
 import type { SimulatedPrograms } from '../../engine/programs.ts';
 import type { RunResult } from '../../engine/result.ts';

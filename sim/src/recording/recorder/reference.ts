@@ -1,6 +1,7 @@
 /**
- * Compares what members answered with a reference: a machine that applies every entry once, in order, and never restores a snapshot. If all members
- * have lost the same state, only this shows it.
+ * Compares what members answered with a reference: a machine that applies every entry once, in
+ * order, and never restores a snapshot. If all members have lost the same state, only this shows
+ * it.
  */
 import { EMPTY_CONFIGURATION, type Entry, type Index, type SnapshotMetadata } from 'seedraft/core';
 import { ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
@@ -12,7 +13,10 @@ import { type Disagreement, haveSameAnswer, type Side, type Watch } from './disa
 
 type Asked = Pick<RecordedOperation, 'index' | 'input' | 'member' | 'readOnly'>;
 
-/** The first of these operations that the reference answers differently; null: none. `again` runs the plan once more. */
+/**
+ * The first of these operations that the reference answers differently; null: none. `again` runs
+ * the plan once more.
+ */
 export function comparedWithReference(
   operations: readonly Asked[],
   create: () => StateMachine,
@@ -76,7 +80,10 @@ class ReferenceLog implements Observer {
     this.disagreement = { index, request: `\`${shown(input, 80)}\``, sides: [this.#right, side] };
   }
 
-  /** Queries are asked at one time everywhere. Without an answer if the model's input is not what the machine was asked. */
+  /**
+   * Queries are asked at one time everywhere. Without an answer if the model's input is not what
+   * the machine was asked.
+   */
   #answer(machine: StateMachine, value: unknown): Pick<Side, 'answer'> {
     const { readOnly, input, index } = this.#asked;
     if (!readOnly) return { answer: { value } };

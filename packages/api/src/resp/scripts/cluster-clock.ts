@@ -1,6 +1,7 @@
 /**
- * Estimates cluster time between entries, to compute the remaining time of keys: the value that a member knows stands still while nobody writes.
- * The answer to each write gives a recent value, from which this process's clock continues.
+ * Estimates cluster time between entries, to compute the remaining time of keys: the value that a
+ * member knows stands still while nobody writes. The answer to each write gives a recent value,
+ * from which this process's clock continues.
  */
 import type { Gateway } from '../../gateway.ts';
 

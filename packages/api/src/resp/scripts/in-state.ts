@@ -5,8 +5,8 @@ import type { ScriptState } from './script-state.ts';
 export const NOT_ALLOWED = 'ERR This Redis command is not allowed from script';
 
 /**
- * Runs a command as part of a script, or of a transaction with a script. `refusal`: the error for commands that are not allowed there.
- * Undefined: the state needs data that must be read first.
+ * Runs a command as part of a script, or of a transaction with a script. `refusal`: the error for
+ * commands that are not allowed there. Undefined: the state needs data that must be read first.
  */
 export function replyIn(state: ScriptState, plan: Plan, refusal = NOT_ALLOWED): Reply | undefined {
   if (plan.kind === 'answer') return plan.reply;

@@ -1,4 +1,7 @@
-/** JSON for scripts, like Redis's `cjson`. It works on bytes, so that bytes that are not UTF-8 are kept. */
+/**
+ * JSON for scripts, like Redis's `cjson`. It works on bytes, so that bytes that are not UTF-8 are
+ * kept.
+ */
 import { JSON_NULL, type LuaValue } from './lua-values.ts';
 
 /** Lists longer than ten may have this many holes per element. */
@@ -66,7 +69,10 @@ export function valueOfJson(text: string): LuaValue {
   }
 }
 
-/** Matches any escape, so that none is found inside another one; a surrogate pair matches as a whole. */
+/**
+ * Matches any escape, so that none is found inside another one; a surrogate pair matches as a
+ * whole.
+ */
 const ESCAPED = /\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}|\\u[0-9a-fA-F]{4}|\\./g;
 
 function inUtf8(sequence: string): string {

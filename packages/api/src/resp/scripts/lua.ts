@@ -1,6 +1,7 @@
 /**
- * Lua 5.1 in WebAssembly, the version for which Redis scripts are written (later versions print numbers and overflow differently). A script ends
- * within a number of steps and bytes, and the next one starts with a clean environment.
+ * Lua 5.1 in WebAssembly, the version for which Redis scripts are written (later versions print
+ * numbers and overflow differently). A script ends within a number of steps and bytes, and the next
+ * one starts with a clean environment.
  */
 import { createHash } from 'node:crypto';
 import { JsonError, jsonOf, valueOfJson } from './lua-json.ts';
@@ -157,7 +158,7 @@ export class Lua {
     return end ?? { how: 'returned', value: null };
   }
 
-  // ---------------------------------------------------------------------------------------------------------- called by Lua
+  // --- called by Lua
 
   /** 0: no memory is left, and Lua raises an error. */
   #allocate(from: Pointer, before: number, after: number): Pointer {
@@ -178,8 +179,8 @@ export class Lua {
   }
 
   /**
-   * Called at intervals to check the limits. Beyond a limit it is called for every line, since a script that catches errors in a loop would
-   * otherwise continue.
+   * Called at intervals to check the limits. Beyond a limit it is called for every line, since a
+   * script that catches errors in a loop would otherwise continue.
    */
   #look(state: Pointer): undefined {
     this.#looks += 1;
@@ -314,7 +315,7 @@ export class Lua {
     return 1;
   }
 
-  // ------------------------------------------------------------------------------------------------------------------ values
+  // --- values
 
   /** Returns an Error for a value that a reply cannot contain. */
   #read(state: Pointer, index: number): LuaValue | Error {

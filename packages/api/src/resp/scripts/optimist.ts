@@ -1,7 +1,8 @@
 /**
- * Optimistic execution of work that reads keys, decides, and writes. It reads this member's state, and proposes its changes as one transaction
- * with a guard on each key that it read. If one of them has changed, all of it is repeated. So the result is the same as without other clients,
- * on every member.
+ * Optimistic execution of work that reads keys, decides, and writes. It reads this member's state,
+ * and proposes its changes as one transaction with a guard on each key that it read. If one of them
+ * has changed, all of it is repeated. So the result is the same as without other clients, on every
+ * member.
  */
 import { count, type KvGuard, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
@@ -19,11 +20,17 @@ import { Turns } from './turns.ts';
 export interface Work {
   /** Keys that the work probably reads. Work on the same keys runs one after another. */
   readonly places: readonly Place[];
-  /** Additional guards, besides the keys that are read. If one fails, nothing is done, and the reply is a null list. */
+  /**
+   * Additional guards, besides the keys that are read. If one fails, nothing is done, and the reply
+   * is a null list.
+   */
   readonly guards: readonly KvGuard[];
   /** If it writes nothing, it may return old values. */
   readonly isStale: boolean;
-  /** May be called repeatedly. Undefined: the state needs data that must be read first. If it throws a Failure, nothing is done. */
+  /**
+   * May be called repeatedly. Undefined: the state needs data that must be read first. If it throws
+   * a Failure, nothing is done.
+   */
   run(state: ScriptState): Reply | undefined;
 }
 
@@ -57,7 +64,8 @@ export class OptimisticTransaction {
     let turn: Step | null = null;
     try {
       for (let conflicts = 0; performance.now() < until; conflicts += 1) {
-        // This member's own state is nearly always the newest. If not, the next attempt reads through the leader.
+        // This member's own state is nearly always the newest. If not, the next attempt reads
+        // through the leader.
         const attempt = await this.#try(work, conflicts === 0 ? 'stale' : 'linearizable', limit);
         if ('reply' in attempt) return attempt.reply;
         if (conflicts >= MAX_CONFLICTS) turn ??= await this.#shared.take(attempt.changed, until);

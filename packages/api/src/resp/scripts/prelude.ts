@@ -1,7 +1,8 @@
 /**
- * The Lua part of scripts: the functions that Redis provides, without access to anything else. All scripts share one Lua state, and must not
- * leave anything behind for the next one: shared tables are visible only through an empty table that refuses writes. Functions that could run
- * long within one Lua step are limited here, since nothing can interrupt them.
+ * The Lua part of scripts: the functions that Redis provides, without access to anything else. All
+ * scripts share one Lua state, and must not leave anything behind for the next one: shared tables
+ * are visible only through an empty table that refuses writes. Functions that could run long within
+ * one Lua step are limited here, since nothing can interrupt them.
  */
 export const PRELUDE = `
 local command, arguments, answer, failed, sha1hex, encode, decode, bitwise, native, draw = ...

@@ -1,4 +1,6 @@
-/** The random numbers of a script. They follow from a seed, so that each rerun uses the same keys. */
+/**
+ * The random numbers of a script. They follow from a seed, so that each rerun uses the same keys.
+ */
 import { createHash } from 'node:crypto';
 
 /** Returns a function that gives the next 32 bits. */

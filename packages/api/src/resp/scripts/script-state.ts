@@ -1,7 +1,8 @@
 /**
- * The keys of a script, in a small instance of the replicated state machine that holds the values read from the member. A script can read its
- * own writes. Its changes become one transaction, which does nothing if any value that was read has changed, including absent keys. Queries
- * without keys (KEYS, SCAN, DBSIZE) return the state at the beginning of the script, and are not guarded.
+ * The keys of a script, in a small instance of the replicated state machine that holds the values
+ * read from the member. A script can read its own writes. Its changes become one transaction, which
+ * does nothing if any value that was read has changed, including absent keys. Queries without keys
+ * (KEYS, SCAN, DBSIZE) return the state at the beginning of the script, and are not guarded.
  *
  * A script that needs a key which was not read must run again. To learn more than one key per run,
  * it first goes on with guessed values, for as many commands as it has executed before. The result

@@ -1,6 +1,7 @@
 /**
- * Redis scripts for one port. They run on this member and not in the replicated state machine, so other members need neither Lua nor the same
- * clock and random numbers: only the writes of a script are replicated.
+ * Redis scripts for one port. They run on this member and not in the replicated state machine, so
+ * other members need neither Lua nor the same clock and random numbers: only the writes of a script
+ * are replicated.
  */
 import { ownEntry } from '../../own-entry.ts';
 import { mayDo } from '../../protocol.ts';
@@ -15,7 +16,10 @@ import type { OptimisticTransaction, Work } from './optimist.ts';
 import { randomWords } from './random-words.ts';
 import type { ScriptState } from './script-state.ts';
 
-/** Limit for all stored scripts; the least recently used one is dropped first, and clients send it again. */
+/**
+ * Limit for all stored scripts; the least recently used one is dropped first, and clients send it
+ * again.
+ */
 const MAX_BYTES = 8 * 1024 * 1024;
 
 /** Beginning of the error for an invalid script. */
@@ -96,7 +100,10 @@ export class Scripts {
     this.#lua = await this.#loading;
   }
 
-  /** Runs a script as part of other work. Undefined: the state needs data that must be read first. If it throws a Failure, nothing is done. */
+  /**
+   * Runs a script as part of other work. Undefined: the state needs data that must be read first.
+   * If it throws a Failure, nothing is done.
+   */
   run(script: Script, session: RedisSession, state: ScriptState): Reply | undefined {
     const { sha, source, keys, args } = script;
     const own = session.forScript();
@@ -165,7 +172,10 @@ function flawOf(
     : "ERR The user executing the script can't run this command or subcommand";
 }
 
-/** Handles a first line such as `#!lua flags=no-writes`, which contains options; line numbers stay the same. */
+/**
+ * Handles a first line such as `#!lua flags=no-writes`, which contains options; line numbers stay
+ * the same.
+ */
 function withoutMark(source: string): string {
   return source.startsWith('#!') ? source.replace(/^[^\n]*/, '') : source;
 }

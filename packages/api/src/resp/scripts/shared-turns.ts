@@ -1,7 +1,8 @@
 /**
- * Turns between members for keys that scripts change on several of them at once. The leader always knows the newest values first, so a script on
- * another member could find them changed for ever. A turn is a separate key that the log gives to one member, while the others wait. Turns only
- * ensure progress: guards keep scripts correct, and a turn that is not returned expires.
+ * Turns between members for keys that scripts change on several of them at once. The leader always
+ * knows the newest values first, so a script on another member could find them changed for ever. A
+ * turn is a separate key that the log gives to one member, while the others wait. Turns only ensure
+ * progress: guards keep scripts correct, and a turn that is not returned expires.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { type KvChange, type KvResult, put, removeMany, transact } from 'seedraft/kv';
@@ -24,7 +25,10 @@ export class SharedTurns {
     this.#gateway = gateway;
   }
 
-  /** False: no other member holds a turn for these keys. Otherwise resolves with true when they are free, or at the time `until`. */
+  /**
+   * False: no other member holds a turn for these keys. Otherwise resolves with true when they are
+   * free, or at the time `until`.
+   */
   async waited(keys: readonly string[], until: number): Promise<boolean> {
     this.#watch();
     if (this.#taken.size === 0) return false;

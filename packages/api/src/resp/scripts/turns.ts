@@ -2,7 +2,9 @@
 export class Turns {
   readonly #last = new Map<string, Promise<void>>();
 
-  /** Resolves when all earlier work on these keys is complete, with a function to call at the end. */
+  /**
+   * Resolves when all earlier work on these keys is complete, with a function to call at the end.
+   */
   async take(keys: readonly string[]): Promise<() => void> {
     let end = (): void => {};
     const mine = new Promise<void>((resolve) => {

@@ -1,6 +1,6 @@
 /**
- * One connection to a member. If it cannot be established, nothing was sent, so the operation was certainly not applied. Once the first byte is sent
- * this is no longer certain.
+ * One connection to a member. If it cannot be established, nothing was sent, so the operation was
+ * certainly not applied. Once the first byte is sent this is no longer certain.
  */
 import { connect, type Socket } from 'node:net';
 import { NotDone } from '../store.ts';
@@ -18,7 +18,8 @@ export function dial(endpoint: string, patience: number): Promise<Socket> {
     const refused = (error: Error): void => refuse(error.message);
     socket.once('error', refused);
     socket.once('connect', () => {
-      // If nobody listens on the port, the system may assign this very port to the dialing socket, which then connects to itself.
+      // If nobody listens on the port, the system may assign this very port to the dialing socket,
+      // which then connects to itself.
       if (socket.localPort === Number(port)) {
         refuse('nobody listens');
         return;

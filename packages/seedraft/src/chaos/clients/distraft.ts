@@ -1,4 +1,7 @@
-/** distraft's HTTP interface: keys as paths, values as forms; followers redirect to the leader. It only supports reading and writing. */
+/**
+ * distraft's HTTP interface: keys as paths, values as forms; followers redirect to the leader. It
+ * only supports reading and writing.
+ */
 import { anyOf, NotDone, type OpenStore, UnexpectedAnswer } from '../store.ts';
 import { follow, parsed } from './http.ts';
 

@@ -1,4 +1,7 @@
-/** One HTTP request on a new connection, since an agent with reused connections would repeat a request that may have been executed. */
+/**
+ * One HTTP request on a new connection, since an agent with reused connections would repeat a
+ * request that may have been executed.
+ */
 import { request as begin } from 'node:http';
 import { NotDone } from '../store.ts';
 import { dial, within } from './dial.ts';
@@ -59,7 +62,10 @@ export async function exchange(asked: HttpAsked, patience: number): Promise<Http
   }
 }
 
-/** Follows redirects like `curl -L`. A member that redirects has not executed the request, so losing the connection on the way has no effect. */
+/**
+ * Follows redirects like `curl -L`. A member that redirects has not executed the request, so losing
+ * the connection on the way has no effect.
+ */
 export async function follow(asked: HttpAsked, patience: number): Promise<HttpAnswered> {
   let next = asked;
   for (let hops = 0; hops < MAX_HOPS; hops += 1) {

@@ -1,4 +1,7 @@
-/** The native protocol, with `seedraft/client`: one client with a session, which finds the leader and repeats requests where that is safe. */
+/**
+ * The native protocol, with `seedraft/client`: one client with a session, which finds the leader
+ * and repeats requests where that is safe.
+ */
 import { type Client, connect, SeedraftError } from 'seedraft/client';
 import { NotDone, type OpenStore } from '../store.ts';
 

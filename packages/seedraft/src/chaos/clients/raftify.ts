@@ -1,4 +1,7 @@
-/** The HTTP store of raftify's examples: keys and values as paths, answers in plain text. It only supports reading and writing. */
+/**
+ * The HTTP store of raftify's examples: keys and values as paths, answers in plain text. It only
+ * supports reading and writing.
+ */
 import { anyOf, NotDone, type OpenStore, UnexpectedAnswer } from '../store.ts';
 import { exchange } from './http.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Redis's protocol (RESP2), on a connection that is reused while it answers. A swap is done as Redis's clients do it: SET NX if the key must be
- * absent, otherwise WATCH, GET and a transaction, which is not executed if the key was changed meanwhile.
+ * Redis's protocol (RESP2), on a connection that is reused while it answers. A swap is done as
+ * Redis's clients do it: SET NX if the key must be absent, otherwise WATCH, GET and a transaction,
+ * which is not executed if the key was changed meanwhile.
  */
 import type { Socket } from 'node:net';
 import { anyOf, NotDone, type OpenStore, type Store, UnexpectedAnswer } from '../store.ts';

@@ -1,4 +1,7 @@
-/** A client of `seedraft fuzz members`. It speaks one of the members' protocols, and all clients use the same few keys. */
+/**
+ * A client of `seedraft fuzz members`. It speaks one of the members' protocols, and all clients use
+ * the same few keys.
+ */
 import { type ClientIteration, expose, operation } from 'seedraft/programs';
 import { CHAOS_APIS, type ChaosApi, STORES } from '../apis.ts';
 import { exchange } from '../clients/http.ts';
@@ -84,7 +87,10 @@ async function look(member: string, path: string): Promise<number> {
 /** Guarantees that need not be tried again. */
 const kept = new Set<string>();
 
-/** A Redis library asks this on each new connection. A member knows the answer, whatever the state of the cluster. */
+/**
+ * A Redis library asks this on each new connection. A member knows the answer, whatever the state
+ * of the cluster.
+ */
 async function inform(member: string): Promise<void> {
   try {
     await askRedis(member, [['INFO']]);

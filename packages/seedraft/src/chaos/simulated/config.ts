@@ -1,4 +1,7 @@
-/** `seedraft fuzz members`: three members as `seedraft serve` runs them, with clients of all protocols, under every fault that machines can suffer. */
+/**
+ * `seedraft fuzz members`: three members as `seedraft serve` runs them, with clients of all
+ * protocols, under every fault that machines can suffer.
+ */
 import { kv } from 'seedraft/check';
 import { cluster, defineConfig, type Seen, type SeenOperation } from 'seedraft/programs';
 import * as coordination from './coordination-rules.ts';
@@ -26,7 +29,10 @@ const isKept =
     return typeof flaw === 'string' ? flaw : flaw === null;
   };
 
-/** Time in which clients give up older requests, and members find each other, elect a leader and answer, however long a failure lasted. */
+/**
+ * Time in which clients give up older requests, and members find each other, elect a leader and
+ * answer, however long a failure lasted.
+ */
 const SOON_MS = 6000;
 
 const { native: _, ...api } = PORTS;

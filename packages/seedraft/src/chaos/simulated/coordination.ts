@@ -1,6 +1,6 @@
 /**
- * What clients of `seedraft fuzz members` do besides reading and writing: they take locks, stand for
- * election, set ttls and watch, through the installed client. coordination-rules.ts checks it.
+ * What clients of `seedraft fuzz members` do besides reading and writing: they take locks, stand
+ * for election, set ttls and watch, through the installed client. coordination-rules.ts checks it.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type Kv, type Lock, SeedraftError } from 'seedraft/client';

@@ -1,6 +1,6 @@
 /**
- * What a healthy cluster does for anybody. The first client of `seedraft fuzz members` asks for it once all faults are over, however they left
- * connections, addresses and files.
+ * What a healthy cluster does for anybody. The first client of `seedraft fuzz members` asks for it
+ * once all faults are over, however they left connections, addresses and files.
  */
 import { createServer } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';

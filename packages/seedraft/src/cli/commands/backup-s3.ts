@@ -1,4 +1,7 @@
-/** `seedraft backup s3://...`: writes a backup as an object, with the same bytes as a file, and reads it back before it reports success. */
+/**
+ * `seedraft backup s3://...`: writes a backup as an object, with the same bytes as a file, and
+ * reads it back before it reports success.
+ */
 import type { BackupAbout, CheckedBackup } from 'seedraft/store';
 import { isFlaw, lineageOf } from '../../server/s3/backups.ts';
 import type { S3Failure } from '../../server/s3/failure.ts';
@@ -53,7 +56,10 @@ export async function lookInS3(source: string, flags: S3Flags): Promise<Looked> 
   }
 }
 
-/** Throws UsageError if the backup is not complete, and S3Failure if it cannot be read. Prints its name if the user did not give it. */
+/**
+ * Throws UsageError if the backup is not complete, and S3Failure if it cannot be read. Prints its
+ * name if the user did not give it.
+ */
 export async function fetchFromS3(source: string, file: string, flags: S3Flags): Promise<void> {
   const location = await openLocation(source, flags);
   const { backups } = location;

@@ -1,4 +1,7 @@
-/** `seedraft backup`: writes the whole state of a running cluster to a file or a bucket, or checks such a backup. */
+/**
+ * `seedraft backup`: writes the whole state of a running cluster to a file or a bucket, or checks
+ * such a backup.
+ */
 
 import { type Backup, openBackup, SeedraftError } from 'seedraft/client';
 import { type BackupFile, encodeBackup, readBackup, writeBackup } from 'seedraft/store/level';

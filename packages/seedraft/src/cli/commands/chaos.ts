@@ -1,4 +1,7 @@
-/** `seedraft chaos`: runs a cluster of real processes with faults and a workload, and checks the history. */
+/**
+ * `seedraft chaos`: runs a cluster of real processes with faults and a workload, and checks the
+ * history.
+ */
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -149,7 +152,7 @@ async function perform(
   return report;
 }
 
-// --------------------------------------------------------------------------------------------------------------------- the plan
+// --- the plan
 
 function drawnAct(seed: string, flags: ChaosFlags): Act {
   const milliseconds = parseTime('--for', flags.for ?? DEFAULTS.for);
@@ -235,7 +238,7 @@ function dataFolder(data: string | undefined): string | null {
   return path.resolve(data);
 }
 
-// ----------------------------------------------------------------------------------------------------------------- the result
+// --- the result
 
 /** The order in which one of several results counts. */
 const GRAVITY = [EXIT.safety, EXIT.liveness, EXIT.interrupted, EXIT.inconclusive, EXIT.pass];

@@ -197,7 +197,9 @@ function serveFlags(flags: UpFlags): string[] {
   return [...given, ...(flags.apiTesting ? ['--api-testing'] : [])];
 }
 
-/** A folder that already holds a cluster determines its settings; for an empty one, the flags do. */
+/**
+ * A folder that already holds a cluster determines its settings; for an empty one, the flags do.
+ */
 async function whatToStart(
   flags: UpFlags,
   folder: string,
@@ -326,7 +328,10 @@ function ended(cluster: LocalCluster, member: LocalMember, { code, signal }: Exi
   return `${how}; ${rest}. Start it again with the data it had, from another terminal:\n  ${line}`;
 }
 
-/** Checks all ports before anything is started or written, so that all problems are reported at once. */
+/**
+ * Checks all ports before anything is started or written, so that all problems are reported at
+ * once.
+ */
 async function refuseTakenPorts(
   cluster: LocalCluster,
   folder: string,
@@ -363,7 +368,10 @@ async function refuseTakenPorts(
   );
 }
 
-/** The first Ctrl-C requests a graceful stop. The handlers are then removed, so a second one ends the process. */
+/**
+ * The first Ctrl-C requests a graceful stop. The handlers are then removed, so a second one ends
+ * the process.
+ */
 function untilInterrupted(): Promise<void> {
   return new Promise((resolve) => {
     const stop = (): void => {

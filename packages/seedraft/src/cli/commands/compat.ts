@@ -1,4 +1,7 @@
-/** `seedraft compat`: the command lines of other systems, with seedraft members behind them. compat/ interprets their arguments. */
+/**
+ * `seedraft compat`: the command lines of other systems, with seedraft members behind them. compat/
+ * interprets their arguments.
+ */
 import { Option } from 'commander';
 import { distraftLaunch } from '../../server/compat/distraft.ts';
 import { launch } from '../../server/compat/launch.ts';

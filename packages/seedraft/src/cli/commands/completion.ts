@@ -1,4 +1,7 @@
-/** `seedraft completion`: a script by which a shell completes commands and options, written from the program's own description of them. */
+/**
+ * `seedraft completion`: a script by which a shell completes commands and options, written from the
+ * program's own description of them.
+ */
 import { Argument, type Command } from 'commander';
 import { EXIT } from '../../support/exit-codes.ts';
 import type { CliCommand } from '../command.ts';

@@ -124,7 +124,10 @@ function reportOf(
 const listOf = (ranges: readonly SeedRange[]): string | null =>
   ranges.length === 0 ? null : ranges.map(formatSeeds).join(',');
 
-/** A failure of a run is worse than missing seeds, and a contradiction between machines is worse than a failure on one of them. */
+/**
+ * A failure of a run is worse than missing seeds, and a contradiction between machines is worse
+ * than a failure on one of them.
+ */
 function withHoles(
   found: CampaignVerdict,
   disagreements: readonly string[],

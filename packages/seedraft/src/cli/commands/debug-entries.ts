@@ -1,4 +1,7 @@
-/** `seedraft debug entries`: shows the log of a data directory or of a running member, with decoded commands. */
+/**
+ * `seedraft debug entries`: shows the log of a data directory or of a running member, with decoded
+ * commands.
+ */
 import { existsSync } from 'node:fs';
 import type { Client } from 'seedraft/client';
 import type { Entry } from 'seedraft/core';
@@ -61,7 +64,10 @@ function ofDirectory(directory: string, { from, to }: Range): readonly Entry[] {
   return member.core.entries.filter(({ index }) => index >= from && index <= to);
 }
 
-/** Each answer contains a limited number of entries. The log may grow meanwhile; the entries that existed at the beginning are enough. */
+/**
+ * Each answer contains a limited number of entries. The log may grow meanwhile; the entries that
+ * existed at the beginning are enough.
+ */
 async function ofMember(client: Client, address: string, range: Range): Promise<Entry[]> {
   const { lastIndex } = await client.status({ address });
   const to = Math.min(range.to, lastIndex);

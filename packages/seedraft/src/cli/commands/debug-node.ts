@@ -1,4 +1,6 @@
-/** `seedraft debug node`: shows the status of one running member, and of its followers if it leads. */
+/**
+ * `seedraft debug node`: shows the status of one running member, and of its followers if it leads.
+ */
 
 import type { MemberStatus } from 'seedraft/wire';
 import { problemsOf } from '../../server/problems-of.ts';

@@ -1,4 +1,7 @@
-/** `seedraft debug`: inspects a data directory or a member. Only force-configuration changes anything. */
+/**
+ * `seedraft debug`: inspects a data directory or a member. Only force-configuration changes
+ * anything.
+ */
 
 import { latestConfiguration } from 'seedraft/store/level';
 import { EXIT } from '../../support/exit-codes.ts';

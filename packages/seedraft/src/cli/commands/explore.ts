@@ -1,4 +1,7 @@
-/** `seedraft explore`: tries every interleaving of a small cluster, breadth first, and shows the shortest counterexample. */
+/**
+ * `seedraft explore`: tries every interleaving of a small cluster, breadth first, and shows the
+ * shortest counterexample.
+ */
 
 import {
   type Bounds,

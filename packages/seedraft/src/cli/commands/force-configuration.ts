@@ -1,4 +1,7 @@
-/** `seedraft debug force-configuration`: lets one survivor continue alone after a majority was lost. Shows what may be lost, and asks for confirmation. */
+/**
+ * `seedraft debug force-configuration`: lets one survivor continue alone after a majority was lost.
+ * Shows what may be lost, and asks for confirmation.
+ */
 import { createInterface } from 'node:readline/promises';
 import { describeRanges } from 'seedraft/store';
 import { type Forceable, type Forced, forceConfiguration } from 'seedraft/store/level';

@@ -1,4 +1,6 @@
-/** `seedraft fuzz`: scenarios under many seeds, on all workers, until the seeds or the time run out. */
+/**
+ * `seedraft fuzz`: scenarios under many seeds, on all workers, until the seeds or the time run out.
+ */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -168,7 +170,9 @@ async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number>
 
 type Foldered = DetailedFailure & { readonly folder: string };
 
-/** Of the failures that a rule found and that have a folder, the one that took the fewest events. */
+/**
+ * Of the failures that a rule found and that have a folder, the one that took the fewest events.
+ */
 function shortestOf({ failures }: CampaignReport): Foldered | undefined {
   return failures
     .filter((failure): failure is Foldered => failure.folder !== null && canBeShrunk(failure.unit))

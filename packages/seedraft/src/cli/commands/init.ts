@@ -1,4 +1,7 @@
-/** `seedraft init`: writes an example project that tests a state machine. Writes all files or none, and never overwrites one. */
+/**
+ * `seedraft init`: writes an example project that tests a state machine. Writes all files or none,
+ * and never overwrites one.
+ */
 import {
   closeSync,
   lstatSync,
@@ -58,7 +61,9 @@ function init(): number {
   return EXIT.pass;
 }
 
-/** Checks that no file exists, and that their folders exist or can be created. Throws UsageError. */
+/**
+ * Checks that no file exists, and that their folders exist or can be created. Throws UsageError.
+ */
 function assertRoom(files: readonly string[]): void {
   for (const file of files) {
     const inTheWay = foldersOf(file).find((folder) => isThere(folder) && !isFolder(folder));

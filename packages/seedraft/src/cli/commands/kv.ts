@@ -268,7 +268,10 @@ function parsedValue(text: string, { jsonValue }: KvFlags): KvValue {
   }
 }
 
-/** Text unchanged, also if Redis clients wrote it as bytes; other values as JSON, with bytes in base64, since a terminal cannot show them. */
+/**
+ * Text unchanged, also if Redis clients wrote it as bytes; other values as JSON, with bytes in
+ * base64, since a terminal cannot show them.
+ */
 function shown(value: KvValue): string {
   const text = value instanceof Uint8Array ? printable(value) : value;
   return typeof text === 'string' ? text : jsonText(value);

@@ -1,4 +1,7 @@
-/** `seedraft lock` and `seedraft elect`: run a command on one machine at a time, or only on the elected one. */
+/**
+ * `seedraft lock` and `seedraft elect`: run a command on one machine at a time, or only on the
+ * elected one.
+ */
 import { type Client, type Lock, SeedraftError } from 'seedraft/client';
 import type { KvValue } from 'seedraft/kv';
 import { holderOf } from 'seedraft/kv/lock';

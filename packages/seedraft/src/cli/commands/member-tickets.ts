@@ -1,4 +1,7 @@
-/** `seedraft member ticket`, `join`, `leave-joint`: reserve ids, start members with them, and make all of them voters in one change. */
+/**
+ * `seedraft member ticket`, `join`, `leave-joint`: reserve ids, start members with them, and make
+ * all of them voters in one change.
+ */
 
 import type { Client } from 'seedraft/client';
 import { formatAddress, parseAddress } from 'seedraft/node/address';

@@ -153,7 +153,7 @@ function changed(text: string, action: (client: Client) => Promise<void>) {
   };
 }
 
-// -------------------------------------------------------------------------------------------------------- leader, snapshot, level
+// --- leader, snapshot, level
 
 export function addLeader(program: CliCommand): void {
   const leader = program.command('leader');

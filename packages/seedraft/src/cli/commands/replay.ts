@@ -1,4 +1,7 @@
-/** `seedraft replay`: repeats a recorded run, and compares its events and its hash with the recording. */
+/**
+ * `seedraft replay`: repeats a recorded run, and compares its events and its hash with the
+ * recording.
+ */
 
 import pc from 'picocolors';
 import { type RunResult, run } from 'seedraft/sim';

@@ -1,4 +1,7 @@
-/** `seedraft restore`: creates the data directory of a first member of a new cluster from a backup. Needs no running member. */
+/**
+ * `seedraft restore`: creates the data directory of a first member of a new cluster from a backup.
+ * Needs no running member.
+ */
 
 import { type FirstMember, parseAddress } from 'seedraft/node';
 import type { BackupFile } from 'seedraft/store/level';
@@ -162,7 +165,10 @@ function startLine(
   );
 }
 
-/** Members on the same host would all use the default port for /metrics and /status, so each gets one above its other ports. */
+/**
+ * Members on the same host would all use the default port for /metrics and /status, so each gets
+ * one above its other ports.
+ */
 function figures(own: FirstMember, members: readonly FirstMember[]): string[] {
   const { host } = parseAddress(own.peerAddress)!;
   const there = members.filter(({ peerAddress }) => parseAddress(peerAddress)!.host === host);

@@ -1,4 +1,7 @@
-/** `seedraft serve`: runs one member of a cluster with the built-in key-value store until it is stopped. */
+/**
+ * `seedraft serve`: runs one member of a cluster with the built-in key-value store until it is
+ * stopped.
+ */
 import { Option } from 'commander';
 import { KvMachine } from 'seedraft/kv';
 import { Credentials, type NodeOptions, type RunningNode } from 'seedraft/node';
@@ -247,7 +250,10 @@ async function httpListener({
   }
 }
 
-/** `cluster up` and `chaos` wait for this. A member whose parent is gone has nobody who would ever stop it, so it stops by itself. */
+/**
+ * `cluster up` and `chaos` wait for this. A member whose parent is gone has nobody who would ever
+ * stop it, so it stops by itself.
+ */
 function tellParent(node: RunningNode, http: HttpListener | null, apis: Apis): void {
   if (process.send === undefined) return;
   const { id, peerAddress, clientAddress } = node;

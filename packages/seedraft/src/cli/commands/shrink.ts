@@ -1,4 +1,6 @@
-/** `seedraft shrink`: a failed run to the least run that breaks the same rule, written beside it. */
+/**
+ * `seedraft shrink`: a failed run to the least run that breaks the same rule, written beside it.
+ */
 import path from 'node:path';
 import { failureOf, type Plan, type RunResult, run, type ShrinkProgress } from 'seedraft/sim';
 import { harmlessBlock } from '../../support/escape.ts';
@@ -108,8 +110,9 @@ function assertRoom({ folder }: OneRun, flags: ShrinkFlags): void {
 }
 
 /**
- * The run in this folder, which failed, as small as the usual budget makes it: beside it, and told unless `quiet`. Returns its folder, as shown to
- * people; null: it could not be kept, and that is said.
+ * The run in this folder, which failed, as small as the usual budget makes it: beside it, and told
+ * unless `quiet`. Returns its folder, as shown to people; null: it could not be kept, and that is
+ * said.
  */
 export async function shrinkFolder(
   name: string,

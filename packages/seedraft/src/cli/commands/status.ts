@@ -1,4 +1,7 @@
-/** `seedraft status`: every member asked for itself, one row each; what is not known is a `?`, and what an operator can do about it stands below. */
+/**
+ * `seedraft status`: every member asked for itself, one row each; what is not known is a `?`, and
+ * what an operator can do about it stands below.
+ */
 
 import type { Client } from 'seedraft/client';
 import type { Member } from 'seedraft/core';

@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 
 /**
- * Its input ends when this process does. The last line lists what to kill. Newer processes are found
- * by the mark in their environment, in several rounds because they may fork meanwhile.
+ * Its input ends when this process does. The last line lists what to kill. Newer processes are
+ * found by the mark in their environment, in several rounds because they may fork meanwhile.
  */
 const SCRIPT = `trap '' HUP INT QUIT TERM
 targets=

@@ -38,7 +38,10 @@ export function addReachOptions(command: CliCommand, withoutTimeout?: string): C
     .option('--json', 'print one JSON object on stdout');
 }
 
-/** `--endpoints` takes precedence over SEEDRAFT_ENDPOINTS, and that over the local cluster in this directory. */
+/**
+ * `--endpoints` takes precedence over SEEDRAFT_ENDPOINTS, and that over the local cluster in this
+ * directory.
+ */
 export function findEndpoints(flags: Pick<ReachFlags, 'endpoints'>): readonly string[] {
   const written = flags.endpoints ?? process.env.SEEDRAFT_ENDPOINTS;
   if (written !== undefined) {

@@ -27,8 +27,8 @@ export interface HeldBackup {
 }
 
 /**
- * `source`: a file, or an s3:// URL, which is downloaded to a private temporary file. Throws UsageError if it cannot be used, and S3Failure if
- * it cannot be read.
+ * `source`: a file, or an s3:// URL, which is downloaded to a private temporary file. Throws
+ * UsageError if it cannot be used, and S3Failure if it cannot be read.
  */
 export async function holdBackup(source: string, flags: S3Flags): Promise<HeldBackup> {
   if (!isS3(source)) {

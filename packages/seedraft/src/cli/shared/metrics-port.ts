@@ -1,6 +1,6 @@
 /**
- * Chooses a port for /metrics and /status in printed commands. Members on the same host would all use the default port, so each gets one above
- * its other ports.
+ * Chooses a port for /metrics and /status in printed commands. Members on the same host would all
+ * use the default port, so each gets one above its other ports.
  */
 import { formatAddress, parseAddress } from 'seedraft/node/address';
 

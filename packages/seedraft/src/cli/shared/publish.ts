@@ -1,4 +1,6 @@
-/** Publishes the result of a campaign: on stdout, as `--junit`, and to GitHub if this runs there. */
+/**
+ * Publishes the result of a campaign: on stdout, as `--junit`, and to GitHub if this runs there.
+ */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { UsageError } from '../../support/exit-codes.ts';
 import { removeRest, writeProblem } from '../../support/write-problem.ts';
@@ -13,7 +15,10 @@ export interface PublishFlags {
   readonly junit?: string;
 }
 
-/** Checks before a long campaign whether the file can be written. Removes an existing one. Throws UsageError. */
+/**
+ * Checks before a long campaign whether the file can be written. Removes an existing one. Throws
+ * UsageError.
+ */
 export function prepareJunit({ junit }: PublishFlags): void {
   if (junit === undefined) return;
   const problem = writeJunit(junit, '');
@@ -33,8 +38,9 @@ function writeJunit(file: string, text: string): string | null {
 }
 
 /**
- * Prints the result, then writes the other formats, and returns the exit code. `lost`: describes results that could not be saved before. They do
- * not change a finding, but a campaign that passed then ends with an error.
+ * Prints the result, then writes the other formats, and returns the exit code. `lost`: describes
+ * results that could not be saved before. They do not change a finding, but a campaign that passed
+ * then ends with an error.
  */
 export async function publish(
   report: CampaignReport,

@@ -1,4 +1,7 @@
-/** Shared code of commands that accept `s3://` URLs: the endpoint flag, opening a bucket, and selecting a backup. */
+/**
+ * Shared code of commands that accept `s3://` URLs: the endpoint flag, opening a bucket, and
+ * selecting a backup.
+ */
 
 import { S3Backups } from '../../server/s3/backups.ts';
 import { Bucket } from '../../server/s3/bucket.ts';

@@ -75,8 +75,8 @@ export function compareWithRecorded(
 }
 
 /**
- * The exit code if the run does not break a rule: an error in the arguments, unless another build recorded the folder, since the bug may have
- * been corrected.
+ * The exit code if the run does not break a rule: an error in the arguments, unless another build
+ * recorded the folder, since the bug may have been corrected.
  */
 export function exitWithout({ recordedElsewhere }: OneRun, result: RunResult): number {
   if (result.verdict === 'pass' && recordedElsewhere === null) return EXIT.usage;

@@ -1,6 +1,6 @@
 /**
- * The environment variables of distraft: this member, the addresses of all members, and timeouts in seconds. Members have names, and are
- * numbered in the order of these.
+ * The environment variables of distraft: this member, the addresses of all members, and timeouts in
+ * seconds. Members have names, and are numbered in the order of these.
  */
 import { rmSync } from 'node:fs';
 import path from 'node:path';

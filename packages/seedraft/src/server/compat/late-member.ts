@@ -1,4 +1,7 @@
-/** Stands in for a member that does not exist yet, or is replaced by another one, so that a port can answer before and after. */
+/**
+ * Stands in for a member that does not exist yet, or is replaced by another one, so that a port can
+ * answer before and after.
+ */
 import type { Socket } from 'node:net';
 import type { GatewayHost } from 'seedraft/api';
 import { type RunningNode, VERSION } from 'seedraft/node';

@@ -1,7 +1,9 @@
 /**
- * Shared code of the four imitated command lines: a port for members, native clients and clients of the protocol, the member behind it, and its
- * end. Each command line only interprets its own arguments. Members run without authentication, like those systems, after a clear warning.
- * SEEDRAFT_CLUSTER_SECRET enables it, SEEDRAFT_BACKUP schedules backups, and SEEDRAFT_API_ORIGIN lists web pages with access.
+ * Shared code of the four imitated command lines: a port for members, native clients and clients of
+ * the protocol, the member behind it, and its end. Each command line only interprets its own
+ * arguments. Members run without authentication, like those systems, after a clear warning.
+ * SEEDRAFT_CLUSTER_SECRET enables it, SEEDRAFT_BACKUP schedules backups, and SEEDRAFT_API_ORIGIN
+ * lists web pages with access.
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -47,7 +49,10 @@ export interface Launch {
   readonly start: Start | null;
   /** Explains how to tell it. */
   readonly waits?: string;
-  /** Members that a member with a wiped disk asks for a new id; empty: it does not join again by itself. */
+  /**
+   * Members that a member with a wiped disk asks for a new id; empty: it does not join again by
+   * itself.
+   */
   readonly others: readonly string[];
   readonly raft?: NodeOptions['raft'];
   readonly logLevel: ServeSettings['log-level'];
@@ -184,7 +189,10 @@ export async function launch(plan: Launch): Promise<number> {
       });
   };
 
-  /** Serves the first start and all later ones: the member in the directory is started, even if it has another id than at first. */
+  /**
+   * Serves the first start and all later ones: the member in the directory is started, even if it
+   * has another id than at first.
+   */
   const beginOrGoOn = async (start: Start): Promise<string | null> => {
     const why = await begin({ how: 'existing' });
     if (why?.startsWith('DIRECTORY_EMPTY') === true) return await begin(start);
@@ -197,8 +205,8 @@ export async function launch(plan: Launch): Promise<number> {
   };
 
   /**
-   * The data directory is lost, and with it all promises of this member. It must never act as that member again, so it joins with a new id, and
-   * the old one is removed when it has a vote.
+   * The data directory is lost, and with it all promises of this member. It must never act as that
+   * member again, so it joins with a new id, and the old one is removed when it has a vote.
    */
   const rejoin = async (): Promise<void> => {
     logger.warn('the data of this member was lost: it joins anew, as another member');
@@ -237,7 +245,8 @@ export async function launch(plan: Launch): Promise<number> {
   } finally {
     isClosing = true;
     await schedule?.stop();
-    // Client ports first, so that open requests are answered. Members stay connected until this member has transferred its leadership.
+    // Client ports first, so that open requests are answered. Members stay connected until this
+    // member has transferred its leadership.
     await Promise.all(ports.map((close) => close()));
     await member.node?.stop();
   }

@@ -1,6 +1,7 @@
 /**
- * Converts raftify's configuration to options of `createNode`, with raftify's defaults where they differ. Returns a sentence for each key that
- * has no meaning here. docs/client-protocols.md has the table.
+ * Converts raftify's configuration to options of `createNode`, with raftify's defaults where they
+ * differ. Returns a sentence for each key that has no meaning here. docs/client-protocols.md has
+ * the table.
  */
 import type { CreateNodeOptions } from '../create-node.ts';
 

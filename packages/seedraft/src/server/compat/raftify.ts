@@ -1,4 +1,7 @@
-/** The command line of raftify's example store: the addresses for members and for HTTP, and a member of the cluster to join. */
+/**
+ * The command line of raftify's example store: the addresses for members and for HTTP, and a member
+ * of the cluster to join.
+ */
 import path from 'node:path';
 import { formatAddress, type Start } from 'seedraft/node';
 import type { Launch } from './launch.ts';

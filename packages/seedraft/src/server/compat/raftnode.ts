@@ -1,4 +1,7 @@
-/** The command line of raftnode: `--ip`, `--peers` and the data directory. Members have no ids, so they are numbered by the sorted list of all addresses. */
+/**
+ * The command line of raftnode: `--ip`, `--peers` and the data directory. Members have no ids, so
+ * they are numbered by the sorted list of all addresses.
+ */
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { type Address, formatAddress, parseAddress } from 'seedraft/node';
@@ -48,7 +51,10 @@ export function raftnodeLaunch(flags: RaftnodeFlags, environment: NodeJS.Process
   };
 }
 
-/** State in memory with a log on disk, whichever store is chosen: without a durable log, a member could break its promises after a restart. */
+/**
+ * State in memory with a log on disk, whichever store is chosen: without a durable log, a member
+ * could break its promises after a restart.
+ */
 function directoryOf({ store, database, volume }: RaftnodeFlags, own: string): string {
   const place = own.replaceAll(/[^\w.-]/g, '-');
   const isDatabase = store === 'database' || database !== undefined || volume !== undefined;

@@ -1,6 +1,7 @@
 /**
- * The command line of uring. One member creates the cluster (`-b`), and the others wait until they are told to join: `POST /node/2` at the first
- * one finds the member with number 2 among the addresses of `-p`, tells it to join, and answers once it is a voter. One member joins at a time.
+ * The command line of uring. One member creates the cluster (`-b`), and the others wait until they
+ * are told to join: `POST /node/2` at the first one finds the member with number 2 among the
+ * addresses of `-p`, tells it to join, and answers once it is a voter. One member joins at a time.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import type { Membership, Reason } from 'seedraft/api';
@@ -126,7 +127,8 @@ function membershipOf(
     const until = performance.now() + WITHIN_MS;
     const told = await tell(number, found.address);
     if (told !== null) return told;
-    // The member was in the cluster before, and its disk was wiped: the old ids are removed when it has a vote again.
+    // The member was in the cluster before, and its disk was wiped: the old ids are removed when it
+    // has a vote again.
     const old = before.map(({ id }) => id);
     while (performance.now() < until) {
       const now = named(name);

@@ -1,4 +1,7 @@
-/** `.seedraft/cluster.json`: the addresses of the local cluster in this directory, so that other commands need none. */
+/**
+ * `.seedraft/cluster.json`: the addresses of the local cluster in this directory, so that other
+ * commands need none.
+ */
 import { accessSync, constants, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { replaceFile } from '../../support/replace-file.ts';

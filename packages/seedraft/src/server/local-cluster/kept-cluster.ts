@@ -1,6 +1,7 @@
 /**
- * Facts about a local cluster with saved data that its next start needs: its name, which is in every data directory, and its ports. The members'
- * log contains these ports, so with new ones the members would not find each other.
+ * Facts about a local cluster with saved data that its next start needs: its name, which is in
+ * every data directory, and its ports. The members' log contains these ports, so with new ones the
+ * members would not find each other.
  */
 import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,4 +1,7 @@
-/** A cluster of processes on this machine, for `cluster up` and `chaos`. It chooses addresses, data directories and the flags of each start for `serve`. */
+/**
+ * A cluster of processes on this machine, for `cluster up` and `chaos`. It chooses addresses, data
+ * directories and the flags of each start for `serve`.
+ */
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { formatAddress } from 'seedraft/node';
@@ -16,7 +19,10 @@ export interface LocalClusterOptions {
   readonly size: number;
   /** Three per member: members, clients, HTTP. Default: free ones. */
   readonly ports?: readonly number[];
-  /** Other protocols: the first member's port for each, followed by those of the others; port 0: free ones. */
+  /**
+   * Other protocols: the first member's port for each, followed by those of the others; port 0:
+   * free ones.
+   */
   readonly apis?: readonly ApiSetting[];
   /** Additional flags of `serve`, besides identity and addresses. */
   readonly flags: readonly string[];
@@ -51,7 +57,10 @@ export class LocalCluster {
     this.#options = options;
   }
 
-  /** Plans the cluster without starting it. `advertise` returns the address to announce for a real one. */
+  /**
+   * Plans the cluster without starting it. `advertise` returns the address to announce for a real
+   * one.
+   */
   static async plan(
     options: LocalClusterOptions,
     advertise: (place: number, peer: string) => Promise<string> = async (_, peer) => peer,
@@ -80,7 +89,10 @@ export class LocalCluster {
     return cluster;
   }
 
-  /** Plans one more member, which joins at its start and gets its id from the cluster. `flags`: additional flags of its first start. */
+  /**
+   * Plans one more member, which joins at its start and gets its id from the cluster. `flags`:
+   * additional flags of its first start.
+   */
   async plus(
     endpoints: readonly string[],
     advertise: (peer: string) => Promise<string> = async (peer) => peer,

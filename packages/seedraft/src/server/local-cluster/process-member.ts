@@ -1,6 +1,7 @@
 /**
- * A member as a child process that runs `seedraft serve`. It is controlled by signals, and observed through its output and one message when it
- * is ready. Every end of the process is reported, whatever the cause.
+ * A member as a child process that runs `seedraft serve`. It is controlled by signals, and observed
+ * through its output and one message when it is ready. Every end of the process is reported,
+ * whatever the cause.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -46,7 +47,8 @@ export class ProcessMember {
   readonly #lastLines: string[] = [];
 
   constructor({ flags, program = BIN, environment, onLine, onExit }: ProcessMemberOptions) {
-    // In a separate process group, so that Ctrl-C in a terminal reaches only the parent, which then stops the members in order.
+    // In a separate process group, so that Ctrl-C in a terminal reaches only the parent, which then
+    // stops the members in order.
     this.#child = spawn(process.execPath, [SMALL_NURSERY, program, 'serve', ...flags], {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],

@@ -1,6 +1,7 @@
 /**
- * Detects ports in use, and the process that uses them if the system tells (Linux: /proc; other users' processes only for root). This does not
- * reserve a port: if another process takes it later, the member reports that itself.
+ * Detects ports in use, and the process that uses them if the system tells (Linux: /proc; other
+ * users' processes only for root). This does not reserve a port: if another process takes it later,
+ * the member reports that itself.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -34,7 +35,10 @@ function holderOf(port: number): string {
   return '';
 }
 
-/** Inodes of the sockets that listen on the port: fields 1 (address:port, hex), 3 (state, 0A: listen) and 9 of each line. */
+/**
+ * Inodes of the sockets that listen on the port: fields 1 (address:port, hex), 3 (state, 0A:
+ * listen) and 9 of each line.
+ */
 function listenersIn(table: string, port: number): string[] {
   const wanted = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   return textOf(`/proc/net/${table}`)

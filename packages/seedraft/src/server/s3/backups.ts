@@ -1,7 +1,8 @@
 /**
- * Backups in an object store. After writing, each object is read back and verified completely before it counts. Only backups of this cluster are
- * deleted: they are in the cluster's folder, have a valid name, and were made by members of this cluster, or by members that share a backup with
- * them. The name alone proves nothing, since two clusters may have the same one.
+ * Backups in an object store. After writing, each object is read back and verified completely
+ * before it counts. Only backups of this cluster are deleted: they are in the cluster's folder,
+ * have a valid name, and were made by members of this cluster, or by members that share a backup
+ * with them. The name alone proves nothing, since two clusters may have the same one.
  */
 import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
@@ -39,7 +40,10 @@ export function lineageOf(configuration: Configuration, own = ''): readonly stri
 export class S3Backups {
   readonly bucket: Bucket;
   readonly #prefix: string;
-  /** Tags of the objects that were read back completely, by key, so that none is read again for every later backup. */
+  /**
+   * Tags of the objects that were read back completely, by key, so that none is read again for
+   * every later backup.
+   */
   readonly #whole = new Map<string, string>();
 
   constructor(bucket: Bucket, prefix: string) {
@@ -51,7 +55,10 @@ export class S3Backups {
     return urlOf(this.bucket.name, key);
   }
 
-  /** The backups of one cluster, or of all without an id, in any order. Objects with other names are ignored. */
+  /**
+   * The backups of one cluster, or of all without an id, in any order. Objects with other names are
+   * ignored.
+   */
   async list(clusterId?: string, signal?: AbortSignal): Promise<StoredBackup[]> {
     const within = clusterId === undefined ? this.#prefix : folderOf(this.#prefix, clusterId);
     const found: StoredBackup[] = [];
@@ -73,8 +80,9 @@ export class S3Backups {
   }
 
   /**
-   * Writes a backup and reads it back. `key`: null for the cluster's folder, with a name from time and entry. A damaged object is deleted. One
-   * that cannot be read back stays, and is checked when somebody looks for the newest backup.
+   * Writes a backup and reads it back. `key`: null for the cluster's folder, with a name from time
+   * and entry. A damaged object is deleted. One that cannot be read back stays, and is checked when
+   * somebody looks for the newest backup.
    */
   async write(
     about: BackupAbout,
@@ -135,9 +143,11 @@ export class S3Backups {
   }
 
   /**
-   * Deletes all backups of this cluster but the `keep` newest complete ones. `whole` has just been read back, and is one of them, whatever its
-   * time says. Objects that are not known to be complete are read before anything is deleted because of them, and nothing is deleted while fewer
-   * than `keep` are complete. `strangers`: backups in the folder that belong to another cluster with the same name; they stay.
+   * Deletes all backups of this cluster but the `keep` newest complete ones. `whole` has just been
+   * read back, and is one of them, whatever its time says. Objects that are not known to be
+   * complete are read before anything is deleted because of them, and nothing is deleted while
+   * fewer than `keep` are complete. `strangers`: backups in the folder that belong to another
+   * cluster with the same name; they stay.
    */
   async retain(
     { clusterId, lineage, keep }: Retention,

@@ -1,6 +1,7 @@
 /**
- * The operations on a bucket that backups need, with an explanation for each failure. Memory is limited, whatever the size of an object: two
- * parts when writing, one piece when reading. An object appears completely or not at all, and unfinished uploads are aborted.
+ * The operations on a bucket that backups need, with an explanation for each failure. Memory is
+ * limited, whatever the size of an object: two parts when writing, one piece when reading. An
+ * object appears completely or not at all, and unfinished uploads are aborted.
  */
 import { createHash, getFips } from 'node:crypto';
 import { addAbortSignal, type Readable } from 'node:stream';
@@ -10,7 +11,10 @@ import { S3Failure, s3Failure } from './failure.ts';
 import { urlOf } from './location.ts';
 import { loadSdk, openClient, type S3Connection, type Sdk } from './sdk.ts';
 
-/** An upload has at most 10,000 parts, so 78 GiB. All parts but the last must have the same size (R2) of at least 5 MiB (S3). */
+/**
+ * An upload has at most 10,000 parts, so 78 GiB. All parts but the last must have the same size
+ * (R2) of at least 5 MiB (S3).
+ */
 const PART_BYTES = 8 << 20;
 const MAX_PARTS = 10_000;
 
@@ -47,7 +51,10 @@ export class Bucket {
     this.#encryption = encryption;
   }
 
-  /** `endpoint`: '' for the one in the AWS settings. Throws UsageError if it is invalid, or the SDK is not installed. Sends no request. */
+  /**
+   * `endpoint`: '' for the one in the AWS settings. Throws UsageError if it is invalid, or the SDK
+   * is not installed. Sends no request.
+   */
   static async open(name: string, endpoint: string, encryption: Encryption = {}): Promise<Bucket> {
     const sdk = await loadSdk();
     return new Bucket(name, await openClient(sdk, endpoint), sdk, encryption);
@@ -115,7 +122,10 @@ export class Bucket {
     await this.#tried(key, () => this.#client.send(command, abortedBy(signal)));
   }
 
-  /** Resolves with the number of bytes. Errors of `bytes` are passed on, and then no object is created. */
+  /**
+   * Resolves with the number of bytes. Errors of `bytes` are passed on, and then no object is
+   * created.
+   */
   async write(
     key: string,
     metadata: Readonly<Record<string, string>>,
@@ -204,13 +214,18 @@ export class Bucket {
 const abortedBy = (signal: AbortSignal | undefined) =>
   signal === undefined ? {} : { abortSignal: signal };
 
-/** With a checksum in a header, which buckets with Object Lock require. Every store supports MD5, but Node in FIPS mode does not. */
+/**
+ * With a checksum in a header, which buckets with Object Lock require. Every store supports MD5,
+ * but Node in FIPS mode does not.
+ */
 function body(bytes: Uint8Array) {
   if (getFips() === 1) return { Body: bytes, ChecksumAlgorithm: 'CRC32' as const };
   return { Body: bytes, ContentMD5: createHash('md5').update(bytes).digest('base64') };
 }
 
-/** Parts of equal size; the last one may be shorter. There is always a first one, possibly empty. */
+/**
+ * Parts of equal size; the last one may be shorter. There is always a first one, possibly empty.
+ */
 async function* inParts(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
   let part = new Uint8Array(PART_BYTES);
   let filled = 0;

@@ -1,4 +1,7 @@
-/** Encryption that a request demands by its headers, for buckets whose policy refuses requests without them. */
+/**
+ * Encryption that a request demands by its headers, for buckets whose policy refuses requests
+ * without them.
+ */
 import type { PutObjectCommandInput } from '@aws-sdk/client-s3';
 
 export type Encryption = Pick<PutObjectCommandInput, 'ServerSideEncryption' | 'SSEKMSKeyId'>;

@@ -1,4 +1,6 @@
-/** Describes failures of an object store in one sentence, with a remedy. Never contains credentials. */
+/**
+ * Describes failures of an object store in one sentence, with a remedy. Never contains credentials.
+ */
 import { NO_SDK } from './sdk.ts';
 
 export type S3FailureCode =

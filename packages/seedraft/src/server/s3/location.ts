@@ -1,6 +1,7 @@
 /**
- * Locations in an S3-compatible store. `s3://BUCKET/PREFIX/` contains a folder for each cluster, with one object per backup, whose name contains
- * the index of its last entry. A URL that ends in `.backup` names one object, and any other one a prefix.
+ * Locations in an S3-compatible store. `s3://BUCKET/PREFIX/` contains a folder for each cluster,
+ * with one object per backup, whose name contains the index of its last entry. A URL that ends in
+ * `.backup` names one object, and any other one a prefix.
  */
 import { UsageError } from '../../support/exit-codes.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Loads the AWS SDK, an optional peer dependency, when a bucket is first used. Endpoint, region and credentials come from the usual places of
- * the SDK; credentials are never taken from a flag.
+ * Loads the AWS SDK, an optional peer dependency, when a bucket is first used. Endpoint, region and
+ * credentials come from the usual places of the SDK; credentials are never taken from a flag.
  */
 import type { S3Client, S3ClientConfig } from '@aws-sdk/client-s3';
 import { UsageError } from '../../support/exit-codes.ts';
@@ -66,7 +66,10 @@ export async function openClient(sdk: Sdk, given: string): Promise<S3Connection>
 /** Used for signatures if no region is set; most other stores accept it. */
 const ANY_REGION = 'us-east-1';
 
-/** Undefined: not set. The SDK reads all usual places but AWS_DEFAULT_REGION, which AWS's command line reads. */
+/**
+ * Undefined: not set. The SDK reads all usual places but AWS_DEFAULT_REGION, which AWS's command
+ * line reads.
+ */
 async function regionOf(sdk: Sdk): Promise<string | undefined> {
   const { AWS_REGION, AWS_DEFAULT_REGION } = process.env;
   if (!AWS_REGION && AWS_DEFAULT_REGION) return AWS_DEFAULT_REGION;
@@ -80,7 +83,9 @@ async function regionOf(sdk: Sdk): Promise<string | undefined> {
   }
 }
 
-/** The SDK reveals its endpoint only in a request, so one is created that never leaves the process. */
+/**
+ * The SDK reveals its endpoint only in a request, so one is created that never leaves the process.
+ */
 async function resolvedEndpoint(sdk: Sdk, settings: S3ClientConfig): Promise<URL> {
   const found: URL[] = [];
   const handle = async ({ protocol, hostname, port }: Asked): Promise<never> => {

@@ -1,4 +1,7 @@
-/** Opens the ports for other protocols of a member, for `serve` and for `createNode`. They share one session. */
+/**
+ * Opens the ports for other protocols of a member, for `serve` and for `createNode`. They share one
+ * session.
+ */
 import { MemberGateway, type OpenedApi, openApi } from 'seedraft/api';
 import {
   type Credentials,

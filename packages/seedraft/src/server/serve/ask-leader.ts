@@ -1,13 +1,15 @@
 /**
- * Sends requests to other members on behalf of a member's own clients, for operations that only the leader can carry out. Each is sent once,
- * over the native protocol.
+ * Sends requests to other members on behalf of a member's own clients, for operations that only the
+ * leader can carry out. Each is sent once, over the native protocol.
  */
 import { type ConnectOptions, connect, SeedraftError } from 'seedraft/client';
 import type { Credentials } from 'seedraft/node';
 import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 
-/** Codes of errors on the client's side: the leader could not be reached, or did not answer in time. */
+/**
+ * Codes of errors on the client's side: the leader could not be reached, or did not answer in time.
+ */
 const LOCAL: ReadonlySet<string> = new Set([
   'TIMEOUT',
   'ABORTED',

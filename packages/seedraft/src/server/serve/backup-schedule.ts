@@ -1,7 +1,8 @@
 /**
- * Scheduled backups: the leader makes one when it is due. Only the object store knows when that is. A new leader looks there for the last backup
- * of its cluster, so none is missed, and with a single leader none is made twice. A member that loses leadership aborts its upload. A backup
- * counts only after every byte was read back, and older ones are deleted only after that.
+ * Scheduled backups: the leader makes one when it is due. Only the object store knows when that is.
+ * A new leader looks there for the last backup of its cluster, so none is missed, and with a single
+ * leader none is made twice. A member that loses leadership aborts its upload. A backup counts only
+ * after every byte was read back, and older ones are deleted only after that.
  */
 import { setImmediate as aTurn, setTimeout as pause } from 'node:timers/promises';
 import type { NodeEvent, RunningNode } from 'seedraft/node';
@@ -15,7 +16,10 @@ import {
 import { S3Failure } from '../s3/failure.ts';
 import type { Logger } from './log.ts';
 
-/** Figures of this member. `lastSuccess` and `bytes` also include backups by others, if this member leads. */
+/**
+ * Figures of this member. `lastSuccess` and `bytes` also include backups by others, if this member
+ * leads.
+ */
 export interface BackupMetrics {
   /** By the clock of the store or of this member, ms since 1970; 0: none known. */
   readonly lastSuccess: number;
@@ -38,7 +42,9 @@ export interface BackupPlan {
   readonly keep: number;
 }
 
-/** Longest wait before the store is checked again, since somebody may have made a backup by hand. */
+/**
+ * Longest wait before the store is checked again, since somebody may have made a backup by hand.
+ */
 const LOOK_MS = 3_600_000;
 /** How long an aborted upload may delay a stop. */
 const STOP_MS = 2000;
@@ -55,7 +61,10 @@ export class BackupSchedule {
   #work: Promise<void> = Promise.resolve();
   /** The newest backup that was checked, and the time of the next one by the own clock. */
   #newest: { readonly key: string; readonly due: number } | null = null;
-  /** After a backup by this member, the next one is not due before this time, whatever the store says. */
+  /**
+   * After a backup by this member, the next one is not due before this time, whatever the store
+   * says.
+   */
   #notBefore = -Infinity;
   readonly #warnedOf = new Set<string>();
 
@@ -128,7 +137,10 @@ export class BackupSchedule {
     }
   }
 
-  /** Pause in ms after this many failures in a row: doubles from seconds to minutes, and is always shorter than the interval. */
+  /**
+   * Pause in ms after this many failures in a row: doubles from seconds to minutes, and is always
+   * shorter than the interval.
+   */
   #patience(failures: number): number {
     const { every } = this.#plan;
     const least = Math.min(Math.max(every / 100, 100), 10_000);

@@ -1,4 +1,7 @@
-/** The data of a member's status page: asks every member for its status, and applies the same rules as `seedraft status`. */
+/**
+ * The data of a member's status page: asks every member for its status, and applies the same rules
+ * as `seedraft status`.
+ */
 import { type Client, connect } from 'seedraft/client';
 import type { Credentials, RunningNode } from 'seedraft/node';
 import { formatAddress, isLoopback, isWildcard, parseAddress } from 'seedraft/node/address';

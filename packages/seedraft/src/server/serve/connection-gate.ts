@@ -1,4 +1,7 @@
-/** Counts connections to other protocols' ports towards the limit for client connections, which protects the remaining file descriptors of the process. */
+/**
+ * Counts connections to other protocols' ports towards the limit for client connections, which
+ * protects the remaining file descriptors of the process.
+ */
 import type { OpenGate } from 'seedraft/api';
 import { connectionLimit } from 'seedraft/node';
 

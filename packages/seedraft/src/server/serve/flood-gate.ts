@@ -1,6 +1,7 @@
 /**
- * Limits log lines about events that anyone with access to a port can cause, so that they cannot fill the disk. A few lines of each kind are
- * written per period, and the next one states how many were left out. Metrics count all events.
+ * Limits log lines about events that anyone with access to a port can cause, so that they cannot
+ * fill the disk. A few lines of each kind are written per period, and the next one states how many
+ * were left out. Metrics count all events.
  */
 const WINDOW_MS = 10_000;
 const PER_WINDOW = 10;
@@ -14,7 +15,10 @@ interface Window {
 export class FloodGate {
   readonly #windows = new Map<string, Window>();
 
-  /** `kind`: one of a few. `now`: ms. Null: do not write the line. Otherwise the number of lines of this kind that were left out before. */
+  /**
+   * `kind`: one of a few. `now`: ms. Null: do not write the line. Otherwise the number of lines of
+   * this kind that were left out before.
+   */
   admit(kind: string, now: number): number | null {
     const window = this.#windows.get(kind);
     if (window === undefined || now - window.begins >= WINDOW_MS) {

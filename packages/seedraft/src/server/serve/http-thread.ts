@@ -1,6 +1,7 @@
 /**
- * The thread that serves the HTTP port of a member. It answers /healthz and the status page by itself, so that long work on the main thread
- * (opening a large directory, restoring a state, a long garbage collection) does not look like a failure. It passes all other requests to the
+ * The thread that serves the HTTP port of a member. It answers /healthz and the status page by
+ * itself, so that long work on the main thread (opening a large directory, restoring a state, a
+ * long garbage collection) does not look like a failure. It passes all other requests to the
  * member.
  */
 import { readFileSync } from 'node:fs';
@@ -28,7 +29,10 @@ export type FromThread =
 
 /** A running member whose main thread does not answer for this long counts as hanging, ms. */
 const LONGEST_SILENCE = 60_000;
-/** Probes wait for a second. If the main thread is busy for longer than this, the member is not ready, ms. */
+/**
+ * Probes wait for a second. If the main thread is busy for longer than this, the member is not
+ * ready, ms.
+ */
 const READY_WITHIN = 800;
 const CONNECTIONS = 256;
 const ALIVE = { status: 200, type: 'text/plain', body: 'alive\n' };
@@ -68,7 +72,10 @@ const server = createServer(
   },
 );
 
-/** A new connection replaces the oldest: idle ones must not keep out those that ask whether the member is alive. */
+/**
+ * A new connection replaces the oldest: idle ones must not keep out those that ask whether the
+ * member is alive.
+ */
 const sockets = new Set<Socket>();
 server.on('connection', (socket: Socket) => {
   sockets.add(socket);
@@ -82,7 +89,10 @@ function pathOf(url: string): string {
   return path || '/';
 }
 
-/** The page; null: a program sends the request, or the page was not built. It is served however busy the member is. */
+/**
+ * The page; null: a program sends the request, or the page was not built. It is served however busy
+ * the member is.
+ */
 function pageFor({ headers }: IncomingMessage): Answer | null {
   if (!/\btext\/html\b/.test(headers.accept ?? '')) return null;
   try {

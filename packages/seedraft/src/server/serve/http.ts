@@ -1,7 +1,8 @@
 /**
- * The HTTP port of a member for monitoring: /metrics (Prometheus), /healthz, /readyz, /status, and a status page with its data (/cluster). It
- * changes nothing. It is open from the start of the process, since opening a large directory or joining a cluster may take long, which must not
- * look like a failure. A separate thread listens (http-thread.ts), and this code answers for the member.
+ * The HTTP port of a member for monitoring: /metrics (Prometheus), /healthz, /readyz, /status, and
+ * a status page with its data (/cluster). It changes nothing. It is open from the start of the
+ * process, since opening a large directory or joining a cluster may take long, which must not look
+ * like a failure. A separate thread listens (http-thread.ts), and this code answers for the member.
  */
 import { Worker } from 'node:worker_threads';
 import { type Address, formatAddress, type RunningNode } from 'seedraft/node';
@@ -114,8 +115,8 @@ function statusOf(node: RunningNode, backups: BackupMetrics | null) {
 }
 
 /**
- * Null: the member can serve clients. A member without a leader, or with committed entries that are not applied yet, would send them away or
- * keep them waiting.
+ * Null: the member can serve clients. A member without a leader, or with committed entries that are
+ * not applied yet, would send them away or keep them waiting.
  */
 export function whyNotReady(node: RunningNode): string | null {
   const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding } = node.status();

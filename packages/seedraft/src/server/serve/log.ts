@@ -1,4 +1,7 @@
-/** The log of a running member: JSON lines by pino for programs, or text for people, with one sentence for each event. */
+/**
+ * The log of a running member: JSON lines by pino for programs, or text for people, with one
+ * sentence for each event.
+ */
 
 import pc from 'picocolors';
 import { type LogFn, type Logger, pino } from 'pino';

@@ -1,4 +1,7 @@
-/** A member's metrics in the text format of Prometheus. Names contain their unit, in base units, and counters end in `_total`. */
+/**
+ * A member's metrics in the text format of Prometheus. Names contain their unit, in base units, and
+ * counters end in `_total`.
+ */
 
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { HistogramSnapshot, NodeMetrics } from 'seedraft/node';
@@ -31,8 +34,8 @@ export async function metricsText(
 }
 
 /**
- * Distinguishes the clusters in one Prometheus, for alerts and dashboards. The label is not called `cluster`, since many installations add that
- * to every target.
+ * Distinguishes the clusters in one Prometheus, for alerts and dashboards. The label is not called
+ * `cluster`, since many installations add that to every target.
  */
 function membership(page: Page, status: MemberStatus, voters: number): void {
   const { clusterId, id, name, version, configuration } = status;
@@ -68,7 +71,10 @@ class Page {
     for (const [labels, value] of values) gauge.set(labels, value);
   }
 
-  /** Histograms are written here, since prom-client cannot take counts that were collected elsewhere. */
+  /**
+   * Histograms are written here, since prom-client cannot take counts that were collected
+   * elsewhere.
+   */
   async text(metrics: NodeMetrics | null): Promise<string> {
     if (metrics === null) return await this.#registry.metrics();
     const { persist } = metrics.store;

@@ -1,4 +1,7 @@
-/** Converts settings to options of a node: reads files, checks combinations, and refuses unsafe ones. Does not access the data directory or the network. */
+/**
+ * Converts settings to options of a node: reads files, checks combinations, and refuses unsafe
+ * ones. Does not access the data directory or the network.
+ */
 import {
   type Address,
   type ClientRole,
@@ -30,7 +33,10 @@ import {
 
 type Given = ReadonlySet<SettingName>;
 
-/** Throws UsageError for contradictory settings, unreadable files, and a member that would be open to everyone. */
+/**
+ * Throws UsageError for contradictory settings, unreadable files, and a member that would be open
+ * to everyone.
+ */
 export function nodeOptions(
   settings: ServeSettings,
   given: Given,
@@ -64,7 +70,8 @@ export function nodeOptions(
       electionTimeoutMax: 2 * settings['election-timeout'],
       heartbeatInterval: settings['heartbeat-interval'],
       leaseReads: settings['lease-reads'],
-      // Some clients cannot contact the leader themselves: those of other protocols, and those that cannot reach it.
+      // Some clients cannot contact the leader themselves: those of other protocols, and those that
+      // cannot reach it.
       forwardProposals: true,
     },
     snapshot: {
@@ -79,8 +86,8 @@ export function nodeOptions(
 }
 
 /**
- * The same flags serve the first start and all later ones: a member in the directory is started, and only an empty directory needs the flags for
- * its creation.
+ * The same flags serve the first start and all later ones: a member in the directory is started,
+ * and only an empty directory needs the flags for its creation.
  */
 function startOf(settings: ServeSettings, given: Given): Start {
   for (const name of ['cluster', 'members'] as const) {
@@ -146,7 +153,7 @@ function onlyMember(settings: ServeSettings) {
   return { id: settings.id === 0 ? 1 : settings.id, peerAddress, clientAddress };
 }
 
-// ----------------------------------------------------------------------------------------------------------------- authentication
+// --- authentication
 
 /** Reads the current files. Throws UsageError with the name of the file. */
 function securityOf(settings: ServeSettings): Required<Security> {
@@ -157,7 +164,10 @@ function securityOf(settings: ServeSettings): Required<Security> {
   return { peers, clients };
 }
 
-/** The credentials that SIGHUP reads again. The secret is not among them, since all members must change it at once. */
+/**
+ * The credentials that SIGHUP reads again. The secret is not among them, since all members must
+ * change it at once.
+ */
 export function renewalOf(settings: ServeSettings): Renewal {
   const { peers, clients } = securityOf({ ...settings, 'secret-file': '' });
   return {
@@ -195,7 +205,8 @@ function peerSecurity(settings: ServeSettings): PeerSecurity {
   }
   const file = settings['secret-file'];
   if (file === '') return { kind: 'open' };
-  // The bytes as they are, whatever their encoding: members of every version must get the same secret from the same file.
+  // The bytes as they are, whatever their encoding: members of every version must get the same
+  // secret from the same file.
   const bytes = readInput(file, LARGEST_SECRET_MEBIBYTES, `--secret-file ${file}`);
   return { kind: 'secret', secret: bytes.toString('utf8').trim() };
 }

@@ -15,7 +15,10 @@ import {
   settingsOfEnvironment,
 } from './settings.ts';
 
-/** Throws UsageError for settings without `--backup`, or if the SDK is not installed, since nobody would notice that later. */
+/**
+ * Throws UsageError for settings without `--backup`, or if the SDK is not installed, since nobody
+ * would notice that later.
+ */
 export async function openSchedule(
   settings: ServeSettings,
   given: ReadonlySet<SettingName>,
@@ -41,8 +44,8 @@ export async function openSchedule(
 }
 
 /**
- * For command lines without these flags: reads SEEDRAFT_BACKUP and related variables. Returns a function that creates a schedule for each new
- * member. Throws like `openSchedule`, at once.
+ * For command lines without these flags: reads SEEDRAFT_BACKUP and related variables. Returns a
+ * function that creates a schedule for each new member. Throws like `openSchedule`, at once.
  */
 export async function schedulesOfEnvironment(
   logger: Logger,

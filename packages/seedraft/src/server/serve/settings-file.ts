@@ -1,4 +1,7 @@
-/** Reads the file of `serve --config`. It is a separate module, so that members without a file do not load the YAML parser. */
+/**
+ * Reads the file of `serve --config`. It is a separate module, so that members without a file do
+ * not load the YAML parser.
+ */
 import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
 import { UsageError } from '../../support/exit-codes.ts';
 import { didYouMean } from '../../support/nearest-names.ts';

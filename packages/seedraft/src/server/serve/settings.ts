@@ -1,7 +1,8 @@
 /**
- * What `serve` can be told, as one table: each setting is a flag, an environment variable and a key of the YAML file under one name
- * (`--peer-listen`, SEEDRAFT_PEER_LISTEN, `peer-listen:`). A flag beats the environment, which beats the file, which beats the default.
- * Whatever is not in the table is an error with a suggestion: a misspelt setting must not silently be a default.
+ * What `serve` can be told, as one table: each setting is a flag, an environment variable and a key
+ * of the YAML file under one name (`--peer-listen`, SEEDRAFT_PEER_LISTEN, `peer-listen:`). A flag
+ * beats the environment, which beats the file, which beats the default. Whatever is not in the
+ * table is an error with a suggestion: a misspelt setting must not silently be a default.
  */
 import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
 import { MICROS, microsOf } from 'seedraft/codec';
@@ -361,7 +362,10 @@ export interface MergedSettings {
   readonly converted: ReadonlyMap<string, string>;
 }
 
-/** Every setting's value and whether somebody chose it. Throws UsageError that names the place of each mistake. */
+/**
+ * Every setting's value and whether somebody chose it. Throws UsageError that names the place of
+ * each mistake.
+ */
 export function mergeSettings(sources: Sources): MergedSettings {
   refuseUnknownVariables(sources.environment);
   const values: Record<string, SettingValue> = {};

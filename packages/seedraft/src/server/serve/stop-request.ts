@@ -8,8 +8,8 @@ export interface StopRequest {
 }
 
 /**
- * The listeners remain, because a stop takes at most 10 s, and a second signal must not interrupt it (npx passes on the Ctrl-C that the terminal
- * has already sent).
+ * The listeners remain, because a stop takes at most 10 s, and a second signal must not interrupt
+ * it (npx passes on the Ctrl-C that the terminal has already sent).
  */
 export function listenForStop(): StopRequest {
   const controller = new AbortController();

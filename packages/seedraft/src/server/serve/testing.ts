@@ -1,4 +1,7 @@
-/** Routes for tests and demonstrations, which disconnect a member from the others while its ports continue to answer. */
+/**
+ * Routes for tests and demonstrations, which disconnect a member from the others while its ports
+ * continue to answer.
+ */
 import type { TestingControls } from 'seedraft/api';
 import type { RunningNode } from 'seedraft/node';
 

@@ -1,4 +1,7 @@
-/** Uses the TLS certificate for clients on the ports of --api too. Clients without TLS are also accepted, with one warning, unless --api-tls-only is set. */
+/**
+ * Uses the TLS certificate for clients on the ports of --api too. Clients without TLS are also
+ * accepted, with one warning, unless --api-tls-only is set.
+ */
 import type { Socket } from 'node:net';
 import type { OpenGate, ProtocolName } from 'seedraft/api';
 import { TlsAcceptor, turnAway } from 'seedraft/node';

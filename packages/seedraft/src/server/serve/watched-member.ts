@@ -1,4 +1,7 @@
-/** A member as the HTTP port shows it: its progress while it starts, and then its view of the cluster. */
+/**
+ * A member as the HTTP port shows it: its progress while it starts, and then its view of the
+ * cluster.
+ */
 import { Credentials, type NodeEvent, type RunningNode } from 'seedraft/node';
 import type { ClusterReport, ReportedEvent } from '#viewer';
 import { withLocalCommands } from '../../support/shell.ts';

@@ -1,6 +1,7 @@
 /**
- * A campaign runs every scenario with a range of seeds, on all workers. The result covers the longest range of seeds without gaps. A seed is
- * complete when all scenarios have run with it; its results are then added up and dropped, so memory does not grow with the number of seeds.
+ * A campaign runs every scenario with a range of seeds, on all workers. The result covers the
+ * longest range of seeds without gaps. A seed is complete when all scenarios have run with it; its
+ * results are then added up and dropped, so memory does not grow with the number of seeds.
  */
 import { availableParallelism } from 'node:os';
 import { Piscina } from 'piscina';
@@ -28,7 +29,9 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly root: string;
   /** The seeds to run. */
   readonly seeds: SeedRange;
-  /** Time limit for starting new runs; the first seed is always completed. Infinity: runs all seeds. */
+  /**
+   * Time limit for starting new runs; the first seed is always completed. Infinity: runs all seeds.
+   */
   readonly forMilliseconds: number;
   /** Number of worker threads. */
   readonly workers: number;
@@ -62,14 +65,20 @@ export interface CampaignResult {
   readonly tally: CampaignTally;
   /** The complete seeds without gaps; empty if no seed is complete. */
   readonly seeds: SeedRange;
-  /** Failures after this range, and runs that were given up. They are not counted, but always reported. */
+  /**
+   * Failures after this range, and runs that were given up. They are not counted, but always
+   * reported.
+   */
   readonly beyond: readonly UnitResult[];
   readonly interrupted: boolean;
   readonly wallSeconds: number;
   readonly workers: number;
 }
 
-/** Few, so that all workers are busy until the end; more than one, so that other runs lie between the two of a unit that runs twice. */
+/**
+ * Few, so that all workers are busy until the end; more than one, so that other runs lie between
+ * the two of a unit that runs twice.
+ */
 const UNITS_PER_TASK = 4;
 
 export const defaultWorkers = (): number => availableParallelism();
@@ -104,7 +113,10 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   const tally = new CampaignTally();
   /** Units that have finished, but are not counted yet because an earlier one has not. */
   const finished = new Map<number, UnitResult>();
-  /** Units that were given up. They end the campaign, since each one blocks a worker for the whole time limit, and no range of seeds could extend past it. */
+  /**
+   * Units that were given up. They end the campaign, since each one blocks a worker for the whole
+   * time limit, and no range of seeds could extend past it.
+   */
   const unfinished: UnitResult[] = [];
   const counts = { units: 0, failed: 0, events: 0, simulatedMicros: 0 };
   /** The first unit that was not started, not finished, and not counted. */
@@ -133,7 +145,10 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     return Math.max(1, Math.min(unitsPerTask, Math.floor(secondsLeft / secondsEach)));
   };
 
-  /** If a worker dies (out of memory), its task is repeated unit by unit, to find the one that causes it. */
+  /**
+   * If a worker dies (out of memory), its task is repeated unit by unit, to find the one that
+   * causes it.
+   */
   const perform = async (task: CampaignTask): Promise<readonly MeasuredResult[]> => {
     if (signal.aborted) return [];
     const units = Array.from({ length: task.to - task.from }, (_, place) => task.from + place);
@@ -153,7 +168,10 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     }
   };
 
-  /** Runs the units that had finished before it in the same task again, because their results were lost with the worker. */
+  /**
+   * Runs the units that had finished before it in the same task again, because their results were
+   * lost with the worker.
+   */
   const giveUp = (
     { ended, seconds }: WatchedTask,
     unit: number,

@@ -1,6 +1,6 @@
 /**
- * Measures what a run has reached: how often it took each branch of the code (V8's block coverage), and how often it met each fault, antecedent of
- * a rule, type of message and rare situation.
+ * Measures what a run has reached: how often it took each branch of the code (V8's block coverage),
+ * and how often it met each fault, antecedent of a rule, type of message and rare situation.
  */
 import { createHash } from 'node:crypto';
 import { type Profiler, Session } from 'node:inspector';
@@ -12,7 +12,9 @@ export interface Coverage {
   readonly places: Float64Array;
   /** 0: never; up to TOP_LEVEL: 1, 4, 16 or 64 times at least. */
   readonly levels: Uint8Array;
-  /** Roughly proportional to the CPU time of the run, but independent of the load of the machine. */
+  /**
+   * Roughly proportional to the CPU time of the run, but independent of the load of the machine.
+   */
   readonly work: number;
 }
 
@@ -24,7 +26,10 @@ const PLACES_PER_FUNCTION = 2 ** 20;
 type Range = Profiler.CoverageRange;
 type Counted = Pick<RunResult, 'faults' | 'rules' | 'messages' | 'sometimes' | 'events'>;
 
-/** A function, or a counter of the run. Ranges are nested, the outer one first, and the innermost one counts. */
+/**
+ * A function, or a counter of the run. Ranges are nested, the outer one first, and the innermost
+ * one counts.
+ */
 export interface Part {
   readonly name: string;
   readonly ranges: readonly Range[];
@@ -96,7 +101,10 @@ function hashOf(name: string): number {
   return hash;
 }
 
-/** V8 leaves out a range whose count equals that of the range around it, so ranges of two runs cannot be compared, but their levels at an offset can. */
+/**
+ * V8 leaves out a range whose count equals that of the range around it, so ranges of two runs
+ * cannot be compared, but their levels at an offset can.
+ */
 function stepsOf(ranges: readonly Range[]): [offset: number, level: number][] {
   const offsets = ranges.flatMap(({ startOffset, endOffset }) => [startOffset, endOffset]);
   const steps: [number, number][] = [];

@@ -1,6 +1,6 @@
 /**
- * Repeats a failed run in this process and records everything: its story and its run folder. If it does not fail in the same way, it is reported
- * as not deterministic.
+ * Repeats a failed run in this process and records everything: its story and its run folder. If it
+ * does not fail in the same way, it is reported as not deterministic.
  */
 import { type RunResult, run, scenarioToPlan } from 'seedraft/sim';
 import { commandLine, shownPath } from '../../support/shell.ts';

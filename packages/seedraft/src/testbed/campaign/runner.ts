@@ -1,6 +1,7 @@
 /**
- * Executes units. The result depends only on the campaign and the unit's number, and is the same on any machine. An error of the tool becomes
- * the verdict `error` of that unit, and does not end the campaign.
+ * Executes units. The result depends only on the campaign and the unit's number, and is the same on
+ * any machine. An error of the tool becomes the verdict `error` of that unit, and does not end the
+ * campaign.
  */
 import {
   type Divergence,
@@ -22,7 +23,10 @@ import { type MeasuredResult, notReproduced, type UnitResult, type UnitVerdict }
 /** Each scenario runs twice for one seed in this many. */
 const TWICE_EVERY = 32;
 
-/** The units are distributed over seeds and scenarios, and the first unit of a campaign from seed 1 is among them. */
+/**
+ * The units are distributed over seeds and scenarios, and the first unit of a campaign from seed 1
+ * is among them.
+ */
 export function isRunTwice(seedNumber: number, scenario: number): boolean {
   return (seedNumber + 7 * scenario) % TWICE_EVERY === 1;
 }
@@ -36,7 +40,10 @@ export class UnitRunner {
   readonly #meter: CoverageMeter | null;
   readonly #parsed = new Map<ScenarioSource, Scenario>();
 
-  /** `execute` is the simulator, with the user's state machine or protocol if there is one; `options` are the facts about it that plans need. */
+  /**
+   * `execute` is the simulator, with the user's state machine or protocol if there is one;
+   * `options` are the facts about it that plans need.
+   */
   constructor(
     work: CampaignWork,
     execute: Execute = run,
@@ -49,7 +56,10 @@ export class UnitRunner {
     this.#meter = meter;
   }
 
-  /** Units [from, to). Those that run twice run first, and again after all others. `mark` is called before and after each run. `seeds`: one for each unit, in place of their own. */
+  /**
+   * Units [from, to). Those that run twice run first, and again after all others. `mark` is called
+   * before and after each run. `seeds`: one for each unit, in place of their own.
+   */
   runAll(
     from: number,
     to: number,

@@ -30,7 +30,10 @@ export function parseSeeds(text: string): SeedRange | null {
   return last < first ? null : { first, last };
 }
 
-/** The part of a range for shard `index` (1-based) of `count`: contiguous parts whose sizes differ by at most one seed. */
+/**
+ * The part of a range for shard `index` (1-based) of `count`: contiguous parts whose sizes differ
+ * by at most one seed.
+ */
 export function shardOf(range: SeedRange, index: number, count: number): SeedRange {
   const base = Math.floor(seedsIn(range) / count);
   const larger = seedsIn(range) % count;

@@ -1,6 +1,7 @@
 /**
- * Adds up the results of units. These are only sums, so the order of units does not matter, and the tallies of two shards add up to that of
- * both. This includes the campaign hash, a sum modulo 2^64 of the hashes of all units.
+ * Adds up the results of units. These are only sums, so the order of units does not matter, and the
+ * tallies of two shards add up to that of both. This includes the campaign hash, a sum modulo 2^64
+ * of the hashes of all units.
  */
 import { hash64, hexOf } from 'seedraft/codec';
 import { isFailure, type UnitResult } from './unit.ts';
@@ -100,7 +101,10 @@ export class CampaignTally {
     this.#hash = BigInt.asUintN(64, this.#hash + BigInt(`0x${other.hash}`));
   }
 
-  /** 16 hexadecimal digits over all units. The hashes of disjoint sets add up (modulo 2^64) to the hash of their union. */
+  /**
+   * 16 hexadecimal digits over all units. The hashes of disjoint sets add up (modulo 2^64) to the
+   * hash of their union.
+   */
   get hash(): string {
     return this.#hash.toString(16).padStart(16, '0');
   }

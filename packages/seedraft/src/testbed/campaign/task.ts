@@ -25,7 +25,10 @@ export interface WorkerData {
   readonly measures: boolean;
 }
 
-/** Units [from, to), numbered over all seeds of the family: the same unit has the same number in every campaign with these scenarios. */
+/**
+ * Units [from, to), numbered over all seeds of the family: the same unit has the same number in
+ * every campaign with these scenarios.
+ */
 export interface CampaignTask {
   readonly from: number;
   readonly to: number;

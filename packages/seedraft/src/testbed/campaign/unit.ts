@@ -1,6 +1,7 @@
 /**
- * The unit of a campaign: one scenario with one seed. A campaign runs all units in order of (seed number, scenario), so that a range of seeds is
- * the same work on one machine, with many workers, or in many shards.
+ * The unit of a campaign: one scenario with one seed. A campaign runs all units in order of (seed
+ * number, scenario), so that a range of seeds is the same work on one machine, with many workers,
+ * or in many shards.
  */
 import type { Divergence, RunResult } from 'seedraft/sim';
 import type { Coverage } from './coverage.ts';
@@ -38,7 +39,10 @@ const CAUSES =
   'Usual causes in your own code: a variable outside of the class, such as a counter of the module, which keeps its value from run to run; ' +
   'files, the environment and native modules, which are not part of the plan';
 
-/** A unit whose second run differed. If both runs failed in the same way, that failure remains the finding, since it is nearer to the cause. */
+/**
+ * A unit whose second run differed. If both runs failed in the same way, that failure remains the
+ * finding, since it is nearer to the cause.
+ */
 export function notReproduced(
   first: UnitResult,
   second: Pick<UnitResult, 'verdict'>,

@@ -1,6 +1,7 @@
 /**
- * Finds everything that a campaign never exercised, and decides whether that is a failure. A scenario with fixed faults need not exercise
- * everything, but one that leaves everything to the seed must do so over enough seeds. So only runs of the latter count.
+ * Finds everything that a campaign never exercised, and decides whether that is a failure. A
+ * scenario with fixed faults need not exercise everything, but one that leaves everything to the
+ * seed must do so over enough seeds. So only runs of the latter count.
  */
 import {
   EVERYTHING,
@@ -42,7 +43,10 @@ const OF_OWN_MACHINE = {
   rules: EVERYTHING.rules.filter((id) => id !== 'S28'),
 };
 
-/** A cluster has so many kinds of faults and rare situations that fewer runs often miss one by chance. The rarest occurs in one run of a hundred. */
+/**
+ * A cluster has so many kinds of faults and rare situations that fewer runs often miss one by
+ * chance. The rarest occurs in one run of a hundred.
+ */
 export const RARE_RUNS = 1024;
 
 /** Everything that runs of this system must exercise. */

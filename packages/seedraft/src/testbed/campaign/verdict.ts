@@ -1,6 +1,6 @@
 /**
- * The result of a campaign as an exit code and a sentence. The worst outcome counts: an error of the tool is never a finding, and an
- * interruption or inconclusive runs never hide a finding.
+ * The result of a campaign as an exit code and a sentence. The worst outcome counts: an error of
+ * the tool is never a finding, and an interruption or inconclusive runs never hide a finding.
  */
 import { EXIT } from '../../support/exit-codes.ts';
 import { compareRules } from '../rules.ts';

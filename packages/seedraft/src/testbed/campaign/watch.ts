@@ -1,7 +1,8 @@
 /**
- * Monitors the units that workers run: reports long ones, and ends the worker of one that exceeds its time limit. A worker in an endless loop
- * cannot answer, so each records in shared memory when a run begins and ends. Only time during which this process was running counts, so that a
- * sleeping machine causes no false reports.
+ * Monitors the units that workers run: reports long ones, and ends the worker of one that exceeds
+ * its time limit. A worker in an endless loop cannot answer, so each records in shared memory when
+ * a run begins and ends. Only time during which this process was running counts, so that a sleeping
+ * machine causes no false reports.
  */
 import type { CampaignTask } from './task.ts';
 
@@ -68,7 +69,9 @@ export class UnitWatch {
   }
 }
 
-/** The function with which a worker records its progress: a number for each unit, odd while it runs. */
+/**
+ * The function with which a worker records its progress: a number for each unit, odd while it runs.
+ */
 export function markIn(pulse: Int32Array, { from }: CampaignTask): (unit: number) => void {
   return (unit) => void Atomics.add(pulse, unit - from, 1);
 }

@@ -1,6 +1,6 @@
 /**
- * The entry point of worker threads. It runs only as compiled code, since a loader that rewrites names makes tight loops many times slower. The
- * work is in runner.ts.
+ * The entry point of worker threads. It runs only as compiled code, since a loader that rewrites
+ * names makes tight loops many times slower. The work is in runner.ts.
  */
 import { workerData } from 'node:worker_threads';
 import { CoverageMeter } from './coverage.ts';

@@ -1,8 +1,10 @@
 /**
- * Bundles a config with esbuild into one self-contained module, which every worker loads. Its hash identifies the state machine, workload and
- * model of a run, and does not depend on where files or seedraft are located.
+ * Bundles a config with esbuild into one self-contained module, which every worker loads. Its hash
+ * identifies the state machine, workload and model of a run, and does not depend on where files or
+ * seedraft are located.
  *
- * A bundle in a run folder can be used as a config too. It keeps its hash, and is never bundled again.
+ * A bundle in a run folder can be used as a config too. It keeps its hash, and is never bundled
+ * again.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +23,10 @@ export interface Bundle {
   readonly text: string;
   /** 16 hex digits of the text. */
   readonly hash: string;
-  /** A file with the same code, whose imports lead to the modules of this program, with a source map. Deleted when the process ends. */
+  /**
+   * A file with the same code, whose imports lead to the modules of this program, with a source
+   * map. Deleted when the process ends.
+   */
   readonly module: string;
 }
 
@@ -65,7 +70,9 @@ function temporaryFolder(): string {
   return folder;
 }
 
-/** CommonJS code in the bundle needs a `require` for modules of Node, which ES modules do not have. */
+/**
+ * CommonJS code in the bundle needs a `require` for modules of Node, which ES modules do not have.
+ */
 const requireFrom = (place: string): { readonly js: string } => ({
   js: `import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(${place});`,
 });
@@ -106,7 +113,9 @@ async function buildAsIs(file: string, options: BuildOptions): Promise<string> {
   }
 }
 
-/** Conditions for the `exports` of packages that Node was given: `NODE_OPTIONS=--conditions=source`. */
+/**
+ * Conditions for the `exports` of packages that Node was given: `NODE_OPTIONS=--conditions=source`.
+ */
 function conditionsOfNode(): string[] {
   const options = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ');
   return [...options.matchAll(/(?:--conditions|-C)[ =]"?([^\s"]+)/g)].map(([, name]) => name!);
@@ -117,8 +126,8 @@ const PLACES = ['import.meta.url', '__filename', '__dirname'] as const;
 const variableOf = (place: string): string => `seedraft_${place.replaceAll('.', '_')}`;
 
 /**
- * Reads files like `readText`, since esbuild silently replaces invalid UTF-8. `isPlaced`: code finds the files beside it, and native modules, at
- * their location on this machine.
+ * Reads files like `readText`, since esbuild silently replaces invalid UTF-8. `isPlaced`: code
+ * finds the files beside it, and native modules, at their location on this machine.
  */
 function filesOf(isPlaced: boolean): Plugin {
   return {

@@ -1,6 +1,7 @@
 /**
- * What a seedraft.config.ts says: a machine for Raft to replicate, the workload of its clients and the model that judges them; or a protocol
- * of one's own; and scenarios. The same machine is what `createNode` runs for real.
+ * What a seedraft.config.ts says: a machine for Raft to replicate, the workload of its clients and
+ * the model that judges them; or a protocol of one's own; and scenarios. The same machine is what
+ * `createNode` runs for real.
  */
 
 import type { Model } from 'seedraft/check';
@@ -18,13 +19,18 @@ import {
 import { UsageError } from '../../support/exit-codes.ts';
 
 interface Scenarios {
-  /** The scenarios that `fuzz` runs by default: objects, files relative to the config, or names of shipped scenarios. Default: `swarm`. */
+  /**
+   * The scenarios that `fuzz` runs by default: objects, files relative to the config, or names of
+   * shipped scenarios. Default: `swarm`.
+   */
   readonly scenarios?: readonly (string | ScenarioInput)[];
 }
 
 /** The configuration that tests a state machine, replicated by Raft. */
 export interface MachineConfig extends Omit<OwnSystem, 'model'>, Scenarios {
-  /** The right answers, as a sequential model: `defineModel` of seedraft/check, or your own Model. */
+  /**
+   * The right answers, as a sequential model: `defineModel` of seedraft/check, or your own Model.
+   */
   // biome-ignore lint/suspicious/noExplicitAny: a model's state is its own business, and methods of Model take it back.
   readonly model: Model<any>;
 }
@@ -45,7 +51,8 @@ export interface LoadedProgramsConfig extends Omit<ProgramsConfig, 'scenarios'>,
 }
 
 /**
- * Defines the system under test, as the default export of `seedraft.config.ts`. Returns its argument, and gives it the right type.
+ * Defines the system under test, as the default export of `seedraft.config.ts`. Returns its
+ * argument, and gives it the right type.
  *
  * @example
  * ```ts

@@ -1,4 +1,7 @@
-/** Finds and loads a config, and describes errors in it with file and position. Workers also use it, on the bundled text. */
+/**
+ * Finds and loads a config, and describes errors in it with file and position. Workers also use it,
+ * on the bundled text.
+ */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -10,7 +13,10 @@ import { type Config, validateConfig } from './define.ts';
 import { projectFolders } from './project.ts';
 
 const NAME = 'seedraft.config';
-/** The first existing file counts: if there are `.ts` and `.js`, the second is compiled from the first. */
+/**
+ * The first existing file counts: if there are `.ts` and `.js`, the second is compiled from the
+ * first.
+ */
 const ENDINGS = ['ts', 'mts', 'cts', 'js', 'mjs', 'cjs'];
 export const CONFIG_FILE = `${NAME}.${ENDINGS[0]}`;
 
@@ -28,7 +34,9 @@ export const NO_CONFIG: ConfigInForce = { config: null, bundle: null, words: [] 
 export const subjectOf = ({ bundle }: ConfigInForce): string =>
   bundle?.file ?? 'the built-in key-value machine';
 
-/** `--config FILE`, or the config of the project; `false` (`--no-config`): none. Throws UsageError. */
+/**
+ * `--config FILE`, or the config of the project; `false` (`--no-config`): none. Throws UsageError.
+ */
 export async function findConfig(given: string | boolean | undefined): Promise<ConfigInForce> {
   const usual = usualConfig(given === undefined);
   if (given === false) return { ...NO_CONFIG, words: usual === undefined ? [] : ['--no-config'] };
@@ -47,8 +55,8 @@ export async function findConfig(given: string | boolean | undefined): Promise<C
 }
 
 /**
- * Loads a `seedraft.config.ts` for `simulate` and tests. A config with programs needs this, since its programs are bundled; others can also be
- * imported. Throws UsageError.
+ * Loads a `seedraft.config.ts` for `simulate` and tests. A config with programs needs this, since
+ * its programs are bundled; others can also be imported. Throws UsageError.
  *
  * @example
  * ```ts

@@ -4,7 +4,10 @@ import path from 'node:path';
 
 const MANIFEST = 'package.json';
 
-/** The working directory and its parents up to the project's folder: `''`, `'..'` and so on. Outside of a project, only the working directory. */
+/**
+ * The working directory and its parents up to the project's folder: `''`, `'..'` and so on. Outside
+ * of a project, only the working directory.
+ */
 export function projectFolders(): readonly string[] {
   const folders = [''];
   for (let folder = process.cwd(); !existsSync(path.join(folder, MANIFEST)); ) {
@@ -16,7 +19,10 @@ export function projectFolders(): readonly string[] {
   return folders;
 }
 
-/** Whether `.js` and `.ts` files of the project are CommonJS. False outside of a project, or if the manifest cannot be read. */
+/**
+ * Whether `.js` and `.ts` files of the project are CommonJS. False outside of a project, or if the
+ * manifest cannot be read.
+ */
 export function isCommonJs(): boolean {
   try {
     const manifest = readFileSync(path.join(projectFolders().at(-1)!, MANIFEST), 'utf8');

@@ -4,8 +4,9 @@ import { findScenarios, loadScenario } from '../scenarios.ts';
 import { type Config, ownOf, planOptions } from './define.ts';
 
 /**
- * Runs one scenario with one seed in this process, and returns the result. The same arguments always give the same run. `scenario` is an object,
- * a file, the name of a scenario in the config, or that of a shipped one. Throws UsageError if there is no such scenario.
+ * Runs one scenario with one seed in this process, and returns the result. The same arguments
+ * always give the same run. `scenario` is an object, a file, the name of a scenario in the config,
+ * or that of a shipped one. Throws UsageError if there is no such scenario.
  *
  * @example
  * ```ts

@@ -1,7 +1,8 @@
 /**
- * Campaign results as lines of JSON that are only appended: one line that describes the campaign, then one for each block of seeds that is complete
- * for every scenario. A block ends where the seed number is a multiple of BLOCK, so that two machines that run the same seeds write the same blocks,
- * and duplicates are counted once.
+ * Campaign results as lines of JSON that are only appended: one line that describes the campaign,
+ * then one for each block of seeds that is complete for every scenario. A block ends where the seed
+ * number is a multiple of BLOCK, so that two machines that run the same seeds write the same
+ * blocks, and duplicates are counted once.
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
@@ -20,7 +21,10 @@ export const CORPUS_FORMAT = 2;
 export const BLOCK = 64;
 
 export type CampaignLine = z.infer<typeof campaign>;
-/** Everything that determines the result of a seed: results with different identities cannot be added. */
+/**
+ * Everything that determines the result of a seed: results with different identities cannot be
+ * added.
+ */
 export type CampaignIdentity = Omit<CampaignLine, 'corpus' | 'type' | 'id' | 'configFile'>;
 export type SeedsLine = z.infer<typeof seeds>;
 export type CorpusLine = CampaignLine | SeedsLine;
@@ -50,7 +54,10 @@ export function campaignLine(
   return { corpus: CORPUS_FORMAT, type: 'campaign', id, ...identity, configFile };
 }
 
-/** The commit is only information for people; two checkouts with the same code have the same identity. */
+/**
+ * The commit is only information for people; two checkouts with the same code have the same
+ * identity.
+ */
 export function identityHash({
   version,
   build,
@@ -135,11 +142,14 @@ const campaign = z
       .array(z.strictObject({ file: z.string(), hash, leavesAllToTheSeed: z.boolean() }))
       .min(1),
     /**
-     * Everything that a sufficient number of such runs must have covered. For a user's protocol only the config defines it, and a machine that merges
-     * results may not have the config.
+     * Everything that a sufficient number of such runs must have covered. For a user's protocol
+     * only the config defines it, and a machine that merges results may not have the config.
      */
     expected: z.strictObject({ faults: names, rules: names, messages: names, sometimes: names }),
-    /** Path of the config, for commands that people copy; it may be different on other machines. Null: none. */
+    /**
+     * Path of the config, for commands that people copy; it may be different on other machines.
+     * Null: none.
+     */
     configFile: z.string().nullable(),
   })
   .readonly();
@@ -183,7 +193,10 @@ const wrongFormat = (format: number): string =>
   `has format ${format}; this seedraft reads ${CORPUS_FORMAT}: ` +
   'merge these files with the version that wrote them, or run their seeds again';
 
-/** Whether the JSON text ends before it is complete. Then the writing process was interrupted; any other error has a different cause. */
+/**
+ * Whether the JSON text ends before it is complete. Then the writing process was interrupted; any
+ * other error has a different cause.
+ */
 export function isTorn(text: string): boolean {
   if (!text.startsWith('{')) return false;
   let depth = 0;

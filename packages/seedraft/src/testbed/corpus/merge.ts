@@ -1,6 +1,7 @@
 /**
- * Merges the results of many machines into one campaign. Merging is commutative and idempotent: the order of the files does not matter, and a block
- * that occurs in several files is counted once. If they disagree about a block, that is a finding: the same seeds had different results.
+ * Merges the results of many machines into one campaign. Merging is commutative and idempotent: the
+ * order of the files does not matter, and a block that occurs in several files is counted once. If
+ * they disagree about a block, that is a finding: the same seeds had different results.
  */
 import { formatSeeds, type SeedRange } from '../campaign/seeds.ts';
 import { CampaignTally } from '../campaign/tally.ts';
@@ -11,7 +12,10 @@ export interface Merged {
   readonly tally: CampaignTally;
   /** The counted ranges, ascending, with a gap of at least one seed between them. */
   readonly covered: readonly SeedRange[];
-  /** The same results as one line for each range of `covered`. Merging them again gives the same result. */
+  /**
+   * The same results as one line for each range of `covered`. Merging them again gives the same
+   * result.
+   */
   readonly sums: readonly SeedsLine[];
   /** Blocks for which two machines had different results. */
   readonly disagreements: readonly string[];
@@ -39,7 +43,10 @@ export function merge(campaigns: readonly CampaignLine[], lines: readonly SeedsL
   return mergeSeeds(campaign, lines);
 }
 
-/** By the first seed; with the same first seed the longest range comes first, so that ranges inside another one follow it. */
+/**
+ * By the first seed; with the same first seed the longest range comes first, so that ranges inside
+ * another one follow it.
+ */
 const inOrder = (a: SeedsLine, b: SeedsLine): number =>
   a.first - b.first || b.last - a.last || (a.tally.hash < b.tally.hash ? -1 : 1);
 

@@ -1,6 +1,7 @@
 /**
- * Appends the results of a campaign to a file, block by block; existing results are kept. If a block cannot be written it is lost, but the campaign
- * continues: its verdict does not depend on the file, and the next write may succeed.
+ * Appends the results of a campaign to a file, block by block; existing results are kept. If a
+ * block cannot be written it is lost, but the campaign continues: its verdict does not depend on
+ * the file, and the next write may succeed.
  */
 import { appendFileSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { UsageError } from '../../support/exit-codes.ts';
@@ -25,7 +26,9 @@ export class CorpusRecorder {
   #tally = new CampaignTally();
   #lost: Lost | null = null;
 
-  /** Writes the line that describes the campaign. Throws UsageError if the file cannot be written. */
+  /**
+   * Writes the line that describes the campaign. Throws UsageError if the file cannot be written.
+   */
   constructor(file: string, campaign: CampaignLine) {
     this.#file = file;
     this.#campaign = campaign;
@@ -82,7 +85,10 @@ export class CorpusRecorder {
   }
 }
 
-/** The last line may be incomplete, because its process ended or the disk was full. A new line must not be appended to it. */
+/**
+ * The last line may be incomplete, because its process ended or the disk was full. A new line must
+ * not be appended to it.
+ */
 function endOfTornLine(file: string): string {
   // A device has no end.
   if (!existsSync(file) || !statSync(file).isFile()) return '';

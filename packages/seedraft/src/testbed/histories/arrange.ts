@@ -3,7 +3,10 @@ import { hasKeys, joinKeys, mayHaveKeys, type Operation, splitKeys } from 'seedr
 import { UsageError } from '../../support/exit-codes.ts';
 import type { ModelChoice } from './models.ts';
 
-/** `keyed`: whether each value is `[key value]`; undefined: if reads say so. Throws UsageError if that is impossible. */
+/**
+ * `keyed`: whether each value is `[key value]`; undefined: if reads say so. Throws UsageError if
+ * that is impossible.
+ */
 export function arrange(
   operations: readonly Operation[],
   { keys }: ModelChoice,

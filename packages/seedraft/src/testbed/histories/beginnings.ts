@@ -1,4 +1,7 @@
-/** Whether an illegal history is legal if its objects began otherwise: a wrong assumption must not look like a violation. */
+/**
+ * Whether an illegal history is legal if its objects began otherwise: a wrong assumption must not
+ * look like a violation.
+ */
 import {
   beginningBy,
   canonical,
@@ -13,7 +16,9 @@ const MAX_TRIED = 24;
 const MAX_STEPS = 1_000_000;
 const MAX_STEPS_IN_ALL = 20_000_000;
 
-/** A model that begins as `initial`: one state for all objects, or an object with a state by key. */
+/**
+ * A model that begins as `initial`: one state for all objects, or an object with a state by key.
+ */
 export function beginAs(choice: ModelChoice, initial: unknown, hasKeys: boolean): Model {
   const isByKey = typeof initial === 'object' && initial !== null && !Array.isArray(initial);
   if (!isByKey || !hasKeys) return choice.make(initial);

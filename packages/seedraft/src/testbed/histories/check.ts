@@ -1,6 +1,7 @@
 /**
- * Judges what a file holds. The file may leave open in which order the events happened, whether values bear keys, and how the objects began. An
- * assumption that changes the verdict is said, and none makes a history pass in silence.
+ * Judges what a file holds. The file may leave open in which order the events happened, whether
+ * values bear keys, and how the objects began. An assumption that changes the verdict is said, and
+ * none makes a history pass in silence.
  */
 import {
   type CheckOptions,

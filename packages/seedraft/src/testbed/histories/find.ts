@@ -8,7 +8,9 @@ const NAMES = ['history.edn', 'history.jsonl', 'history.ndjson', 'history.json']
 /** `store/<test>/<time of the run>/history.edn` */
 const DEPTH = 2;
 
-/** The file itself; of a folder its history, or that of the newest run below it. Throws UsageError. */
+/**
+ * The file itself; of a folder its history, or that of the newest run below it. Throws UsageError.
+ */
 export function findHistory(given: string): string {
   if (given === '-' || !existsSync(given) || !statSync(given).isDirectory()) return given;
   const [newest] = historiesIn(given, DEPTH).sort((a, b) => b.run.localeCompare(a.run));

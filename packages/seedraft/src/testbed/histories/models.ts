@@ -22,7 +22,10 @@ export interface ModelChoice {
   make(initial?: unknown): Model;
   /** Initial states that it takes; null: none. */
   readonly takes: ((initial: unknown) => boolean) | null;
-  /** Where operations bear the key of their object: inside the input or beside it; a transaction has many. A user's own model sees to it. */
+  /**
+   * Where operations bear the key of their object: inside the input or beside it; a transaction has
+   * many. A user's own model sees to it.
+   */
   readonly keys: 'inside' | 'beside' | 'many' | 'own';
 }
 

@@ -1,4 +1,7 @@
-/** Other readings of an illegal history that make it legal: a wrong assumption about the file must not look like a violation. */
+/**
+ * Other readings of an illegal history that make it legal: a wrong assumption about the file must
+ * not look like a violation.
+ */
 import { checkLinearizability, mayHaveKeys, type Operation } from 'seedraft/check';
 import { shellWord } from '../../support/shell.ts';
 import { arrange } from './arrange.ts';

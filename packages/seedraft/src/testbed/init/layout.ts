@@ -1,4 +1,7 @@
-/** Where `seedraft init` runs: the repository around the project, and how it installs and runs things. */
+/**
+ * Where `seedraft init` runs: the repository around the project, and how it installs and runs
+ * things.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import {

@@ -1,4 +1,7 @@
-/** Adds the programs of a config to its bundle, so that the bundle contains everything that a run executes. */
+/**
+ * Adds the programs of a config to its bundle, so that the bundle contains everything that a run
+ * executes.
+ */
 import { appendFileSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -29,7 +32,10 @@ const WITH_MEMBERS: Plugin = {
   },
 };
 
-/** `folder`: where the config's paths begin. Throws UsageError with file, line and column of compile errors. */
+/**
+ * `folder`: where the config's paths begin. Throws UsageError with file, line and column of compile
+ * errors.
+ */
 export async function withPrograms(
   bundle: Bundle,
   config: ProgramsConfig,

@@ -1,4 +1,7 @@
-/** Starts the thread in which programs run, and answers in its place if it ends: the thread that asked waits, and cannot notice that. */
+/**
+ * Starts the thread in which programs run, and answers in its place if it ends: the thread that
+ * asked waits, and cannot notice that.
+ */
 import { type MessagePort, Worker, workerData } from 'node:worker_threads';
 import { notify, type Work } from './work.ts';
 

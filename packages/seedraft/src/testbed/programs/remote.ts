@@ -1,6 +1,7 @@
 /**
- * Runs programs in a thread of their own, and waits for the result, so that everything that runs plans can run programs too: campaigns, replays and
- * shrinking. The thread needs its event loop between two events; whoever runs a plan has none to spare.
+ * Runs programs in a thread of their own, and waits for the result, so that everything that runs
+ * plans can run programs too: campaigns, replays and shrinking. The thread needs its event loop
+ * between two events; whoever runs a plan has none to spare.
  */
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';

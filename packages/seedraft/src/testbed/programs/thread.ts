@@ -1,4 +1,7 @@
-/** The entry point of the thread in which programs run; runs only as compiled code. The thread that asked waits (remote.ts). */
+/**
+ * The entry point of the thread in which programs run; runs only as compiled code. The thread that
+ * asked waits (remote.ts).
+ */
 import { pathToFileURL } from 'node:url';
 import { type MessagePort, workerData } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';

@@ -1,6 +1,7 @@
 /**
- * Creates the page of a run: a template built from packages/viewer, with the report inserted as deflated base64, so that nothing in a run (keys,
- * values, sentences) can be interpreted as HTML. The page is one file that loads nothing else.
+ * Creates the page of a run: a template built from packages/viewer, with the report inserted as
+ * deflated base64, so that nothing in a run (keys, values, sentences) can be interpreted as HTML.
+ * The page is one file that loads nothing else.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -25,7 +26,10 @@ export function readTemplate(): string | null {
   return existsSync(TEMPLATE) ? readFileSync(TEMPLATE, 'utf8') : null;
 }
 
-/** Shortens runs that do not fit, the longest first. Removes the earliest events, except the relevant ones. */
+/**
+ * Shortens runs that do not fit, the longest first. Removes the earliest events, except the
+ * relevant ones.
+ */
 export function pageOf(report: Report, template: string, largest: number = LARGEST_PAGE): Page {
   let now = report;
   for (;;) {
@@ -37,7 +41,9 @@ export function pageOf(report: Report, template: string, largest: number = LARGE
   }
 }
 
-/** Shortens the longest run to this share of its last events; null: no run can be shortened further. */
+/**
+ * Shortens the longest run to this share of its last events; null: no run can be shortened further.
+ */
 function shortened(whole: Report, now: Report, share: number): Report | null {
   const lengths = now.runs.map(({ recording }) => rangeOf(recording));
   const most = Math.max(...lengths);
@@ -51,7 +57,10 @@ function shortened(whole: Report, now: Report, share: number): Report | null {
   return { ...now, runs };
 }
 
-/** The range of events without those that are kept only because they are relevant, so that it shrinks with every cut. */
+/**
+ * The range of events without those that are kept only because they are relevant, so that it
+ * shrinks with every cut.
+ */
 function rangeOf({ header, events }: Recording): number {
   return header.leftOut === null ? events.length : header.leftOut.to - header.leftOut.from;
 }

@@ -1,4 +1,7 @@
-/** Creates a report from plans: repeats and records each run, and finds its relevant events. Reads and writes no files. */
+/**
+ * Creates a report from plans: repeats and records each run, and finds its relevant events. Reads
+ * and writes no files.
+ */
 import { type Plan, type Recorded, type RunOptions, record, relevantPast } from 'seedraft/sim';
 import type { ReportedRun } from '#viewer';
 import { recordedRule } from '../rules.ts';

@@ -14,7 +14,10 @@ import { recordRun, type ShownRun } from './report-of.ts';
 /** Name in a run folder. */
 export const REPORT_FILE = 'report.html';
 
-/** Runs with up to this many events get a page automatically, which takes a fraction of a second; for a user's protocol, up to a second. */
+/**
+ * Runs with up to this many events get a page automatically, which takes a fraction of a second;
+ * for a user's protocol, up to a second.
+ */
 const DRAWN_AT_ONCE = 8_000;
 
 export interface Written {
@@ -39,8 +42,9 @@ export function writeReport(file: string, runs: readonly ReportedRun[]): Written
 }
 
 /**
- * Writes the page of a failure to its folder. Returns its path, or the command that creates it if that would take long. Null: the template has
- * not been built. Never throws, since an error here must not hide the failure.
+ * Writes the page of a failure to its folder. Returns its path, or the command that creates it if
+ * that would take long. Null: the template has not been built. Never throws, since an error here
+ * must not hide the failure.
  */
 export function drawFailure(
   folder: string,

@@ -1,4 +1,6 @@
-/** The contents of a campaign's report, for all output formats: text, JSON, JUnit XML and GitHub. */
+/**
+ * The contents of a campaign's report, for all output formats: text, JSON, JUnit XML and GitHub.
+ */
 import type { CampaignResult } from '../campaign/campaign.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import type { Undecided } from '../campaign/tally.ts';

@@ -1,4 +1,7 @@
-/** The text that `fuzz` prints: progress, and at the end failures, figures, and a last line with the result. */
+/**
+ * The text that `fuzz` prints: progress, and at the end failures, figures, and a last line with the
+ * result.
+ */
 
 import pc from 'picocolors';
 import { VACUITY_RUNS } from 'seedraft/sim';
@@ -20,7 +23,9 @@ const TOLD = 3;
 const plural = (count: number, word: string): string =>
   `${count.toLocaleString('en')} ${word}${count === 1 ? '' : 's'}`;
 
-/** `runs`: Infinity if they are as many as fit; `least`: those that are finished whatever the time. */
+/**
+ * `runs`: Infinity if they are as many as fit; `least`: those that are finished whatever the time.
+ */
 export function campaignProgress(now: CampaignProgress, runs: number, least: number): string {
   const { units, events, simulatedMicros, failed, wallSeconds } = now;
   const perSecond = (count: number): string => compact(count / Math.max(wallSeconds, 1e-3));

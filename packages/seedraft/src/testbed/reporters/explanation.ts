@@ -1,6 +1,7 @@
 /**
- * Explains a failed run: a summary in plain English, the broken rule, and the events that led to it, each with its relevance. The simulator
- * selects the events (relevantPast); this code describes them.
+ * Explains a failed run: a summary in plain English, the broken rule, and the events that led to
+ * it, each with its relevance. The simulator selects the events (relevantPast); this code describes
+ * them.
  */
 
 import pc from 'picocolors';

@@ -1,4 +1,7 @@
-/** The output of `explore`: the number of states, and the shortest counterexample as a table and as a schedule. */
+/**
+ * The output of `explore`: the number of states, and the shortest counterexample as a table and as
+ * a schedule.
+ */
 
 import pc from 'picocolors';
 import {

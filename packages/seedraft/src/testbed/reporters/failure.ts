@@ -1,4 +1,7 @@
-/** Describes a failed run: the violation, the rule with its definition, the events before it, and the command that replays it. */
+/**
+ * Describes a failed run: the violation, the rule with its definition, the events before it, and
+ * the command that replays it.
+ */
 
 import pc from 'picocolors';
 import type { Divergence } from 'seedraft/sim';

@@ -1,6 +1,7 @@
 /**
- * Reports a campaign to GitHub Actions: an annotation for each failure (workflow commands on stderr, which the runner also reads), and a summary
- * in Markdown. Text from scenarios and runs is escaped, so that it can neither end a command nor begin one.
+ * Reports a campaign to GitHub Actions: an annotation for each failure (workflow commands on
+ * stderr, which the runner also reads), and a summary in Markdown. Text from scenarios and runs is
+ * escaped, so that it can neither end a command nor begin one.
  */
 
 import { harmless } from '../../support/escape.ts';

@@ -1,6 +1,7 @@
 /**
- * Reports a campaign as JUnit XML for CI systems: a test suite for each scenario, with one test for all runs that passed, one for each failure,
- * and a skipped one for inconclusive runs. Results of the whole campaign have a suite of their own.
+ * Reports a campaign as JUnit XML for CI systems: a test suite for each scenario, with one test for
+ * all runs that passed, one for each failure, and a skipped one for inconclusive runs. Results of
+ * the whole campaign have a suite of their own.
  */
 import { create, type XMLElement } from 'xmlbuilder';
 import { EXIT } from '../../support/exit-codes.ts';

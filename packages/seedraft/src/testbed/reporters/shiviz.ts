@@ -1,7 +1,9 @@
 /**
- * Writes events as a log for ShiViz (https://bestchai.bitbucket.io/shiviz). The first line is the expression that parses the others, the second
- * one, which would separate executions, is empty, and then follows one line per event with the vector clock of its host. ShiViz requires that a
- * host's own entry counts its lines from 1, and that each clock is the maximum of the clocks on which it depends.
+ * Writes events as a log for ShiViz (https://bestchai.bitbucket.io/shiviz). The first line is the
+ * expression that parses the others, the second one, which would separate executions, is empty, and
+ * then follows one line per event with the vector clock of its host. ShiViz requires that a host's
+ * own entry counts its lines from 1, and that each clock is the maximum of the clocks on which it
+ * depends.
  */
 import type { RecordedEvent } from 'seedraft/sim';
 

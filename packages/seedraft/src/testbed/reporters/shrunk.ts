@@ -1,4 +1,7 @@
-/** The output of `shrink`: the size before and after, the events, the two created files, and the command that replays the result. */
+/**
+ * The output of `shrink`: the size before and after, the events, the two created files, and the
+ * command that replays the result.
+ */
 import pc from 'picocolors';
 import { harmlessBlock, harmlessLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';

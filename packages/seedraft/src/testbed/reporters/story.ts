@@ -1,4 +1,7 @@
-/** Records the last notable events of a run in plain English: faults with their targets, starts and crashes of members, changes of leader. */
+/**
+ * Records the last notable events of a run in plain English: faults with their targets, starts and
+ * crashes of members, changes of leader.
+ */
 import type { Observer, WorldView } from 'seedraft/sim';
 
 export interface Story {

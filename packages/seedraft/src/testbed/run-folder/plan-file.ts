@@ -1,6 +1,7 @@
 /**
- * Reads plan.json. Every plan corresponds to a scenario and a seed, and this is how it is checked: it is printed as a scenario, parsed like any
- * scenario file, and drawn again, which must give the same plan. So no separate schema of plans is needed that could become outdated.
+ * Reads plan.json. Every plan corresponds to a scenario and a seed, and this is how it is checked:
+ * it is printed as a scenario, parsed like any scenario file, and drawn again, which must give the
+ * same plan. So no separate schema of plans is needed that could become outdated.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { formatPath, type Plan, planToScenario, readScenario, scenarioToPlan } from 'seedraft/sim';

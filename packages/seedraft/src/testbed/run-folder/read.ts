@@ -1,4 +1,7 @@
-/** Reads run folders. A replay needs exactly the build that recorded the run; running its plan again does not. Incomplete or edited folders are refused. */
+/**
+ * Reads run folders. A replay needs exactly the build that recorded the run; running its plan again
+ * does not. Incomplete or edited folders are refused.
+ */
 import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { Plan } from 'seedraft/sim';
@@ -40,7 +43,10 @@ const LARGEST_MEBIBYTES = 512;
 
 type ConfigHere = Pick<Bundle, 'file' | 'hash'> | null;
 
-/** Reads a run folder for a replay. Throws UsageError if a file is missing or changed, or if another build or config recorded the run. */
+/**
+ * Reads a run folder for a replay. Throws UsageError if a file is missing or changed, or if another
+ * build or config recorded the run.
+ */
 export function readRunFolder(folder: string, config: ConfigHere = null): RunFolder {
   const fields = readFields(folder);
   refuseOtherBuild(folder, fields);
@@ -50,7 +56,10 @@ export function readRunFolder(folder: string, config: ConfigHere = null): RunFol
   return { record, ...readParts(folder, record) };
 }
 
-/** Reads a run folder for running its plan again, whichever build recorded it. If another build did, the config may have changed too. Throws UsageError. */
+/**
+ * Reads a run folder for running its plan again, whichever build recorded it. If another build did,
+ * the config may have changed too. Throws UsageError.
+ */
 export function readRecordedRun(folder: string, config: ConfigHere = null): RecordedRun {
   const fields = readFields(folder);
   const record = verifiedRecord(folder, fields);

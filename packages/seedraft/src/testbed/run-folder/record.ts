@@ -1,8 +1,9 @@
 /**
- * The format of run folders, which contain everything needed to replay a run exactly and to verify it. Files: run.json (scenario, verdict,
- * identity, checksums of the other files and of itself), plan.json, choices.bin (16 bytes per event), history.ndjson, and config.mjs with the
- * bundled config, if there was one. run.json is written last, by a rename: a folder without it, or whose files do not match it, is incomplete,
- * and is refused.
+ * The format of run folders, which contain everything needed to replay a run exactly and to verify
+ * it. Files: run.json (scenario, verdict, identity, checksums of the other files and of itself),
+ * plan.json, choices.bin (16 bytes per event), history.ndjson, and config.mjs with the bundled
+ * config, if there was one. run.json is written last, by a rename: a folder without it, or whose
+ * files do not match it, is incomplete, and is refused.
  */
 import { createHash } from 'node:crypto';
 import type { RunResult } from 'seedraft/sim';

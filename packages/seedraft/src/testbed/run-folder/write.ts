@@ -30,7 +30,10 @@ import {
   sha256,
 } from './record.ts';
 
-/** A run to save. `source` is the scenario as given to `seedraft run`. The result must contain the recorded choices. */
+/**
+ * A run to save. `source` is the scenario as given to `seedraft run`. The result must contain the
+ * recorded choices.
+ */
 export interface KeptRun {
   readonly source: string;
   readonly plan: Plan;
@@ -44,7 +47,10 @@ export function runFolderName(scenario: string, seed: string): string {
   return `${safeName(scenario)}-seed-${safeName(seed)}`;
 }
 
-/** Checks before a long campaign whether folders can be created below `--out`. Creates nothing. Throws UsageError. */
+/**
+ * Checks before a long campaign whether folders can be created below `--out`. Creates nothing.
+ * Throws UsageError.
+ */
 export function assertWritable(parent: string): void {
   const problem = unwritable(parent);
   if (problem !== null) throw new UsageError(`--out ${parent}: ${problem}.`);
@@ -64,8 +70,8 @@ export function unwritable(parent: string): string | null {
 }
 
 /**
- * Writes a new run folder below `parent` and returns its path. An existing folder is never overwritten; the name then ends in `-2`, `-3`, ...
- * Throws UsageError.
+ * Writes a new run folder below `parent` and returns its path. An existing folder is never
+ * overwritten; the name then ends in `-2`, `-3`, ... Throws UsageError.
  */
 export function writeRunFolder(parent: string, run: KeptRun): string {
   try {
@@ -79,7 +85,10 @@ export function writeRunFolder(parent: string, run: KeptRun): string {
 /** Name of the shrunk run in the folder of the original one. */
 export const SHRUNK = 'shrunk';
 
-/** Writes a shrunk run as a separate run folder inside that of the original one: `shrunk`, or `shrunk-2` if that exists. Throws UsageError. */
+/**
+ * Writes a shrunk run as a separate run folder inside that of the original one: `shrunk`, or
+ * `shrunk-2` if that exists. Throws UsageError.
+ */
 export function writeShrunkFolder(
   raw: string,
   { plan, result, artifacts }: ShrunkRun,
@@ -97,7 +106,10 @@ export function writeShrunkFolder(
   }
 }
 
-/** Removes the folder if writing fails: an incomplete one is of no use, and takes space on a full disk. */
+/**
+ * Removes the folder if writing fails: an incomplete one is of no use, and takes space on a full
+ * disk.
+ */
 function newFolder(parent: string, name: string, fill: (folder: string) => void): string {
   const folder = createFolder(parent, name);
   try {

@@ -1,6 +1,6 @@
 /**
- * Writes a shrunk failure as a scenario and a vitest test. Both are verified first: each is read back and run, and must fail exactly like the
- * shrunk run, event for event.
+ * Writes a shrunk failure as a scenario and a vitest test. Both are verified first: each is read
+ * back and run, and must fail exactly like the shrunk run, event for event.
  */
 import {
   isUsersSystem,

@@ -1,4 +1,7 @@
-/** Runs shrinking in a separate thread. It never pauses, and would block signals and timers in this one. */
+/**
+ * Runs shrinking in a separate thread. It never pauses, and would block signals and timers in this
+ * one.
+ */
 import { Worker } from 'node:worker_threads';
 import type { ShrinkProgress } from 'seedraft/sim';
 import { timerDelay } from 'seedraft/wire';

@@ -1,4 +1,7 @@
-/** Reduces a failed run to the smallest one that fails in the same way, and creates its files as text. Writes nothing to the disk. */
+/**
+ * Reduces a failed run to the smallest one that fails in the same way, and creates its files as
+ * text. Writes nothing to the disk.
+ */
 import {
   type Failure,
   failureOf,
@@ -43,7 +46,10 @@ export interface ShrinkRunOptions {
   readonly onProgress: (progress: ShrinkProgress) => void;
 }
 
-/** Finds the smallest run that fails in the same way. `raw` is the result of `plan`. Returns null if it did not break a rule. */
+/**
+ * Finds the smallest run that fails in the same way. `raw` is the result of `plan`. Returns null if
+ * it did not break a rule.
+ */
 export function shrinkRun(plan: Plan, raw: RunResult, options: ShrinkRunOptions): ShrunkRun | null {
   const failure = failureOf(raw);
   if (failure === null) return null;

@@ -1,4 +1,7 @@
-/** The entry point of the thread that shrinks; runs only as compiled code. The work is in shrink-run.ts. */
+/**
+ * The entry point of the thread that shrinks; runs only as compiled code. The work is in
+ * shrink-run.ts.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import { systemOf } from '../config/define.ts';
 import { runBundle } from '../config/load.ts';

@@ -1,6 +1,7 @@
 /**
- * Learns the best seeds of one scenario while a campaign runs. Coverage is not stored, since any change of the code moves its places: the seeds
- * that were learned before run first, and are measured again.
+ * Learns the best seeds of one scenario while a campaign runs. Coverage is not stored, since any
+ * change of the code moves its places: the seeds that were learned before run first, and are
+ * measured again.
  */
 import type { Coverage } from '../campaign/coverage.ts';
 import type { NewSeed } from './new-seeds.ts';

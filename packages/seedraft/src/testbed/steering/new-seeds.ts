@@ -1,4 +1,7 @@
-/** The seeds of one scenario that follow the learned ones: variations of the best of these and plain seeds in turn. */
+/**
+ * The seeds of one scenario that follow the learned ones: variations of the best of these and plain
+ * seeds in turn.
+ */
 import { hash64 } from 'seedraft/codec';
 import { type PlanOptions, type Scenario, scenarioToPlan, variedSeed } from 'seedraft/sim';
 

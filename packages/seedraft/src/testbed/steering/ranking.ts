@@ -1,6 +1,8 @@
 /**
- * Orders runs so that a bug at an unknown place is found with the least work. The model: a run misses such a bug with a probability of 1/2 for each
- * level that it has at this place. The next run is always the one that is most likely to find a bug that all before it have missed, for its work.
+ * Orders runs so that a bug at an unknown place is found with the least work. The model: a run
+ * misses such a bug with a probability of 1/2 for each level that it has at this place. The next
+ * run is always the one that is most likely to find a bug that all before it have missed, for its
+ * work.
  */
 import { type Coverage, TOP_LEVEL } from '../campaign/coverage.ts';
 

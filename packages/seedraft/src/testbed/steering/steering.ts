@@ -1,4 +1,7 @@
-/** `fuzz --steer`: the learned seeds of each scenario run first. The seed of a unit depends only on the file and the unit's number. */
+/**
+ * `fuzz --steer`: the learned seeds of each scenario run first. The seed of a unit depends only on
+ * the file and the unit's number.
+ */
 import { existsSync } from 'node:fs';
 import type { PlanOptions } from 'seedraft/sim';
 import { UsageError } from '../../support/exit-codes.ts';

@@ -1,6 +1,7 @@
 /**
- * Arbitraries for fast-check: small scenarios, and commands for a state machine. They generate plain data that shrinks to fewer faults, fewer
- * members and reliable networks, or to fewer commands on fewer keys.
+ * Arbitraries for fast-check: small scenarios, and commands for a state machine. They generate
+ * plain data that shrinks to fewer faults, fewer members and reliable networks, or to fewer
+ * commands on fewer keys.
  */
 import * as fc from 'fast-check';
 import { canonical, checkLinearizability, explain, type Operation } from 'seedraft/check';
@@ -98,7 +99,9 @@ function fault(length: number): fc.Arbitrary<Fault> {
   );
 }
 
-/** One step of a test with `runCommands`: an operation of a client, or a snapshot with a restore. */
+/**
+ * One step of a test with `runCommands`: an operation of a client, or a snapshot with a restore.
+ */
 export type MachineCommand =
   | { readonly ask: number; readonly draws: readonly number[] }
   | { readonly snapshot: true };
@@ -132,8 +135,9 @@ export function machineCommands(
 }
 
 /**
- * Runs commands one after another on a single state machine, and passes its state through snapshots. Compares every answer with the model, and
- * checks that all commands and answers are plain data that nobody changes. Returns the operations. Throws SimulationFailure.
+ * Runs commands one after another on a single state machine, and passes its state through
+ * snapshots. Compares every answer with the model, and checks that all commands and answers are
+ * plain data that nobody changes. Returns the operations. Throws SimulationFailure.
  */
 export function runCommands(
   config: MachineConfig,
@@ -164,7 +168,8 @@ function perform(machine: StateMachine, operation: OwnOperation, index: number, 
   const { f, command, query } = operation;
   const what = `the ${command === undefined ? 'query' : 'command'} of ${f}`;
   const bytes = carried(what, command ?? query);
-  // As in a cluster, a machine is given what the bytes say: whatever it does to that, the history keeps what was asked.
+  // As in a cluster, a machine is given what the bytes say: whatever it does to that, the history
+  // keeps what was asked.
   const given = decodeOrThrow(bytes);
   const context: ApplyContext = { index, time: index, sessionId: 1 + client };
   const answer =
@@ -197,7 +202,10 @@ function carried(what: string, value: unknown): Uint8Array {
   throw new SimulationFailure(`${what} cannot be carried: ${encoded.code}: ${encoded.reason}`);
 }
 
-/** A command is one object for whoever looks at it after the machine, so to change it is a bug of the machine. */
+/**
+ * A command is one object for whoever looks at it after the machine, so to change it is a bug of
+ * the machine.
+ */
 function assertUnchanged(what: string, before: Uint8Array, given: unknown): void {
   const after = tryEncode(given);
   if (after.ok && hexOf(after.bytes) === hexOf(before)) return;
@@ -213,7 +221,10 @@ const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const UNITS = 0x1_0000;
 const KEYS = 3;
 
-/** The numbers of a list, one a draw, and 0 when it is used up: the shorter and smaller the list, the simpler the operation. */
+/**
+ * The numbers of a list, one a draw, and 0 when it is used up: the shorter and smaller the list,
+ * the simpler the operation.
+ */
 class ListDraw implements OwnDraw {
   readonly id: number;
   readonly client: number;

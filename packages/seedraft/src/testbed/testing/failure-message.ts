@@ -1,6 +1,7 @@
 /**
- * A run as a test runner shows it: one sentence that says what went wrong, the rule, what led there, the lines that show it again. Plain
- * functions: any test runner can use them; `matchers.ts` says the same in vitest's words.
+ * A run as a test runner shows it: one sentence that says what went wrong, the rule, what led
+ * there, the lines that show it again. Plain functions: any test runner can use them; `matchers.ts`
+ * says the same in vitest's words.
  */
 import { explain, type Model, type Verdict } from 'seedraft/check';
 import type { RunResult } from 'seedraft/sim';

@@ -1,4 +1,7 @@
-/** Matchers for vitest's `expect`. An undecided run or history satisfies neither a matcher nor its `.not`. */
+/**
+ * Matchers for vitest's `expect`. An undecided run or history satisfies neither a matcher nor its
+ * `.not`.
+ */
 import { checkLinearizability, explain, type Model, type Operation } from 'seedraft/check';
 import type { RunResult } from 'seedraft/sim';
 import { describeRun } from './failure-message.ts';
@@ -17,7 +20,9 @@ export const matchers = {
     return { pass, message: () => describeRun(result) };
   },
 
-  /** A run that breaks this rule: S1..S22, L1..L7, LIN; `.not`: a run that was decided and does not. */
+  /**
+   * A run that breaks this rule: S1..S22, L1..L7, LIN; `.not`: a run that was decided and does not.
+   */
   toBreak(this: { readonly isNot?: boolean }, result: RunResult, rule: string): Matched {
     const undecided = result.verdict === 'inconclusive' || result.verdict === 'error';
     const pass = undecided ? this.isNot === true : result.rule === rule;

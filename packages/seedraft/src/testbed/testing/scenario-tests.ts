@@ -1,4 +1,7 @@
-/** A scenario under a range of seeds as tests of any runner: one test a seed, so that the runner names, filters and counts them. */
+/**
+ * A scenario under a range of seeds as tests of any runner: one test a seed, so that the runner
+ * names, filters and counts them.
+ */
 import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
 import { UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
@@ -27,8 +30,9 @@ export interface ScenarioTest {
 }
 
 /**
- * Creates one test for each seed, for `node:test`, Jest and other runners. `scenario` is a file, a folder, the name of a shipped scenario, or an
- * object. Throws UsageError, with line and column, if it is not valid.
+ * Creates one test for each seed, for `node:test`, Jest and other runners. `scenario` is a file, a
+ * folder, the name of a shipped scenario, or an object. Throws UsageError, with line and column, if
+ * it is not valid.
  *
  * @example
  * ```ts

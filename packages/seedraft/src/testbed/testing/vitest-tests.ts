@@ -1,5 +1,6 @@
 /**
- * Scenarios as tests of vitest. A run that could not be decided is skipped for everyone to see, and too many of them fail: silence is no pass.
+ * Scenarios as tests of vitest. A run that could not be decided is skipped for everyone to see, and
+ * too many of them fail: silence is no pass.
  */
 import type { ScenarioInput } from 'seedraft/sim';
 import { afterAll, describe, test } from 'vitest';
@@ -16,8 +17,9 @@ const UNDECIDED_SHARE = 0.05;
 const TIMEOUT = 60_000;
 
 /**
- * Declares one vitest test for each seed. `scenario` is a file, a folder, the name of a shipped scenario, or an object. Inconclusive runs are
- * skipped; if more than 5 % are, the tests fail. Throws UsageError, with line and column, if the scenario is not valid.
+ * Declares one vitest test for each seed. `scenario` is a file, a folder, the name of a shipped
+ * scenario, or an object. Inconclusive runs are skipped; if more than 5 % are, the tests fail.
+ * Throws UsageError, with line and column, if the scenario is not valid.
  *
  * @example
  * ```ts
