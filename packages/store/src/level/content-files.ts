@@ -179,10 +179,12 @@ export class ContentFiles {
 
   /** Deletes the files whose contents all lie before this place. */
   drop(before: number): void {
-    const isOver = (_: Part, at: number): boolean =>
-      (this.#parts[at + 1]?.from ?? this.#end) <= before;
-    if (this.#parts.length > 0 && isOver(this.#parts[0]!, 0))
-      this.#remove(this.#parts.filter(isOver));
+    // An append that is in flight ends beyond `#end`, so its file must stay.
+    const end = this.#isTorn ? Infinity : this.#end;
+    const isUnused = (_: Part, at: number): boolean => (this.#parts[at + 1]?.from ?? end) <= before;
+    if (this.#parts.length > 0 && isUnused(this.#parts[0]!, 0)) {
+      this.#remove(this.#parts.filter(isUnused));
+    }
   }
 
   /** Verifies contents from a place on. Returns the next place; null: one is damaged. */
@@ -216,9 +218,10 @@ export class ContentFiles {
   #remove(parts: readonly Part[]): void {
     this.#parts = this.#parts.filter((part) => !parts.includes(part));
     for (const { file, descriptor } of parts) {
-      // In this order the space is freed by another thread.
+      // The last close frees the space, in the thread pool. It waits for reads in flight, since
+      // the descriptor's number is reused at once.
       this.#files.remove(file);
-      close(descriptor);
+      void Promise.all(this.#reads).then(() => close(descriptor));
     }
   }
 }
