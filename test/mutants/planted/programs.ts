@@ -13,7 +13,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: '    if (this.#patience < 0) this.#onSilent();',
     rule: 'members serve again soon',
     test: {
-      file: 'test/node/silent-links.test.ts',
+      file: 'test/node/silent-links.system.test.ts',
       name: 'members follow again when a failed network is back, on new connections',
     },
   },
@@ -25,7 +25,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: '    while (token < 0 && !isFresh(askedAt, this.#ttl)) {',
     rule: 'a lock that is returned is held',
     test: {
-      file: 'test/programs/locks.test.ts',
+      file: 'test/programs/locks.sim.test.ts',
       name: 'a lock whose answer comes after its ttl is held when it is returned',
     },
   },
@@ -44,7 +44,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     ],
     rule: 'a holder that reaches the cluster keeps its lock',
     test: {
-      file: 'test/programs/locks.test.ts',
+      file: 'test/programs/locks.sim.test.ts',
       name: 'a lock outlives one of 6 s, whenever that begins',
     },
   },
@@ -55,7 +55,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: '{ timeout: Infinity, ...',
     replace: '{ timeout: driver.timeout, ...',
     rule: 'a watch goes on and misses nothing',
-    test: { file: 'test/programs/locks.test.ts', name: 'waits and watches last through 90 s' },
+    test: { file: 'test/programs/locks.sim.test.ts', name: 'waits and watches last through 90 s' },
   },
   {
     id: 'OLD-ADDRESS',
@@ -65,7 +65,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'if (this.#address !== logged && !this.#failed.has(logged)) {',
     replace: 'if (this.#address !== logged && !this.#failed.has(logged) && this.#isStopped) {',
     test: {
-      file: 'test/node/peers.test.ts',
+      file: 'test/node/peers.system.test.ts',
       name: 'a member that returns once more while it is being dialled at its new address is recorded there',
     },
   },
@@ -77,7 +77,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: "const path = new URL(url, 'http://member').pathname;",
     rule: 'every member is ready',
     test: {
-      file: 'test/seedraft/http-listeners.test.ts',
+      file: 'test/seedraft/server/http-listeners.system.test.ts',
       name: 'every door answers every request line in HTTP',
     },
   },
@@ -88,7 +88,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'if (flaw !== null) throw',
     replace: "if (flaw !== null && name === 'peers') throw",
     test: {
-      file: 'test/node/credentials.test.ts',
+      file: 'test/node/credentials.system.test.ts',
       name: 'a certificate that cannot be used changes nothing, not even for the ports whose own is whole',
     },
   },
@@ -99,7 +99,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: "ca: pem(ca), minVersion: 'TLSv1.3' };",
     replace: 'ca: pem(ca) };',
     test: {
-      file: 'test/node/credentials.test.ts',
+      file: 'test/node/credentials.system.test.ts',
       name: 'TLS 1.2 is refused at both ports, before and after a renewal',
     },
   },
@@ -110,7 +110,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'this.#hasUnparsed = true;',
     replace: 'this.#hasUnparsed = !this.#isBusy;',
     rule: 'Redis commands that overlap are all answered',
-    test: { file: 'test/api/overlapping.test.ts', name: 'redis' },
+    test: { file: 'test/api/overlapping.system.test.ts', name: 'redis' },
   },
   {
     id: 'UNGUARDED-SCRIPT',
@@ -119,7 +119,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'const guards = [...work.guards, ...state.guards];',
     replace: 'const guards = [...work.guards];',
     test: {
-      file: 'test/api/resp-scripts.test.ts',
+      file: 'test/api/resp-scripts.system.test.ts',
       name: 'scripts at every member that count the same key lose nothing',
     },
   },
@@ -164,7 +164,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: "if (IsTruncated === false || token === '') return;",
     replace: 'if (IsTruncated === false && NextContinuationToken === undefined) return;',
     test: {
-      file: 'test/seedraft/s3-stores.test.ts',
+      file: 'test/seedraft/server/s3-stores.system.test.ts',
       name: 'a list ends with an empty token; one that repeats itself or never ends is refused',
     },
   },
@@ -175,7 +175,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'return flaw === null ? null :',
     replace: "return flaw === null || code !== '' ? null :",
     test: {
-      file: 'test/client/lasting-failures.test.ts',
+      file: 'test/client/lasting-failures.system.test.ts',
       name: 'a member without TLS, another CA, another name',
     },
   },
@@ -197,7 +197,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'isIP(host) === 0 ? { servername: host }',
     replace: 'isIP(host) === 7 ? { servername: host }',
     test: {
-      file: 'test/node/credentials.test.ts',
+      file: 'test/node/credentials.system.test.ts',
       name: 'a member is asked for by its name, by which routers pass TLS on; an IP address is no name',
     },
   },
@@ -220,7 +220,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'Math.min(FIRST_PAUSE_MS, LONGEST_PAUSE_MS)',
     rule: 'a newcomer that hangs up is dialled ever more rarely',
     test: {
-      file: 'test/node/peers.test.ts',
+      file: 'test/node/peers.system.test.ts',
       name: 'a peer that ends each connection at once is dialled after longer and longer pauses',
     },
   },
@@ -256,7 +256,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'if (sockets.size > CONNECTIONS) socket.destroy();',
     rule: 'idle connections keep no probe waiting',
     test: {
-      file: 'test/seedraft/metrics-listener.test.ts',
+      file: 'test/seedraft/server/metrics-listener.system.test.ts',
       name: 'connections that ask for nothing keep nobody out who asks whether the member lives',
     },
   },
@@ -267,7 +267,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'await this.#client.send(abort).catch(() => {});',
     replace: 'void abort;',
     test: {
-      file: 'test/seedraft/s3-backups.test.ts',
+      file: 'test/seedraft/server/s3-backups.system.test.ts',
       name: 'a store that refuses a part: no object, no half-made upload, and the state is let go',
     },
   },
@@ -291,7 +291,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
       },
     ],
     rule: 'ALIVE',
-    test: { file: 'test/seedraft/signals.test.ts', name: 'signals at every moment' },
+    test: { file: 'test/seedraft/server/signals.system.test.ts', name: 'signals at every moment' },
   },
   {
     id: 'SCAN-WITHOUT-TYPE',
@@ -301,7 +301,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: '{ MATCH: 1, COUNT: 1 }',
     rule: 'Redis libraries get what they ask for',
     test: {
-      file: 'test/api/resp.test.ts',
+      file: 'test/api/resp.system.test.ts',
       name: 'a scan of one type, and what other clients send for a cursor',
     },
   },
@@ -313,7 +313,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: "if (!Object.hasOwn(ARITY, word) || word.startsWith('GET')) {",
     rule: 'Redis libraries get what they ask for',
     test: {
-      file: 'test/api/tls.test.ts',
+      file: 'test/api/tls.system.test.ts',
       name: 'ioredis and node-redis over sentinels, with TLS and a token',
     },
   },
@@ -332,7 +332,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     ],
     rule: 'every answer is one of its protocol',
     test: {
-      file: 'test/api/resp.test.ts',
+      file: 'test/api/resp.system.test.ts',
       name: 'without a leader: prompt errors, stale reads by wish, and a stop ends every connection',
     },
   },
@@ -344,7 +344,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'maxArguments: MAX_ARGUMENTS / 64 }',
     rule: 'Redis deletes as many keys as a request holds',
     test: {
-      file: 'test/api/resp.test.ts',
+      file: 'test/api/resp.system.test.ts',
       name: 'as many keys as a request holds are deleted, counted and read at once; KEYS knows no bound of its own',
     },
   },
@@ -355,7 +355,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'this.#left === this.#known[0] ? this.#address',
     replace: 'this.#left === this.#known[0] && this.#isStopped ? this.#address',
     rule: 'the list of members leads to each of them',
-    test: { file: 'test/seedraft/moves.test.ts', name: 'moved one by one, and all at once' },
+    test: { file: 'test/seedraft/server/moves.system.test.ts', name: 'moved one by one, and all at once' },
   },
   {
     id: 'LAST-WORDS',
@@ -364,7 +364,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'if (!hasAnswered || before.isClosed) {',
     replace: 'if (!hasAnswered) {',
     test: {
-      file: 'test/node/peers.test.ts',
+      file: 'test/node/peers.system.test.ts',
       name: 'two processes of one member: the later one is refused if the earlier one lives',
     },
   },
@@ -376,7 +376,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: "if (!CURSOR.test(given) || given.startsWith('-')) throw",
     rule: 'Redis libraries get what they ask for',
     test: {
-      file: 'test/api/resp.test.ts',
+      file: 'test/api/resp.system.test.ts',
       name: 'a scan of one type, and what other clients send for a cursor',
     },
   },
@@ -400,7 +400,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: "if (address === '' || there === undefined || there.id > 0) continue;",
     rule: 'one address has one member',
     test: {
-      file: 'test/client/tickets.test.ts',
+      file: 'test/client/tickets.system.test.ts',
       name: 'one more member is never recorded where one is, be it asked for twice at once',
     },
   },
@@ -411,7 +411,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'if (raft.commitIndex >= this.#configurationAt) peers.recorded();',
     replace: 'if (raft.commitIndex < 0 * this.#configurationAt) peers.recorded();',
     rule: 'what an operator changes in the list of members stays',
-    test: { file: 'test/seedraft/recipes.test.ts', name: 'all members get other addresses' },
+    test: { file: 'test/seedraft/server/recipes.system.test.ts', name: 'all members get other addresses' },
   },
   {
     id: 'HASTY-BACKUP',
@@ -421,7 +421,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     replace: 'setTimeout(giveUp, patience || timerDelay(patience))',
     rule: 'a backup may take as long as somebody allows',
     test: {
-      file: 'test/client/long-times.test.ts',
+      file: 'test/client/long-times.system.test.ts',
       name: 'calls, backups and locks may take %d ms',
     },
   },
@@ -440,7 +440,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     ],
     rule: 'a client that expects TLS is told at once that there is none',
     test: {
-      file: 'test/client/lasting-failures.test.ts',
+      file: 'test/client/lasting-failures.system.test.ts',
       name: 'a member without TLS, another CA, another name',
     },
   },

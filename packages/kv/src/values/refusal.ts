@@ -4,7 +4,7 @@
  *
  * Sessions remember answers, so each sentence is part of the replicated state. If one version
  * changes a sentence, members of different versions get different digests. So a new wording needs a
- * feature level (replica's levels.ts); test/released/state.test.ts fails without one.
+ * feature level (replica's levels.ts); test/released/state.system.test.ts fails without one.
  */
 import type { KvType } from '../contract/command.ts';
 import type { KvRefusalCode, KvRefused } from '../contract/result.ts';

@@ -1,0 +1,27 @@
+/**
+ * The scripts of `seedraft completion`, in bash as it asks them: they offer what the program has at
+ * that place.
+ */
+import { execFileSync } from 'node:child_process';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+
+const BIN = path.join(
+  fileURLToPath(new URL('../../..', import.meta.url)),
+  'packages/seedraft/bin/seedraft.js',
+);
+const script = execFileSync(process.execPath, [BIN, 'completion', 'bash'], { encoding: 'utf8' });
+
+test.each([
+  [['fu'], 'fuzz'],
+  [['kv', ''], 'get put delete cas incr expire scan watch --help'],
+  [['kv', 'get', 'a key', '--tok'], '--token'],
+  [['run', 'calm', '--se'], '--seed'],
+  [['--version', 'clu'], 'cluster'],
+])('%j', (words, offered) => {
+  const ask = `${script}
+COMP_WORDS=(seedraft "$@"); COMP_CWORD=$#; _seedraft; echo "\${COMPREPLY[*]}"`;
+  const said = execFileSync('bash', ['-c', ask, 'bash', ...words], { encoding: 'utf8' });
+  expect(said).toBe(`${offered}\n`);
+});

@@ -1,0 +1,62 @@
+/**
+ * A machine that does not let a command work is no fault of the program: one sentence names the
+ * place and the remedy, and the exit code is that of a usage error.
+ */
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { environmentFailure } from '../../../packages/seedraft/src/support/environment-failure.ts';
+import { EXIT } from '../../../packages/seedraft/src/support/exit-codes.ts';
+import { BIN, ended } from '../../tools/ended.ts';
+
+async function seedraft(cwd: string, env: Readonly<Record<string, string>>, ...args: string[]) {
+  const { code, stdout, stderr } = await ended(process.execPath, [BIN, ...args], { cwd, env });
+  return { code, said: stdout + stderr };
+}
+
+// Not even root makes folders there.
+test.skipIf(!existsSync('/sys/kernel'))('cluster up where nobody may write', async () => {
+  const { code, said } = await seedraft('/sys', {}, 'cluster', 'up');
+  expect(code).toBe(EXIT.usage);
+  expect(said).toMatch(
+    /^error: \/sys cannot be written: permission denied; .*--directory DIR\.\n$/,
+  );
+  const own = mkdtempSync(path.join(tmpdir(), 'seedraft-environment-'));
+  const other = await seedraft('/', { TMPDIR: '/nowhere' }, 'cluster', 'up', '--directory', own);
+  rmSync(own, { recursive: true });
+  expect(other.code).toBe(EXIT.usage);
+  expect(other.said).toMatch(/^error: .*\/nowhere.* TMPDIR\.\n$/);
+});
+
+test('what the system says becomes a sentence; anything else stays a fault of the program', async () => {
+  const server = createServer();
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const { port } = server.address() as { port: number };
+  const taken = await new Promise((resolve) => {
+    createServer().on('error', resolve).listen(port, '127.0.0.1');
+  });
+  server.close();
+  expect(environmentFailure(taken)).toEqual({
+    code: EXIT.usage,
+    message: `port ${port} of 127.0.0.1 is in use by another process; use another port.`,
+  });
+  const full = Object.assign(new Error('ENOSPC'), {
+    code: 'ENOSPC',
+    syscall: 'write',
+    path: 'r/1',
+  });
+  expect(environmentFailure(full)).toMatchObject({
+    code: EXIT.refused,
+    message: expect.stringMatching(/^r\/1: the disk is full/),
+  });
+  for (const ours of [
+    new TypeError('x is not a function'),
+    undefined,
+    'text',
+    { code: 'EACCES' },
+  ]) {
+    expect(environmentFailure(ours)).toBeNull();
+  }
+});

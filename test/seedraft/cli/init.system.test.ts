@@ -1,0 +1,160 @@
+/**
+ * `seedraft init` as a process: all of its files or none, whatever is in the way, and what was
+ * there stays. That they work is tried with the examples.
+ */
+import { spawnSync } from 'node:child_process';
+import {
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
+
+const TOP = fileURLToPath(new URL('../../..', import.meta.url));
+const BIN = path.join(TOP, 'packages/seedraft/bin/seedraft.js');
+const place = mkdtempSync(path.join(tmpdir(), 'seedraft-init-'));
+afterAll(() => rmSync(place, { recursive: true }));
+
+function init(folder: string): { code: number | null; stderr: string } {
+  const { status, stderr } = spawnSync(process.execPath, [BIN, 'init'], {
+    cwd: folder,
+    encoding: 'utf8',
+    env: { ...process.env, NO_COLOR: '1' },
+  });
+  return { code: status, stderr };
+}
+
+describe('a package of a larger repository', () => {
+  const inRepository = (files: Record<string, string>) => {
+    const top = mkdtempSync(path.join(place, 'repository-'));
+    const folder = path.join(top, 'apps/shop');
+    mkdirSync(path.join(top, '.git'));
+    mkdirSync(folder, { recursive: true });
+    mkdirSync(path.join(top, 'node_modules'));
+    symlinkSync(TOP, path.join(top, 'node_modules/seedraft'));
+    for (const [name, text] of Object.entries(files)) writeFileSync(path.join(top, name), text);
+    expect(init(folder)).toEqual({ code: 0, stderr: '' });
+    return (name: string) => readFileSync(path.join(top, name), 'utf8');
+  };
+
+  test("has its workflow at the top, with the project's package manager and Node", () => {
+    const read = inRepository({ 'pnpm-lock.yaml': '', '.nvmrc': 'v22.3.0\n' });
+    const { jobs } = parse(read('.github/workflows/seedraft-apps-shop.yml'));
+    expect(jobs.fuzz.defaults.run).toEqual({ 'working-directory': 'apps/shop' });
+    const [, enable, setup, install, ...rest] = jobs.fuzz.steps;
+    expect([enable.run, setup.with]).toEqual([
+      'corepack enable',
+      { 'node-version': 22, cache: 'pnpm' },
+    ]);
+    expect(install).toEqual({
+      run: 'pnpm install --frozen-lockfile',
+      'working-directory': '.',
+    });
+    expect(rest[1].run).toBe('pnpm exec seedraft fuzz --for 2m');
+    expect(rest.at(-1).with.path).toBe('apps/shop/runs');
+    const [first] = read('apps/shop/scenarios/leader-crashes.yaml').split('\n');
+    const [, schema] = /^# yaml-language-server: \$schema=(\S+)$/.exec(first!) ?? [];
+    expect(JSON.parse(read(path.join('apps/shop/scenarios', schema!)))).toHaveProperty('$schema');
+  });
+
+  test('has a job of GitLab where the repository is there', () => {
+    const config = '[remote "origin"]\n\turl = git@gitlab.com:me/shop.git\n';
+    const own = inRepository({ '.git/config': config, 'yarn.lock': '' });
+    expect(parse(own('.gitlab-ci.yml')).seedraft.script).toEqual([
+      'corepack enable',
+      'yarn install --immutable',
+      'cd "$CI_PROJECT_DIR/apps/shop"',
+      'yarn vitest run',
+      'yarn seedraft fuzz --for 2m',
+    ]);
+    const beside = inRepository({ '.gitlab-ci.yml': 'test: {}\n' });
+    expect(beside('.gitlab-ci.yml')).toBe('test: {}\n');
+    expect(parse(beside('.gitlab/seedraft.yml')).seedraft.image).toBe('node:24');
+  });
+});
+
+/** Every name in it; links are not followed. */
+const namesIn = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
+
+const ALL = [
+  '.github',
+  '.github/workflows',
+  '.github/workflows/seedraft.yml',
+  'scenarios',
+  'scenarios/leader-crashes.yaml',
+  'seedraft.config.ts',
+  'seedraft.test.ts',
+];
+
+/** What is in the way, what is said of it, and how it is put out of the way. */
+const OBSTACLES: readonly [string, (folder: string) => void, RegExp, (folder: string) => void][] = [
+  [
+    'a file where a folder goes',
+    (folder) => writeFileSync(path.join(folder, 'scenarios'), 'mine'),
+    /scenarios is no folder, so scenarios\/leader-crashes\.yaml has no place; nothing was written/,
+    (folder) => unlinkSync(path.join(folder, 'scenarios')),
+  ],
+  [
+    'a link to nowhere where a folder goes',
+    (folder) => symlinkSync('nowhere', path.join(folder, '.github')),
+    /\.github is no folder, so \.github\/workflows\/seedraft\.yml has no place/,
+    (folder) => unlinkSync(path.join(folder, '.github')),
+  ],
+  [
+    'a link to nowhere where a file goes',
+    (folder) => symlinkSync('nowhere', path.join(folder, 'seedraft.test.ts')),
+    /seedraft\.test\.ts exists already; nothing was written/,
+    (folder) => unlinkSync(path.join(folder, 'seedraft.test.ts')),
+  ],
+  [
+    'a folder where a file goes',
+    (folder) => mkdirSync(path.join(folder, 'seedraft.config.ts')),
+    /seedraft\.config\.ts exists already/,
+    (folder) => rmSync(path.join(folder, 'seedraft.config.ts'), { recursive: true }),
+  ],
+];
+
+describe.each(OBSTACLES)('%s', (_, put, sentence, remove) => {
+  test('is said, and nothing is written until it is gone', () => {
+    const folder = mkdtempSync(path.join(place, 'project-'));
+    put(folder);
+    const before = namesIn(folder);
+    expect(init(folder)).toEqual({ code: 64, stderr: expect.stringMatching(sentence) });
+    expect(namesIn(folder)).toEqual(before);
+    remove(folder);
+    expect(init(folder)).toEqual({ code: 0, stderr: '' });
+    expect(namesIn(folder)).toEqual(ALL);
+  });
+});
+
+test.skipIf(process.platform !== 'linux')(
+  'what fails on the way leaves nothing behind, and what was there stays',
+  () => {
+    const folder = mkdtempSync(path.join(place, 'project-'));
+    mkdirSync(path.join(folder, 'scenarios'));
+    writeFileSync(path.join(folder, 'scenarios/mine.yaml'), 'name: mine\n');
+    // Nobody, not even root, can make a folder there: the last file fails.
+    symlinkSync('/proc', path.join(folder, '.github'));
+    expect(init(folder)).toEqual({
+      code: 64,
+      stderr: expect.stringMatching(
+        /\.github\/workflows\/seedraft\.yml cannot be written: .+\. Nothing was written/,
+      ),
+    });
+    expect(readdirSync(folder).sort()).toEqual(['.github', 'scenarios']);
+    expect(readdirSync(path.join(folder, 'scenarios'))).toEqual(['mine.yaml']);
+    expect(readFileSync(path.join(folder, 'scenarios/mine.yaml'), 'utf8')).toBe('name: mine\n');
+    expect(lstatSync(path.join(folder, '.github')).isSymbolicLink()).toBe(true);
+  },
+);

@@ -1,0 +1,127 @@
+/**
+ * Proves: what runs out does not end a member. With a small heap it refuses writes before the heap
+ * is full, takes deletions, and starts again under the same heap; idle clients leave it the file
+ * descriptors that it needs itself.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect as dial, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { connect } from 'seedraft/client';
+import { afterEach, expect, test } from 'vitest';
+
+const BIN = fileURLToPath(new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url));
+const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-limits-'));
+const members: ChildProcess[] = [];
+const sockets: Socket[] = [];
+
+afterEach(async () => {
+  for (const socket of sockets.splice(0)) socket.destroy();
+  for (const member of members.splice(0)) await end(member);
+  rmSync(folder, { recursive: true, force: true, maxRetries: 9 });
+});
+
+async function end(member: ChildProcess): Promise<void> {
+  if (member.exitCode !== null || member.signalCode !== null) return;
+  const gone = once(member, 'exit');
+  member.kill('SIGKILL');
+  await gone;
+}
+
+interface Doors {
+  readonly member: ChildProcess;
+  readonly clients: string;
+  readonly figures: string;
+  readonly redis: number;
+}
+
+/** One member, once it is ready. `shell` is done before it. */
+async function serve(shell: string, environment: NodeJS.ProcessEnv = {}): Promise<Doors> {
+  const flags = ['--bootstrap', '--cluster', 'one', '--data', path.join(folder, 'd')];
+  const ports = ['--peer-listen', '--client-listen', '--http-listen'];
+  const listen = ports.flatMap((port) => [port, '127.0.0.1:0']);
+  const all = [BIN, 'serve', ...flags, ...listen, '--api', 'redis=127.0.0.1:0'];
+  const member = spawn('sh', ['-c', `${shell}exec "$0" "$@"`, process.execPath, ...all], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+    env: { ...process.env, NO_COLOR: '1', ...environment },
+  });
+  members.push(member);
+  const said: string[] = [];
+  const found = (what: RegExp): string => what.exec(said.join('\n'))?.[1] ?? '';
+  await new Promise<void>((resolve, reject) => {
+    createInterface({ input: member.stderr! }).on('line', (line) => {
+      said.push(line);
+      if (found(/serves redis at (\S+)/) !== '' && found(/(is leader)/) !== '') resolve();
+    });
+    member.once('exit', () => reject(new Error(said.join('\n'))));
+  });
+  const redis = Number(found(/serves redis at \S+:(\d+)/));
+  return {
+    member,
+    clients: found(/clients at (\S+)/),
+    figures: found(/metrics at (http:\/\/[^/]+)/),
+    redis,
+  };
+}
+
+async function page(doors: Doors, name: string): Promise<string> {
+  return await (await fetch(`${doors.figures}/${name}`)).text();
+}
+
+test('a small heap: writes are refused before it is full, deletions are not, and it starts again', async () => {
+  const heap = { NODE_OPTIONS: '--max-old-space-size=96 --max-semi-space-size=4' };
+  let doors = await serve('', heap);
+  let client = await connect({ endpoints: [doors.clients] });
+  let count = 0;
+  const fill = async (): Promise<never> => {
+    for (;;) {
+      const puts = Array.from({ length: 1000 }, (_, at) => {
+        const value = count + at + 1;
+        return ['put', '', `key${value}`, value];
+      });
+      await client.batch(puts);
+      count += puts.length;
+    }
+  };
+  await expect(fill()).rejects.toMatchObject({
+    code: 'STATE_LIMIT',
+    message: expect.stringMatching(/delete what is no longer needed.*--max-old-space-size/s),
+  });
+  expect(count).toBeGreaterThan(20_000);
+  await expect
+    .poll(() => page(doors, 'readyz'))
+    .toMatch(/ready\n.*reached its share of the JavaScript heap/s);
+  expect(await client.kv('').delete('key1')).toBeTruthy();
+  await client.close();
+  await end(doors.member);
+
+  doors = await serve('', heap);
+  client = await connect({ endpoints: [doors.clients] });
+  expect(await client.query(['get', '', 'key2'])).toMatchObject({ item: { value: 2 } });
+  expect(await client.query(['get', '', 'key1'])).toEqual({ status: 'missing' });
+  await client.close();
+});
+
+test('idle clients leave the descriptors that the store, peers and /metrics need', async () => {
+  const doors = await serve('ulimit -n 160; ');
+  const client = await connect({ endpoints: [doors.clients] });
+  await client.kv().put('first', 1);
+  const closed: Promise<unknown>[] = [];
+  for (let i = 0; i < 250; i += 1) {
+    const socket = dial(doors.redis, '127.0.0.1').on('error', () => {});
+    sockets.push(socket);
+    closed.push(once(socket, 'close'));
+  }
+  await Promise.race(closed);
+  // LevelDB begins its next log after 4 MiB.
+  for (let i = 0; i < 60; i += 1) await client.kv().put('key', `${i % 10}`.repeat(100_000));
+  await expect
+    .poll(() => page(doors, 'readyz'))
+    .toMatch(/New clients are refused: .* raise the limit/);
+  await expect.poll(() => page(doors, 'metrics')).toMatch(/^seedraft_problem\{.*CLIENTS_REFUSED/m);
+  await client.close();
+});

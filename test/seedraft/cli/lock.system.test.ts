@@ -1,0 +1,77 @@
+/**
+ * `seedraft lock` and `seedraft elect` as processes, at a real cluster: one command at a time, its
+ * exit code passed on, and who is elected.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { connect } from 'seedraft/client';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { NodeCluster } from '../../node/cluster.ts';
+
+const COMMAND = new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url).pathname;
+let cluster;
+let env;
+
+beforeAll(async () => {
+  cluster = await NodeCluster.start(1);
+  const { clientAddress } = await cluster.leader();
+  env = { ...process.env, SEEDRAFT_ENDPOINTS: clientAddress };
+});
+afterAll(() => cluster.stop());
+
+function start(...args) {
+  const child = spawn(process.execPath, [COMMAND, ...args], { env });
+  const said = { out: '', err: '' };
+  child.stdout.on('data', (bytes) => (said.out += bytes));
+  child.stderr.on('data', (bytes) => (said.err += bytes));
+  const ended = once(child, 'close').then(([code]) => ({ code, ...said }));
+  return { child, said, ended };
+}
+
+test('the command runs under the lock, and its exit code is passed on', async () => {
+  const holder = start('lock', 'job');
+  await expect.poll(() => holder.said.out).toMatch(/^\d+\n$/);
+  const refused = await start('lock', 'job', '--timeout', '2s', '--', 'echo', 'no').ended;
+  expect(refused).toMatchObject({ code: 1, out: '' });
+  expect(refused.err).toMatch(/LOCK_HELD: .* held job/);
+  const next = start('lock', 'job', '--', 'sh', '-c', 'echo $SEEDRAFT_LOCK_TOKEN; exit 3');
+  holder.child.kill('SIGINT');
+  expect(await holder.ended).toMatchObject({ code: 0 });
+  const { code, out } = await next.ended;
+  expect(code).toBe(3);
+  expect(Number(out)).toBeGreaterThan(Number(holder.said.out));
+});
+
+test('the value of who is elected is shown, until its command has ended', async () => {
+  const elected = start('elect', 'boss', 'a:80', '--', 'cat');
+  await expect.poll(async () => (await start('elect', 'boss').ended).out).toBe('a:80\n');
+  elected.child.kill('SIGTERM');
+  await elected.ended;
+  const json = await start('elect', 'boss', '--json').ended;
+  expect(json).toMatchObject({ code: 1, out: '{"name":"boss","elected":null}\n' });
+});
+
+async function ownClient() {
+  const client = await connect({ endpoints: [env.SEEDRAFT_ENDPOINTS] });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+test('--timeout 0 makes one attempt', async () => {
+  const attempt = () => start('lock', 'once', '--timeout', '0', '--', 'echo', 'ran').ended;
+  expect(await attempt()).toMatchObject({ code: 0, out: 'ran\n' });
+  await (await ownClient()).lock('once');
+  expect(await attempt()).toMatchObject({ code: 1, out: '' });
+});
+
+test.each([
+  ['kv watch w', (client) => client.kv().put('w', 1)],
+  ['elect w --watch', (client) => client.lock('w', { value: 'me' })],
+])('%s ends quietly at the first change after its reader has gone', async (line, change) => {
+  const { child, ended } = start(...line.split(' '));
+  onTestFinished(() => child.kill('SIGKILL'));
+  await once(child.stdout, 'data');
+  await once(child.stdout.destroy(), 'close');
+  await change(await ownClient());
+  expect(await ended).toMatchObject({ code: 0, err: expect.not.stringMatching(/error|warning/) });
+});

@@ -1,0 +1,111 @@
+/**
+ * Whatever a request line contains, a member lives on: odd paths are sent to every HTTP port that
+ * it has. The doors are open in this process, so an exception that nobody catches fails the run;
+ * each answers in HTTP, and the port for figures knows no path but its own.
+ */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import fc from 'fast-check';
+import { Credentials, formatAddress, type RunningNode } from 'seedraft/node';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Apis, openApis } from '../../../packages/seedraft/src/server/serve/apis.ts';
+import {
+  type HttpListener,
+  openHttpListener,
+} from '../../../packages/seedraft/src/server/serve/http.ts';
+import { WatchedMember } from '../../../packages/seedraft/src/server/serve/watched-member.ts';
+import { NodeCluster } from '../../node/cluster.ts';
+
+const HTTP_PROTOCOLS = ['distraft', 'uring', 'raftify'] as const;
+const LOOPBACK = { host: '127.0.0.1', port: 0 };
+let cluster: NodeCluster;
+let apis: Apis;
+let door: HttpListener;
+
+beforeAll(async () => {
+  cluster = await NodeCluster.start(1);
+  const node: RunningNode = await cluster.leader();
+  const wishes = HTTP_PROTOCOLS.map((protocol) => ({ protocol, listen: LOOPBACK }));
+  const credentials = new Credentials();
+  const flags = { isTlsOnly: false, origins: [], hasTesting: false };
+  apis = await openApis(node, { wishes, credentials, ...flags });
+  const watched = new WatchedMember();
+  watched.begin(node);
+  door = await openHttpListener(LOOPBACK, watched);
+});
+afterAll(async () => {
+  await door.close();
+  await apis.stop();
+  await cluster.stop();
+});
+
+/** The status of the answer; 0: the connection was closed without one. */
+async function ask(address: string, line: string): Promise<number> {
+  const [host, port] = address.split(':');
+  const socket = connect({ host: host!, port: Number(port) });
+  socket.on('error', () => {});
+  let answer = '';
+  socket.on('data', (piece) => {
+    answer += piece.toString('latin1');
+  });
+  socket.write(Buffer.from(`${line}\r\nHost: x\r\nConnection: close\r\n\r\n`, 'latin1'));
+  await once(socket, 'close');
+  return Number(/^HTTP\/1\.1 (\d{3})/.exec(answer)?.[1] ?? 0);
+}
+
+const piece = fc.constantFrom(
+  '/',
+  '//',
+  '\\',
+  '.',
+  '..',
+  ':',
+  '@',
+  '?',
+  '#',
+  '%',
+  '%2',
+  '%ff',
+  '%00',
+  '[',
+  ']',
+  '*',
+  'a',
+  'metrics',
+  'status',
+  'http://',
+  'http://a:b',
+  '[::1',
+  'é',
+  '\t',
+  ' ',
+  'x'.repeat(9000),
+);
+const target = fc.array(piece, { minLength: 1, maxLength: 6 }).map((pieces) => pieces.join(''));
+const method = fc.constantFrom('GET', 'GET', 'HEAD', 'POST', 'OPTIONS', 'CONNECT', 'BREW');
+
+test('every door answers every request line in HTTP', async () => {
+  const doors = [door.address, ...Object.values(apis.addresses)];
+  expect(doors).toHaveLength(1 + HTTP_PROTOCOLS.length);
+  const property = fc.asyncProperty(method, target, async (verb, path) => {
+    const answers = await Promise.all(doors.map((at) => ask(at, `${verb} ${path} HTTP/1.1`)));
+    // CONNECT is closed without a word.
+    if (verb !== 'CONNECT')
+      for (const status of answers) expect(status).toBeGreaterThanOrEqual(100);
+  });
+  await fc.assert(property, { seed: 1, numRuns: 60 });
+  expect(await ask(door.address, 'GET /healthz HTTP/1.1')).toBe(200);
+});
+
+test.each(['//', '/\\', '//a:b', '/%', '/%ff%', '/metrics/', '//metrics', `/${'x'.repeat(8000)}`])(
+  'the port for figures: %j is not there',
+  async (path) => {
+    expect(await ask(door.address, `GET ${path} HTTP/1.1`)).toBe(404);
+  },
+);
+
+test('the query and the absolute form of a proxy change nothing', async () => {
+  for (const path of ['/healthz?', '/healthz?a=//', `http://${formatAddress(LOOPBACK)}/healthz`]) {
+    expect(await ask(door.address, `GET ${path} HTTP/1.1`), path).toBe(200);
+  }
+});

@@ -1,0 +1,68 @@
+/** `seedraft serve` as its user has it: a process, its words, its end. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import type { MemberStatus } from 'seedraft/wire';
+
+export const BIN = fileURLToPath(
+  new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url),
+);
+
+export class ServedMember {
+  readonly #process: ChildProcess;
+  readonly ended: Promise<number | null>;
+  output = '';
+  #onOutput: () => void = () => {};
+
+  constructor(flags: readonly string[], cwd: string, environment: Record<string, string> = {}) {
+    this.#process = spawn(process.execPath, [BIN, 'serve', ...flags], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      cwd,
+      env: { ...process.env, ...environment },
+    });
+    for (const stream of [this.#process.stdout, this.#process.stderr]) {
+      stream!.setEncoding('utf8').on('data', (text: string) => {
+        this.output += text;
+        this.#onOutput();
+      });
+    }
+    this.ended = new Promise((resolve) => {
+      this.#process.on('close', (code) => resolve(code));
+    });
+  }
+
+  /** Resolves once its output since the last call has this. */
+  async said(pattern: RegExp): Promise<string> {
+    const gone = this.ended.then(() => 'gone');
+    for (;;) {
+      const found = pattern.exec(this.output);
+      if (found !== null) {
+        this.output = this.output.slice(found.index + found[0].length);
+        return found[0];
+      }
+      const news = new Promise<string>((resolve) => {
+        this.#onOutput = () => resolve('more');
+      });
+      const isOver = (await Promise.race([news, gone])) === 'gone';
+      if (isOver && !pattern.test(this.output)) throw new Error(`never ${pattern}: ${this.output}`);
+    }
+  }
+
+  signal(name: NodeJS.Signals): void {
+    this.#process.kill(name);
+  }
+
+  end(name: NodeJS.Signals): Promise<number | null> {
+    this.signal(name);
+    return this.ended;
+  }
+}
+
+/** Of the member whose figures are at `http`; null: it does not serve yet. */
+export async function statusAt(http: string): Promise<MemberStatus | null> {
+  const response = await fetch(`http://${http}/status`).catch(() => null);
+  return response?.ok ? ((await response.json()) as MemberStatus) : null;
+}
+
+export async function isReady(http: string): Promise<boolean> {
+  return (await fetch(`http://${http}/readyz`).catch(() => null))?.ok === true;
+}
