@@ -1,49 +1,86 @@
+/**
+ * Three tiers of tests, told apart by file name:
+ *
+ * - `x.test.ts` (quick) runs from the sources, so nothing has to compile.
+ * - `x.sim.test.ts` has long seeded runs.
+ * - `x.system.test.ts` needs processes, servers, browsers or compilers.
+ */
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { defineConfig } from 'vitest/config';
-import { LongestFirst } from './vitest.order.ts';
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-const house = fileURLToPath(new URL('..', import.meta.url));
+const root = fileURLToPath(new URL('..', import.meta.url));
 
-/**
- * Tests run on the compiled house, as its users and its processes do: what vitest compiles itself
- * reaches every import through an object, which makes the loops of the simulator a third slower.
- * The global setup compiles first, so that a stale build cannot pass.
- */
-const compiled = {
-  name: 'the compiled house',
+/** A `runs` folder holds the tests that shrinking wrote for local failures. */
+const EXCLUDED = ['**/node_modules/**', '**/runs/**'];
+
+/** Redirects relative imports of a package's `src` to its `dist`. */
+const importsFromDist = {
+  name: 'imports from dist',
   enforce: 'pre',
   resolveId(id: string, importer?: string): string | null {
     if (importer === undefined || !/^\.{1,2}\/.*\.ts$/.test(id)) return null;
-    const file = path.relative(house, path.resolve(path.dirname(importer), id));
-    const [, room, module] = /^(packages\/(?!viewer\/)[a-z]+|sim)\/src\/(.+)\.ts$/.exec(file) ?? [];
-    return room === undefined ? null : path.join(house, room, 'dist', `${module}.js`);
+    const file = path.relative(root, path.resolve(path.dirname(importer), id));
+    const [, folder, name] = /^(packages\/(?!viewer\/)[a-z]+|sim)\/src\/(.+)\.ts$/.exec(file) ?? [];
+    return folder === undefined ? null : path.join(root, folder, 'dist', `${name}.js`);
   },
 } as const;
 
+/**
+ * A tier that runs on the compiled package, as users do. Code that Vitest transforms reaches every
+ * import through an object, which makes the simulator a third slower. The global setup compiles
+ * first, so that a stale build cannot pass.
+ */
+function compiledTier(name: string, include: string[]): TestProjectInlineConfiguration {
+  return {
+    extends: true,
+    plugins: [importsFromDist],
+    test: {
+      name,
+      include,
+      exclude: EXCLUDED,
+      globalSetup: path.join(root, '.config/vitest.build.ts'),
+      server: { deps: { external: [/\/(packages\/[a-z]+|sim)\/dist\//] } },
+    },
+  };
+}
+
+/** Runs the quick tier last, so that no worker is left alone with a long file at the end. */
+class QuickLast extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = (file: TestSpecification): number => Number(file.project.name === 'quick');
+    return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
+  }
+}
+
 export default defineConfig({
-  root: house,
-  plugins: [compiled],
+  root,
   test: {
-    include: ['test/**/*.test.ts', 'examples/**/*.test.ts'],
-    // Shrunk failures are tests too, of whoever found them.
-    exclude: ['**/node_modules/**', '**/runs/**'],
-    globalSetup: fileURLToPath(new URL('vitest.build.ts', import.meta.url)),
-    // CI services ask for colours, and tests read what processes say.
+    projects: [
+      {
+        extends: true,
+        ssr: { resolve: { conditions: ['@seedraft/source', 'node'] } },
+        test: {
+          name: 'quick',
+          include: ['test/**/*.test.ts'],
+          exclude: [...EXCLUDED, '**/*.{sim,system}.test.ts'],
+        },
+      },
+      compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
+      compiledTier('system', ['test/**/*.system.test.ts']),
+    ],
+    // CI services ask for colours, and tests read the output of processes.
     env: { NO_COLOR: '1' },
-    setupFiles: fileURLToPath(new URL('vitest.setup.ts', import.meta.url)),
-    server: { deps: { external: [/\/(packages\/[a-z]+|sim)\/dist\//] } },
-    sequence: { sequencer: LongestFirst },
+    setupFiles: path.join(root, '.config/vitest.setup.ts'),
+    sequence: { sequencer: QuickLast },
     pool: 'threads',
-    // Modules hold no state, so files share them: importing the house anew for each file was half
-    // of the suite's time.
+    // Modules hold no state, so files share them. Importing them anew would double the run time.
     isolate: false,
-    // Files wait for processes, elections and disks for a third of their time; by default even one
-    // core is left alone.
+    // More workers than cores: files wait for processes, elections and disks a third of the time.
     maxWorkers: Math.ceil(1.5 * availableParallelism()),
-    // Only what hangs meets these: a busy machine is many times slower, and how fast the product
-    // must be is asserted by its tests.
+    // These limits only end what hangs. A busy machine is many times slower than an idle one.
     testTimeout: 240_000,
     hookTimeout: 240_000,
     expect: { poll: { timeout: 60_000, interval: 20 } },

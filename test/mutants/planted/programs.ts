@@ -355,7 +355,10 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'this.#left === this.#known[0] ? this.#address',
     replace: 'this.#left === this.#known[0] && this.#isStopped ? this.#address',
     rule: 'the list of members leads to each of them',
-    test: { file: 'test/seedraft/server/moves.system.test.ts', name: 'moved one by one, and all at once' },
+    test: {
+      file: 'test/seedraft/server/moves.system.test.ts',
+      name: 'moved one by one, and all at once',
+    },
   },
   {
     id: 'LAST-WORDS',
@@ -411,7 +414,10 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     find: 'if (raft.commitIndex >= this.#configurationAt) peers.recorded();',
     replace: 'if (raft.commitIndex < 0 * this.#configurationAt) peers.recorded();',
     rule: 'what an operator changes in the list of members stays',
-    test: { file: 'test/seedraft/server/recipes.system.test.ts', name: 'all members get other addresses' },
+    test: {
+      file: 'test/seedraft/server/recipes.system.test.ts',
+      name: 'all members get other addresses',
+    },
   },
   {
     id: 'HASTY-BACKUP',

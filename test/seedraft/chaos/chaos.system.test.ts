@@ -24,7 +24,11 @@ import { ChaosFolder } from '../../../packages/seedraft/src/chaos/folder.ts';
 import { LinkRules } from '../../../packages/seedraft/src/chaos/link-rules.ts';
 import { MemberProxy } from '../../../packages/seedraft/src/chaos/member-proxy.ts';
 import { type ChaosResult, runChaos } from '../../../packages/seedraft/src/chaos/run.ts';
-import { chaosPlan, flagScenario, refusalsOf } from '../../../packages/seedraft/src/chaos/scenario.ts';
+import {
+  chaosPlan,
+  flagScenario,
+  refusalsOf,
+} from '../../../packages/seedraft/src/chaos/scenario.ts';
 import { NotDone, type OpenStore, type Store } from '../../../packages/seedraft/src/chaos/store.ts';
 
 const BIN = fileURLToPath(new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url));

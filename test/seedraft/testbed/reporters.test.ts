@@ -18,7 +18,10 @@ import type { UnitResult } from '../../../packages/seedraft/src/testbed/campaign
 import { campaignVerdict } from '../../../packages/seedraft/src/testbed/campaign/verdict.ts';
 import type { CampaignReport } from '../../../packages/seedraft/src/testbed/reporters/campaign-report.ts';
 import { campaignText } from '../../../packages/seedraft/src/testbed/reporters/campaign-text.ts';
-import { annotations, stepSummary } from '../../../packages/seedraft/src/testbed/reporters/github.ts';
+import {
+  annotations,
+  stepSummary,
+} from '../../../packages/seedraft/src/testbed/reporters/github.ts';
 import { junitXml } from '../../../packages/seedraft/src/testbed/reporters/junit.ts';
 import { unitResult } from './unit-results.ts';
 

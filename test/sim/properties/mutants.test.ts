@@ -79,8 +79,8 @@ test.each(BLINDINGS)('$id is about a mutant that is there', ({ golden }) => {
   expect(MUTANTS.map(({ id }) => id)).toContain(golden.mutant);
 });
 
-describe('docs/results.md', () => {
-  const page = readFileSync(path.join(ROOT, 'docs/results.md'), 'utf8');
+describe('test/mutants/RESULTS.md', () => {
+  const page = readFileSync(path.join(ROOT, 'test/mutants/RESULTS.md'), 'utf8');
   const table = (name) => {
     const [, text = ''] = page.split(`<!-- ${name} -->`);
     return tableOf(text.split(`<!-- end of ${name} -->`)[0]);
