@@ -1,7 +1,7 @@
 /** What is wanted of our figures beside etcd's, and what etcd's are on a quiet machine. */
 import { median } from '../rounds.ts';
 import type { Cell } from './cluster.ts';
-import type { Operation } from './load.ts';
+import type { FailureSignal, Operation } from './load.ts';
 
 export const LEVELS = [1, 16, 64, 256, 1000] as const;
 export type Level = (typeof LEVELS)[number];
@@ -87,8 +87,13 @@ export function barsOf(
   return bars;
 }
 
-export function failoverBar(timeout: number, ours: readonly number[], theirs: readonly number[]) {
+export function failoverBar(
+  signal: FailureSignal,
+  timeout: number,
+  ours: readonly number[],
+  theirs: readonly number[],
+) {
   const [mine, other] = [median(ours), median(theirs)];
-  const what = `failover at ${timeout} ms: ${mine.toFixed(0)} ms, etcd ${other.toFixed(0)} ms`;
+  const what = `failover after ${signal} at ${timeout} ms: ${mine.toFixed(0)} ms, etcd ${other.toFixed(0)} ms`;
   return { what, met: mine <= other };
 }

@@ -3,7 +3,14 @@
  * decides a `Contestant`.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { Load, type Operation, type Order, type Outage, type Throughput } from './load.ts';
+import {
+  type FailureSignal,
+  Load,
+  type Operation,
+  type Order,
+  type Outage,
+  type Throughput,
+} from './load.ts';
 import type { Command, MemberProcess } from './processes.ts';
 
 /** Whose cluster it is. */
@@ -143,11 +150,16 @@ export class Cluster {
     return { ...throughput, residentMegabytes: peaks, memberCores };
   }
 
-  /** Kills the leader, measures how long there are no writes, and starts it again. */
-  async failover(): Promise<number> {
+  /** Sends the leader `signal`, measures how long writes are unavailable, and restarts it. */
+  async failover(signal: FailureSignal): Promise<number> {
     const leader = await this.#leader();
     const { pid } = leader;
-    const outage = await this.#load.ask<Outage>({ ...this.#everywhere, do: 'failover', pid });
+    const outage = await this.#load.ask<Outage>({
+      ...this.#everywhere,
+      do: 'failover',
+      pid,
+      signal,
+    });
     await leader.end('SIGKILL');
     leader.start();
     return outage.milliseconds;

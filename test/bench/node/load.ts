@@ -12,6 +12,12 @@ import { createInterface } from 'node:readline';
  */
 export type Operation = 'puts' | 'lone puts' | 'gets';
 
+/**
+ * How the leader fails. After SIGKILL its host refuses connections, which tells the others at once.
+ * After SIGSTOP its connections stay open and silent, like those of a host that has vanished.
+ */
+export type FailureSignal = 'SIGKILL' | 'SIGSTOP';
+
 /** Endpoints are client addresses of members. */
 export type Order = {
   readonly endpoints: readonly string[];
@@ -31,8 +37,8 @@ export type Order = {
       readonly warmMs: number;
       readonly measureMs: number;
     }
-  /** Of the leader's process, which is killed. */
-  | { readonly do: 'failover'; readonly pid: number }
+  /** Sends `signal` to the leader's process `pid`. */
+  | { readonly do: 'failover'; readonly pid: number; readonly signal: FailureSignal }
 );
 
 /** Of the time that counts, without the warm-up. Durations in milliseconds. */
@@ -46,7 +52,7 @@ export interface Throughput {
 }
 
 export interface Outage {
-  /** From the kill to the first success of a write that began after it. */
+  /** From the signal to the first success of a write that began after it. */
   readonly milliseconds: number;
 }
 

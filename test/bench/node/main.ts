@@ -1,9 +1,10 @@
 /**
  * `npm run bench:node [-- --quick] [--json]`: three real members of ours on loopback beside three
  * of etcd, in interleaved rounds, with every figure's bar. Prints; never fails for speed. `--only
- * puts,gets`, `--levels 1,64`, `--rounds N`; `--leader`: both are told of the leader only;
- * `--alone`: without etcd; `--spin N`: beside N busy processes; `--directory`: where data is kept
- * (a new folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our processes.
+ * puts,gets,failover,silence` (the leader is killed, or stopped), `--timeouts 1000` (election
+ * timeouts of those two), `--levels 1,64`, `--rounds N`; `--leader`: both are told of the leader
+ * only; `--alone`: without etcd; `--spin N`: beside N busy processes; `--directory`: where data is
+ * kept (a new folder in it, removed at the end); `--profile FOLDER`: CPU profiles of our processes.
  * `--growth [KEYS...]`: see growth.ts.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -14,7 +15,7 @@ import { LEVELS, type Level } from './bars.ts';
 import { type Cell, Cluster, type Contestant, type Measure } from './cluster.ts';
 import { APT, etcd, ON_DISK, ours } from './contestants.ts';
 import { GROWTH, growth, growthMinutes, writeGrowth } from './growth.ts';
-import type { Operation } from './load.ts';
+import type { FailureSignal, Operation } from './load.ts';
 import { spin } from './processes.ts';
 import { type Failover, type Measured, type Report, write } from './report.ts';
 
@@ -27,7 +28,8 @@ const { values, positionals } = parseArgs({
     alone: { type: 'boolean', default: false },
     leader: { type: 'boolean', default: false },
     rounds: { type: 'string' },
-    only: { type: 'string', default: 'puts,lone puts,gets,failover' },
+    only: { type: 'string', default: 'puts,lone puts,gets,failover,silence' },
+    timeouts: { type: 'string', default: '1000,200' },
     levels: { type: 'string', default: LEVELS.join(',') },
     directory: { type: 'string', default: tmpdir() },
     profile: { type: 'string' },
@@ -133,25 +135,26 @@ function sayCell(round: number, name: string, operation: Operation, level: Level
 async function failover(
   contestants: readonly Contestant[],
   folder: string,
+  signal: FailureSignal,
   timeout: number,
   repetitions: number,
 ): Promise<Failover> {
   const clusters: Cluster[] = [];
   for (const contestant of contestants) {
-    const data = path.join(folder, `${contestant.name}-${timeout}`);
+    const data = path.join(folder, `${contestant.name}-${signal}-${timeout}`);
     clusters.push(await Cluster.start(contestant, data, timeout));
   }
   const milliseconds: Failover['milliseconds'] = { ours: [], etcd: [] };
   for (let repetition = 0; repetition < repetitions; repetition += 1) {
     for (const cluster of clusters) {
       const { name } = cluster.contestant;
-      const one = await cluster.failover();
+      const one = await cluster.failover(signal);
       milliseconds[name].push(one);
-      say(`failover at ${timeout} ms, ${repetition + 1} of ${repetitions}: ${name} ${one | 0} ms`);
+      say(`${signal} at ${timeout} ms, ${repetition + 1} of ${repetitions}: ${name} ${one | 0} ms`);
     }
   }
   for (const cluster of clusters) await cluster.stop();
-  return { timeout, milliseconds };
+  return { signal, timeout, milliseconds };
 }
 
 process.on('SIGTERM', () => process.exit(143));
@@ -173,9 +176,14 @@ const peer = values.alone ? null : etcd(say);
 const contestants = [ours(values.profile ?? null), ...(peer === null ? [] : [peer])];
 const measured = await throughput(contestants, folder);
 const outages: Failover[] = [];
-if (wanted.includes('failover')) {
+for (const [name, signal] of [
+  ['failover', 'SIGKILL'],
+  ['silence', 'SIGSTOP'],
+] as const) {
+  if (!wanted.includes(name)) continue;
   for (const { timeout, repetitions } of failovers) {
-    outages.push(await failover(contestants, folder, timeout, repetitions));
+    if (!values.timeouts.split(',').includes(`${timeout}`)) continue;
+    outages.push(await failover(contestants, folder, signal, timeout, repetitions));
   }
 }
 const report: Report = { rounds, ...measure, folder, measured, outages };

@@ -13,7 +13,7 @@ import {
 } from './bars.ts';
 import type { Cell, Contestant, Measure } from './cluster.ts';
 import { APT, etcdVersion } from './contestants.ts';
-import type { Operation } from './load.ts';
+import type { FailureSignal, Operation } from './load.ts';
 
 export interface Measured {
   readonly operation: Operation;
@@ -22,6 +22,7 @@ export interface Measured {
 }
 
 export interface Failover {
+  readonly signal: FailureSignal;
   /** The election timeout of both, ms. */
   readonly timeout: number;
   readonly milliseconds: Readonly<Record<Contestant['name'], number[]>>;
@@ -59,8 +60,8 @@ export function write(report: Report, contestants: readonly Contestant[], asJson
     ...rows.flatMap((row) => row.bars),
     ...report.outages
       .filter(({ milliseconds }) => milliseconds.etcd.length > 0)
-      .map(({ timeout, milliseconds }) =>
-        failoverBar(timeout, milliseconds.ours, milliseconds.etcd),
+      .map(({ signal, timeout, milliseconds }) =>
+        failoverBar(signal, timeout, milliseconds.ours, milliseconds.etcd),
       ),
   ];
   if (asJson) {
@@ -172,13 +173,13 @@ function table(operation: Operation, rows: readonly Row[]): void {
   }
 }
 
-function failoverLine({ timeout, milliseconds }: Failover): void {
+function failoverLine({ signal, timeout, milliseconds }: Failover): void {
   const of = (all: readonly number[]): string =>
     all.length === 0
       ? 'not measured'
       : `${median(all).toFixed(0)} ms (${all.map((one) => one.toFixed(0)).join(' ')})`;
   console.log(
-    `\nfailover, election timeout ${timeout} ms, from kill -9 of the leader to the first write: ours ${of(milliseconds.ours)}; etcd ${of(milliseconds.etcd)}`,
+    `\nfailover, election timeout ${timeout} ms, from ${signal} of the leader to the first write: ours ${of(milliseconds.ours)}; etcd ${of(milliseconds.etcd)}`,
   );
 }
 

@@ -129,12 +129,12 @@ async function throughput(order: Extract<Order, { do: Operation }>): Promise<Thr
 }
 
 /**
- * Kills the leader and tells after how long the first write that began after the kill was done. One
- * begins every few milliseconds.
+ * Signals the leader, then starts a write every few milliseconds. Returns the time until the first
+ * of them succeeds.
  */
 async function failover(
   client: Client,
-  { keys, pid, bytes }: Extract<Order, { do: 'failover' }>,
+  { keys, pid, signal, bytes }: Extract<Order, { do: 'failover' }>,
 ): Promise<Outage> {
   const kv = client.kv();
   const value = new Uint8Array(bytes);
@@ -142,7 +142,7 @@ async function failover(
     await kv.put(keyOf(n), value);
     await pause(10);
   }
-  process.kill(pid, 'SIGKILL');
+  process.kill(pid, signal);
   const began = performance.now();
   return new Promise((resolve, reject) => {
     let isOver = false;
@@ -154,7 +154,7 @@ async function failover(
     const probe = setInterval(() => {
       if (performance.now() - began > OUTAGE_WITHIN_MS) {
         end();
-        reject(new Error(`no write succeeded within ${OUTAGE_WITHIN_MS} ms of the kill`));
+        reject(new Error(`no write succeeded within ${OUTAGE_WITHIN_MS} ms of ${signal}`));
         return;
       }
       const done = (): void => {

@@ -30,6 +30,7 @@ type order struct {
 	WarmMs      int      `json:"warmMs"`
 	MeasureMs   int      `json:"measureMs"`
 	Pid         int      `json:"pid"`
+	Signal      string   `json:"signal"`
 }
 
 const (
@@ -161,7 +162,7 @@ func throughput(o order) interface{} {
 	}
 }
 
-// Kills the leader and tells after how many milliseconds the first write that began after the kill was done. One begins every few milliseconds.
+// Signals the leader, then starts a write every few milliseconds. Returns the time until the first of them succeeds.
 func failover(o order) interface{} {
 	client := dial(o)
 	defer client.Close()
@@ -169,7 +170,11 @@ func failover(o order) interface{} {
 		must(call(client, "puts", key(n)))
 		time.Sleep(10 * time.Millisecond)
 	}
-	must(syscall.Kill(o.Pid, syscall.SIGKILL))
+	signal := syscall.SIGKILL
+	if o.Signal == "SIGSTOP" {
+		signal = syscall.SIGSTOP
+	}
+	must(syscall.Kill(o.Pid, signal))
 	began := time.Now()
 	done := make(chan float64, 1)
 	probe := time.NewTicker(outageProbe)
@@ -180,7 +185,7 @@ func failover(o order) interface{} {
 			return map[string]interface{}{"milliseconds": ms}
 		case <-probe.C:
 			if time.Since(began) > outageWithin {
-				must(fmt.Errorf("no write succeeded within %v of the kill", outageWithin))
+				must(fmt.Errorf("no write succeeded within %v of %s", outageWithin, o.Signal))
 			}
 			go func(n int) {
 				if call(client, "puts", key(n%o.Keys)) == nil {
