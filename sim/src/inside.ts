@@ -20,7 +20,7 @@ export {
 export type { Phase, System, Wait } from './engine/system.ts';
 export type { Wire } from './engine/wire.ts';
 export { largestDrift } from './plan/settings.ts';
-export { judgedBy } from './protocol/checked-history.ts';
+export { checkAgainstModel } from './protocol/checked-history.ts';
 export type { Invocation } from './protocol/early-observer.ts';
 export { ownPatch } from './recording/format/own-state.ts';
 export { marksOf, shown } from './recording/format/shown.ts';

@@ -149,9 +149,13 @@ describe('a config of programs', () => {
       'cluster({ api: { rediss: 1 } })',
       'api.rediss is not supported; use one of raftnode',
     ],
-    ["client: './client.ts',", '', 'client must name a file whose default export is a visit'],
+    [
+      "client: './client.ts',",
+      '',
+      'client must name a file whose default export runs one iteration',
+    ],
     ['always:', 'model: 7, always:', 'model must be a model of seedraft/check: model: kv()'],
-    ['always:', 'allways:', 'allways means nothing here; it has programs, client, always'],
+    ['always:', 'allways:', 'allways is not a known key; use one of programs, client, always'],
   ])('is refused: %s as %s', async (find, replace, reason) => {
     const file = path.join(folder.path, 'wrong.config.ts');
     writeFileSync(file, text.replace(find, replace).replace('{ define', '{ cluster, define'));

@@ -126,7 +126,7 @@ describe('a machine that breaks its contract is found and named', () => {
       'a promise',
       broken(() => ({ apply: () => Promise.resolve(1) })),
       'S22',
-      /apply returned a promise: a machine is synchronous/,
+      /apply returned a promise: a state machine must be synchronous/,
     ],
     [
       'a throw',
@@ -160,13 +160,13 @@ describe('a machine that breaks its contract is found and named', () => {
         };
       }),
       'S22',
-      /Cannot assign to read only property 'value'.*an answer that is changed later would reach clients changed/,
+      /Cannot assign to read only property 'value'.*a later change would reach clients/,
     ],
     [
-      'an answer that cannot be carried',
+      'an answer that cannot be encoded',
       broken(() => ({ apply: () => new Map() })),
       'S22',
-      /what apply returned cannot be carried/,
+      /what apply returned cannot be encoded/,
     ],
     [
       'a snapshot that throws',
@@ -185,14 +185,14 @@ describe('a machine that breaks its contract is found and named', () => {
       /snapshot must return an iterator over its chunks \(a generator will do\)$/,
     ],
     [
-      'a chunk that cannot be carried',
+      'a chunk that cannot be encoded',
       broken(() => ({
         *snapshot() {
           yield new Map();
         },
       })),
       'S22',
-      /a chunk of the snapshot cannot be carried/,
+      /a chunk of the snapshot cannot be encoded/,
     ],
     [
       'a digest that throws',
@@ -271,9 +271,9 @@ describe('a mistake in what is around the machine says nothing about the cluster
       /must return \{ f, command \} or \{ f, query \}, not \{"f":"add"\}/,
     ],
     [
-      'a command that cannot be carried',
+      'a command that cannot be encoded',
       { workload: () => ({ next: () => ({ f: 'add', input: 1, command: () => 1 }) }) },
-      /the workload's add cannot be carried: UNSUPPORTED/,
+      /the workload's add cannot be encoded: UNSUPPORTED/,
     ],
     [
       'a model that throws',
@@ -297,7 +297,7 @@ describe('a mistake in what is around the machine says nothing about the cluster
   it('no machine was given at all', () => {
     const result = run(ownPlan('none'));
     expect(result.verdict).toBe('mistake');
-    expect(result.reason).toMatch(/no such machine was given/);
+    expect(result.reason).toMatch(/user-defined state machine .* but none was given/);
   });
 
   it('an operation that the model does not know is not judged', () => {

@@ -385,12 +385,12 @@ describe('the contract of a member', () => {
       /Date.now was called during a simulated run.*protocol\.test\.ts:\d+/,
     ],
     ['ambient chance', () => ({ deadline: Math.random() }), /Math.random was called/],
-    ['a promise', async () => ({}), /a member is synchronous/],
-    ['an unknown effect', () => ({ sends: [] }), /step returned sends, which means nothing/],
+    ['a promise', async () => ({}), /a member must be synchronous/],
+    ['an unknown effect', () => ({ sends: [] }), /step returned sends, which is not an effect/],
     [
       'an unknown member',
       () => ({ send: [{ to: 'n9', message: { type: 'Copy', count: 1 } }] }),
-      /sent to n9; there are n1, n2/,
+      /sent to n9, which is not a member; use one of n1, n2/,
     ],
     [
       'an unknown type',
@@ -398,9 +398,9 @@ describe('the contract of a member', () => {
       /type Other, which messages does not list/,
     ],
     [
-      'what cannot be carried',
+      'what cannot be encoded',
       () => ({ persist: { records: { a: new Map() } } }),
-      /the record a cannot be carried/,
+      /the record a cannot be encoded/,
     ],
     [
       'a change after sending',
@@ -410,7 +410,7 @@ describe('the contract of a member', () => {
         list.push(2);
         return undefined;
       },
-      /is frozen from then on/,
+      /are frozen once step returns them/,
     ],
     [
       'an answer to nothing',
@@ -456,7 +456,7 @@ describe('the contract of a member', () => {
     [
       'whom it asks',
       echo({ workload: () => ({ next: () => ({ f: 'x', to: 'n8' }) }) }),
-      /x is asked of n8; there are n1, n2/,
+      /x is addressed to n8, which is not a member; use one of n1, n2/,
     ],
     ['a shape', echo({ messages: ['Copy', 'Copy'] as never }), /each type once/],
     ['a size', echo({ members: 0 }), /must be a number or \[fewest, most\]/],
@@ -476,7 +476,7 @@ describe('the contract of a member', () => {
   });
 
   test('a plan without its protocol, or with too few members for it, is a mistake too', () => {
-    expect(run(planOf(echo())).reason).toMatch(/and none was given/);
+    expect(run(planOf(echo())).reason).toMatch(/but none was given/);
     const plan = planOf(echo());
     const alone = { ...plan, members: plan.members.slice(0, 1) };
     expect(run(alone, { own: echo() }).reason).toMatch(

@@ -16,7 +16,7 @@ export interface ProgramDefinition {
   readonly instances: number;
   readonly env: Readonly<Record<string, string>>;
   readonly files: Files;
-  /** The file of the version before. */
+  /** The file of an earlier version. */
   readonly before?: string;
 }
 
@@ -27,29 +27,29 @@ export interface ClusterDefinition {
   readonly api: Readonly<Partial<Record<ProtocolName, number>>>;
   readonly settings: Settings | ((start: MemberStart) => Settings);
   readonly files: Files;
-  /** The folder of the version before. */
+  /** The folder of an earlier version. */
   readonly before?: string;
 }
 
 /**
- * Files and folders by their path on a machine, and where the project has them, relative to the
- * config. Of a list the machine has the first, and gets the next before each signal of an operator,
- * like renewed certificates.
+ * Maps paths on a machine to files or folders of the project, relative to the config. A list holds
+ * successive versions, such as renewed certificates: the machine starts with the first, and gets
+ * the next before each signal from an operator.
  */
 export type Files = Readonly<Record<string, string | readonly string[]>>;
 
 /** Settings of `seedraft serve` by the names of their flags: `{ 'snapshot-entries': '100' }`. */
 export type Settings = Readonly<Record<string, string>>;
 
-/** A member is about to start. */
+/** Describes one start of a member. */
 export interface MemberStart {
   /** Its host name. */
   readonly machine: string;
-  /** The number of its starts, from 1. */
+  /** The number of this start, counted from 1. */
   readonly start: number;
-  /** It runs the version before, which may not know every setting. */
+  /** Whether it runs the earlier version, which may not know every setting. */
   readonly isBefore: boolean;
-  /** Returns one of these, as the seed decides. */
+  /** Returns an element chosen by the seed. */
   pick<T>(list: readonly T[]): T;
 }
 
@@ -70,7 +70,7 @@ export interface ClusterOptions {
 }
 
 /**
- * Members of a cluster with the built-in key-value store, which clients of seedraft reach at port
+ * Defines a cluster with the built-in key-value store. Clients of seedraft reach it on port
  * 7001.
  */
 export function cluster({
@@ -105,7 +105,7 @@ export interface ProgramOptions {
 }
 
 /**
- * A service that runs on machines of its own. Others reach it by its name in `programs` (any
+ * Defines a service that runs on its own machines. Others reach it by its name in `programs` (any
  * instance), or by `NAME-1`, `NAME-2`, ...
  */
 export function program(
@@ -116,7 +116,7 @@ export function program(
 }
 
 /**
- * An operation of a client, with the result that the client knows of. Times are milliseconds since
+ * An operation of a client, with the result that the client saw. Times are milliseconds since
  * the start of the run.
  */
 export interface SeenOperation {
@@ -126,7 +126,7 @@ export interface SeenOperation {
   readonly name: string;
   readonly input: unknown;
   /**
-   * `failed`: it threw `error`, so it may have had an effect or not, unless the error's own
+   * `failed` means that it threw `error`. It may still have taken effect, unless the error's own
    * `outcome` is `not applied`.
    */
   readonly outcome: 'open' | 'ok' | 'failed';
@@ -137,17 +137,17 @@ export interface SeenOperation {
   readonly ended: number | null;
 }
 
-/** What rules get. */
+/** Everything that a rule can see of a run. */
 export interface Seen {
-  /** In the order in which they began. */
+  /** All operations, in the order in which they began. */
   readonly operations: readonly SeenOperation[];
   /** The values that running programs have exposed, by machine and name. */
   readonly exposed: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
-  /** When every fault was over, ms; null: not yet. */
+  /** The time in ms at which all faults were healed, or null before that. */
   readonly healed: number | null;
   /**
    * The largest fraction by which a clock of this run is too fast or too slow, for rules on leases
-   * and ttls; Infinity: one jumps or stands still.
+   * and TTLs. Infinity if a clock jumps or stands still.
    */
   readonly clockDrift: number;
   /** What programs printed. */
@@ -155,7 +155,7 @@ export interface Seen {
 }
 
 /**
- * Holds unless it returns `false` or a sentence that says what is wrong, or throws, such as an
+ * A rule holds unless it returns `false`, returns a message that says what is wrong, or fails an
  * assertion of `node:assert`.
  */
 // biome-ignore lint/suspicious/noConfusingVoidType: a rule made of assertions returns nothing.
@@ -164,26 +164,26 @@ export type ServiceRules = Readonly<Record<string, ServiceRule>>;
 
 /** The configuration that tests programs. */
 export interface ProgramsConfig {
-  /** By name, which is also their host name. */
+  /** The services and clusters, keyed by host name. */
   readonly programs: Readonly<Record<string, ProgramDefinition | ClusterDefinition>>;
   /**
-   * A file whose default export is one visit of a client: an asynchronous function, called again
-   * and again by each client.
+   * A file whose default export is one iteration of a client: an asynchronous function that each
+   * client calls in a loop.
    */
   readonly client: string;
   /** Checked whenever an operation ends or a program exposes something. */
   readonly always?: ServiceRules;
   /** Must hold at some moment after every fault is over and no client begins anything new. */
   readonly eventually?: ServiceRules;
-  /** Must hold at some moment of some run; a campaign reports what never did. */
+  /** Must hold at some moment of some run; a campaign reports the rules that never held. */
   readonly sometimes?: ServiceRules;
   /** Time for `eventually`, in milliseconds. Default 30,000. */
   readonly settles?: number;
   /**
-   * The right answers, as a sequential model: at the end of a run, some order of all operations
+   * A sequential model of the system. At the end of a run, some order of all operations
    * must explain what clients saw. The name of an operation is the `f` of the model.
    */
-  // biome-ignore lint/suspicious/noExplicitAny: a model's state is its own business, and methods of Model take it back.
+  // biome-ignore lint/suspicious/noExplicitAny: the model's state type is opaque here.
   readonly model?: Model<any>;
   /**
    * The scenarios that `fuzz` runs by default: objects, files relative to the config, or names of
@@ -197,11 +197,13 @@ export function defineConfig(config: ProgramsConfig): ProgramsConfig {
   return config;
 }
 
-/** Given to a client's visit. */
+/** The argument of the client function. */
 export interface ClientIteration {
   /** The client's number, from 1. */
   readonly client: number;
-  /** The number of its visits, from 1. */
+  /** The number of this iteration, from 1. */
+  readonly iteration: number;
+  /** @deprecated Use `iteration`. */
   readonly visit: number;
 }
 
@@ -228,8 +230,8 @@ export async function operation<T>(
   }
 }
 
-/** Shows a value of a service to the rules. Does nothing outside of a simulation. */
+/** Makes a value of a service visible to the rules. Does nothing outside of a simulation. */
 export function expose(_name: string, _value: unknown): void {}
 
 /** @deprecated Use `ClientIteration`. */
-export type Visit = ClientIteration;
+export type Visit = Omit<ClientIteration, 'iteration'>;

@@ -1,14 +1,14 @@
-/** Judges the history of a user's system by the user's model. */
+/** Checks the history of a user's system against the user's model. */
 import { checkLinearizability, explain, type Model, type Operation } from 'seedraft/check';
 import { inconclusive, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import { Violation } from '../plan/observer.ts';
 import { usersOwn } from '../workloads/own-system.ts';
 
-/** Limit of the search for a linearization, since a step costs as much as the user's model. */
+/** Bounds the search for a linearization, since each step calls the user's model. */
 const SEARCH_STEPS = 500_000;
 
 /** Throws a Violation of LIN if no order of the operations is legal. */
-export function judgedBy(model: Model, history: readonly Operation[]): RunOutcome {
+export function checkAgainstModel(model: Model, history: readonly Operation[]): RunOutcome {
   return usersOwn(`the model ${model.name}`, () => {
     const verdict = checkLinearizability(history, model, { maxSteps: SEARCH_STEPS });
     if (verdict.verdict === 'illegal') throw new Violation('LIN', explain(verdict, model));

@@ -1,8 +1,7 @@
 /**
- * The clients of a protocol. Each has one open operation at a time. After a refusal it asks another
- * member; after a timeout it repeats the operation if that is allowed, otherwise its outcome
- * remains unknown. There are no sessions: a protocol that supports repetition recognises it by the
- * operation number.
+ * The clients of a protocol. Each has one open operation at a time. After a refusal it tries
+ * another member. After a timeout it retries if that is allowed; otherwise the outcome remains
+ * unknown. There are no sessions: a protocol recognises a retry by the operation number.
  */
 
 import type { Operation } from 'seedraft/check';
@@ -35,15 +34,13 @@ interface Client {
   target: number;
   attempt: number;
   /** Number of attempts whose outcome is unknown. */
-  doubts: number;
+  timeouts: number;
   giveUpAt: Micros;
-  /** Waits between two attempts. */
+  /** True between two attempts. */
   backingOff: boolean;
   nextArrival: Micros;
   token: number;
-  /**
-   * A new one after each operation with an unknown outcome, since its process must not continue.
-   */
+  /** The process in the history. A process must not continue after an unknown outcome. */
   process: number;
 }
 
@@ -80,7 +77,7 @@ export class ProtocolClients implements ClientHandlers {
       asked: null,
       target: 1 + choice.below(members.length),
       attempt: 0,
-      doubts: 0,
+      timeouts: 0,
       giveUpAt: Infinity,
       backingOff: false,
       nextArrival: 0,
@@ -93,7 +90,7 @@ export class ProtocolClients implements ClientHandlers {
     for (const client of this.#clients) this.#idle(client);
   }
 
-  /** The history to be judged: answered operations, and those that may have been executed. */
+  /** Returns the operations that were answered, and the writes that may have taken effect. */
   history(): Operation[] {
     return this.#operations
       .filter(({ outcome, readOnly }) => outcome === 'ok' || (outcome !== 'fail' && !readOnly))
@@ -127,6 +124,7 @@ export class ProtocolClients implements ClientHandlers {
   wake(index: number, token: number): void {
     const client = this.#clients[index]!;
     if (token !== client.token) return;
+
     const world = this.#world;
     const endpoint = CLIENT_BASE + index;
     if (client.operation === null) {
@@ -137,7 +135,7 @@ export class ProtocolClients implements ClientHandlers {
       this.#submit(client);
     } else {
       world.executed(EventKind.ClientTimeout, endpoint, client.target, client.attempt);
-      this.#inDoubt(client);
+      this.#timedOut(client);
     }
   }
 
@@ -175,14 +173,16 @@ export class ProtocolClients implements ClientHandlers {
       outcome: 'open',
       output: undefined,
     };
+
     this.#operations.push(operation);
     client.operation = operation;
     client.asked = asked;
     client.attempt = 0;
-    client.doubts = 0;
+    client.timeouts = 0;
     client.giveUpAt = this.#world.now + timeout * (retries + 2);
     if (asked.to !== undefined) client.target = this.#idOf(asked.to, asked.f);
-    this.#world.witness?.onInvoke(operation);
+
+    this.#world.earlyObserver?.onInvoke(operation);
     this.#world.checked({ type: 'invoke', operation });
     this.#submit(client);
   }
@@ -205,9 +205,11 @@ export class ProtocolClients implements ClientHandlers {
 
   #idOf(name: string, f: string): number {
     const { names } = this.#world;
-    const place = names.indexOf(name);
-    if (place >= 0) return place + 1;
-    throw new OwnMistake(`${f} is asked of ${name}; there are ${names.join(', ')}`);
+    const position = names.indexOf(name);
+    if (position >= 0) return position + 1;
+    throw new OwnMistake(
+      `${f} is addressed to ${name}, which is not a member; use one of ${names.join(', ')}`,
+    );
   }
 
   #submit(client: Client): void {
@@ -232,25 +234,25 @@ export class ProtocolClients implements ClientHandlers {
     }
   }
 
-  /** The attempt had no effect and never will have one. */
+  /** Handles a refusal: the attempt had no effect and never will. */
   #refused(client: Client, ask: string | undefined): void {
-    if (this.#isSpent(client, client.attempt)) {
+    if (this.#isOutOfRetries(client, client.attempt)) {
       this.#giveUp(client);
       return;
     }
     const hinted = ask === undefined ? -1 : this.#world.names.indexOf(ask);
-    client.target = hinted >= 0 ? hinted + 1 : this.#another(client);
+    client.target = hinted >= 0 ? hinted + 1 : this.#otherMember(client);
     this.#backOff(client, client.choice.between(5_000, 50_000));
   }
 
-  /** The attempt may have had an effect, or may still have one. */
-  #inDoubt(client: Client): void {
-    client.doubts += 1;
+  /** Handles a timeout: the attempt may have taken effect, or still may. */
+  #timedOut(client: Client): void {
+    client.timeouts += 1;
     const { readOnly, retry } = client.asked!;
     const mayRepeat = readOnly === true || retry === true;
-    const isSpent = this.#isSpent(client, client.doubts);
-    client.target = this.#another(client);
-    if (mayRepeat && !isSpent) this.#backOff(client, client.choice.below(20_000));
+    const isOutOfRetries = this.#isOutOfRetries(client, client.timeouts);
+    client.target = this.#otherMember(client);
+    if (mayRepeat && !isOutOfRetries) this.#backOff(client, client.choice.below(20_000));
     else this.#giveUp(client);
   }
 
@@ -259,7 +261,7 @@ export class ProtocolClients implements ClientHandlers {
     this.#pace.wakeAt(client, this.#world.now + wait);
   }
 
-  #isSpent({ giveUpAt }: Client, attempts: number): boolean {
+  #isOutOfRetries({ giveUpAt }: Client, attempts: number): boolean {
     return attempts > this.#world.plan.workload.retries || this.#world.now >= giveUpAt;
   }
 
@@ -283,7 +285,7 @@ export class ProtocolClients implements ClientHandlers {
     for (const client of this.#clients) {
       if (client.operation === null) this.#idle(client);
       else {
-        client.doubts += 1;
+        client.timeouts += 1;
         this.#giveUp(client);
       }
     }
@@ -291,7 +293,7 @@ export class ProtocolClients implements ClientHandlers {
 
   #giveUp(client: Client): void {
     const { readOnly } = client.operation as Invocation;
-    this.#complete(client, readOnly || client.doubts === 0 ? 'fail' : 'info', undefined);
+    this.#complete(client, readOnly || client.timeouts === 0 ? 'fail' : 'info', undefined);
   }
 
   #complete(client: Client, outcome: Completion, output: unknown): void {
@@ -299,17 +301,19 @@ export class ProtocolClients implements ClientHandlers {
     const operation = client.operation!;
     operation.output = output;
     this.#tally.end(operation, outcome);
+
     if (outcome === 'ok') {
       const { f, input } = operation;
       usersOwn('learn of the workload', () => client.user?.learn?.({ f, input }, output));
     } else if (outcome === 'info') client.process = this.#tally.newProcess();
+
     world.choices.mix(markOf(operation.id, outcome));
-    world.witness?.onComplete(operation);
+    world.earlyObserver?.onComplete(operation);
     world.checked({ type: 'complete', operation });
     this.#idle(client);
   }
 
-  #another({ target, choice }: Client): number {
+  #otherMember({ target, choice }: Client): number {
     const { length } = this.#world.members;
     if (length === 1) return 1;
     const other = 1 + choice.below(length - 1);

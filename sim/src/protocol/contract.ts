@@ -1,7 +1,6 @@
 /**
- * Checks that a protocol keeps its contract: everything that its members return is checked
- * immediately, frozen, and refused with a sentence if it is invalid. This never changes the
- * behaviour of a correct protocol.
+ * Checks that a protocol keeps its contract. Everything that a member returns is validated at once
+ * and then frozen. This never changes the behaviour of a correct protocol.
  */
 
 import { crc32c, decode, encodeAfter, Hash64, tryEncode } from 'seedraft/codec';
@@ -17,18 +16,19 @@ export function isProtocol(own: object): own is Protocol {
 
 /** A member violated its contract, which is a finding about the protocol. */
 export class BrokenContract extends Error {
-  constructor(sentence: string) {
-    super(sentence);
+  constructor(message: string) {
+    super(message);
     this.name = 'BrokenContract';
   }
 }
 
-/** Describes the error in a protocol's definition; null: none. */
+/** Returns a message if the protocol's definition is malformed, and null otherwise. */
 export function validateProtocol(value: unknown): string | null {
   if (typeof value !== 'object' || value === null)
     return 'protocol must be what defineProtocol({ ... }) returns';
   const { name, messages, member, workload, members, rules } = value as Partial<Protocol>;
-  if (typeof name !== 'string' || name === '') return 'a protocol has a name';
+  if (typeof name !== 'string' || name === '') return 'a protocol needs a name';
+
   if (!Array.isArray(messages) || messages.some((type) => typeof type !== 'string')) {
     return `messages of ${name} must list the type of every message: messages: ['Write', 'Ack']`;
   }
@@ -36,12 +36,14 @@ export function validateProtocol(value: unknown): string | null {
   if (new Set([...messages, ...CLIENT_TYPES]).size < messages.length + CLIENT_TYPES.length) {
     return `messages of ${name}: each type once, and none of them ${CLIENT_TYPES.join(' or ')}`;
   }
+
   if (typeof member !== 'function') {
     return `member of ${name} must be a function that boots one: member: (ports) => ({ step(input) { ... }, state() { ... } })`;
   }
   if (typeof workload !== 'function') {
     return `workload of ${name} must be a function that creates a client: workload: (client) => ({ next: (draw) => ... })`;
   }
+
   const [fewest, most] = sizesOf(value as Protocol);
   if (!(fewest >= 1 && most >= fewest && most <= MAX_MEMBERS)) {
     return `members of ${name} must be a number or [fewest, most], from 1 to ${MAX_MEMBERS}, not ${JSON.stringify(members)}`;
@@ -82,19 +84,23 @@ export function checkedEffects(
 ): ProtocolEffects {
   if (returned === undefined) return NOTHING;
   if (typeof returned !== 'object' || returned === null) {
-    throw new BrokenContract(`step returned ${String(returned)}: it returns effects, or nothing`);
+    throw new BrokenContract(
+      `step returned ${String(returned)}: it must return effects or nothing`,
+    );
   }
   if (typeof (returned as { then?: unknown }).then === 'function') {
     throw new BrokenContract(
-      'step returned a promise: a member is synchronous, or runs would differ in what came first',
+      'step returned a promise: a member must be synchronous, or runs would not be deterministic',
     );
   }
+
   for (const key of Object.keys(returned)) {
     if (KNOWN_EFFECTS.has(key)) continue;
     throw new BrokenContract(
-      `step returned ${key}, which means nothing; effects are ${[...KNOWN_EFFECTS].join(', ')}`,
+      `step returned ${key}, which is not an effect; effects are ${[...KNOWN_EFFECTS].join(', ')}`,
     );
   }
+
   const effects = returned as ProtocolEffects;
   for (const { to, message } of effects.send ?? []) checkMessage(to, message, members, types);
   for (const [key, record] of Object.entries(effects.persist?.records ?? {})) {
@@ -104,10 +110,11 @@ export function checkedEffects(
     if ('output' in reply)
       assertPlain(`the output for request ${reply.request}`, reply.output ?? null);
   }
+
   const { deadline } = effects;
   if (typeof deadline === 'number' && Number.isNaN(deadline)) {
     throw new BrokenContract(
-      'step returned the deadline NaN: it is a time by the own clock, or null for none',
+      "step returned the deadline NaN: it must be a time on the member's clock, or null for none",
     );
   }
   return frozen(effects);
@@ -120,7 +127,9 @@ function checkMessage(
   types: readonly string[],
 ): void {
   if (!members.includes(to)) {
-    throw new BrokenContract(`a message was sent to ${to}; there are ${members.join(', ')}`);
+    throw new BrokenContract(
+      `a message was sent to ${to}, which is not a member; use one of ${members.join(', ')}`,
+    );
   }
   if (!types.includes(message?.type)) {
     throw new BrokenContract(
@@ -137,16 +146,16 @@ function checkMessage(
 export function assertPlain(what: string, value: unknown): void {
   const encoded = tryEncode(value);
   if (encoded.ok) return;
-  throw new BrokenContract(`${what} cannot be carried: ${encoded.code}: ${encoded.reason}`);
+  throw new BrokenContract(`${what} cannot be encoded: ${encoded.code}: ${encoded.reason}`);
 }
 
-const FROZEN =
-  '. What was sent, persisted or answered is frozen from then on: it would reach others changed. Hand over a copy';
+const FROZEN_HINT =
+  '. Messages, records and replies are frozen once step returns them. Return a copy';
 
 /** Converts an error thrown by a member to a finding that names the location in the user's file. */
 export function memberFailure(thrown: unknown): BrokenContract {
   if (thrown instanceof BrokenContract) return thrown;
-  const hint = isFrozenWrite(thrown) ? FROZEN : '';
+  const hint = isFrozenWrite(thrown) ? FROZEN_HINT : '';
   const found = new BrokenContract(`it threw ${describeThrown(thrown)}${hint}`);
   found.cause = thrown;
   return found;
@@ -157,7 +166,7 @@ export function digestOf(member: ProtocolMember): { readonly hi: number; readonl
   const encoded = tryEncode(flattened(usersOwn('state()', () => member.state())));
   if (!encoded.ok) {
     throw new OwnMistake(
-      `what state() returned cannot be hashed: ${encoded.reason}. Give plain data, maps and sets`,
+      `what state() returned cannot be hashed: ${encoded.reason}. Return plain data, maps and sets`,
     );
   }
   hash.reset();
@@ -177,7 +186,7 @@ function flattened(value: unknown): unknown {
   return Object.fromEntries(fields.map(([key, one]) => [key, flattened(one)]));
 }
 
-const CHECKSUM = 4;
+const CHECKSUM_BYTES = 4;
 
 /**
  * The frame format of a protocol: encoded values with a checksum, so that damage is always
@@ -194,19 +203,19 @@ export function wireOf({ messages }: Pick<Protocol, 'messages'>): Wire {
       return number;
     },
     encode: (message) => {
-      const bytes = encodeAfter(CHECKSUM, message);
-      const sum = crc32c(bytes, 0, CHECKSUM);
-      for (let n = 0; n < CHECKSUM; n += 1) bytes[n] = (sum >>> (8 * n)) & 0xff;
+      const bytes = encodeAfter(CHECKSUM_BYTES, message);
+      const sum = crc32c(bytes, 0, CHECKSUM_BYTES);
+      for (let n = 0; n < CHECKSUM_BYTES; n += 1) bytes[n] = (sum >>> (8 * n)) & 0xff;
       return bytes;
     },
     decode: (bytes) => {
-      if (bytes.length < CHECKSUM) return { ok: false, reason: 'shorter than its checksum' };
-      const sum = crc32c(bytes, 0, CHECKSUM);
-      for (let n = 0; n < CHECKSUM; n += 1) {
+      if (bytes.length < CHECKSUM_BYTES) return { ok: false, reason: 'shorter than its checksum' };
+      const sum = crc32c(bytes, 0, CHECKSUM_BYTES);
+      for (let n = 0; n < CHECKSUM_BYTES; n += 1) {
         if (bytes[n] !== ((sum >>> (8 * n)) & 0xff))
           return { ok: false, reason: 'its checksum differs' };
       }
-      const decoded = decode(bytes, CHECKSUM);
+      const decoded = decode(bytes, CHECKSUM_BYTES);
       return decoded.ok ? { ok: true, message: frozen(decoded.value) } : decoded;
     },
   };

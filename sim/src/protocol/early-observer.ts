@@ -1,11 +1,11 @@
 /**
- * An observer of the members and clients of a protocol, called before the rules: a trace, or a
- * recording. Observing changes nothing.
+ * An observer of a protocol's members and clients that is called before the rules, such as a trace
+ * or a recording. It must not change the run.
  */
 import type { Micros } from '../time/clock.ts';
 import type { ProtocolEffects, ProtocolEvent, ProtocolInput, ProtocolOutcome } from './protocol.ts';
 
-/** An operation, with its positions in the order by which histories are judged. */
+/** An operation with its position in the history. */
 export interface Invocation extends ProtocolOutcome {
   readonly process: number;
   readonly readOnly: boolean;
@@ -16,7 +16,7 @@ export interface Invocation extends ProtocolOutcome {
 }
 
 export interface ProtocolObserver {
-  /** A member has taken a step whose effects have not been executed yet. */
+  /** Called after a member's step, before its effects are executed. */
   onStep(member: string, input: ProtocolInput, effects: ProtocolEffects): void;
   onInvoke(operation: Invocation): void;
   onComplete(operation: Invocation): void;

@@ -34,12 +34,16 @@ export interface Submission {
   readonly input: unknown;
 }
 
+/** A member's reply, with the request that it answers. */
 export interface Answered {
   readonly submission: Submission;
   readonly reply: ProtocolReply;
 }
 
-/** The disk failed: the member stops, which is not a finding. */
+/**
+ * Stops a member whose write failed, which is not a finding. Code that continues after a failed
+ * fsync is usually wrong, and that bug would hide all others.
+ */
 export class DiskFailed extends Error {
   readonly code: string;
   constructor(code: string) {
@@ -121,6 +125,7 @@ export class SimProtocolMember extends Process implements MemberView {
     const { records, damaged } = this.disk.recover();
     this.boots += 1;
     this.busyUntil = world.now;
+
     const stream = randomness.stream('protocol.draw', this.id, this.boots);
     const draw = new WorkloadDraw(stream, 0, plan.workload);
     const suffers = (fault: string): boolean => (this.struck.get(fault) ?? 0) > 0;
@@ -130,6 +135,7 @@ export class SimProtocolMember extends Process implements MemberView {
       if (typeof member?.step === 'function' && typeof member.state === 'function') return member;
       throw new BrokenContract('member(ports) must return an object with step(input) and state()');
     });
+
     this.#step({ type: 'Start', at: this.clock() });
     this.rearm();
   }
@@ -170,7 +176,7 @@ export class SimProtocolMember extends Process implements MemberView {
         this.#step({ type: 'Tick', at });
         return;
       default:
-        throw new Error(`no member of a protocol takes an input of kind ${kind}`);
+        throw new Error(`a protocol member cannot handle an input of kind ${kind}`);
     }
   }
 
@@ -200,11 +206,11 @@ export class SimProtocolMember extends Process implements MemberView {
       checkedEffects(instance.step(Object.freeze(input)), names, protocol.messages),
     );
     this.#world.ran(this, input, effects);
-    this.#carryOut(effects);
+    this.#execute(effects);
     this.#world.checked({ type: 'step', member: this.name, input, effects });
   }
 
-  #carryOut({ deadline, persist, send, replies }: ProtocolEffects): void {
+  #execute({ deadline, persist, send, replies }: ProtocolEffects): void {
     const { network, names } = this.#world;
     if (deadline !== undefined) this.#deadline = deadline === null ? Infinity : Math.ceil(deadline);
     if (persist !== undefined) this.disk.persist(persist.records, persist.tag);
@@ -217,8 +223,10 @@ export class SimProtocolMember extends Process implements MemberView {
   #reply(reply: ProtocolReply): void {
     const submission = this.#requests.get(reply.request);
     if (submission === undefined) {
-      throw this.#finding(
-        new BrokenContract(`it answered request ${reply.request}, which is not open at it`),
+      throw this.#violation(
+        new BrokenContract(
+          `it answered request ${reply.request}, which is not open at this member`,
+        ),
       );
     }
     this.#requests.delete(reply.request);
@@ -229,11 +237,11 @@ export class SimProtocolMember extends Process implements MemberView {
     try {
       return action();
     } catch (thrown) {
-      throw this.#finding(memberFailure(thrown));
+      throw this.#violation(memberFailure(thrown));
     }
   }
 
-  #finding(broken: BrokenContract): Violation {
+  #violation(broken: BrokenContract): Violation {
     const found = new Violation(
       'S22',
       `${this.name} broke the contract of a member: ${broken.message}`,
@@ -254,4 +262,4 @@ export class SimProtocolMember extends Process implements MemberView {
 }
 
 /** Delay until a process that stopped by itself is restarted. */
-export const SUPERVISION: Micros = 1_000_000;
+export const RESTART_DELAY: Micros = 1_000_000;

@@ -15,8 +15,8 @@ export interface ProtocolMessage {
 }
 
 /**
- * An input of a member; `at` is its own clock in milliseconds, monotonic, with the error that the
- * plan defines.
+ * An input of a member. `at` is the member's monotonic clock in milliseconds, with the offset and
+ * drift that the plan gives it.
  */
 export type ProtocolInput<M extends ProtocolMessage = ProtocolMessage> =
   /** The first input after each boot; the ports provide the contents of the disk. */
@@ -24,7 +24,7 @@ export type ProtocolInput<M extends ProtocolMessage = ProtocolMessage> =
   /** Messages may be lost, delayed, duplicated or reordered, as in real networks. */
   | { readonly type: 'Receive'; readonly at: number; readonly from: string; readonly message: M }
   | { readonly type: 'Request'; readonly at: number; readonly request: ProtocolRequest }
-  /** A write is durable, and all writes before it. */
+  /** The write with this tag is durable, as are all writes before it. */
   | { readonly type: 'Persisted'; readonly at: number; readonly tag: unknown }
   /** The deadline has passed. It must be set again for another Tick. */
   | { readonly type: 'Tick'; readonly at: number };
@@ -46,8 +46,8 @@ export interface ProtocolRequest {
 }
 
 /**
- * The reply to a request that is open at this member; at most one. A member may also not reply;
- * then the client waits for its timeout.
+ * The reply to a request that is open at this member. A request gets at most one. Without a reply,
+ * the client waits for its timeout.
  */
 export type ProtocolReply =
   | { readonly request: number; readonly output: unknown }
@@ -71,7 +71,7 @@ export interface ProtocolEffects<M extends ProtocolMessage = ProtocolMessage> {
     readonly tag?: unknown;
   };
   readonly replies?: readonly ProtocolReply[];
-  /** The time of its next Tick, on its own clock; null: none. Absent: unchanged. */
+  /** The time of the next Tick on the member's clock. Null cancels it; undefined keeps it. */
   readonly deadline?: number | null;
 }
 
@@ -84,8 +84,7 @@ export interface ProtocolPorts {
   /** The contents of its disk. */
   readonly records: ReadonlyMap<string, unknown>;
   /**
-   * Keys of records that existed and can no longer be read; only if the protocol allows disks to
-   * lose data.
+   * The keys of records that can no longer be read. Empty unless the protocol sets `mayLose`.
    */
   readonly damaged: readonly string[];
   /**
@@ -116,7 +115,7 @@ export interface ProtocolMember<M extends ProtocolMessage = ProtocolMessage, S =
 export interface ProtocolMemberView<S = unknown> {
   readonly name: string;
   readonly status: 'up' | 'paused' | 'down';
-  /** Null while it is down. */
+  /** The result of `state()`, or null while the member is down. */
   readonly state: S | null;
   /** The records that are durable on its disk now, even if the member has not been notified yet. */
   readonly records: ReadonlyMap<string, unknown>;
@@ -134,7 +133,7 @@ export interface ProtocolOutcome {
   readonly client: string;
   readonly f: string;
   readonly input: unknown;
-  /** `fail`: it certainly had no effect. `info`: unknown. */
+  /** `fail` means that it certainly had no effect, and `info` that the outcome is unknown. */
   readonly outcome: 'open' | 'ok' | 'fail' | 'info';
   readonly output: unknown;
 }
@@ -153,8 +152,8 @@ export type ProtocolEvent<M extends ProtocolMessage = ProtocolMessage> =
 /** The state of one rule in one run. */
 export interface ProtocolWatcher<S = unknown, M extends ProtocolMessage = ProtocolMessage> {
   /**
-   * Called after every event. Throws `violation(...)`. False: there was nothing to check, so this
-   * call is not counted.
+   * Called after every event. Throws `violation(...)` if the rule is broken. Return false if there
+   * was nothing to check, so that the call is not counted.
    */
   check(view: ProtocolView<S>, event: ProtocolEvent<M>): boolean | undefined;
   /** Called after the last event; see `Protocol.settles`. */
@@ -162,7 +161,7 @@ export interface ProtocolWatcher<S = unknown, M extends ProtocolMessage = Protoc
 }
 
 export interface ProtocolRule<S = unknown, M extends ProtocolMessage = ProtocolMessage> {
-  /** A few words by which failures are named. */
+  /** A short name that identifies the rule in failures. */
   readonly name: string;
   /** One sentence that states what must always be true. */
   readonly definition: string;
@@ -175,16 +174,18 @@ export interface ProtocolOperation {
   readonly f: string;
   /** Plain data. Default null. */
   readonly input?: unknown;
-  /** The member to ask. Default: the one that was named or answered last, at first any. */
+  /**
+   * The member to ask. Defaults to the last one that was named or answered, at first a random one.
+   */
   readonly to?: string;
   /**
-   * Changes nothing: it is repeated after a timeout, and left out of the history if it was never
-   * answered.
+   * Marks an operation that changes nothing. It is retried after a timeout, and left out of the
+   * history if it was never answered.
    */
   readonly readOnly?: boolean;
   /**
-   * Repeated after a timeout with the same operation number, so members must recognise a
-   * repetition.
+   * Retries the operation after a timeout with the same operation number. Members must then
+   * recognise duplicates.
    */
   readonly retry?: boolean;
 }
@@ -207,11 +208,11 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
   /** Creates a new client for each number, since a client's state must not outlive a run. */
   workload(client: number): ProtocolClient;
   /** A sequential specification for which the clients' history must be linearizable. */
-  // biome-ignore lint/suspicious/noExplicitAny: a model's state is its own business, and methods of Model take it back.
+  // biome-ignore lint/suspicious/noExplicitAny: the model's state type is opaque here.
   readonly model?: Model<any>;
-  /** Checks the history of a complete run in another way: throws `violation(...)`. */
+  /** A custom check of a complete run's history. Throws `violation(...)` if it is wrong. */
   history?(operations: readonly Operation[]): void;
-  /** Defines which members faults with the target `leader` choose. */
+  /** Whether a member in this state counts as the leader for faults that target `leader`. */
   leads?(state: S): boolean;
   /**
    * Faults, or classes of them (`partition`, `crash:torn`), that the protocol does not claim to
@@ -227,13 +228,13 @@ export interface Protocol<M extends ProtocolMessage = ProtocolMessage, S = unkno
   readonly mayLose?: number;
   /**
    * Once every fault is healed, a new operation must be answered within this many milliseconds.
-   * Absent: no such guarantee.
+   * If omitted, this is not checked.
    */
   readonly recovers?: number;
   /**
    * Milliseconds after which the cluster must have settled, once every fault is healed and clients
-   * send nothing more; the rules' `end` is called then. Absent: it is called while clients and
-   * members are still active.
+   * send nothing more. The rules' `end` is called then. If omitted, `end` is called while clients
+   * and members are still active.
    */
   readonly settles?: number;
 }
@@ -248,10 +249,7 @@ export function defineProtocol<M extends ProtocolMessage, S>(
   return protocol;
 }
 
-/**
- * The error that a rule throws: its name, and a sentence with the observation and the members
- * concerned.
- */
-export function violation(rule: string, sentence: string): Violation {
-  return new Violation(rule, sentence);
+/** Creates the error that a rule throws. `message` says what was observed, and at which members. */
+export function violation(rule: string, message: string): Violation {
+  return new Violation(rule, message);
 }

@@ -19,13 +19,13 @@ export interface RecordDiskHost {
   draw(purpose: string): number;
   /** The write with this tag is durable. */
   persisted(tag: unknown): void;
-  /** A write failed: the member must not continue until the process has restarted. */
+  /** Reports a failed write. The member must not continue until its process has restarted. */
   failed(code: string): void;
 }
 
 interface Write {
   readonly tag: unknown;
-  /** Null instead of bytes: deletes the record. */
+  /** Null in place of the bytes deletes the record. */
   readonly records: readonly (readonly [key: string, bytes: Uint8Array | null])[];
 }
 
@@ -36,7 +36,7 @@ export class RecordDisk {
   readonly #durable = new Map<string, Uint8Array>();
   readonly #damaged = new Set<string>();
   #queue: Write[] = [];
-  #flight: Write[] = [];
+  #inFlight: Write[] = [];
   #isBroken = false;
   /**
    * Decoded copies of the durable, undamaged records, except for the keys in #changed, which were
@@ -53,7 +53,7 @@ export class RecordDisk {
 
   /** Whether a write is in progress. */
   get pending(): boolean {
-    return this.#flight.length + this.#queue.length > 0;
+    return this.#inFlight.length + this.#queue.length > 0;
   }
 
   /** The records that are durable and readable now; the map changes with the disk. */
@@ -73,7 +73,7 @@ export class RecordDisk {
       ([key, value]) => [key, value === null ? null : encode(value)] as const,
     );
     this.#queue.push({ tag, records: encoded });
-    if (this.#flight.length === 0) this.#startGroup();
+    if (this.#inFlight.length === 0) this.#startGroup();
   }
 
   /** Returns all readable records, and the keys of damaged ones, which are then removed. */
@@ -89,11 +89,12 @@ export class RecordDisk {
 
   crash(how: CrashFate): void {
     const fate = resolveCrash(how, this.#host, this.#knobs);
-    const records = this.#flight.flatMap((write) => write.records);
+    const records = this.#inFlight.flatMap((write) => write.records);
     const kept = fate === 'kept' ? records.length : 0;
     const torn = fate === 'torn' ? this.#host.draw('record/torn') % (records.length + 1) : kept;
     this.#write(records.slice(0, torn));
-    this.#flight = [];
+
+    this.#inFlight = [];
     this.#queue = [];
     this.#isBroken = false;
     this.#transientFault.crash();
@@ -109,15 +110,15 @@ export class RecordDisk {
     this.#transientFault.heal(latency);
   }
 
-  /** False if there is nothing that the fault can affect. */
+  /** Injects a fault. Returns false if there is nothing that it can affect. */
   inject(fault: DiskFault): boolean {
     return fault.kind === 'bit-rot' ? this.#rot() : this.#transientFault.inject(fault);
   }
 
   #rot(): boolean {
-    const whole = [...this.#durable.keys()].filter((key) => !this.#damaged.has(key)).sort();
-    if (whole.length === 0) return false;
-    const key = whole[this.#host.draw('record/rot') % whole.length]!;
+    const intact = [...this.#durable.keys()].filter((key) => !this.#damaged.has(key)).sort();
+    if (intact.length === 0) return false;
+    const key = intact[this.#host.draw('record/rot') % intact.length]!;
     this.#damaged.add(key);
     this.#changed.add(key);
     return true;
@@ -126,7 +127,7 @@ export class RecordDisk {
   readonly #onGroupEnd = (): void => this.#endGroup();
 
   #startGroup(): void {
-    this.#flight = this.#queue;
+    this.#inFlight = this.#queue;
     this.#queue = [];
     const delay = this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay();
     this.#host.after(delay, this.#onGroupEnd);
@@ -138,13 +139,14 @@ export class RecordDisk {
     if (refused !== null || this.#transientFault.takeFsyncFailure()) {
       // Refused writes were not executed, so no crash may keep them; writes that were not synced
       // may be kept or lost.
-      if (refused !== null) this.#flight = [];
+      if (refused !== null) this.#inFlight = [];
       this.#isBroken = true;
       this.#host.failed(refused ?? 'FSYNC_FAILED');
       return;
     }
-    const group = this.#flight;
-    this.#flight = [];
+
+    const group = this.#inFlight;
+    this.#inFlight = [];
     this.#write(group.flatMap((write) => write.records));
     for (const { tag } of group) this.#host.persisted(tag);
     if (this.#queue.length > 0) this.#startGroup();

@@ -15,14 +15,14 @@ import type {
   ProtocolWatcher,
 } from './protocol.ts';
 
-interface Watching {
+interface ActiveRule {
   readonly name: string;
   readonly watcher: ProtocolWatcher;
   checks: number;
 }
 
 export class ProtocolRules {
-  readonly #watching: readonly Watching[];
+  readonly #rules: readonly ActiveRule[];
   readonly #view: ProtocolView;
 
   constructor(
@@ -30,13 +30,14 @@ export class ProtocolRules {
     world: { readonly now: number; readonly members: readonly SimProtocolMember[] },
     only: readonly string[] | undefined,
   ) {
-    this.#watching = rules
+    this.#rules = rules
       .filter(({ name }) => only?.includes(name) ?? true)
       .map((rule) => {
         const watcher = usersOwn(`watch of the rule ${rule.name}`, () => rule.watch());
         if (typeof watcher?.check === 'function') return { name: rule.name, watcher, checks: 0 };
         throw new OwnMistake(`watch of the rule ${rule.name} must return { check(view, event) }`);
       });
+
     const members = world.members.map(viewOf);
     this.#view = {
       get now() {
@@ -47,24 +48,24 @@ export class ProtocolRules {
   }
 
   after(event: ProtocolEvent): void {
-    for (const watching of this.#watching) {
-      const { name, watcher } = watching;
-      const met = usersOwn(`the rule ${name}`, () => watcher.check(this.#view, event));
-      if (met !== false) watching.checks += 1;
+    for (const active of this.#rules) {
+      const { name, watcher } = active;
+      const wasChecked = usersOwn(`the rule ${name}`, () => watcher.check(this.#view, event));
+      if (wasChecked !== false) active.checks += 1;
     }
   }
 
   end(): void {
-    for (const watching of this.#watching) {
-      const { name, watcher } = watching;
+    for (const active of this.#rules) {
+      const { name, watcher } = active;
       if (watcher.end === undefined) continue;
-      watching.checks += 1;
+      active.checks += 1;
       usersOwn(`the rule ${name}`, () => watcher.end?.(this.#view));
     }
   }
 
   checks(): Record<string, number> {
-    return Object.fromEntries(this.#watching.map(({ name, checks }) => [name, checks]));
+    return Object.fromEntries(this.#rules.map(({ name, checks }) => [name, checks]));
   }
 }
 

@@ -1,4 +1,8 @@
-/** A user's protocol as a system for a run. */
+/**
+ * A user's protocol as a `System`. It shares events, network, clocks, faults, checkers and
+ * shrinking with Raft. Its plans carry calm Raft settings, which it ignores, so that plans have one
+ * format.
+ */
 
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
 import { OwnMistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
@@ -6,7 +10,7 @@ import type { Phase, System, Wait } from '../engine/system.ts';
 import { type Observer, Violation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { usersOwn } from '../workloads/own-system.ts';
-import { judgedBy } from './checked-history.ts';
+import { checkAgainstModel } from './checked-history.ts';
 import { ProtocolClients } from './clients.ts';
 import { sizesOf, validateProtocol } from './contract.ts';
 import { classesFor, ProtocolNemesis } from './nemesis.ts';
@@ -16,7 +20,7 @@ import { ProtocolWorld } from './world.ts';
 
 /** Maximum latency of links and disks once everything is healed. */
 const HEALED_LATENCY = 5_000;
-const UNSETTLED = 'If members only need time to settle, set `settles` in the protocol';
+const SETTLES_HINT = 'If members only need time to settle, set `settles` in the protocol';
 
 export class ProtocolSystem implements System {
   readonly world: ProtocolWorld;
@@ -24,12 +28,12 @@ export class ProtocolSystem implements System {
   readonly trace: ProtocolTrace | null;
   readonly #protocol: Protocol;
   readonly #nemesis: ProtocolNemesis;
-  #judged = 0;
+  #checkedOperations = 0;
   #recovered = 0;
 
   /** Throws OwnMistake if the plan belongs to another protocol. */
   constructor(plan: Plan, given: Protocol | null, { record, rules }: PlayOptions) {
-    const protocol = fitting(plan, given);
+    const protocol = protocolFor(plan, given);
     this.#protocol = protocol;
     this.world = new ProtocolWorld({
       plan,
@@ -40,18 +44,19 @@ export class ProtocolSystem implements System {
     });
     this.clients = new ProtocolClients(this.world);
     this.#nemesis = new ProtocolNemesis(this.world, this.clients);
+
     const range = rangeOf(record?.trace);
     this.trace = range && new ProtocolTrace(this.world, range);
     this.world.network.trace = this.trace;
-    this.world.witness = this.trace;
+    this.world.earlyObserver = this.trace;
     this.world.clients = this.clients;
   }
 
-  start(witnesses: readonly Observer[], observers: readonly Observer[]): void {
+  start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
     const trace = this.trace === null ? [] : [this.trace.observer];
     const isSettled = this.#protocol.settles === undefined || this.world.plan.liveness;
     const rules: Observer = isSettled ? { onEnd: () => this.#checkEnd() } : {};
-    this.world.start([...trace, ...witnesses, rules, ...observers]);
+    this.world.start([...trace, ...earlyObservers, rules, ...observers]);
     this.#nemesis.schedule();
     this.clients.start();
   }
@@ -61,7 +66,7 @@ export class ProtocolSystem implements System {
       this.world.rules.end();
     } catch (thrown) {
       if (!(thrown instanceof Violation) || this.#protocol.settles !== undefined) throw thrown;
-      throw new Violation(thrown.rule, `${thrown.message}. ${UNSETTLED}`);
+      throw new Violation(thrown.rule, `${thrown.message}. ${SETTLES_HINT}`);
     }
   }
 
@@ -73,15 +78,17 @@ export class ProtocolSystem implements System {
     const { world } = this;
     const { recovers, settles } = this.#protocol;
     const { clients, rate } = world.plan.workload;
-    const isAsked = clients > 0 && rate > 0;
-    const claims = [isAsked ? recovers : undefined, settles];
+    const hasLoad = clients > 0 && rate > 0;
+    const claims = [hasLoad ? recovers : undefined, settles];
     if (!world.plan.liveness || claims.every((claim) => claim === undefined)) return PASS;
+
     this.#nemesis.healAll(HEALED_LATENCY);
-    world.tell('healed', 'every fault is over: everybody is up and reaches everybody');
-    if (isAsked && recovers !== undefined) yield* this.#recover(recovers);
+    world.tell('healed', 'every fault is over: all members are up and connected');
+    if (hasLoad && recovers !== undefined) yield* this.#recover(recovers);
+
     if (settles === undefined) return PASS;
     this.clients.retire();
-    world.tell('quiet', 'clients ask nothing more');
+    world.tell('quiet', 'clients send no more requests');
     // The last requests are still in progress.
     yield { until: world.now + HEALED_LATENCY + settles * 1_000, isMet: null };
     return PASS;
@@ -92,8 +99,8 @@ export class ProtocolSystem implements System {
     const since = this.world.now;
     const isMet = (): boolean => this.clients.answeredSince(since);
     if (!(yield { until: since + within * 1_000, isMet })) {
-      const sentence = `no operation that began after every fault was healed at ${since / 1e6} s was answered within ${within} ms`;
-      throw new Violation(RECOVERS, sentence);
+      const message = `no operation that began after every fault was healed at ${since / 1e6} s was answered within ${within} ms`;
+      throw new Violation(RECOVERS, message);
     }
     this.#recovered += 1;
   }
@@ -103,8 +110,8 @@ export class ProtocolSystem implements System {
     const seen = this.clients.history();
     usersOwn('history', () => history?.(seen));
     if (model === undefined) return PASS;
-    this.#judged = seen.length;
-    return judgedBy(model, seen);
+    this.#checkedOperations = seen.length;
+    return checkAgainstModel(model, seen);
   }
 
   outcomeOfError(thrown: unknown): RunOutcome {
@@ -130,24 +137,26 @@ export class ProtocolSystem implements System {
       faults: Object.fromEntries(this.#nemesis.counts),
       rules: {
         ...this.world.rules.checks(),
-        ...(model !== undefined && { LIN: this.#judged }),
+        ...(model !== undefined && { LIN: this.#checkedOperations }),
         ...(recovers !== undefined && { [RECOVERS]: this.#recovered }),
       },
       // The list begins with the two types of the clients.
-      messages: Object.fromEntries(messages.map((type, place) => [type, delivered[place + 2]!])),
+      messages: Object.fromEntries(messages.map((type, index) => [type, delivered[index + 2]!])),
       sometimes: {},
     };
   }
 }
 
-function fitting({ members: { length } }: Plan, protocol: Protocol | null): Protocol {
+function protocolFor({ members: { length } }: Plan, protocol: Protocol | null): Protocol {
   if (protocol === null) {
     throw new OwnMistake(
-      "the plan is about a protocol of the user's own (kind: protocol), and none was given",
+      'the plan needs a user-defined protocol (kind: protocol), but none was given',
     );
   }
-  const flaw = validateProtocol(protocol);
-  if (flaw !== null) throw new OwnMistake(flaw);
+
+  const error = validateProtocol(protocol);
+  if (error !== null) throw new OwnMistake(error);
+
   const [fewest, most] = sizesOf(protocol);
   if (length >= fewest && length <= most) return protocol;
   throw new OwnMistake(

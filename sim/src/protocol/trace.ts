@@ -16,8 +16,8 @@ export class ProtocolTrace implements NetworkTrace, ProtocolObserver {
   readonly lines: string[] = [];
   /** Adds faults and crashes. */
   readonly observer: Observer = {
-    onCrash: (member) => this.#when(`${member.name} is down`),
-    onFault: (fault, phase, sentence) => this.#when(`${phase} ${fault}: ${sentence}`),
+    onCrash: (member) => this.#logInRange(`${member.name} is down`),
+    onFault: (fault, phase, message) => this.#logInRange(`${phase} ${fault}: ${message}`),
   };
   readonly #world: Pick<ProtocolWorld, 'choices' | 'network' | 'now'>;
   readonly #range: TraceRange;
@@ -27,14 +27,16 @@ export class ProtocolTrace implements NetworkTrace, ProtocolObserver {
     this.#range = range;
   }
 
-  get #on(): boolean {
+  get #isInRange(): boolean {
     const { events } = this.#world.choices;
     return events > this.#range.from && events <= this.#range.to;
   }
-  #when(text: string): void {
-    if (this.#on) this.#say(text);
+
+  #logInRange(text: string): void {
+    if (this.#isInRange) this.#log(text);
   }
-  #say(text: string): void {
+
+  #log(text: string): void {
     this.lines.push(`#${this.#world.choices.events - 1} t=${seconds(this.#world.now)} ${text}`);
   }
 
@@ -43,35 +45,39 @@ export class ProtocolTrace implements NetworkTrace, ProtocolObserver {
     input: ProtocolInput,
     { persist, replies, deadline }: ProtocolEffects,
   ): void {
-    if (!this.#on) return;
-    this.#say(`${member} ${formatInput(input)} at=${input.at}`);
+    if (!this.#isInRange) return;
+    this.#log(`${member} ${formatInput(input)} at=${input.at}`);
     if (persist !== undefined) {
       const tag = persist.tag === undefined ? '' : ` tag=${text(persist.tag)}`;
-      this.#say(`  ${member} persists ${text(persist.records)}${tag}`);
+      this.#log(`  ${member} persists ${text(persist.records)}${tag}`);
     }
     for (const reply of replies ?? []) {
       const what = 'output' in reply ? text(reply.output) : `refused: ${reply.refused}`;
-      this.#say(`  ${member} answers request ${reply.request}: ${what}`);
+      this.#log(`  ${member} answers request ${reply.request}: ${what}`);
     }
-    if (deadline !== undefined) this.#say(`  ${member} deadline=${deadline ?? 'none'}`);
-  }
-  onInvoke(operation: ProtocolOutcome): void {
-    this.#when(`${formatOperation(operation)} invoked`);
-  }
-  onComplete(operation: ProtocolOutcome): void {
-    if (!this.#on) return;
-    const { outcome, output } = operation;
-    const answer = outcome === 'ok' ? ` = ${text(output)}` : '';
-    this.#say(`${formatOperation(operation)} ${outcome}${answer}`);
-  }
-  onSend(flight: Flight, arrival: number): void {
-    if (this.#on) this.#say(`  ${this.#flight(flight)} arrives t=${seconds(arrival)}`);
-  }
-  onLost(flight: Flight, loss: Loss): void {
-    if (this.#on) this.#say(`  ${this.#flight(flight)} is lost: ${loss}`);
+    if (deadline !== undefined) this.#log(`  ${member} deadline=${deadline ?? 'none'}`);
   }
 
-  #flight(flight: Flight): string {
+  onInvoke(operation: ProtocolOutcome): void {
+    this.#logInRange(`${formatOperation(operation)} invoked`);
+  }
+
+  onComplete(operation: ProtocolOutcome): void {
+    if (!this.#isInRange) return;
+    const { outcome, output } = operation;
+    const answer = outcome === 'ok' ? ` = ${text(output)}` : '';
+    this.#log(`${formatOperation(operation)} ${outcome}${answer}`);
+  }
+
+  onSend(flight: Flight, arrival: number): void {
+    if (this.#isInRange) this.#log(`  ${this.#formatFlight(flight)} arrives t=${seconds(arrival)}`);
+  }
+
+  onLost(flight: Flight, loss: Loss): void {
+    if (this.#isInRange) this.#log(`  ${this.#formatFlight(flight)} is lost: ${loss}`);
+  }
+
+  #formatFlight(flight: Flight): string {
     const { from, to } = flight.link!;
     const copy = flight.copy ? ' (copy)' : '';
     const type = this.#world.network.typeOf(flight);

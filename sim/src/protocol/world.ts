@@ -13,7 +13,7 @@ import { EventKind } from '../time/choices.ts';
 import { Clock } from '../time/clock.ts';
 import { digestOf, wireOf } from './contract.ts';
 import type { ProtocolObserver } from './early-observer.ts';
-import { DiskFailed, SimProtocolMember, SUPERVISION } from './member.ts';
+import { DiskFailed, RESTART_DELAY, SimProtocolMember } from './member.ts';
 import type { Protocol, ProtocolEffects, ProtocolEvent, ProtocolInput } from './protocol.ts';
 import { ProtocolRules } from './rules.ts';
 
@@ -23,7 +23,7 @@ export interface ProtocolWorldOptions {
   readonly keepChoices: boolean;
   /** See EngineOptions. */
   readonly digests: readonly [number, number] | undefined;
-  /** Checks only these rules; undefined: all. */
+  /** The names of the rules to check, or undefined for all. */
   readonly only: readonly string[] | undefined;
 }
 
@@ -33,7 +33,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
   readonly members: readonly SimProtocolMember[];
   /** n1, n2, ... */
   readonly names: readonly string[];
-  witness: ProtocolObserver | null = null;
+  earlyObserver: ProtocolObserver | null = null;
   #requestId = 0;
 
   constructor({ plan, protocol, keepChoices, digests, only }: ProtocolWorldOptions) {
@@ -86,15 +86,15 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     return this.#requestId;
   }
 
-  /** A member has taken a step whose effects have not been executed yet. */
+  /** Reports a member's step, before its effects are executed. */
   ran(member: SimProtocolMember, input: ProtocolInput, effects: ProtocolEffects): void {
-    this.witness?.onStep(member.name, input, effects);
+    this.earlyObserver?.onStep(member.name, input, effects);
   }
 
   /** Calls the rules after an event. Their errors do not count as failures of the member. */
   checked(event: ProtocolEvent): void {
     this.hosting += 1;
-    this.witness?.onChecked?.(event);
+    this.earlyObserver?.onChecked?.(event);
     this.rules.after(event);
     this.hosting -= 1;
   }
@@ -107,7 +107,7 @@ export class ProtocolWorld extends Engine<SimProtocolMember> implements WorldVie
     // Refused writes were not executed, and the machine continues to run; writes that were not
     // synced may be lost.
     this.crash(member, thrown.code === 'FSYNC_FAILED' ? 'drawn' : 'kept');
-    this.defer(SUPERVISION, EventKind.Later, member.id, () => this.boot(member));
+    this.defer(RESTART_DELAY, EventKind.Later, member.id, () => this.boot(member));
   }
 
   protected mixState(): void {

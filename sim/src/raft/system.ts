@@ -88,11 +88,11 @@ export class RaftSystem implements System {
 
   judge(): RunOutcome {
     this.clients.checkWatches(this.#rulebook.ledger.changes);
-    const { judge } = this.#subject;
-    if (judge === null) return PASS;
+    const { check } = this.#subject;
+    if (check === null) return PASS;
     const history = this.clients.history();
     this.#judged = history.length;
-    const verdict = judge(history, this.world.plan.blackBox);
+    const verdict = check(history, this.world.plan.blackBox);
     return verdict.outcome === 'inconclusive' ? inconclusive(verdict.reason) : PASS;
   }
 

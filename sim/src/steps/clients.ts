@@ -1,6 +1,6 @@
 /**
  * Clients in a world without time: each request is a step, each answer reaches its client
- * immediately, and there are no timeouts. Their history is judged like any other.
+ * immediately, and there are no timeouts. Their history is checked like any other.
  */
 
 import type { ClientRequest } from 'seedraft/replica';
@@ -13,9 +13,9 @@ import type { Invocation } from '../workloads/history.ts';
 import { type Intent, kvSubject, type OperationAsk } from '../workloads/kv.ts';
 import type { ScheduleWorld } from './world.ts';
 
-/** The request of a step. */
-export interface Asked {
-  readonly asked: 'put' | 'get' | 'lease-get';
+/** The operation that a step requests. */
+export interface StepRequest {
+  readonly type: 'put' | 'get' | 'lease-get';
   readonly key: string;
   readonly ttl?: number;
 }
@@ -23,7 +23,7 @@ export interface Asked {
 const MODES = { put: 'write', get: 'linearizable', 'lease-get': 'lease' } as const;
 
 /** The client of the step `propose n1`. */
-const NOBODY = 0x7fff;
+const ANONYMOUS = 0x7fff;
 
 interface ScheduledClient {
   sessionId: number;
@@ -44,39 +44,40 @@ export class ScheduleClients extends Invocations {
   openSession(client: number, timeout: number, member: SimMember): boolean {
     const request = { type: 'OpenSession', timeout } as const;
     this.#client(client);
-    return this.#ask(member, this.#submission(client, null, request));
+    return this.#send(member, this.#submission(client, null, request));
   }
 
   propose(member: SimMember): boolean {
     this.#proposals += 1;
-    return this.operate(NOBODY, this.#proposals, { asked: 'put', key: 'k0' }, member);
+    return this.operate(ANONYMOUS, this.#proposals, { type: 'put', key: 'k0' }, member);
   }
 
-  /** A number that was used before repeats the same request. */
-  operate(index: number, number: number, order: Asked, member: SimMember): boolean {
+  /** Sends an operation. A `number` that the client has used before resends that request. */
+  operate(index: number, number: number, request: StepRequest, member: SimMember): boolean {
     if (member.replica === null) return false;
     const client = this.#client(index);
     const before = client.requests.get(number);
-    if (before !== undefined) return this.#ask(member, before);
-    const submission = this.#invoke(index, client, order, member);
+    if (before !== undefined) return this.#send(member, before);
+    const submission = this.#invoke(index, client, request, member);
     client.requests.set(number, submission);
-    return this.#ask(member, submission);
+    return this.#send(member, submission);
   }
 
   #invoke(
     index: number,
     client: ScheduledClient,
-    { asked, key, ttl }: Asked,
+    { type, key, ttl }: StepRequest,
     member: SimMember,
   ): Submission {
     const id = this.operations.length + 1;
-    const readOnly = asked !== 'put';
+    const readOnly = type !== 'put';
     const write = ttl === undefined ? 'put' : 'expire';
     const f = readOnly ? 'get' : write;
-    const mode = MODES[asked];
+    const mode = MODES[type];
     const input = readOnly ? { key } : { key, value: `<${id}>`, ...(ttl !== undefined && { ttl }) };
     // Keys that expire are not part of the model.
-    const intent: Intent = { f, input, readOnly, mode, isJudged: ttl === undefined };
+    const intent: Intent = { f, input, readOnly, mode, isChecked: ttl === undefined };
+
     const inSession = !readOnly && client.sessionId > 0;
     if (inSession) client.sequence += 1;
     const { sessionId, sequence } = inSession ? client : { sessionId: 0, sequence: 0 };
@@ -123,9 +124,10 @@ export class ScheduleClients extends Invocations {
     for (const observer of this.#world.observers.complete) observer.onComplete(operation);
   }
 
-  #ask(member: SimMember, submission: Submission): boolean {
+  #send(member: SimMember, submission: Submission): boolean {
     return this.#world.request(member, submission);
   }
+
   #client(index: number): ScheduledClient {
     const known = this.#clients.get(index) ?? { sessionId: 0, sequence: 0, requests: new Map() };
     this.#clients.set(index, known);

@@ -1,12 +1,12 @@
 /**
- * Checks whether real clocks could have caused a stale lease read. In a schedule clocks move
- * freely, but leases assume a limit of their drift: if a lease read is stale because one clock ran
- * twice as fast as another, that is not a bug. This compares the clock values that members read, in
- * the order of the steps, with true time: there must be times for the steps, in their order, at
- * which clocks within the limit show these milliseconds. These are difference constraints (Bellman
- * and Ford): between two readings of one member that are r milliseconds apart, true time advances
- * by more than (r - 1) / (1 + bound) and less than (r + 1) / (1 - bound), since clocks show whole
- * milliseconds.
+ * Checks whether real clocks could have caused a stale lease read. Clocks move freely in a
+ * schedule, but leases assume bounded drift: a read that is stale because one clock ran twice as
+ * fast as another is not a bug.
+ *
+ * The readings are possible if the steps can be given true times, in order, at which clocks within
+ * the bound show those values. This is a system of difference constraints, solved by Bellman-Ford.
+ * Clocks show whole milliseconds, so between two readings of one member that are r ms apart, true
+ * time advances by more than (r - 1) / (1 + bound) and less than (r + 1) / (1 - bound).
  */
 
 import type { Message } from 'seedraft/core';
@@ -24,7 +24,7 @@ export class ClockReadings implements Observer {
   #leaseReads = 0;
 
   /** Whether a read was answered under a lease. */
-  get countsOnLeases(): boolean {
+  get hasLeaseReads(): boolean {
     return this.#leaseReads > 0;
   }
 
@@ -47,46 +47,50 @@ export class ClockReadings implements Observer {
 const ROUNDING: Micros = 999;
 
 /**
- * More than any possible schedule has needed. A schedule that needs more counts as impossible,
- * which is the safe choice.
+ * Bounds the passes, above what feasible schedules need. A schedule that needs more counts as
+ * impossible, which makes the run inconclusive instead of a false alarm.
  */
-const PASSES = 100;
+const MAX_PASSES = 100;
 
 /**
- * Computes the earliest times: raises them by lower limits in a forward pass and by upper limits in
- * a backward pass, until none is violated.
+ * Whether true times exist for the readings. Computes the earliest ones: a forward pass enforces
+ * the lower bounds and a backward pass the upper bounds, until none is violated.
  */
 function hasTimes(readings: readonly Reading[], bound: number): boolean {
   const times = new Float64Array(readings.length);
-  const own = placesOf(readings);
-  const shownBetween = (sooner: number, later: number): number =>
-    (readings[later]!.shown - readings[sooner]!.shown) * 1_000;
-  // All pairs of a member's readings: with neighbours alone, their rounding errors would add up.
+  const own = positionsByMember(readings);
+  const shownBetween = (earlier: number, later: number): number =>
+    (readings[later]!.shown - readings[earlier]!.shown) * 1_000;
+
+  // Compare all pairs of a member's readings: between neighbours only, rounding errors would add
+  // up.
   const forward = (): void => {
     for (let later = 1; later < times.length; later += 1) {
       let time = Math.max(times[later]!, times[later - 1]!);
-      for (const sooner of own[later]!) {
-        if (sooner >= later) break;
-        const least = Math.ceil((shownBetween(sooner, later) - ROUNDING) / (1 + bound));
-        time = Math.max(time, times[sooner]! + least);
+      for (const earlier of own[later]!) {
+        if (earlier >= later) break;
+        const least = Math.ceil((shownBetween(earlier, later) - ROUNDING) / (1 + bound));
+        time = Math.max(time, times[earlier]! + least);
       }
       times[later] = time;
     }
   };
+
   const backward = (): boolean => {
     let changed = false;
     for (let later = times.length - 1; later > 0; later -= 1) {
-      for (const sooner of own[later]!) {
-        if (sooner >= later) break;
-        const most = Math.floor((shownBetween(sooner, later) + ROUNDING) / (1 - bound));
-        if (times[sooner]! >= times[later]! - most) continue;
-        times[sooner] = times[later]! - most;
+      for (const earlier of own[later]!) {
+        if (earlier >= later) break;
+        const most = Math.floor((shownBetween(earlier, later) + ROUNDING) / (1 - bound));
+        if (times[earlier]! >= times[later]! - most) continue;
+        times[earlier] = times[later]! - most;
         changed = true;
       }
     }
     return changed;
   };
-  for (let pass = 0; pass < PASSES; pass += 1) {
+
+  for (let pass = 0; pass < MAX_PASSES; pass += 1) {
     forward();
     if (!backward()) return true;
   }
@@ -94,12 +98,12 @@ function hasTimes(readings: readonly Reading[], bound: number): boolean {
 }
 
 /** For each position, all positions of the same member, in order. */
-function placesOf(readings: readonly Reading[]): readonly (readonly number[])[] {
+function positionsByMember(readings: readonly Reading[]): readonly (readonly number[])[] {
   const own = new Map<number, number[]>();
-  return readings.map(({ member }, place) => {
-    const places = own.get(member) ?? [];
-    own.set(member, places);
-    places.push(place);
-    return places;
+  return readings.map(({ member }, position) => {
+    const positions = own.get(member) ?? [];
+    own.set(member, positions);
+    positions.push(position);
+    return positions;
   });
 }

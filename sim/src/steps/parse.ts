@@ -2,42 +2,42 @@
 import { LINK_TYPES } from '../engine/link.ts';
 import { DISK_STEPS, type ScheduledChange, type ScheduleStep, SESSION_TIMEOUT } from './step.ts';
 
-type Reading = readonly [pattern: RegExp, read: (found: readonly string[]) => ScheduleStep | null];
+type Parser = readonly [pattern: RegExp, read: (found: readonly string[]) => ScheduleStep | null];
 
 const N = '(n[1-9][0-9]*)';
 const CHANGE = '(?:add|add learner|promote|demote|remove) n[1-9][0-9]*';
-const words = (pattern: string): RegExp => new RegExp(`^${pattern}$`);
+const whole = (pattern: string): RegExp => new RegExp(`^${pattern}$`);
 
-type Carried = Extract<ScheduleStep, { readonly ordinal: number; readonly type: string }>;
+type MessageStep = Extract<ScheduleStep, { readonly ordinal: number; readonly type: string }>;
 
-const READINGS: readonly Reading[] = [
+const PARSERS: readonly Parser[] = [
   [
-    words(`(deliver|drop|duplicate) ${N}->${N} ([A-Za-z]+)#([0-9]{1,7})`),
+    whole(`(deliver|drop|duplicate) ${N}->${N} ([A-Za-z]+)#([0-9]{1,7})`),
     ([step = '', from = '', to = '', type = '', ordinal]) => {
       const known = LINK_TYPES.includes(type as (typeof LINK_TYPES)[number]);
       if (!known || type.startsWith('Client')) return null;
-      const carried = { from, to, type: type as Carried['type'], ordinal: Number(ordinal) };
-      return { step: step as Carried['step'], ...carried };
+      const message = { from, to, type: type as MessageStep['type'], ordinal: Number(ordinal) };
+      return { step: step as MessageStep['step'], ...message };
     },
   ],
   [
-    words(
+    whole(
       `(tick|persisted|restart|propose|campaign|snapshot|spawn|wipe|${DISK_STEPS.join('|')}) ${N}`,
     ),
     ([step = '', member = '']) => ({ step, member }) as ScheduleStep,
   ],
-  [words(`crash ${N} torn`), ([member = '']) => ({ step: 'tear', member })],
+  [whole(`crash ${N} torn`), ([member = '']) => ({ step: 'tear', member })],
   [
-    words(`crash ${N}(?: kept ([0-9]{1,7}))?`),
+    whole(`crash ${N}(?: kept ([0-9]{1,7}))?`),
     ([member = '', kept]) => ({ step: 'crash', member, kept: Number(kept ?? 0) }),
   ],
   [
-    words(`(add|remove|transfer|peer-down) ${N} at ${N}`),
+    whole(`(add|remove|transfer|peer-down) ${N} at ${N}`),
     ([step = '', subject = '', member = '']) =>
       ({ step: step as 'add' | 'remove' | 'transfer' | 'peer-down', member, subject }) as const,
   ],
   [
-    words(`(single|joint|explicit) (leave|${CHANGE}(?:, ${CHANGE}){0,15}) at ${N}`),
+    whole(`(single|joint|explicit) (leave|${CHANGE}(?:, ${CHANGE}){0,15}) at ${N}`),
     ([mode = '', changes = '', member = '']) => ({
       step: 'change',
       member,
@@ -46,11 +46,11 @@ const READINGS: readonly Reading[] = [
     }),
   ],
   [
-    words(`clock ${N} ([0-9]{1,10})ms`),
+    whole(`clock ${N} ([0-9]{1,10})ms`),
     ([member = '', shows]) => ({ step: 'clock', member, shows: Number(shows) }),
   ],
   [
-    words(`c([0-9]{1,4}) opens a session(?: of ([0-9]{1,9})ms)? at ${N}`),
+    whole(`c([0-9]{1,4}) opens a session(?: of ([0-9]{1,9})ms)? at ${N}`),
     ([client, timeout = SESSION_TIMEOUT, member = '']) => ({
       step: 'session',
       member,
@@ -59,7 +59,7 @@ const READINGS: readonly Reading[] = [
     }),
   ],
   [
-    words(`c([0-9]{1,4})#([0-9]{1,6}) put (\\S{1,64}) for ([0-9]{1,9})ms at ${N}`),
+    whole(`c([0-9]{1,4})#([0-9]{1,6}) put (\\S{1,64}) for ([0-9]{1,9})ms at ${N}`),
     ([client, operation, key = '', ttl, member = '']) => ({
       step: 'expire',
       member,
@@ -70,7 +70,7 @@ const READINGS: readonly Reading[] = [
     }),
   ],
   [
-    words(`c([0-9]{1,4})#([0-9]{1,6}) (put|get|lease-get) (\\S{1,64}) at ${N}`),
+    whole(`c([0-9]{1,4})#([0-9]{1,6}) (put|get|lease-get) (\\S{1,64}) at ${N}`),
     ([client, operation, f = '', key = '', member = '']) => ({
       step: f as 'put' | 'get' | 'lease-get',
       member,
@@ -89,9 +89,9 @@ function readChange(text: string): ScheduledChange {
   };
 }
 
-/** Null: not a step. */
+/** Parses one step. Returns null if the text is not a step. */
 export function parseStep(text: string): ScheduleStep | null {
-  for (const [pattern, read] of READINGS) {
+  for (const [pattern, read] of PARSERS) {
     const found = pattern.exec(text);
     if (found !== null) return read(found.slice(1));
   }

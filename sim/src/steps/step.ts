@@ -25,8 +25,7 @@ export type ScheduleStep =
   /** Volatile state is lost; of the writes in progress the disk keeps the oldest `kept`. */
   | { readonly step: 'crash'; readonly member: string; readonly kept: number }
   /**
-   * Like a crash, but of the data that was not synced the disk keeps only some sectors (byte-level
-   * disks only).
+   * A crash in which the disk keeps only some sectors of unsynced data (byte-level disks only).
    */
   | { readonly step: 'tear'; readonly member: string }
   | { readonly step: 'restart'; readonly member: string }
@@ -68,8 +67,8 @@ export type ScheduleStep =
   /** The member's clock moves forward to this value in milliseconds, without a tick. */
   | { readonly step: 'clock'; readonly member: string; readonly shows: number }
   /**
-   * A client opens a session, which it uses for writes once it has the answer. `timeout`: ms
-   * without a command.
+   * A client opens a session, and uses it for writes once it has the answer. The session expires
+   * after `timeout` ms without a command.
    */
   | {
       readonly step: 'session';
@@ -117,10 +116,7 @@ export interface ScheduledChange {
   readonly subject: string;
 }
 
-/**
- * `deliver n1->n2 AppendEntries#3`, `tick n2`, `persisted n3`, `crash n1 kept 1`, `remove n3 at
- * n1`.
- */
+/** Formats a step as text, such as `deliver n1->n2 AppendEntries#3` or `crash n1 kept 1`. */
 export function formatStep(step: ScheduleStep): string {
   switch (step.step) {
     case 'deliver':

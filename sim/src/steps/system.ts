@@ -24,9 +24,9 @@ import type { ScheduledChange, ScheduleStep } from './step.ts';
 import { ScheduleWorld } from './world.ts';
 
 /** Rules that a stale read violates. */
-const AFTER_READS: ReadonlySet<string> = new Set(['S16', 'LIN']);
+const STALE_READ_RULES: ReadonlySet<string> = new Set(['S16', 'LIN']);
 const BEYOND_BOUND =
-  'a read under a lease was stale, but no clocks within the drift bound that leases assume can have shown what they show in this schedule';
+  'a read under a lease was stale, but the clock values in this schedule exceed the drift bound that leases assume';
 
 export class StepsSystem implements System {
   readonly world: ScheduleWorld;
@@ -51,9 +51,9 @@ export class StepsSystem implements System {
     this.trace = range && new Trace(this.world, range);
   }
 
-  start(witnesses: readonly Observer[], observers: readonly Observer[]): void {
+  start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
     const trace = this.trace === null ? [] : [this.trace];
-    const before = [this.clients, this.#readings, ...trace, ...witnesses];
+    const before = [this.clients, this.#readings, ...trace, ...earlyObservers];
     this.world.start([...before, this.#rulebook, ...observers]);
   }
 
@@ -84,10 +84,10 @@ export class StepsSystem implements System {
 
   /** Clocks move freely here, but leases guarantee nothing if clocks drift more than assumed. */
   outcomeOfError(thrown: unknown): RunOutcome {
-    const isStale = thrown instanceof Violation && AFTER_READS.has(thrown.rule);
-    const { countsOnLeases } = this.#readings;
+    const isStale = thrown instanceof Violation && STALE_READ_RULES.has(thrown.rule);
+    const { hasLeaseReads } = this.#readings;
     return isStale &&
-      countsOnLeases &&
+      hasLeaseReads &&
       !this.#readings.isPossible(this.world.plan.raft.clockDriftBound)
       ? inconclusive(BEYOND_BOUND)
       : outcomeOfError(thrown);
@@ -113,6 +113,7 @@ export class StepsSystem implements System {
       if (step.step === 'drop') return world.drop(from, to, step.type, step.ordinal);
       return world.deliver(from, to, step.type, step.ordinal, step.step === 'duplicate');
     }
+
     if (step.step === 'spawn') return world.spawn(step.member);
     const member = this.#named(step.member);
     switch (step.step) {
@@ -139,12 +140,12 @@ export class StepsSystem implements System {
         return this.clients.operate(
           step.client,
           step.operation,
-          { asked: step.step, key: step.key },
+          { type: step.step, key: step.key },
           member,
         );
       case 'expire': {
         const { client, operation, key, ttl } = step;
-        return this.clients.operate(client, operation, { asked: 'put', key, ttl }, member);
+        return this.clients.operate(client, operation, { type: 'put', key, ttl }, member);
       }
       case 'add':
       case 'remove': {
@@ -154,12 +155,12 @@ export class StepsSystem implements System {
       case 'change':
         return this.#change(member, step.changes, step.mode);
       case 'transfer':
-        return this.#order(member, {
+        return this.#sendOperatorRequest(member, {
           type: 'TransferLeadership',
           target: this.#named(step.subject).id,
         });
       case 'snapshot':
-        return this.#order(member, { type: 'Snapshot' });
+        return this.#sendOperatorRequest(member, { type: 'Snapshot' });
       case 'campaign':
         return world.campaign(member);
       case 'peer-down':
@@ -185,7 +186,7 @@ export class StepsSystem implements System {
     changes: readonly ScheduledChange[],
     mode: 'single' | 'joint' | 'explicit',
   ): boolean {
-    return this.#order(member, {
+    return this.#sendOperatorRequest(member, {
       type: 'ChangeMembership',
       changes: changes.map((change) => this.#changeOf(change)),
       mode,
@@ -200,8 +201,8 @@ export class StepsSystem implements System {
     return { type: 'add', member: memberEntry(id, name, incarnation, role) };
   }
 
-  /** The answer is ignored. */
-  #order(member: SimMember, request: ClientRequest): boolean {
+  /** Sends an operator's request, and ignores the answer. */
+  #sendOperatorRequest(member: SimMember, request: ClientRequest): boolean {
     return this.world.request(member, { request, answer: () => {} });
   }
 

@@ -1,8 +1,8 @@
 /**
  * A world without time: the same members, replicas, rules and object-level disks, but nothing
  * happens by itself. Messages and writes remain in progress, and clocks stand still, until a step
- * changes that. Steps are the only events; each advances the world's own time by a millisecond, so
- * that output for people is in order.
+ * changes that. Steps are the only events. Each advances the world's own time by a millisecond, so
+ * that traces and reports show them in order.
  */
 
 import type { Entry, MemberId } from 'seedraft/core';
@@ -28,17 +28,17 @@ import type { DiskStep } from './step.ts';
 /** World time per step. */
 export const STEP: Micros = 1_000;
 
-/** Limit of disk actions in one step, since background work would continue for ever. */
-const ACTIONS = 16;
+/** The most disk actions in one step, since background work could continue for ever. */
+const MAX_DISK_ACTIONS = 16;
 
 interface Sent {
   readonly message: MemberMessage;
   readonly incarnation: string;
-  /** Delivered, or dropped. */
+  /** True once the message was delivered or dropped. */
   gone: boolean;
 }
 
-interface UnderWay {
+interface DiskAction {
   readonly epoch: number;
   readonly action: () => void;
 }
@@ -68,7 +68,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
   hosting = 0;
   mail: Mail | null = null;
   readonly #sent = new Map<string, Sent[]>();
-  readonly #underWay = new Map<MemberId, UnderWay[]>();
+  readonly #diskActions = new Map<MemberId, DiskAction[]>();
   readonly #answered: (submitted: Submitted) => void;
   /** Consequences of a step that must follow it immediately. */
   #next: (() => void)[] = [];
@@ -111,7 +111,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
 
   // --- steps
 
-  /** Executes one step and its immediate consequences. False: it had no effect. */
+  /** Executes one step and its immediate consequences. Returns false if it had no effect. */
   step(action: () => boolean): boolean {
     this.now += STEP;
     try {
@@ -121,13 +121,13 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     } catch (thrown) {
       const member = this.acting;
       if (thrown instanceof Violation || this.hosting > 0 || member === null) throw thrown;
-      this.#fell(member, thrown);
+      this.#handleMemberError(member, thrown);
       return true;
     }
   }
 
-  /** A member may stop itself because of its disk, as in any world. */
-  #fell(member: SimMember, thrown: unknown): void {
+  /** Stops a member that threw. Only an error caused by a disk fault is not a violation. */
+  #handleMemberError(member: SimMember, thrown: unknown): void {
     if (!this.roster.excuses(member, thrown)) throw unhandledError(member.name, thrown);
     this.#next = [];
     this.#inDisk = false;
@@ -142,11 +142,13 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     const sent = this.#sentOn(from, to, type)[ordinal];
     if (sent === undefined || sent.gone) return false;
     sent.gone = !stays;
+
     const member = this.member(to);
     if (member.replica === null) {
       if (!stays) this.mail?.onDropped(sent.message, ordinal);
       return false;
     }
+
     const flight = new Flight();
     flight.type = typeNumber(type);
     flight.ordinal = ordinal;
@@ -178,17 +180,15 @@ export class ScheduleWorld implements WorldView, RosterWorld {
    * become impossible, since no cluster survives that loss.
    */
   wipe(member: SimMember): boolean {
-    const founders = this.plan.members.filter(({ learner }) => !learner);
-    const isOnly = founders.length === 1 && founders[0]?.name === member.name;
+    const initialVoters = this.plan.members.filter(({ learner }) => !learner);
+    const isOnly = initialVoters.length === 1 && initialVoters[0]?.name === member.name;
     if (member.hasAmnesia || isOnly || !this.atlas.permits(member.id)) return false;
     this.executed(EventKind.Crash, member.id, 0, 0);
     this.roster.forget(member);
     return true;
   }
 
-  /**
-   * Damages or hinders a disk. Refused if the atlas forbids it, or if there is nothing to damage.
-   */
+  /** Injects a disk fault. Returns false if the atlas forbids it or there is nothing to damage. */
   spoil(member: SimMember, kind: DiskStep): boolean {
     if (!this.roster.spoil(member, { kind })) return false;
     this.executed(EventKind.Inject, member.id, 0, 0);
@@ -196,7 +196,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     return true;
   }
 
-  /** Starts a member with the next free id. False: the name does not match that id. */
+  /** Starts a member with the next free id. Returns false if the name does not match that id. */
   spawn(name: string): boolean {
     if (name !== `n${this.members.length + 1}`) return false;
     const member = this.roster.spawn();
@@ -236,9 +236,9 @@ export class ScheduleWorld implements WorldView, RosterWorld {
    * member is notified of something.
    */
   persisted(member: SimMember): boolean {
-    const waiting = this.#underWay.get(member.id) ?? [];
+    const waiting = this.#diskActions.get(member.id) ?? [];
     let isDone = false;
-    for (let action = 0; action < ACTIONS && this.#next.length === 0; ) {
+    for (let action = 0; action < MAX_DISK_ACTIONS && this.#next.length === 0; ) {
       const first = waiting.shift();
       if (first === undefined) break;
       if (first.epoch !== member.epoch) continue;
@@ -285,16 +285,20 @@ export class ScheduleWorld implements WorldView, RosterWorld {
   executed(kind: number, a: number, b: number, ordinal: number): void {
     if (this.choices.add(kind, this.now, a, b, ordinal)) this.choices.checkpoint();
   }
+
   scheduleTick(): void {}
+
   /** No member is slow or paused here, so inputs never wait. */
   scheduleDrain(member: SimMember): void {
     this.#next.push(() => member.drain());
   }
+
   scheduleDisk(member: SimMember, _delay: Micros, action: () => void): void {
-    const waiting = this.#underWay.get(member.id) ?? [];
+    const waiting = this.#diskActions.get(member.id) ?? [];
     waiting.push({ epoch: member.epoch, action });
-    this.#underWay.set(member.id, waiting);
+    this.#diskActions.set(member.id, waiting);
   }
+
   completed(member: SimMember, kind: number, ordinal: number, item: unknown): void {
     const { epoch } = member;
     const enter = (): void => {
@@ -307,20 +311,25 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     if (this.#inDisk) this.#next.unshift(enter);
     else this.#next.push(enter);
   }
+
   stepped(): void {}
   committed(_entries: readonly Entry[]): void {}
+
   nextRequestId(): number {
     this.#requestId += 1;
     return this.#requestId;
   }
+
   answered(order: Order, reply: ClientReply): void {
     order.answer(reply);
   }
+
   note(name: string): void {
     this.notes.set(name, (this.notes.get(name) ?? 0) + 1);
   }
-  tell(fault: string, sentence: string): void {
-    for (const observer of this.observers.fault) observer.onFault(fault, 'inject', sentence);
+
+  tell(fault: string, message: string): void {
+    for (const observer of this.observers.fault) observer.onFault(fault, 'inject', message);
   }
 
   /** Adds the final state to the hash. */

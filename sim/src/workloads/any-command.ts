@@ -1,7 +1,7 @@
 /**
- * Any command or query of the key-value store, on a few keys of its own, which change their types.
- * All members must give the answers of a twin (S28), from states in memory and on disk, and must
- * come to the same state.
+ * Generates arbitrary commands and queries of the key-value store, on a few dedicated keys whose
+ * types change. Whether its state is in memory or on disk, every member must give the same answers
+ * as a reference copy of the state machine (S28), and must reach the same state.
  */
 import { encode } from 'seedraft/codec';
 import * as kv from 'seedraft/kv';
@@ -21,11 +21,13 @@ import type { Stream } from '../time/random.ts';
 
 /** Several, so that namespaces come and go while others are used. */
 const NAMESPACES = ['any', 'any more', ''];
-/** Some begin with another one, and UTF-8 needs more bytes from U+0080 and from U+0800 on. */
-// In UTF-16 the last two have another order than in UTF-8.
+/**
+ * Some keys are prefixes of others. UTF-8 needs one more byte from U+0080 and from U+0800. The last
+ * two sort differently in UTF-16 and in UTF-8.
+ */
 const KEYS = ['', 'a', 'ab', 'a\0', '\u0080', '\u0800a', 'b', 'counter', '\u{1f600}', '\uffff'];
 const LONGEST_KEY = 'a'.repeat(MAX_KEY_LENGTH);
-/** Names of one key in some lists. */
+/** How often some key lists repeat a single key. */
 const REPEATED = 40;
 
 const RARE_VALUES: readonly KvValue[] = [
@@ -42,12 +44,12 @@ const RARE_VALUES: readonly KvValue[] = [
 ];
 
 /**
- * The limit of the simulated machine. Clients that are judged ask for at most 30 values at a time,
- * which fit.
+ * The simulated state machine's limit on the size of an answer. Clients whose history is checked
+ * ask for at most 30 values at a time, which fit.
  */
 export const ANSWER_BYTES = 20_000;
 
-/** What the store counts for an item of an answer. */
+/** The size that the store counts for one item of an answer. */
 export function bytesOfItem(key: string, value: KvValue): number {
   return 64 + 3 * key.length + encode(value).length;
 }
@@ -61,17 +63,16 @@ export interface Written {
   readonly revision: number;
 }
 
-class Some {
+/** Draws the operands of one command. */
+class Operands {
   readonly #stream: Stream;
   readonly #bytes: number;
-  /** Most commands of one transaction meet on two keys. */
+  /** Most commands of one transaction use this namespace and these two keys, so they interact. */
   readonly #namespace: string;
   readonly #keys: readonly string[];
   readonly #revision: number;
 
-  /**
-   * Half of the commands go on with the key of the client's last write, whose revision it knows.
-   */
+  /** Half of the commands reuse the key of the client's last write, whose revision is known. */
   constructor(stream: Stream, bytes: number, last?: Written) {
     this.#stream = stream;
     this.#bytes = bytes;
@@ -90,15 +91,15 @@ class Some {
   }
 
   get namespace(): string {
-    return this.#strays ? this.of(NAMESPACES) : this.#namespace;
+    return this.#isOutlier ? this.of(NAMESPACES) : this.#namespace;
   }
 
   get key(): string {
-    if (!this.#strays) return this.of(this.#keys);
+    if (!this.#isOutlier) return this.of(this.#keys);
     return this.#stream.chance(20_000) ? LONGEST_KEY : this.of(KEYS);
   }
 
-  get #strays(): boolean {
+  get #isOutlier(): boolean {
     return this.#stream.chance(150_000);
   }
 
@@ -108,7 +109,7 @@ class Some {
   }
 
   get ttl(): number {
-    return this.#strays
+    return this.#isOutlier
       ? this.of([1, 0x1_0000_0000, 0x10_0000_0000_0000])
       : this.#stream.between(1, 3000);
   }
@@ -124,7 +125,7 @@ class Some {
     return Object.fromEntries(given.map((name) => [name, this.of([true, true, false])])) as never;
   }
 
-  /** Any that do not exclude each other. */
+  /** Any combination of options that do not exclude each other. */
   get putOptions(): PutOptions {
     const expiry = this.of([this.flags('keepTtl'), { ttl: this.ttl }]);
     const condition = this.flags(this.of(['ifAbsent', 'ifPresent']));
@@ -154,7 +155,7 @@ class Some {
     return { capacity: 1 + this.size, error, ...this.flags('fixed') };
   }
 
-  /** Most have the size of the other clients' values. */
+  /** A size that is usually within that of the other clients' values. */
   get size(): number {
     return this.#stream.between(0, this.#stream.chance(100_000) ? 10 * this.#bytes : this.#bytes);
   }
@@ -165,18 +166,18 @@ class Some {
 
   get value(): KvValue {
     const number = this.#stream.between(-3, 3);
-    if (this.#strays) return this.of(RARE_VALUES);
+    if (this.#isOutlier) return this.of(RARE_VALUES);
     return this.of<KvValue>([number, String(number), this.text, new Uint8Array(9), [null, true]]);
   }
 
   get elements(): (string | Uint8Array)[] {
-    if (this.#strays) return this.list(3, () => this.of(['', '1', Uint8Array.of(0x31, 0xff)]));
+    if (this.#isOutlier) return this.list(3, () => this.of(['', '1', Uint8Array.of(0x31, 0xff)]));
     const first = this.#stream.between(0, 1000);
     return Array.from({ length: 2 + this.size }, (_, n) => `${first + n}`);
   }
 }
 
-type Maker<T> = (some: Some) => T;
+type Maker<T> = (some: Operands) => T;
 
 /** Commands that belong to one type of value. */
 interface Family {
@@ -259,7 +260,7 @@ const FILTERS: Family = {
 
 const FAMILIES = [VALUES, VALUES, VALUES, RINGS, COUNTERS, FILTERS];
 
-/** Commands that are nearly right, each in another way. */
+/** Commands that are almost valid, each with a different error. */
 const MALFORMED: readonly unknown[] = [
   'get',
   ['got', '', ''],
@@ -301,23 +302,24 @@ const MALFORMED: readonly unknown[] = [
   ['watch', '', ''],
 ];
 
-/** `bytes`: the usual size of a value. */
+/** Draws a query. `bytes` is the usual size of a value. */
 export function anyQuery(stream: Stream, bytes: number): KvQuery {
-  const some = new Some(stream, bytes);
+  const some = new Operands(stream, bytes);
   return some.of(some.of([ANY_TYPE, some.of(FAMILIES)]).queries)(some);
 }
 
 /**
- * Half are transactions, whose commands build on each other: they keep to one type, and some begin
- * with keys of their own.
+ * Draws a command. Half are transactions, whose steps build on each other: they keep to one value
+ * type, and some first delete their keys.
  */
 export function anyCommand(stream: Stream, bytes: number, last?: Written): KvCommand {
-  const some = new Some(stream, bytes, last);
+  const some = new Operands(stream, bytes, last);
   const family = some.of(FAMILIES);
   const step = (): Step => {
     const { writes, queries } = some.of([family, family, ANY_TYPE]);
     return some.of<Maker<Step>>(some.of([writes, writes, queries]))(some);
   };
+
   if (stream.chance(30_000)) return atTheLimit(some);
   if (stream.chance(500_000)) return step();
   const clear = some.list(1, () => kv.removeMany(some.namespace, [some.key, some.key]));
@@ -325,16 +327,18 @@ export function anyCommand(stream: Stream, bytes: number, last?: Written): KvCom
   return ['transact', guards, [...clear, ...some.list(10, step)]];
 }
 
-/** A scan stands among the commands: on disk the entry is half applied while it waits for rows. */
+/**
+ * Draws a batch with a scan in the middle: on disk, the entry waits for rows while half applied.
+ */
 export function anyBatch(stream: Stream, bytes: number): KvCommand[] {
-  const some = new Some(stream, bytes);
+  const some = new Operands(stream, bytes);
   const step = (): Step => some.of(some.of([VALUES, VALUES, ANY_TYPE]).writes)(some);
   const scan = kv.scan(some.namespace, '', some.limit);
   return [step(), ...some.list(2, step), scan, ...some.list(2, step)];
 }
 
-/** Reads a value as often as an answer can hold it, or once more. */
-function atTheLimit(some: Some): KvCommand {
+/** Reads a value as many times as fit in one answer, or once more. */
+function atTheLimit(some: Operands): KvCommand {
   const { namespace, key, text } = some;
   const times = Math.floor(ANSWER_BYTES / bytesOfItem(key, text)) + some.of([0, 1]);
   const put = kv.put(namespace, key, text, { anyType: true });
@@ -346,16 +350,16 @@ export function malformedCommand(stream: Stream): unknown {
   return withWrongField(anyCommand(stream, 1), stream);
 }
 
-/** A write is no query. */
+/** Draws an invalid query, which may also be a valid write. */
 export function malformedQuery(stream: Stream): unknown {
   if (stream.chance(300_000)) return MALFORMED[stream.below(MALFORMED.length)];
   return stream.chance(200_000) ? kv.flush('any') : withWrongField(anyQuery(stream, 1), stream);
 }
 
-/** No field but a value can be one of these, and no option. */
+/** Invalid for every option, and for every field except a value. */
 const WRONG: readonly unknown[] = [-0.5, [[0.5]], { unknown: true }];
 
-/** A copy in which one field, option or step is wrong, or one field too many. */
+/** Returns a copy in which one field, option or step is wrong, or that has an extra field. */
 function withWrongField(command: KvCommand, stream: Stream): unknown {
   const tuple: readonly unknown[] = command;
   const wrong = WRONG[stream.below(WRONG.length)];

@@ -17,7 +17,7 @@ const SYSTEMS = {
   locks: locksSystem,
 };
 
-/** Whether workloads of this kind are judged by their own model, and not as keys and values. */
+/** Whether this kind of workload is checked against its own model instead of the key-value one. */
 export function isBuiltInSystem(kind: WorkloadPlan['kind']): kind is keyof typeof SYSTEMS {
   return Object.hasOwn(SYSTEMS, kind);
 }
@@ -27,7 +27,7 @@ export function isUsersSystem(kind: WorkloadPlan['kind'] | undefined): boolean {
   return kind === 'own' || kind === 'protocol' || kind === 'programs';
 }
 
-/** Null: the plan has a workload of another kind. */
+/** Returns the system for the plan's workload, or null if it is not one of these. */
 export function builtInSystem({ workload }: Plan): OwnSystem | null {
   return isBuiltInSystem(workload.kind) ? SYSTEMS[workload.kind](workload) : null;
 }

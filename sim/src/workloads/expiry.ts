@@ -1,6 +1,6 @@
 /**
  * The workload `expiry`: keys that expire, are renewed or made permanent, and are read around their
- * expiry. The judge computes the cluster time at every log index from the timestamps of the
+ * expiry. The checker computes the cluster time at every log index from the timestamps of the
  * entries, and does not ask members for the time.
  */
 import { expiringKv } from 'seedraft/check';
@@ -15,11 +15,11 @@ const NAMESPACE = 'expiring';
  */
 const LIFETIMES = [20, 100, 300, 1_000, 3_000];
 
-type Word = 'get' | 'left' | 'put' | 'create' | 'delete' | 'expire' | 'persist';
+type OperationName = 'get' | 'left' | 'put' | 'create' | 'delete' | 'expire' | 'persist';
 
 export function expirySystem({ mix }: WorkloadPlan): OwnSystem {
   const touch = mix.touch ?? 3;
-  const weights: Readonly<Record<Word, number>> = {
+  const weights: Readonly<Record<OperationName, number>> = {
     get: mix.get,
     left: mix.get > 0 ? 1 : 0,
     put: Math.max(1, mix.put),
@@ -36,7 +36,7 @@ export function expirySystem({ mix }: WorkloadPlan): OwnSystem {
   };
 }
 
-function operation(f: Word, draw: OwnDraw): OwnOperation {
+function operation(f: OperationName, draw: OwnDraw): OwnOperation {
   const key = draw.key();
   switch (f) {
     case 'get':

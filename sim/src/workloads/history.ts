@@ -27,9 +27,13 @@ export interface Invocation extends ClientOperation {
 }
 
 /**
- * `claimOf`: the index at which an operation with an unknown outcome took effect, 0 if it did not.
- * `timeOf`: the cluster time at an index, which is added to inputs; operations without an index
- * have no time, and are left out.
+ * Builds the history to check.
+ *
+ * `claimOf` returns the log index at which an operation with an unknown outcome took effect, or 0
+ * if it did not. Without it, a lost write could not be distinguished from a late one.
+ *
+ * `timeOf` returns the cluster time at an index, which is added to the inputs. Operations without
+ * an index then have no time, and are left out.
  */
 export function historyOf(
   operations: readonly Invocation[],
@@ -39,26 +43,27 @@ export function historyOf(
 ): Operation[] {
   const history: Operation[] = [];
   for (const operation of operations) {
-    if (!isJudged(operation, plan)) continue;
+    if (!belongsInHistory(operation, plan)) continue;
     const known = operation.outcome === 'ok';
     const index = known ? operation.index : claimOf(operation);
     const { trailing } = operation;
-    const place = trailing === 0 ? index : index - trailing / 64;
-    const witness: ClaimedOrder | null = index > 0 ? witnessAt(place, operation.readOnly) : null;
+    const position = trailing === 0 ? index : index - trailing / 64;
+    const order: ClaimedOrder | null = index > 0 ? orderAt(position, operation.readOnly) : null;
+
     if (timeOf !== null) {
-      if (witness === null) continue;
+      if (order === null) continue;
       const input = { ...(operation.input as object), time: timeOf(index) };
-      history.push(judged(operation, operation.f, input, witness));
+      history.push(toOperation(operation, operation.f, input, order));
     } else if (operation.f === 'batch' && hasBatches(plan)) {
-      history.push(...writesOf(operation, witness));
-    } else history.push(judged(operation, operation.f, operation.input, witness));
+      history.push(...writesOf(operation, order));
+    } else history.push(toOperation(operation, operation.f, operation.input, order));
   }
   return history;
 }
 
 /**
- * Only for batches of the key-value store's clients; an operation named `batch` by a user has its
- * own meaning.
+ * Whether `batch` means a batch of the key-value store. A user's operation of that name has its own
+ * meaning.
  */
 function hasBatches({ workload }: Plan): boolean {
   return workload.kind === 'kv';
@@ -78,8 +83,8 @@ export function clusterTimes(applied: readonly Entry[]): (index: number) => numb
   return (index) => times[index] ?? 0;
 }
 
-function isJudged(operation: Invocation, plan: Plan): boolean {
-  if (operation.outcome === 'fail' || !operation.intent.isJudged) return false;
+function belongsInHistory(operation: Invocation, plan: Plan): boolean {
+  if (operation.outcome === 'fail' || !operation.intent.isChecked) return false;
   // The result of the read is unknown.
   if (operation.readOnly && operation.outcome !== 'ok') return false;
   if (operation.mode === 'stale') return false;
@@ -87,19 +92,19 @@ function isJudged(operation: Invocation, plan: Plan): boolean {
   return mode !== 'lease' || leasesHold(plan, invokedAt, completedAt);
 }
 
-function judged(
+function toOperation(
   operation: Invocation,
   f: string,
   input: unknown,
-  witness: ClaimedOrder | null,
+  order: ClaimedOrder | null,
 ): Operation {
   const known = operation.outcome === 'ok';
   const { process, invoked } = operation;
   const output = known ? (operation.output ?? null) : undefined;
   const returned = known ? operation.returned : Infinity;
-  return witness === null
+  return order === null
     ? { process, f, input, output, invoked, returned }
-    : { process, f, input, output, invoked, returned, witness };
+    : { process, f, input, output, invoked, returned, witness: order };
 }
 
 /**
@@ -107,7 +112,7 @@ function judged(
  * have the same names. After one index with a fraction here, every log index in an object that
  * begins with `index` would be stored as a double, and so would all values read from it.
  */
-function witnessAt(index: number, read: boolean): ClaimedOrder {
+function orderAt(index: number, read: boolean): ClaimedOrder {
   return { read, index };
 }
 
@@ -115,26 +120,29 @@ function witnessAt(index: number, read: boolean): ClaimedOrder {
  * The writes of a batch have the same index. In the history they get positions up to it, in their
  * order, after the previous index.
  */
-function writesOf(operation: Invocation, witness: ClaimedOrder | null): Operation[] {
+function writesOf(operation: Invocation, order: ClaimedOrder | null): Operation[] {
   const writes = operation.input as readonly { key: string; value: unknown }[];
-  return writes.map((write, position) => {
-    const before = (writes.length - 1 - position) / 16;
-    const place = witness && witnessAt(witness.index - before, false);
-    const one = judged(operation, 'put', write, place);
+  return writes.map((write, offset) => {
+    const before = (writes.length - 1 - offset) / 16;
+    const position = order && orderAt(order.index - before, false);
+    const one = toOperation(operation, 'put', write, position);
     return one.output === undefined ? one : { ...one, output: null };
   });
 }
 
 /** The first applied entry that contains the value of an operation; values are distinct. */
-export function entryBearing(applied: readonly Entry[], operation: ClientOperation): Entry | null {
+export function entryContaining(
+  applied: readonly Entry[],
+  operation: ClientOperation,
+): Entry | null {
   const input = operation.f === 'batch' ? (operation.input as unknown[])[0] : operation.input;
   const { value } = input as { value?: unknown };
   if (typeof value !== 'string') return null;
   const wanted = Array.from(value, (character) => character.charCodeAt(0));
-  return applied.find(({ data }) => holds(data, wanted)) ?? null;
+  return applied.find(({ data }) => containsBytes(data, wanted)) ?? null;
 }
 
-function holds(data: Uint8Array, wanted: readonly number[]): boolean {
+function containsBytes(data: Uint8Array, wanted: readonly number[]): boolean {
   const first = wanted[0]!;
   const last = data.length - wanted.length;
   for (let at = data.indexOf(first); at >= 0 && at <= last; at = data.indexOf(first, at + 1)) {

@@ -1,8 +1,7 @@
 /**
- * The operations that clients choose: the interface Subject, and its implementation for the
- * key-value store (for users' state machines see own-workload.ts). Operations are drawn from the
- * plan's mix. Each written value is distinct, so that a read identifies the write that it saw. Keys
- * that expire are separate, and no client reads them, since the model has no clock.
+ * The workload of the key-value store. Operations are drawn from the plan's mix. Each written value
+ * is distinct, so that a read identifies the write that it saw. Keys that expire are separate, and
+ * no client reads them, since the model has no clock.
  */
 import type { Operation } from 'seedraft/check';
 import type { Ask } from 'seedraft/client/engine';
@@ -35,7 +34,7 @@ import {
   malformedQuery,
   type Written,
 } from './any-command.ts';
-import { entryBearing, type Invocation } from './history.ts';
+import { entryContaining, type Invocation } from './history.ts';
 
 /** An operation before its invocation. */
 export interface Intent {
@@ -43,8 +42,8 @@ export interface Intent {
   readonly input: unknown;
   readonly readOnly: boolean;
   readonly mode: ReadMode | 'write';
-  /** False: not part of the model, or not a command of the state machine. */
-  readonly isJudged: boolean;
+  /** False if the operation is not part of the model, or not a command of the state machine. */
+  readonly isChecked: boolean;
 }
 
 export interface ClientTraits {
@@ -55,23 +54,23 @@ export interface ClientTraits {
 
 /** Chooses the operations of one client, and keeps its state. */
 export interface ClientWorkload {
-  /** Null: the mix is empty. `id` is the number of the operation. */
+  /** Returns the operation with the number `id`, or null if the mix is empty. */
   next(id: number): Intent | null;
   /** Called with the result of an operation. */
   learn(f: string, input: unknown, output: unknown): void;
 }
 
-/** What a client asks for an operation. */
+/** The request that a client sends for an operation. */
 export type OperationAsk = Extract<Ask, { type: 'command' | 'batch' | 'query' | 'status' }>;
 
 /**
  * The operations of a run's clients, the state machine that executes them, and how their results
- * are judged.
+ * are checked. For users' state machines see own-workload.ts.
  */
 export interface Subject {
   readonly machine: () => StateMachine;
-  /** Null: there is no model. */
-  readonly judge: ((history: readonly Operation[], blackBox: boolean) => HistoryVerdict) | null;
+  /** Checks a history. Null if there is no model. */
+  readonly check: ((history: readonly Operation[], blackBox: boolean) => HistoryVerdict) | null;
   client(plan: Plan, randomness: Randomness, index: number, traits: ClientTraits): ClientWorkload;
   askFor(intent: Intent): OperationAsk;
   outputOf(intent: Intent, answer: unknown): unknown;
@@ -98,22 +97,23 @@ export interface Weighted<T> {
 }
 
 const NAMESPACE = 'default';
-/** Where entries may have so few bytes, this share (ppm) of the values is larger. */
+/** If entries are limited to this many bytes or fewer, some values exceed the limit. */
 const SMALL_ENTRIES = 1_024;
+/** The share of such values, in ppm. */
 const TOO_LARGE = 20_000;
 /**
- * Share (ppm) of operations that ask one member about itself, whether it runs or not. Watchers ask
- * any member, and more often.
+ * The share (ppm) of operations that ask one member for its status, even if it is down. Watchers
+ * ask any member, and more often.
  */
 const STATUS = 10_000;
 const STATUS_OF_WATCHERS = 100_000;
 
-const READ = { f: 'get', readOnly: true, mode: 'linearizable', isJudged: true } as const;
+const READ = { f: 'get', readOnly: true, mode: 'linearizable', isChecked: true } as const;
 
 /** The key-value store, and the register, which is one of its keys. */
 export const kvSubject: Subject = {
   machine: () => new KvMachine(),
-  judge: (history, blackBox) => assertHistory(history, { blackBox }),
+  check: (history, blackBox) => assertHistory(history, { blackBox }),
   timed: false,
   canWatch: true,
   client: (plan, randomness, index, traits) => new KvWorkload(plan, randomness, index, traits),
@@ -128,7 +128,7 @@ export const kvSubject: Subject = {
   readsBack: (operations) => {
     const reads = new Map<string, Intent>();
     for (const { f, input, intent, readOnly } of operations) {
-      if (readOnly || !intent.isJudged) continue;
+      if (readOnly || !intent.isChecked) continue;
       for (const { key } of (f === 'batch' ? input : [input]) as readonly Input[]) {
         if (!reads.has(key)) reads.set(key, { ...READ, input: { key } });
       }
@@ -138,28 +138,28 @@ export const kvSubject: Subject = {
   claimsOf: (writes, applied) => {
     const claims = new Map<number, number>();
     for (const operation of writes) {
-      const entry = operation.outcome === 'ok' ? null : entryBearing(applied, operation);
+      const entry = operation.outcome === 'ok' ? null : entryContaining(applied, operation);
       if (entry !== null) claims.set(operation.id, entry.index);
     }
     return claims;
   },
 };
 
-/** Takes the place of `fresh` where the state may be at its limit. */
+/** Replaces `fresh` if the state may be at its size limit. */
 export function freshDeletion(id: number): Intent {
   return write('delete', { key: `fresh ${id}` });
 }
 
 function write(f: string, input: unknown): Intent {
-  return { f, input, readOnly: false, mode: 'write', isJudged: true };
+  return { f, input, readOnly: false, mode: 'write', isChecked: true };
 }
 
-type Word = Exclude<keyof WorkloadPlan['mix'], 'touch' | 'add' | 'remove' | 'merge'>;
+type OperationName = Exclude<keyof WorkloadPlan['mix'], 'touch' | 'add' | 'remove' | 'merge'>;
 
 /** Draws the operations of one client of the key-value store. */
 class KvWorkload implements ClientWorkload {
   readonly #plan: WorkloadPlan;
-  readonly #mix: readonly Weighted<Word>[];
+  readonly #mix: readonly Weighted<OperationName>[];
   readonly #modes: readonly Weighted<ReadMode>[];
   readonly #kind: Stream;
   readonly #key: Stream;
@@ -169,7 +169,7 @@ class KvWorkload implements ClientWorkload {
   readonly #size: Stream;
   readonly #members: number;
   readonly #isWatcher: boolean;
-  /** Bytes; 0: no value is too large. */
+  /** The size in bytes of a value that is too large, or 0 if none is drawn. */
   readonly #tooLarge: number;
   readonly #keys: number;
   /** The last known value of each key, which a cas expects. */
@@ -184,10 +184,11 @@ class KvWorkload implements ClientWorkload {
   ) {
     const { mix } = plan.workload;
     this.#plan = plan.workload;
+
     // A register is one key that can be read, written and swapped.
     const isStore = plan.workload.kind === 'kv' ? 1 : 0;
     this.#keys = isStore === 1 ? Math.max(1, plan.workload.keys) : 1;
-    const all: Weighted<Word>[] = [
+    const all: Weighted<OperationName>[] = [
       { of: 'get', weight: mix.get },
       { of: 'put', weight: mix.put },
       { of: 'cas', weight: mix.cas },
@@ -203,12 +204,14 @@ class KvWorkload implements ClientWorkload {
     ];
     this.#mix = isReader ? all.slice(0, 1) : all;
     this.#modes = readModes(plan.workload);
+
     this.#kind = randomness.stream('client.kind', client);
     this.#key = randomness.stream('client.key', client);
     this.#mode = randomness.stream('client.mode', client);
     this.#guess = randomness.stream('client.guess', client);
     this.#other = randomness.stream('client.any', client);
     this.#size = randomness.stream('client.size', client);
+
     this.#members = plan.members.length;
     this.#isWatcher = isWatcher;
     const { maxEntryBytes } = plan.raft;
@@ -222,14 +225,15 @@ class KvWorkload implements ClientWorkload {
     const key = drawKey({ keys: this.#keys, skew: this.#plan.skew }, this.#key);
     if (this.#size.chance(this.#isWatcher ? STATUS_OF_WATCHERS : STATUS)) {
       const input = { member: this.#isWatcher ? 0 : 1 + this.#size.below(this.#members) };
-      return { f: 'status', input, readOnly: true, mode: 'stale', isJudged: false };
+      return { f: 'status', input, readOnly: true, mode: 'stale', isChecked: false };
     }
+
     const isTooLarge = this.#tooLarge > 0 && this.#size.chance(TOO_LARGE);
     const value = distinctValue(id, isTooLarge ? this.#tooLarge : this.#plan.valueBytes);
     switch (f) {
       case 'get': {
         const mode = pick(this.#modes, this.#mode) ?? 'linearizable';
-        return { f, input: { key }, readOnly: true, mode, isJudged: true };
+        return { f, input: { key }, readOnly: true, mode, isChecked: true };
       }
       case 'put':
         return write(f, { key, value });
@@ -242,7 +246,7 @@ class KvWorkload implements ClientWorkload {
         return write(f, { key });
       case 'expire': {
         const ttl = this.#guess.between(1, 3000);
-        return { ...write(f, { key: `expiring ${key}`, value, ttl }), isJudged: false };
+        return { ...write(f, { key: `expiring ${key}`, value, ttl }), isChecked: false };
       }
       case 'batch':
         return write(f, this.#batch(key, value));
@@ -251,31 +255,30 @@ class KvWorkload implements ClientWorkload {
     }
   }
 
-  /**
-   * Linearizability does not judge these: members compare their answers with each other and with a
-   * twin.
-   */
+  /** Draws an arbitrary command. It is checked by S28, not for linearizability. */
   #any(): Intent {
     const { valueBytes } = this.#plan;
     if (this.#other.chance(100_000)) {
       const command = malformedCommand(this.#other);
-      return { ...write('malformed', { command }), isJudged: false };
+      return { ...write('malformed', { command }), isChecked: false };
     }
+
     if (this.#other.chance(150_000)) {
       const commands = anyBatch(this.#other, valueBytes);
-      return { ...write('any batch', { commands }), isJudged: false };
+      return { ...write('any batch', { commands }), isChecked: false };
     }
     if (this.#other.chance(700_000)) {
       const command = anyCommand(this.#other, valueBytes, this.#written);
-      return { ...write('any', { command }), isJudged: false };
+      return { ...write('any', { command }), isChecked: false };
     }
+
     const f = this.#other.chance(100_000) ? 'malformed' : 'any';
     const query = f === 'any' ? anyQuery(this.#other, valueBytes) : malformedQuery(this.#other);
-    // A stale read takes another way through a member.
+    // A stale read takes a different path through a member.
     const mode = this.#other.chance(300_000)
       ? 'stale'
       : (pick(this.#modes, this.#mode) ?? 'linearizable');
-    return { f, input: { query }, readOnly: true, mode, isJudged: false };
+    return { f, input: { query }, readOnly: true, mode, isChecked: false };
   }
 
   /** Remembers values for a later cas. */
@@ -330,11 +333,11 @@ function distinctValue(id: number, bytes: number): string {
   return `<${id}>`.padEnd(bytes, '.');
 }
 
-/** An answer that this operation cannot have, so it belongs to another one. */
-function strange(f: string, answer: unknown): Violation {
+/** Reports an answer that this operation cannot have, so it must belong to another one. */
+function unexpectedAnswer(f: string, answer: unknown): Violation {
   const shown =
     typeof answer === 'string' ? answer : Array.isArray(answer) ? 'a list' : `${answer}`;
-  return new Violation('LIN', `a client's ${f} was answered by what is no answer to it: ${shown}`);
+  return new Violation('LIN', `a client's ${f} received an answer that does not fit it: ${shown}`);
 }
 
 function askFor(intent: Intent): OperationAsk {
@@ -391,19 +394,21 @@ function commandFor(f: string, input: Input): KvCommand {
  * bug in this file.
  */
 function outputOf(f: string, answer: unknown): unknown {
-  if (f === 'any' || f === 'malformed') return judgedByForm(f, answer as KvResult);
+  if (f === 'any' || f === 'malformed') return checkAnswerShape(f, answer as KvResult);
   if (f === 'status') return null;
   if (f === 'batch' || f === 'any batch') {
-    if (!Array.isArray(answer)) throw strange(f, answer);
+    if (!Array.isArray(answer)) throw unexpectedAnswer(f, answer);
     for (const one of answer) outputOf(f === 'batch' ? 'put' : 'any', one);
     return null;
   }
+
   if (typeof answer !== 'object' || answer === null || !('status' in answer)) {
-    throw strange(f, answer);
+    throw unexpectedAnswer(f, answer);
   }
   const result = answer as KvResult;
   // These clients send no command that the state machine refuses.
-  if (result.status === 'refused') throw strange(f, `a refusal: ${result.reason}`);
+  if (result.status === 'refused') throw unexpectedAnswer(f, `a refusal: ${result.reason}`);
+
   switch (f) {
     case 'get':
       return result.status === 'found' ? result.item.value : null;
@@ -420,12 +425,16 @@ function outputOf(f: string, answer: unknown): unknown {
   }
 }
 
-/** Returns the revision of a value that was stored. */
-function judgedByForm(f: 'any' | 'malformed', answer: KvResult): number | null {
+/**
+ * Checks that only malformed commands are refused as such, and that the answer is within its size
+ * limit. Returns the revision of a stored value, or null.
+ */
+function checkAnswerShape(f: 'any' | 'malformed', answer: KvResult): number | null {
   const isMalformed = answer.status === 'refused' && answer.code === 'BAD_COMMAND';
   if (isMalformed !== (f === 'malformed')) {
-    throw strange(f, isMalformed ? answer.reason : answer.status);
+    throw unexpectedAnswer(f, isMalformed ? answer.reason : answer.status);
   }
+
   if (answer.status === 'stored') return answer.revision;
   const items = (answer.status === 'done' ? answer.results : [answer])
     .flatMap((one) => (one.status === 'items' ? one.items : []))

@@ -1,7 +1,7 @@
 /**
  * The workload `locks`: clients take locks, renew them, write under their protection and release
  * them. A client that loses a lock without noticing continues to write, like a process that was
- * paused; the judge checks that none of these writes takes effect.
+ * paused; the model checks that none of these writes takes effect.
  */
 import { locks } from 'seedraft/check';
 import {
@@ -36,18 +36,18 @@ export function locksSystem({ mix }: WorkloadPlan): OwnSystem {
   };
 }
 
-type Word = 'write' | 'keep' | 'release';
+type OperationName = 'write' | 'keep' | 'release';
 interface Held {
   readonly claim: LockClaim;
   readonly token: number;
 }
 
-/** One client, with any number of locks that it believes to hold. */
+/** One client, with any number of locks that it believes it holds. */
 class Contender implements OwnClient {
-  readonly #weights: Readonly<Record<Word, number>>;
+  readonly #weights: Readonly<Record<OperationName, number>>;
   readonly #held = new Map<string, Held>();
 
-  constructor(weights: Readonly<Record<Word, number>>) {
+  constructor(weights: Readonly<Record<OperationName, number>>) {
     this.#weights = weights;
   }
 
@@ -81,7 +81,7 @@ function take(lock: string, draw: OwnDraw): OwnOperation {
   };
 }
 
-function use({ claim, token }: Held, f: Word, draw: OwnDraw): OwnOperation {
+function use({ claim, token }: Held, f: OperationName, draw: OwnDraw): OwnOperation {
   const { name: lock, holder } = claim;
   switch (f) {
     case 'write': {

@@ -25,7 +25,7 @@ const hash = new Hash64();
  * Creates wrapped state machines. Throws OwnMistake if the factory fails, or returns the same
  * object twice, since members would share one state.
  */
-export function onProbation(create: () => StateMachine): () => StateMachine {
+export function withContractChecks(create: () => StateMachine): () => StateMachine {
   const given = new WeakSet<StateMachine>();
   return () => {
     const machine = usersOwn('machine()', create);
@@ -40,16 +40,16 @@ export function onProbation(create: () => StateMachine): () => StateMachine {
       );
     }
     given.add(machine);
-    return new Probation(machine);
+    return new CheckedMachine(machine);
   };
 }
 
 /** Returns the user's own object. */
 export function machineBehind(machine: StateMachine): StateMachine {
-  return machine instanceof Probation ? machine.machine : machine;
+  return machine instanceof CheckedMachine ? machine.machine : machine;
 }
 
-class Probation implements StateMachine {
+class CheckedMachine implements StateMachine {
   readonly machine: StateMachine;
   readonly disk?: MachineOnDisk;
   #index = 0;
@@ -73,7 +73,7 @@ class Probation implements StateMachine {
 
   snapshot(): Iterator<unknown> {
     this.#index = 0;
-    const chunks = this.#named('snapshot', () => this.machine.snapshot());
+    const chunks = this.#call('snapshot', () => this.machine.snapshot());
     if (typeof chunks?.next !== 'function') {
       throw this.#error('snapshot must return an iterator over its chunks (a generator will do)');
     }
@@ -83,7 +83,7 @@ class Probation implements StateMachine {
   restore(chunks: Iterable<unknown>): void {
     this.#index = 0;
     this.#digest = null;
-    this.#named('restore', () => this.machine.restore(chunks));
+    this.#call('restore', () => this.machine.restore(chunks));
   }
 
   nextDeadline(): number {
@@ -93,7 +93,7 @@ class Probation implements StateMachine {
   onTime(time: number, index: number): void {
     this.#index = index;
     this.#digest = null;
-    this.#named('onTime', () => this.machine.onTime?.(time, index));
+    this.#call('onTime', () => this.machine.onTime?.(time, index));
   }
 
   size(): number {
@@ -107,7 +107,7 @@ class Probation implements StateMachine {
   }
 
   #ownDigest(): Digest {
-    const digest = this.#named('digest', () => this.machine.digest?.());
+    const digest = this.#call('digest', () => this.machine.digest?.());
     if (isDigest(digest)) return digest;
     throw this.#error('digest must return { hi, lo }, two whole numbers of 32 bits');
   }
@@ -122,13 +122,13 @@ class Probation implements StateMachine {
   }
 
   #chunk(chunks: Iterator<unknown>): IteratorResult<unknown> {
-    const chunk = this.#named('snapshot', () => chunks.next());
+    const chunk = this.#call('snapshot', () => chunks.next());
     if (!chunk.done) this.#assertPlain('a chunk of the snapshot', chunk.value);
     return chunk;
   }
 
   #answer(method: 'apply' | 'query', ask: () => unknown): unknown {
-    const answer = this.#named(method, ask);
+    const answer = this.#call(method, ask);
     if (answer !== undefined) this.#assertPlain(`what ${method} returned`, answer);
     return frozen(answer);
   }
@@ -136,32 +136,32 @@ class Probation implements StateMachine {
   #assertPlain(what: string, value: unknown): void {
     const encoded = tryEncode(value);
     if (encoded.ok) return;
-    throw this.#error(`${what} cannot be carried: ${encoded.code}: ${encoded.reason}`);
+    throw this.#error(`${what} cannot be encoded: ${encoded.code}: ${encoded.reason}`);
   }
 
-  #named<T>(method: string, action: () => T): T {
+  #call<T>(method: string, action: () => T): T {
     let result: T;
     try {
       result = action();
     } catch (thrown) {
-      const hint = isFrozenWrite(thrown) ? CHANGED : '';
+      const hint = isFrozenWrite(thrown) ? FROZEN_HINT : '';
       throw this.#error(`${method} threw ${describeThrown(thrown)}${hint}`);
     }
     if (isPromise(result)) {
       throw this.#error(
-        `${method} returned a promise: a machine is synchronous, or members would differ in what came first`,
+        `${method} returned a promise: a state machine must be synchronous, or members could diverge`,
       );
     }
     return result;
   }
 
-  #error(sentence: string): MachineError {
-    return new MachineError(this.#index, `the machine broke its contract: ${sentence}`);
+  #error(message: string): MachineError {
+    return new MachineError(this.#index, `the machine broke its contract: ${message}`);
   }
 }
 
-const CHANGED =
-  '. What apply and query returned is frozen here: an answer that is changed later would reach clients changed. Return a copy';
+const FROZEN_HINT =
+  '. Results of apply and query are frozen here, since a later change would reach clients. Return a copy';
 
 function isDigest(digest: Digest | undefined): digest is Digest {
   return Number.isInteger(digest?.hi) && Number.isInteger(digest?.lo);

@@ -24,7 +24,7 @@ export type OwnOperation = {
   output?(answer: unknown): unknown;
 } & (
   | { readonly command: unknown; readonly query?: undefined }
-  /** `mode`: by default drawn from the plan's mix of read modes. */
+  /** By default, `mode` is drawn from the plan's mix of read modes. */
   | { readonly command?: undefined; readonly query: unknown; readonly mode?: ReadMode }
 );
 
@@ -35,7 +35,7 @@ export type OwnOperation = {
 export interface OwnDraw {
   /** The number of the operation, unique in the whole run, for values that identify their write. */
   readonly id: number;
-  /** From 0. */
+  /** The number of the client, counted from 0. */
   readonly client: number;
   /** Uniform in [lowest, highest]. */
   integer(lowest: number, highest: number): number;
@@ -72,7 +72,7 @@ export interface OwnSystem {
    * write nothing more.
    */
   readonly settles?: number;
-  /** Checks the state of the state machine at that time: throws `violation(...)`. */
+  /** Checks the state machine once it has settled. Throws `violation(...)` if it is wrong. */
   settled?(machine: StateMachine): void;
 }
 

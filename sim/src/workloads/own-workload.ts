@@ -24,15 +24,15 @@ import {
 } from './own-system.ts';
 
 /**
- * A step costs as much as the user's model. The order of the log is checked completely before, so
- * this search is only a second check.
+ * Bounds the search for a linearization, since each step calls the user's model. The order of the
+ * log has already been checked in full, so this search is only a second check.
  */
 const SEARCH_STEPS = 20_000;
 
 /**
  * A read-only client asks its workload this many times for a query before it accepts any operation.
  */
-const TRIES = 32;
+const QUERY_TRIES = 32;
 
 /** An intent with its own request. */
 interface OwnIntent extends Intent {
@@ -45,8 +45,8 @@ export function ownSubject(own: OwnSystem): Subject {
   const { machine, model } = own;
   return {
     machine,
-    // An error thrown by a model is its author's mistake, not a verdict.
-    judge: (history, blackBox) =>
+    // An error thrown by the model is a bug in the model, not a verdict.
+    check: (history, blackBox) =>
       usersOwn(`the model ${model.name}`, () =>
         assertHistory(history, { blackBox, model, maxSteps: SEARCH_STEPS }),
       ),
@@ -57,14 +57,14 @@ export function ownSubject(own: OwnSystem): Subject {
       const { f, output } = intent as OwnIntent;
       return frozen(usersOwn(`output of ${f}`, () => output(answer)));
     },
-    // A write that the state machine does not see, and that can safely be repeated outside a
-    // session.
+    // The user's commands may not tolerate being repeated outside a session, so this is a write
+    // that the state machine never sees.
     fresh: (): OwnIntent => ({
       f: 'write nothing',
       input: null,
       readOnly: false,
       mode: 'write',
-      isJudged: false,
+      isChecked: false,
       ask: { type: 'batch', commands: [] },
       output: (answer) => answer,
     }),
@@ -98,15 +98,16 @@ function readsBack(operations: readonly Invocation[]): Map<string, Intent> {
  */
 function claimsOf(writes: readonly Invocation[], applied: readonly Entry[]): Map<number, number> {
   const lost = new Map<string, Invocation[]>();
-  const told = new Set<number>();
+  const acknowledged = new Set<number>();
   for (const write of writes) {
-    if (write.outcome === 'ok') told.add(write.told);
+    if (write.outcome === 'ok') acknowledged.add(write.told);
     else listOf(lost, keyOf(write.intent as OwnIntent)).push(write);
   }
+
   const claims = new Map<number, number>();
   if (lost.size === 0) return claims;
   for (const entry of applied) {
-    if (entry.kind !== 'command' || told.has(entry.index)) continue;
+    if (entry.kind !== 'command' || acknowledged.has(entry.index)) continue;
     const { kind, sessionId, body } = decodeEnvelope(entry);
     if (kind !== COMMAND || sessionId !== 0) continue;
     const write = lost.get(encode(body).join())?.shift();
@@ -152,7 +153,7 @@ class OwnWorkload implements ClientWorkload {
   next(id: number): Intent {
     this.#draw.id = id;
     let operation = this.#ask();
-    for (let n = 1; n < TRIES && this.#onlyReads && operation.query === undefined; n += 1) {
+    for (let n = 1; n < QUERY_TRIES && this.#onlyReads && operation.query === undefined; n += 1) {
       operation = this.#ask();
     }
     return this.#intentFor(operation);
@@ -182,7 +183,7 @@ class OwnWorkload implements ClientWorkload {
       input: frozen(operation.input === undefined ? (query ?? command) : operation.input),
       readOnly: isQuery,
       mode,
-      isJudged: true,
+      isChecked: true,
       ask: isQuery
         ? { type: 'query', mode: mode as ReadMode, query: frozen(query) }
         : { type: 'command', command: frozen(command), apart: null },
@@ -200,7 +201,7 @@ function assertOperation(operation: OwnOperation): void {
   }
   const encoded = tryEncode(command ?? query);
   if (encoded.ok) return;
-  throw new OwnMistake(`the workload's ${f} cannot be carried: ${encoded.code}: ${encoded.reason}`);
+  throw new OwnMistake(`the workload's ${f} cannot be encoded: ${encoded.code}: ${encoded.reason}`);
 }
 
 function shown(value: unknown): string {
@@ -220,25 +221,30 @@ export class WorkloadDraw implements OwnDraw {
     this.client = client;
     this.#plan = plan;
   }
+
   integer(lowest: number, highest: number): number {
     if (!Number.isSafeInteger(lowest) || !(highest >= lowest) || highest - lowest > 0xffff_fffe) {
       throw new RangeError(`integer(${lowest}, ${highest}): give two integers, the lowest first`);
     }
     return this.#stream.between(lowest, Math.floor(highest));
   }
+
   chance(probability: number): boolean {
     return this.#stream.chance(Math.round(probability * 1_000_000));
   }
+
   pick<T>(from: readonly T[]): T {
     if (from.length === 0) throw new RangeError('pick from an empty list');
     return from[this.#stream.below(from.length)] as T;
   }
+
   weighted<Name extends string>(weights: Readonly<Record<Name, number>>): Name {
     const all = Object.entries<number>(weights).map(([of, weight]) => ({ of: of as Name, weight }));
     const drawn = pick(all, this.#stream);
     if (drawn === null) throw new RangeError('weighted: every weight is 0');
     return drawn;
   }
+
   key(): string {
     return drawKey(this.#plan, this.#stream);
   }

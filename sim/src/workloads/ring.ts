@@ -42,7 +42,7 @@ function operation(f: 'nodes' | 'size' | 'add' | 'remove', draw: OwnDraw): OwnOp
     case 'size': {
       const [size, strategy] = [draw.pick(SIZES), draw.pick(STRATEGIES)];
       const command = ringSize(NAMESPACE, name, size, strategy);
-      return { f, input: { ring: name, size, strategy }, command, output: isMade };
+      return { f, input: { ring: name, size, strategy }, command, output: isRing };
     }
     case 'add':
       return { f, input: { ring: name, node }, command: ringAdd(NAMESPACE, name, node), output };
@@ -51,7 +51,7 @@ function operation(f: 'nodes' | 'size' | 'add' | 'remove', draw: OwnDraw): OwnOp
   }
 }
 
-function isMade(answer: unknown): boolean {
+function isRing(answer: unknown): boolean {
   return (answer as KvResult).status === 'ring';
 }
 

@@ -1,6 +1,6 @@
 /**
  * The workload `sketches`: HyperLogLogs and Bloom filters on the built-in state machine. Clients
- * add elements, query, merge and delete them. The judge knows the exact sets, and the permitted
+ * add elements, query, merge and delete them. The model knows the exact sets, and the permitted
  * error of a sketch.
  */
 import { sketches } from 'seedraft/check';
@@ -27,21 +27,21 @@ const ELEMENTS = 40;
  * Maximum number of elements in one operation. With so few elements that were not added, a correct
  * filter hardly ever reports a false positive.
  */
-const NAMED = 8;
+const MAX_ELEMENTS_PER_OPERATION = 8;
 const RESERVED = { capacity: 1_000, error: 0.001, fixed: true };
 
-const weightsOf = ({ get, add = 3, merge = 2, remove: gone = 1 }: WorkloadPlan['mix']) => ({
+const weightsOf = ({ get, add = 3, merge = 2, remove: removals = 1 }: WorkloadPlan['mix']) => ({
   pfadd: Math.max(1, add),
   pfcount: get,
   pfmerge: merge,
-  pfdel: gone,
-  bfreserve: gone + 1,
+  pfdel: removals,
+  bfreserve: removals + 1,
   bfadd: Math.max(1, add),
   bfexists: get,
   bfmerge: merge,
-  bfdel: gone,
+  bfdel: removals,
 });
-type Word = keyof ReturnType<typeof weightsOf>;
+type OperationName = keyof ReturnType<typeof weightsOf>;
 
 export function sketchesSystem({ mix }: WorkloadPlan): OwnSystem {
   const weights = weightsOf(mix);
@@ -52,11 +52,11 @@ export function sketchesSystem({ mix }: WorkloadPlan): OwnSystem {
   };
 }
 
-function operation(f: Word, draw: OwnDraw): OwnOperation {
+function operation(f: OperationName, draw: OwnDraw): OwnOperation {
   return f.startsWith('pf') ? onCounter(f, draw) : onFilter(f, draw);
 }
 
-function onCounter(f: Word, draw: OwnDraw): OwnOperation {
+function onCounter(f: OperationName, draw: OwnDraw): OwnOperation {
   const key = draw.key();
   const others = [draw.key(), draw.key()];
   switch (f) {
@@ -78,7 +78,7 @@ function onCounter(f: Word, draw: OwnDraw): OwnOperation {
   }
 }
 
-function onFilter(f: Word, draw: OwnDraw): OwnOperation {
+function onFilter(f: OperationName, draw: OwnDraw): OwnOperation {
   const key = draw.key();
   switch (f) {
     case 'bfreserve': {
@@ -103,11 +103,11 @@ function onFilter(f: Word, draw: OwnDraw): OwnOperation {
 }
 
 function elementsOf(draw: OwnDraw): string[] {
-  const many = draw.integer(1, NAMED);
+  const many = draw.integer(1, MAX_ELEMENTS_PER_OPERATION);
   return Array.from({ length: many }, () => `e${draw.integer(1, ELEMENTS)}`);
 }
 
-function deleted(f: Word, namespace: string, key: string): OwnOperation {
+function deleted(f: OperationName, namespace: string, key: string): OwnOperation {
   const command = remove(namespace, key);
   return { f, input: { key }, command, output: (answer) => is('deleted', answer) };
 }
@@ -120,7 +120,7 @@ function is(status: KvResult['status'], answer: unknown): boolean {
  * The field of an answer with this status. Any other answer is returned as it is, so that no order
  * of operations can explain it.
  */
-function told<S extends KvResult['status']>(
+function fieldOf<S extends KvResult['status']>(
   status: S,
   what: keyof Extract<KvResult, { readonly status: S }>,
 ): (answer: unknown) => unknown {
@@ -132,10 +132,10 @@ function told<S extends KvResult['status']>(
   };
 }
 
-const count = told('counted', 'count');
-const isChanged = told('sketched', 'changed');
-const added = told('added', 'added');
-const contained = told('contained', 'contained');
+const count = fieldOf('counted', 'count');
+const isChanged = fieldOf('sketched', 'changed');
+const added = fieldOf('added', 'added');
+const contained = fieldOf('contained', 'contained');
 
 function merged(answer: unknown): unknown {
   const result = answer as KvResult;

@@ -5,30 +5,31 @@ import type { Plan } from '../plan/plan.ts';
 import { ANSWER_BYTES } from './any-command.ts';
 import { builtInSystem } from './built-in.ts';
 import { freshDeletion, kvSubject, type Subject } from './kv.ts';
-import { onProbation } from './own-machine.ts';
+import { withContractChecks } from './own-machine.ts';
 import type { OwnSystem } from './own-system.ts';
 import { ownSubject } from './own-workload.ts';
 
-/** So small that clients reach the limits. */
+/** Limits small enough for clients to reach them. */
 const SMALL: KvOptions = { answerBytes: ANSWER_BYTES, disk: { namespaces: 2, deadlines: 3 } };
 
 /**
- * The state machine of a plan, with its clients and its judge. `strange`: another state machine
- * with the plan's workload, whose answers the built-in models cannot judge.
+ * Returns the state machine of a plan, with its clients and its checker. `substitute` runs the
+ * plan's workload on another state machine, whose answers the built-in models cannot check.
  */
 export function subjectOf(
   plan: Plan,
   own: OwnSystem | undefined,
-  strange: (() => StateMachine) | undefined,
+  substitute: (() => StateMachine) | undefined,
 ): Subject {
   if (plan.workload.kind === 'own') {
-    if (own !== undefined) return ownSubject({ ...own, machine: onProbation(own.machine) });
+    if (own !== undefined) return ownSubject({ ...own, machine: withContractChecks(own.machine) });
     throw new OwnMistake(
-      "the plan's workload is that of a machine of the user's own (kind: own), and no such machine was given",
+      'the plan needs a user-defined state machine (kind: own), but none was given',
     );
   }
+
   const system = builtInSystem(plan);
-  // So that the state has several chunks wherever its snapshot has.
+  // Use the snapshot's chunk size, so that a snapshot of several chunks also splits the state.
   const chunkBytes = plan.raft.snapshotChunkBytes;
   const mayBeFull = plan.memberLimits?.maxStateBytes !== undefined;
   const fresh = mayBeFull ? freshDeletion : kvSubject.fresh;
@@ -36,12 +37,13 @@ export function subjectOf(
     system === null
       ? { ...kvSubject, fresh, machine: () => new KvMachine({ chunkBytes, ...SMALL }) }
       : ownSubject(system);
-  if (strange === undefined) return subject;
+
+  if (substitute === undefined) return subject;
   return {
     ...subject,
-    machine: strange,
+    machine: substitute,
     outputOf: (_, answer) => answer,
-    judge: null,
+    check: null,
     canWatch: false,
   };
 }

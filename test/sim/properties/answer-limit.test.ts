@@ -5,7 +5,13 @@ import { kvSubject } from '../../../sim/src/workloads/kv.ts';
 
 function answer(...sizes: number[]): void {
   const items = sizes.map((size) => ({ key: '', value: 'x'.repeat(size) }));
-  const intent = { f: 'any', input: null, readOnly: true, mode: 'stale', isJudged: false } as const;
+  const intent = {
+    f: 'any',
+    input: null,
+    readOnly: true,
+    mode: 'stale',
+    isChecked: false,
+  } as const;
   kvSubject.outputOf(intent, { status: 'items', items });
 }
 

@@ -1,7 +1,4 @@
-/**
- * The clients of programs: machines on each of which the user's visit runs again and again, with
- * random pauses.
- */
+/** Runs the user's client function in a loop on each client machine, with random pauses. */
 import type { Stream } from 'seedraft/sim';
 import { OwnMistake } from '#simulator';
 import type { ClientIteration } from '../define.ts';
@@ -11,19 +8,19 @@ import type { ProgramWorld } from './world.ts';
 /** The exports of the client's file. */
 export interface ClientModule {
   readonly default?: unknown;
-  /** Called by the first client, again and again, until the `eventually` rules hold. */
+  /** Called repeatedly by the first client until the `eventually` rules hold. */
   readonly afterwards?: unknown;
 }
 
-/** The pause between two calls of `afterwards`, ms. */
-const BETWEEN_LOOKS = 500;
+/** The pause between two calls of `afterwards`, in ms. */
+const POLL_INTERVAL = 500;
 
 interface Client {
   readonly host: Host;
   readonly module: ClientModule;
   readonly pauses: Stream;
   isBusy: boolean;
-  visits: number;
+  iterations: number;
 }
 
 export class ClientIterations {
@@ -31,7 +28,7 @@ export class ClientIterations {
   readonly #clients: Client[] = [];
   /** In ppm of the planned rate. */
   #rate = 1_000_000;
-  #isOver = false;
+  #isStopped = false;
 
   constructor(world: ProgramWorld) {
     this.#world = world;
@@ -41,20 +38,21 @@ export class ClientIterations {
     return this.#clients.some(({ isBusy }) => isBusy);
   }
 
-  /** The client's program has started. */
-  began(host: Host, module: ClientModule): void {
+  /** Starts the loop of a client whose program has loaded. */
+  add(host: Host, module: ClientModule): void {
     if (typeof module.default !== 'function') {
       throw new OwnMistake(
-        'the client has no default export that is a function: export default async function visit() { ... }',
+        'the client file must export a function by default: export default async function client() { ... }',
       );
     }
+
     const pauses = this.#world.randomness.stream('client.arrival', host.id);
-    const client: Client = { host, module, pauses, isBusy: false, visits: 0 };
+    const client: Client = { host, module, pauses, isBusy: false, iterations: 0 };
     this.#clients.push(client);
     this.#wait(client);
   }
 
-  /** Sets the rate of visits; returns a function that restores it. */
+  /** Sets the rate of iterations. Returns a function that restores the previous rate. */
   tune(ratePpm: number): () => void {
     const before = this.#rate;
     this.#rate = ratePpm;
@@ -63,57 +61,65 @@ export class ClientIterations {
     };
   }
 
-  /** No visit begins from now on. */
+  /** Starts no further iteration. */
   end(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
-  /** Calls `afterwards`, if there is one, until `isEnough`. */
-  lookAfterwards(isEnough: () => boolean): void {
+  /** Calls `afterwards`, if the client exports it, until `isDone` returns true. */
+  pollAfterwards(isDone: () => boolean): void {
     const [client] = this.#clients;
     if (typeof client?.module.afterwards !== 'function') return;
-    const look = (): void => {
-      if (isEnough()) return;
+
+    const poll = (): void => {
+      if (isDone()) return;
       this.#call(client, client.module.afterwards, () =>
-        client.host.timers.set(look, BETWEEN_LOOKS),
+        client.host.timers.set(poll, POLL_INTERVAL),
       );
     };
-    client.host.timers.set(look, 0);
+    client.host.timers.set(poll, 0);
     client.host.arm();
   }
 
   #wait(client: Client): void {
     const { clients, rate } = this.#world.plan.workload;
     const mean = (clients * 1000) / Math.max(1, rate);
-    client.host.timers.set(() => this.#visit(client), client.pauses.below(Math.ceil(2 * mean)));
+    client.host.timers.set(() => this.#iterate(client), client.pauses.below(Math.ceil(2 * mean)));
   }
 
-  #visit(client: Client): void {
-    if (this.#isOver) return;
-    // A fault may hold back the clients, or hasten them.
+  #iterate(client: Client): void {
+    if (this.#isStopped) return;
+    // A fault may lower the rate, which skips iterations at random.
     if (this.#rate === 0 || (this.#rate < 1_000_000 && !client.pauses.chance(this.#rate))) {
       this.#wait(client);
       return;
     }
-    client.visits += 1;
+
+    client.iterations += 1;
     this.#call(client, client.module.default, () => this.#wait(client));
   }
 
   #call(client: Client, action: unknown, next: () => void): void {
-    const { host, visits } = client;
-    const visit: ClientIteration = { client: Number(host.name.replace(/\D+/g, '')), visit: visits };
-    client.isBusy = true;
-    const run = async (): Promise<void> => {
-      await (action as (visit: ClientIteration) => unknown)(visit);
+    const { host, iterations } = client;
+    const iteration: ClientIteration = {
+      client: Number(host.name.replace(/\D+/g, '')),
+      iteration: iterations,
+      visit: iterations,
     };
-    const over = (): void => {
+    client.isBusy = true;
+
+    const run = async (): Promise<void> => {
+      await (action as (iteration: ClientIteration) => unknown)(iteration);
+    };
+    const onDone = (): void => {
       client.isBusy = false;
       next();
     };
-    run().then(over, (error) => {
+
+    run().then(onDone, (error) => {
       this.#world.fail(
         new OwnMistake(
-          `${host.name} threw outside of an operation, where errors are recorded (operation('buy', async () => ...)):`,
+          `${host.name} threw outside of an operation; wrap calls that may fail in operation('buy', async () => ...):`,
           error,
         ),
       );

@@ -1,20 +1,21 @@
 /**
- * The asynchronous driver of a run of programs: before each step the real event loop turns once, so
- * that promises are settled. Nothing else may be asynchronous, so that a seed determines a run.
+ * Drives a run of programs. The real event loop turns once before each step, so that promises
+ * settle. Nothing else may be asynchronous, or the seed would not determine the run.
  */
 import { isComputing } from '../loader/computing.ts';
 import { watchRealWork } from '../loader/real-work.ts';
 import type { ProgramWorld } from './world.ts';
 
-/** `next`: returns null while the run continues. */
+/** Calls `next` once per turn of the event loop, and resolves with its first non-null result. */
 export async function drive<T>(world: ProgramWorld, next: () => T | null): Promise<T> {
   const onRejection = (reason: unknown): void => world.uncaught(reason, 'unhandledRejection');
-  // Test runners listen too, and would take rejections that a program handles for their own.
+  // A test runner's listeners would report rejections that the program handles itself.
   const others = process.listeners('unhandledRejection');
   process.removeAllListeners('unhandledRejection').on('unhandledRejection', onRejection);
   process.setUncaughtExceptionCaptureCallback((error) =>
     world.uncaught(error, 'uncaughtException'),
   );
+
   // Node's own streams continue in later turns, which take no virtual time.
   let hasImmediates = false;
   const unwatch = watchRealWork(
@@ -23,30 +24,31 @@ export async function drive<T>(world: ProgramWorld, next: () => T | null): Promi
       hasImmediates = true;
     },
   );
+
   try {
     return await new Promise<T>((resolve, reject) => {
       const turn = (): void => {
         try {
           const result = isComputing() || hasImmediates ? null : next();
-          if (result === null) takeTurn();
+          if (result === null) scheduleTurn();
           else resolve(result);
         } catch (error) {
           reject(error as Error);
         }
       };
-      // One for each event: HTTP/2 goes on in native code, once in a turn, and nothing tells of
-      // that.
-      const takeTurn = (): void => {
+      // Yield after every event: HTTP/2 advances in native code without a hook.
+      const scheduleTurn = (): void => {
         setImmediate(turn);
         hasImmediates = false;
       };
-      takeTurn();
+      scheduleTurn();
     });
   } finally {
-    // Promises that the last step rejected are told in the turn after it.
+    // Rejections from the last step are reported one turn later.
     await new Promise((resolve) => {
       setImmediate(resolve);
     });
+
     unwatch();
     for (const { tcp } of world.members) tcp.forgetOwners();
     process.off('unhandledRejection', onRejection);

@@ -1,7 +1,7 @@
 /**
  * A simulated machine that runs one program: a process of the engine (sim/src/engine/process.ts)
- * with its own clock, disk, files and TCP stack. If the program dies, the machine continues to run
- * and ends its connections; a machine without power sends nothing.
+ * with its own clock, disk, files and TCP stack. If the program dies, the machine keeps running and
+ * closes its connections. A machine without power sends nothing.
  */
 import { constants } from 'node:os';
 import { type CrashFate, EventKind, type Flight, type MemberView, type Stream } from 'seedraft/sim';
@@ -18,18 +18,18 @@ import type { ProgramWorld } from './world.ts';
 export interface HostOptions {
   readonly name: string;
   readonly program: Program;
-  /** Runs until an operator restarts the machine. */
+  /** An earlier version of the program, which runs until an operator upgrades the machine. */
   readonly before?: Program;
   readonly env: Readonly<Record<string, string>>;
-  /** Further variables of its environment at this start. */
+  /** Returns additional environment variables at each start. */
   readonly settings?: (host: Host) => Readonly<Record<string, string>>;
-  /** Those that an operator puts there. */
+  /** Files that an operator installs on the machine. */
   readonly files?: InstalledFiles;
-  /** It ends when it has nothing left to wait for. */
+  /** Whether the program exits when it has nothing left to wait for. */
   readonly ends?: boolean;
-  /** It has ended by itself with this code. */
+  /** Called with the exit code when the program exits by itself. */
   readonly ended?: (code: number) => void;
-  /** Further parameters of the program's function. */
+  /** Returns additional variables for the scope of the bundled program. */
   readonly extras: (host: Host) => Readonly<Record<string, unknown>>;
 }
 
@@ -49,25 +49,25 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   timers: Timers;
   tcp: TcpStack;
   isRunning = false;
-  /** The program has started and has not ended. */
+  /** True from the start of the program until it ends. */
   isAlive = false;
   boots = 0;
-  /** An operator has installed the newest version, which runs from the next start on. */
+  /** True once an operator has installed the newest version, which runs from the next start. */
   isUpgraded = false;
-  /** If its program ends, it is started again. */
+  /** Whether the program is restarted after it exits. */
   isSupervised = true;
   handles = new Set<object>();
-  /** Threads besides the first one. */
+  /** Worker threads. */
   readonly #threads = new Set<Thread>();
   #threadIds = 0;
-  /** Nothing at the top level of the program is awaited any more. */
+  /** True once all top-level awaits of the program have settled. */
   #isLoaded = false;
-  /** A program that has nothing left to wait for is asked once more, and then ends. */
-  #leaving: 'no' | 'asked' | 'answered' | 'ends' = 'no';
+  /** An idle program gets a `beforeExit` event, and exits if it is still idle afterwards. */
+  #exitPhase: 'none' | 'emitting' | 'emitted' | 'exiting' = 'none';
   diskFaults: 'none' | 'hindered' | 'damaged' = 'none';
   globals: Environment['globals'] = {};
   #process: Environment['process'] | null = null;
-  /** A tick is waiting in the inbox. */
+  /** True while a tick is waiting in the inbox. */
   #hasTick = false;
   readonly #world: ProgramWorld;
   readonly options: HostOptions;
@@ -78,8 +78,8 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   readonly incarnation = '';
   readonly replica = null;
   readonly metDamage = false;
-  /** Used by faults to choose leaders and followers; null: the program reports nothing. */
-  look: (() => MemberView['raft']) | null = null;
+  /** Reads the Raft state by which faults choose their targets. Null if the program has none. */
+  readRaft: (() => MemberView['raft']) | null = null;
 
   constructor(world: ProgramWorld, id: number, options: HostOptions) {
     super(world, id, options.name, world.clockOf(id));
@@ -96,7 +96,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     this.install();
   }
 
-  /** Puts the next version of its files there. False: it has the newest. */
+  /** Installs the next version of the machine's files. Returns false if there is none. */
   install(): boolean {
     const next = this.options.files?.next() ?? new Map<string, Uint8Array>();
     for (const [path, bytes] of next) this.files.install(path, bytes);
@@ -109,7 +109,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   }
 
   get raft(): MemberView['raft'] {
-    return this.isAlive ? (this.look?.() ?? null) : null;
+    return this.isAlive ? (this.readRaft?.() ?? null) : null;
   }
 
   get deadline(): number {
@@ -118,7 +118,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     return first;
   }
 
-  /** Whether it runs the version before. */
+  /** Whether the machine runs the earlier version of its program. */
   get isBefore(): boolean {
     return this.options.before !== undefined && !this.isUpgraded;
   }
@@ -137,12 +137,14 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     this.isRunning = true;
     this.isAlive = true;
     this.boots += 1;
+
     const { before, extras, env, settings } = this.options;
     const program = this.isBefore ? before! : this.options.program;
     this.env = { ...env, ...settings?.(this) };
     const { globals, process } = environmentOf(this);
     this.globals = globals;
     this.#process = process;
+
     const { boots } = this;
     this.#isLoaded = false;
     const onLoaded = (): void => {
@@ -152,9 +154,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     this.arm();
   }
 
-  /**
-   * Reaches the program's handlers in an event of its own. Without a handler it ends the program.
-   */
+  /** Delivers a signal in a separate event. The program exits if it has no handler for it. */
   signal(name: NodeJS.Signals): void {
     const { [name]: number } = constants.signals;
     this.timers.setImmediate(() => {
@@ -163,20 +163,17 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     this.arm();
   }
 
-  /** False: the program does not handle its own errors of this kind. */
+  /** Passes an uncaught error to the program's handlers. Returns false if it has none. */
   catches(event: 'unhandledRejection' | 'uncaughtException', thrown: unknown): boolean {
     for (const thread of this.#threads) if (thread.failed(thrown)) return true;
     if (event === 'unhandledRejection' && this.#process!.emit(event, thrown)) return true;
     return this.#process!.emit('uncaughtException', thrown, event);
   }
 
-  /**
-   * The program ends, and everything in its memory is lost. The machine notifies its peers, and
-   * keeps written files.
-   */
+  /** Kills the program. The machine closes its connections and keeps all written files. */
   kill(): void {
     if (!this.isAlive) return;
-    this.#world.witness?.onEnd(this);
+    this.#world.earlyObserver?.onEnd(this);
     this.isAlive = false;
     this.#forgetProgram();
     this.files.crash('kept');
@@ -186,7 +183,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
 
   powerOff(fate: CrashFate): void {
     if (!this.isRunning) return;
-    this.#world.witness?.onEnd(this);
+    this.#world.earlyObserver?.onEnd(this);
     this.isAlive = false;
     this.isRunning = false;
     this.#forgetProgram();
@@ -199,14 +196,14 @@ export class Host extends Process implements MemberView, EnvironmentHost {
 
   #forgetProgram(): void {
     this.tcp.forgetOwners();
-    this.look = null;
+    this.readRaft = null;
     this.timers = new Timers(() => this.micros());
     this.handles = new Set();
     this.#threads.clear();
-    this.#leaving = 'no';
+    this.#exitPhase = 'none';
   }
 
-  // --- threads, and the last one
+  // --- threads, and exit when idle
 
   addThread(thread: Thread): number {
     this.#threads.add(thread);
@@ -218,7 +215,7 @@ export class Host extends Process implements MemberView, EnvironmentHost {
     this.#threads.delete(thread);
   }
 
-  #takeOfThread(): (() => void) | null {
+  #takeThreadTimer(): (() => void) | null {
     for (const { host } of this.#threads) {
       const due = host.timers.takeDue();
       if (due !== null) return due;
@@ -230,19 +227,19 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   endIfIdle(): void {
     if (this.options.ends !== true || !this.isAlive || this.files.isBusy) return;
     for (const thread of this.#threads) if (isIdle(thread.host)) thread.end(0);
-    if (!isIdle(this)) this.#leaving = 'no';
-    else if (this.#leaving === 'no') this.#leave('asked');
-    else if (this.#leaving === 'answered') this.#leave('ends');
+    if (!isIdle(this)) this.#exitPhase = 'none';
+    else if (this.#exitPhase === 'none') this.#advanceExit('emitting');
+    else if (this.#exitPhase === 'emitted') this.#advanceExit('exiting');
   }
 
-  #leave(step: 'asked' | 'ends'): void {
+  #advanceExit(phase: 'emitting' | 'exiting'): void {
     const process = this.#process!;
-    this.#leaving = step;
+    this.#exitPhase = phase;
     this.systemTimers.setImmediate(() => {
       this.#world.enter(this);
-      if (step === 'ends') process.exit(process.exitCode ?? (this.#isLoaded ? 0 : UNSETTLED));
+      if (phase === 'exiting') process.exit(process.exitCode ?? (this.#isLoaded ? 0 : UNSETTLED));
       process.emit('beforeExit', process.exitCode ?? 0);
-      this.#leaving = 'answered';
+      this.#exitPhase = 'emitted';
     });
   }
 
@@ -289,19 +286,19 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   }
 
   #tick(): void {
-    const ofSystem = this.systemTimers.takeDue();
-    if (ofSystem === null) this.#world.enter(this);
-    const due = ofSystem ?? this.timers.takeDue() ?? this.#takeOfThread();
+    const systemTimer = this.systemTimers.takeDue();
+    if (systemTimer === null) this.#world.enter(this);
+    const due = systemTimer ?? this.timers.takeDue() ?? this.#takeThreadTimer();
     due?.();
   }
 
   protected takeTogether(): void {
-    throw new Error('nobody asks a program by requests of the engine');
+    throw new Error('a program does not receive client requests from the engine');
   }
 
-  // --- calls by its parts
+  // --- called by the TCP stack, the file system and the shims
 
-  /** `to`: 0 for an address that no machine has. */
+  /** Sends a segment, or drops it if `to` is 0, which stands for an unknown address. */
   send(to: number, segment: Segment): void {
     if (to === 0) return;
     if (to === this.id) this.systemTimers.setImmediate(() => this.tcp.receive(to, segment));
@@ -309,19 +306,19 @@ export class Host extends Process implements MemberView, EnvironmentHost {
   }
 
   after(delay: number, action: () => void): void {
-    this.#world.scheduleDisk(this, delay, this.#inThisLife(action));
+    this.#world.scheduleDisk(this, delay, this.#unlessEnded(action));
   }
 
   draw(purpose: string): number {
     return this.#world.randomness.stream(`disk.${purpose}`, this.id).uint32();
   }
 
-  completed(ordinal: number, tell: () => void): void {
-    this.#world.completed(this, EventKind.Persisted, ordinal, this.#inThisLife(tell));
+  completed(ordinal: number, notify: () => void): void {
+    this.#world.completed(this, EventKind.Persisted, ordinal, this.#unlessEnded(notify));
   }
 
-  /** The action is dropped if the program that it belongs to has ended. */
-  #inThisLife(action: () => void): () => void {
+  /** Wraps an action so that it is dropped if the current program ends first. */
+  #unlessEnded(action: () => void): () => void {
     const { boots } = this;
     return () => {
       if (this.isAlive && this.boots === boots) action();

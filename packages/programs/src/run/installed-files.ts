@@ -1,13 +1,13 @@
 /**
- * The files that an operator puts on a machine: before its first start, and again when there are
- * newer ones, such as renewed certificates.
+ * Files that an operator installs on a machine before its first start, and later retargets with
+ * newer versions, such as renewed certificates.
  */
 import { posix } from 'node:path';
 import type { Files } from '../define.ts';
 
 /**
- * Files of the project, and those in its folders, by the path in the config and the path below it
- * (`''`: the file itself), in base64.
+ * The contents of project files in base64, keyed first by the path in the config and then by the
+ * relative path inside that folder. The second key is empty if the config names a single file.
  */
 export type Copies = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
@@ -21,14 +21,16 @@ export class InstalledFiles {
     this.#copies = copies;
   }
 
-  /** Those of the next version, by their path on the machine. Empty: it has the newest. */
+  /**
+   * Returns the next version's files by their path on the machine, or none if no version is left.
+   */
   next(): ReadonlyMap<string, Uint8Array> {
     const found = new Map<string, Uint8Array>();
-    for (const [place, sources] of Object.entries(this.#files)) {
+    for (const [target, sources] of Object.entries(this.#files)) {
       const source = [sources].flat()[this.#version];
       if (source === undefined) continue;
-      for (const [below, text] of Object.entries(this.#copies[source]!)) {
-        found.set(posix.join(place, below), Buffer.from(text, 'base64'));
+      for (const [relative, text] of Object.entries(this.#copies[source]!)) {
+        found.set(posix.join(target, relative), Buffer.from(text, 'base64'));
       }
     }
     this.#version += 1;

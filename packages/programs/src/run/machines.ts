@@ -1,29 +1,29 @@
-/** The machines of a configuration, and the check of its shape. */
+/** Validates a configuration of programs, and lists its machines. */
 import { PROTOCOLS } from 'seedraft/api/protocols';
 import type { ClusterDefinition, Files, ProgramsConfig, ServiceRules } from '../define.ts';
 import type { MemberOptions } from './member.ts';
 
 export interface Machine {
   readonly name: string;
-  /** Its program, as the config names the file. */
+  /** The file of its program, as written in the config. */
   readonly file: string;
-  /** The version that it runs until an operator restarts it. */
+  /** An earlier version, which runs until an operator upgrades the machine. */
   readonly before?: string;
   readonly env: Readonly<Record<string, string>>;
   readonly files?: Files;
-  /** It is a member of this cluster. */
+  /** Set if the machine runs a member of a cluster. */
   readonly member?: MemberOptions;
 }
 
-/** Stands for the program of a member in place of a file. */
+/** The value of `Machine.file` for a member of a cluster. */
 export const MEMBER = 'a member of a cluster';
 
-/** The machines that faults strike, in the order of a plan's members. */
+/** Lists the machines that faults can target, in the order of the plan's members. */
 export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
   return Object.entries(programs).flatMap(([name, one]): Machine[] => {
     const count = one.kind === 'cluster' ? one.members : one.instances;
-    const names = Array.from({ length: count }, (_, place) => `${name}-${place + 1}`);
-    const both =
+    const names = Array.from({ length: count }, (_, index) => `${name}-${index + 1}`);
+    const byKind =
       one.kind === 'program'
         ? { file: one.file, env: one.env }
         : { file: MEMBER, env: {}, member: { cluster: name, names, definition: one } };
@@ -31,27 +31,26 @@ export function machinesOf({ programs }: ProgramsConfig): readonly Machine[] {
     return names.map((machine) => ({
       name: machine,
       files,
-      ...both,
+      ...byKind,
       ...(before !== undefined && { before }),
     }));
   });
 }
 
-/** The machines of its clients. */
 export function clientMachines({ client }: ProgramsConfig, count: number): readonly Machine[] {
-  return Array.from({ length: count }, (_, place) => ({
-    name: `client-${place + 1}`,
+  return Array.from({ length: count }, (_, index) => ({
+    name: `client-${index + 1}`,
     file: client,
     env: {},
   }));
 }
 
 const MAX_MACHINES = 15;
-const EARLIER: Readonly<Record<string, string>> = {
+const BEFORE_EXAMPLES: Readonly<Record<string, string>> = {
   cluster: "cluster({ before: '../earlier/node_modules/seedraft' })",
   program: "program('../shims/server.js', { before: '../earlier/server.js' })",
 };
-const KNOWN = [
+const KNOWN_KEYS = [
   'programs',
   'client',
   'always',
@@ -62,27 +61,28 @@ const KNOWN = [
   'scenarios',
 ];
 
-/** Describes the error in a configuration's shape, with a remedy; null: none. */
+/** Returns a message with a remedy if the configuration is malformed, and null otherwise. */
 export function validatePrograms(config: Readonly<Record<string, unknown>>): string | null {
   const { programs, client, settles, model } = config as Partial<ProgramsConfig>;
   const example = "programs: { shop: program('./src/server.ts') }";
   if (typeof programs !== 'object' || programs === null || Object.keys(programs).length === 0) {
     return `programs must name at least one program: ${example}`;
   }
+
   for (const [name, one] of Object.entries(programs)) {
     if (!/^[a-z][a-z0-9-]*$/.test(name) || name === 'client' || name === 'localhost') {
-      return `programs.${name} cannot be a host name: use small letters, digits and hyphens, and neither client nor localhost`;
+      return `programs.${name} cannot be a host name: use lowercase letters, digits and hyphens, and neither client nor localhost`;
     }
     if (one?.before !== undefined && typeof one.before !== 'string') {
-      return `programs.${name}: before must name an earlier version: ${EARLIER[one.kind] ?? example}`;
+      return `programs.${name}: before must name an earlier version: ${BEFORE_EXAMPLES[one.kind] ?? example}`;
     }
-    const strangest = Object.entries(one?.files ?? {}).find(([place]) => !place.startsWith('/'));
-    if (strangest !== undefined) {
-      return `programs.${name}: files names paths on the machine, which begin with /: '/${strangest[0].replace(/^[./]+/, '')}'`;
+    const relativePath = Object.entries(one?.files ?? {}).find(([path]) => !path.startsWith('/'));
+    if (relativePath !== undefined) {
+      return `programs.${name}: files names paths on the machine, which begin with /: '/${relativePath[0].replace(/^[./]+/, '')}'`;
     }
     if (one?.kind === 'cluster') {
-      const flaw = validateCluster(one);
-      if (flaw !== null) return `programs.${name}: ${flaw}`;
+      const error = validateCluster(one);
+      if (error !== null) return `programs.${name}: ${error}`;
       continue;
     }
     if (one?.kind !== 'program' || typeof one.file !== 'string') {
@@ -91,21 +91,23 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
     if (!(Number.isInteger(one.instances) && one.instances >= 1)) {
       return `programs.${name}: instances must be a whole number from 1, not ${JSON.stringify(one.instances)}`;
     }
-    const strange = Object.entries(one.env).find(([, value]) => typeof value !== 'string');
-    if (strange !== undefined) {
-      return `programs.${name}: env.${strange[0]} must be text: '${String(strange[1])}'`;
+    const nonString = Object.entries(one.env).find(([, value]) => typeof value !== 'string');
+    if (nonString !== undefined) {
+      return `programs.${name}: env.${nonString[0]} must be text: '${String(nonString[1])}'`;
     }
   }
+
   const { length } = machinesOf({ programs, client: '' });
   if (length > MAX_MACHINES) {
     return `programs need ${length} machines, and a run has ${MAX_MACHINES} at most: lower instances`;
   }
+
   if (typeof client !== 'string') {
-    return "client must name a file whose default export is a visit of a client: client: './client.ts'";
+    return "client must name a file whose default export runs one iteration of a client: client: './client.ts'";
   }
   for (const kind of ['always', 'eventually', 'sometimes'] as const) {
-    const flaw = validateRules(kind, config[kind]);
-    if (flaw !== null) return flaw;
+    const error = validateRules(kind, config[kind]);
+    if (error !== null) return error;
   }
   if (settles !== undefined && !(settles > 0)) {
     return `settles must be a number of milliseconds above 0, not ${JSON.stringify(settles)}`;
@@ -113,8 +115,11 @@ export function validatePrograms(config: Readonly<Record<string, unknown>>): str
   if (model !== undefined && typeof model.step !== 'function') {
     return 'model must be a model of seedraft/check: model: kv()';
   }
-  const unknown = Object.keys(config).find((key) => !KNOWN.includes(key));
-  return unknown === undefined ? null : `${unknown} means nothing here; it has ${KNOWN.join(', ')}`;
+
+  const unknown = Object.keys(config).find((key) => !KNOWN_KEYS.includes(key));
+  return unknown === undefined
+    ? null
+    : `${unknown} is not a known key; use one of ${KNOWN_KEYS.join(', ')}`;
 }
 
 function validateCluster({ members, api }: ClusterDefinition): string | null {

@@ -16,10 +16,10 @@ export interface MemberOptions {
 /** The environment variables of a member. */
 export function settingsOf(
   { cluster, names, definition: { api, settings } }: MemberOptions,
-  begun: MemberStart,
+  start: MemberStart,
 ): Readonly<Record<string, string>> {
-  const name = begun.machine;
-  const own = Object.entries(typeof settings === 'function' ? settings(begun) : settings);
+  const name = start.machine;
+  const own = Object.entries(typeof settings === 'function' ? settings(start) : settings);
   const members = names.map((one, at) => `${at + 1}=${one}:7000/${one}:7001`);
   const ports = Object.entries(api).map(([protocol, port]) => `${protocol}=${name}:${port}`);
   return {
@@ -43,7 +43,7 @@ export function settingsOf(
   };
 }
 
-/** What faults look at to choose their targets. */
+/** Returns the part of a node's Raft state by which faults choose their targets. */
 export function raftOf(node: RunningNode): Raft {
   const { role, term, commitIndex, configuration, lastIndex, firstIndex } = node.status();
   const log = { lastIndex, firstIndex };

@@ -1,7 +1,6 @@
 /**
- * Records a run of programs for explanations and reports: the same recording as that of a protocol,
- * whose members are machines, and whose messages are HTTP requests and answers, or other data in
- * connections.
+ * Records a run of programs for explanations and reports, in the format used for protocols.
+ * Machines are the members. HTTP requests, responses and other TCP data are the messages.
  */
 import type { MemberView, Observer, RecordedMessage, Recording, RunResult } from 'seedraft/sim';
 import { decodeChoices, type Flight, type Plan } from 'seedraft/sim';
@@ -25,16 +24,16 @@ import type { ProgramsSystem } from './system.ts';
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 const REQUEST = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (\S+) HTTP\/1\.[01]\r\n/;
-const ANSWER = /^HTTP\/1\.[01] (\d{3}) ?([^\r]*)\r\n/;
-/** Printed lines that a machine's state shows. */
+const RESPONSE = /^HTTP\/1\.[01] (\d{3}) ?([^\r]*)\r\n/;
+/** The number of printed lines shown in a machine's state. */
 const LINES = 8;
 const PREVIEW = 80;
 
-/** A segment in words. */
-interface Words {
+/** A readable description of a segment. */
+interface Summary {
   readonly type: string;
   readonly detail: string;
-  /** The text in which an operation's values are looked for. */
+  /** The text that is searched for an operation's values. */
   readonly text: string;
 }
 
@@ -95,10 +94,10 @@ export class ProgramRecorder {
   readonly #states: StateLog;
   readonly #faults: FaultLog;
   readonly #messages: MessageLog;
-  /** By the detail that stands for it in the log of messages. */
-  readonly #words: Words[] = [];
-  /** By connection: the latest request, whose answer is about the same. */
-  readonly #requests = new Map<string, Words>();
+  /** The `detail` of a row in the message log is an index into this list. */
+  readonly #summaries: Summary[] = [];
+  /** The latest request on each connection, which the next response is described with. */
+  readonly #requests = new Map<string, Summary>();
   readonly #lines = new Map<string, string[]>();
 
   constructor(plan: Plan, system: ProgramsSystem) {
@@ -106,6 +105,7 @@ export class ProgramRecorder {
     this.#plan = plan;
     this.#system = system;
     this.#nameOf = (id) => world.members[id - 1]?.name ?? `#${id}`;
+
     const moment = {
       get event() {
         return world.choices.events - 1;
@@ -118,9 +118,10 @@ export class ProgramRecorder {
     this.#states = new StateLog(moment);
     const names = world.members.map(({ name }) => name).join('|');
     this.#faults = new FaultLog(moment, false, new RegExp(`\\b(${names})\\b`, 'g'));
+
     const contents = {
       types: ['Segment'],
-      member: () => ({ detail: String(this.#words.length - 1), facts: {} }),
+      member: () => ({ detail: String(this.#summaries.length - 1), facts: {} }),
       client: () => ({ detail: '', facts: {} }),
     };
     this.#messages = new MessageLog(moment, contents, this.#nameOf);
@@ -129,6 +130,7 @@ export class ProgramRecorder {
   observers(): readonly Observer[] {
     const { world, seen } = this.#system;
     const notes = this.#notes;
+
     world.network.trace = {
       onSend: (flight, arrival) => {
         this.#describe(flight);
@@ -139,7 +141,8 @@ export class ProgramRecorder {
         this.#messages.onLost(flight, reason);
       },
     };
-    world.witness = {
+
+    world.earlyObserver = {
       onStart: (host) => {
         notes.started(host);
         this.#faults.onBoot(host as unknown as MemberView);
@@ -157,19 +160,20 @@ export class ProgramRecorder {
         this.#show(host.name);
       },
     };
-    seen.witness = {
+
+    seen.earlyObserver = {
       onInvoke: (operation) => notes.begin(operation),
       onComplete: (operation) => notes.end(operation),
     };
     return [notes, this.#faults];
   }
 
-  /** Its values and its latest lines. */
+  /** Records a machine's exposed values and its latest printed lines. */
   #show(name: string): void {
     const exposed = Object.entries(this.#system.seen.exposed[name] ?? {});
     const fields = Object.fromEntries([
       ...exposed.map(([key, value]) => [key, shown(value)]),
-      ...(this.#lines.get(name) ?? []).map((line, place) => [`log ${place + 1}`, line]),
+      ...(this.#lines.get(name) ?? []).map((line, index) => [`log ${index + 1}`, line]),
     ]);
     const own = ownPatch(this.#states.known(name).own, { fields, records: {} });
     if (own !== null) this.#states.note(name, { own });
@@ -179,17 +183,18 @@ export class ProgramRecorder {
     const { from, to } = flight.link!;
     const segment = flight.message as Segment;
     const connection = `${Math.min(from, to)} ${Math.max(from, to)} ${segment.connection}`;
-    const words = wordsOf(segment, this.#requests.get(connection));
-    if (REQUEST.test(words.text)) this.#requests.set(connection, words);
-    this.#words.push(words);
+    const summary = summarize(segment, this.#requests.get(connection));
+    if (REQUEST.test(summary.text)) this.#requests.set(connection, summary);
+    this.#summaries.push(summary);
   }
 
   recording(result: RunResult): Recording {
     const { rows } = this.#messages;
     for (const row of rows) {
-      const { type, detail } = this.#words[Number(row.detail)]!;
-      Object.assign(row, { type, words: row.detail, detail });
+      const { type, detail } = this.#summaries[Number(row.detail)]!;
+      Object.assign(row, { type, summary: row.detail, detail });
     }
+
     const choices = decodeChoices(result.choices ?? new Int32Array(0));
     const events = recordEvents(choices, this.#messages, this.#notes, this.#nameOf);
     const operations = this.#notes.operations([]);
@@ -197,37 +202,42 @@ export class ProgramRecorder {
     const { members } = this.#system.world;
     const protocol = { name: 'programs', messages };
     const header = headerOf(this.#plan, result, operations, this.#notes, { members, protocol });
+
     const { values = [] } = header.about;
     const marks = new Set(operations.flatMap(({ input }) => marksOf(input)));
-    const telling = [...marks].filter((mark) => values.some((value) => mark.endsWith(`=${value}`)));
+    const relevant = [...marks].filter((mark) =>
+      values.some((value) => mark.endsWith(`=${value}`)),
+    );
     return {
       header: { ...header, clients: 0 },
       events,
-      messages: rows.map((row) => this.#marked(row, telling)),
+      messages: rows.map((row) => this.#marked(row, relevant)),
       states: this.#states.changes,
       faults: this.#faults.bars,
       operations,
     };
   }
 
-  #marked(row: RecordedMessage & { words?: string }, marks: readonly string[]): RecordedMessage {
-    const { words, ...message } = row;
-    const { text } = this.#words[Number(words)]!;
+  #marked(row: RecordedMessage & { summary?: string }, marks: readonly string[]): RecordedMessage {
+    const { summary, ...message } = row;
+    const { text } = this.#summaries[Number(summary)]!;
     const plain = ` ${text.replace(/[^\w-]+/g, ' ')} `;
     const found = marks.filter((mark) => plain.includes(` ${mark.slice(mark.indexOf('=') + 1)} `));
     return found.length === 0 ? message : { ...message, facts: { marks: found } };
   }
 }
 
-/** `request`: the latest one in this connection. */
-function wordsOf({ kind, bytes, port }: Segment, request: Words | undefined): Words {
+/** Describes a segment. `request` is the latest request on the same connection. */
+function summarize({ kind, bytes, port }: Segment, request: Summary | undefined): Summary {
   if (kind === 'open') return { type: 'connect', detail: `to port ${port}`, text: '' };
   if (kind !== 'data' || bytes === null) return { type: kind, detail: '', text: '' };
+
   const text = Buffer.from(bytes.subarray(0, 4096)).toString('latin1');
   const body = preview(text.slice(text.indexOf('\r\n\r\n') + 4));
   const [, method, path] = REQUEST.exec(text) ?? [];
   if (method !== undefined) return { type: method, detail: `${path} ${body}`.trimEnd(), text };
-  const [, code, reason] = ANSWER.exec(text) ?? [];
+
+  const [, code, reason] = RESPONSE.exec(text) ?? [];
   if (code === undefined) return { type: 'data', detail: preview(text), text };
   const asked = request === undefined ? '' : ` for ${request.type} ${request.detail}`;
   return {

@@ -11,7 +11,7 @@ import type { ProgramWorld } from './world.ts';
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 type Action = () => unknown;
 
-/** What a run tells those who explain it. */
+/** Observes the operations of a run, for its recording. */
 export interface SeenObserver {
   onInvoke(operation: SeenOperation): void;
   onComplete(operation: SeenOperation): void;
@@ -22,11 +22,11 @@ export class SeenRun implements Seen {
   readonly exposed: Record<string, Record<string, unknown>> = {};
   healed: number | null = null;
   readonly clockDrift: number;
-  witness: SeenObserver | null = null;
-  /** Something was seen since the rules were last checked. */
+  earlyObserver: SeenObserver | null = null;
+  /** Whether anything has changed since the rules were last checked. */
   #isNew = false;
   #order = 0;
-  readonly #places = new Map<number, { invoked: number; returned: number }>();
+  readonly #positions = new Map<number, { invoked: number; returned: number }>();
   /** Failed operations whose error says that they had no effect. */
   readonly #withoutEffect = new Set<SeenOperation>();
   readonly #world: ProgramWorld;
@@ -48,20 +48,20 @@ export class SeenRun implements Seen {
     return this.operations.filter(({ outcome }) => outcome === 'open');
   }
 
-  /** The rules must be checked again. */
+  /** Returns whether the rules must be checked again, and clears that flag. */
   takeNew(): boolean {
     const isNew = this.#isNew;
     this.#isNew = false;
     return isNew;
   }
 
-  /** `operation` and `expose` of define.ts, as the program on this machine gets them. */
+  /** Returns the implementations of `operation` and `expose` (define.ts) for one machine. */
   functionsFor(machine: string): Readonly<Record<string, unknown>> {
     return {
       operation: (name: string, ...given: readonly unknown[]) =>
         this.#operate(machine, name, given.length > 1 ? given[0] : null, given.at(-1) as Action),
       expose: (name: string, value: unknown) => {
-        this.exposed[machine] = { ...this.exposed[machine], [name]: plain(name, value) };
+        this.exposed[machine] = { ...this.exposed[machine], [name]: copyOf(name, value) };
         this.#isNew = true;
       },
     };
@@ -73,12 +73,13 @@ export class SeenRun implements Seen {
         "operation takes a name and a function: operation('buy', async () => ...)",
       );
     }
+
     const id = this.operations.length + 1;
     const operation: Mutable<SeenOperation> = {
       id,
       client,
       name,
-      input: plain(name, input),
+      input: copyOf(name, input),
       outcome: 'open',
       output: null,
       error: null,
@@ -86,13 +87,14 @@ export class SeenRun implements Seen {
       ended: null,
     };
     this.operations.push(operation);
-    this.#places.set(id, { invoked: this.#next(), returned: Infinity });
-    this.witness?.onInvoke(operation);
+    this.#positions.set(id, { invoked: this.#next(), returned: Infinity });
+    this.earlyObserver?.onInvoke(operation);
+
     try {
       const output = await action();
-      operation.output = plain(name, output ?? null);
+      operation.output = copyOf(name, output ?? null);
       operation.outcome = 'ok';
-      this.#places.get(id)!.returned = this.#next();
+      this.#positions.get(id)!.returned = this.#next();
       return output;
     } catch (error) {
       operation.outcome = 'failed';
@@ -104,7 +106,7 @@ export class SeenRun implements Seen {
       operation.ended = this.#world.now / 1000;
       this.#isNew = true;
       this.#world.choices.mix(hash64(JSON.stringify(operation)).lo);
-      this.witness?.onComplete(operation);
+      this.earlyObserver?.onComplete(operation);
     }
   }
 
@@ -120,7 +122,7 @@ export class SeenRun implements Seen {
       f: name,
       input,
       output: outcome === 'ok' ? output : undefined,
-      ...this.#places.get(id)!,
+      ...this.#positions.get(id)!,
     }));
   }
 
@@ -135,7 +137,7 @@ export class SeenRun implements Seen {
   }
 }
 
-/** The rules of one kind, with the number of times that each was checked or seen. */
+/** The rules of one kind, with a count of how often each was checked or held. */
 export class RuleSet {
   readonly counts: Record<string, number>;
   readonly #rules: ServiceRules;
@@ -149,29 +151,29 @@ export class RuleSet {
   assertAll(seen: Seen): void {
     for (const [name, rule] of Object.entries(this.#rules)) {
       this.counts[name]! += 1;
-      const flaw = flawOf(name, rule, seen);
-      if (flaw !== null) throw new Violation(name, flaw);
+      const message = checkRule(name, rule, seen);
+      if (message !== null) throw new Violation(name, message);
     }
   }
 
   /**
-   * Counts the rules that hold now. Null: each has held at least once; otherwise one that has not,
-   * and why.
+   * Evaluates the rules that have never held yet, and counts those that hold now. Returns the first
+   * that still fails, or null if every rule has held at least once.
    */
-  note(seen: Seen): { readonly name: string; readonly flaw: string } | null {
-    let missing: { name: string; flaw: string } | null = null;
+  note(seen: Seen): { readonly name: string; readonly message: string } | null {
+    let missing: { name: string; message: string } | null = null;
     for (const [name, rule] of Object.entries(this.#rules)) {
       if (this.counts[name]! > 0) continue;
-      const flaw = flawOf(name, rule, seen);
-      if (flaw === null) this.counts[name]! += 1;
-      else missing ??= { name, flaw };
+      const message = checkRule(name, rule, seen);
+      if (message === null) this.counts[name]! += 1;
+      else missing ??= { name, message };
     }
     return missing;
   }
 }
 
-/** Null: the rule holds. */
-function flawOf(name: string, rule: ServiceRule, seen: Seen): string | null {
+/** Returns the rule's failure message, or null if it holds. */
+function checkRule(name: string, rule: ServiceRule, seen: Seen): string | null {
   try {
     const answer: unknown = rule(seen);
     if (answer === undefined || answer === true) return null;
@@ -182,12 +184,12 @@ function flawOf(name: string, rule: ServiceRule, seen: Seen): string | null {
     throw new OwnMistake(`the rule "${name}" threw`, error);
   }
   throw new OwnMistake(
-    `the rule "${name}" must return true, false, or a sentence that says what is wrong; it may also use node:assert`,
+    `the rule "${name}" must return true, false, or a message that says what is wrong; it may also use node:assert`,
   );
 }
 
-/** A copy, since the program may change the value later. */
-function plain(name: string, value: unknown): unknown {
+/** Copies a value, since the program may change it later. */
+function copyOf(name: string, value: unknown): unknown {
   try {
     return structuredClone(value);
   } catch {
@@ -195,7 +197,7 @@ function plain(name: string, value: unknown): unknown {
   }
 }
 
-/** With its causes: `fetch failed: connect ECONNREFUSED`. */
+/** Formats an error with its causes: `fetch failed: connect ECONNREFUSED`. */
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const cause = error.cause === undefined ? '' : `: ${describe(error.cause)}`;

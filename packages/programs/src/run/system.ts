@@ -1,12 +1,11 @@
 /**
- * The user's programs and their clients as the system of a run. After the faults everything is
- * healed, clients begin nothing new, and what they began must end; then the `eventually` rules must
- * hold.
+ * The user's programs and their clients as a `System`. After the faults are healed, clients start
+ * no new iterations and must finish their current ones. Then the `eventually` rules must hold.
  */
 import type { RunningNode } from 'seedraft/node';
 import { type Observer, type Plan, type PlayOptions, Violation } from 'seedraft/sim';
 import {
-  judgedBy,
+  checkAgainstModel,
   outcomeOfError,
   PASS,
   type Phase,
@@ -25,18 +24,18 @@ import { ProgramNemesis } from './nemesis.ts';
 import { RuleSet, SeenRun } from './seen.ts';
 import { ProgramWorld } from './world.ts';
 
-/** Once everything is healed, µs. */
+/** The maximum latency of links and disks after healing, in µs. */
 const HEALED_LATENCY = 5_000;
 /**
- * Time for clients to end what they began, µs. A connection to a machine that lost its power may
- * need minutes to notice.
+ * The time that clients have to finish, in µs. A connection may take minutes to notice that its
+ * peer has lost power.
  */
-const LAST_WORDS = 180_000_000;
+const DRAIN_TIMEOUT = 180_000_000;
 const SETTLES_MS = 30_000;
-/** Time for the members of a cluster to come to one state, µs. */
-const SAME_WITHIN = 15_000_000;
+/** The time that the members of a cluster have to converge, in µs. */
+const CONVERGE_TIMEOUT = 15_000_000;
 
-/** Exit code of a member that is told to stop while it starts. */
+/** The exit code of a member that is stopped during startup. */
 const INTERRUPTED = 130;
 
 /** Rules that hold for all programs. */
@@ -46,9 +45,9 @@ export const SAME = 'SAME';
 
 export interface LoadedPrograms {
   readonly config: ProgramsConfig;
-  /** By file, as the config names it. */
+  /** Keyed by the file name in the config. */
   readonly programs: ReadonlyMap<string, Program>;
-  /** The files of their machines. */
+  /** The contents of the files to install on machines. */
   readonly copies?: Copies;
 }
 
@@ -58,14 +57,14 @@ export class ProgramsSystem implements System {
   readonly trace = null;
   readonly clients: System['clients'];
   readonly #config: ProgramsConfig;
-  readonly #visits: ClientIterations;
+  readonly #iterations: ClientIterations;
   readonly #nemesis: ProgramNemesis;
   readonly #always: RuleSet;
   readonly #eventually: RuleSet;
   readonly #sometimes: RuleSet;
   /** Members of clusters, by machine. */
   readonly #nodes = new Map<string, RunningNode>();
-  #judged = 0;
+  #checkedOperations = 0;
 
   constructor(
     plan: Plan,
@@ -76,7 +75,7 @@ export class ProgramsSystem implements System {
     const machines = machinesOf(config);
     const all = [...machines, ...clientMachines(config, plan.workload.clients)];
     this.world = new ProgramWorld({
-      // TCP finds what is damaged.
+      // TCP's checksum would drop damaged segments, so real bytes add nothing.
       plan: { ...plan, bytes: false },
       hosts: all.map((machine) => ({
         name: machine.name,
@@ -92,11 +91,11 @@ export class ProgramsSystem implements System {
         extras: (host) => ({
           SEEDRAFT: {
             ...this.seen.functionsFor(machine.name),
-            began: (module: ClientModule) => this.#visits.began(host, module),
+            began: (module: ClientModule) => this.#iterations.add(host, module),
           },
           MACHINE: {
             runs: (node: RunningNode) => {
-              host.look = () => raftOf(node);
+              host.readRaft = () => raftOf(node);
               this.#nodes.set(machine.name, node);
             },
           },
@@ -104,15 +103,17 @@ export class ProgramsSystem implements System {
       })),
       keepChoices: record?.choices === true,
     });
+
     this.seen = new SeenRun(this.world);
-    this.#visits = new ClientIterations(this.world);
+    this.#iterations = new ClientIterations(this.world);
     this.#always = new RuleSet(config.always);
     this.#eventually = new RuleSet(config.eventually);
     this.#sometimes = new RuleSet(config.sometimes);
     this.#nemesis = new ProgramNemesis(this.world, {
       clients: this.world.members.slice(machines.length),
-      tune: (rate) => this.#visits.tune(rate),
+      tune: (rate) => this.#iterations.tune(rate),
     });
+
     const { seen } = this;
     this.clients = {
       counts: { invoked: 0, acknowledged: 0, reads: 0, writes: 0, failed: 0, info: 0, open: 0 },
@@ -129,7 +130,7 @@ export class ProgramsSystem implements System {
     return { machine: name, start: boots, isBefore, pick };
   }
 
-  /** A member may give up if its disk fails. */
+  /** Fails the run unless the member was stopped on purpose or had a disk fault. */
   #memberEnded(name: string, code: number): void {
     const host = this.world.hostNamed(name)!;
     this.#nodes.delete(name);
@@ -139,8 +140,8 @@ export class ProgramsSystem implements System {
     this.world.fail(new Violation(ALIVE, `${name} ended with code ${code}: ${last}`));
   }
 
-  start(witnesses: readonly Observer[], observers: readonly Observer[]): void {
-    this.world.start([...witnesses, ...observers]);
+  start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
+    this.world.start([...earlyObservers, ...observers]);
     this.#nemesis.schedule();
   }
 
@@ -156,29 +157,33 @@ export class ProgramsSystem implements System {
   *heal(): Phase<RunOutcome> {
     const { world, seen } = this;
     if (!world.plan.liveness) return PASS;
-    this.#visits.end();
+
+    this.#iterations.end();
     this.#nemesis.healAll(HEALED_LATENCY);
     seen.healed = world.now / 1000;
     world.tell('healed', 'every fault is over; clients begin nothing new');
-    if (!(yield { until: world.now + LAST_WORDS, isMet: () => !this.#visits.areBusy })) {
+
+    if (!(yield { until: world.now + DRAIN_TIMEOUT, isMet: () => !this.#iterations.areBusy })) {
       const [open] = seen.open;
       const what =
         open === undefined
-          ? 'a visit of a client has not ended'
+          ? 'an iteration of a client has not finished'
           : `${open.client} still waits for operation ${open.id} (${open.name})`;
-      throw new Violation(ANSWERED, `${what}, ${LAST_WORDS / 1e6} s after every fault was over`);
+      throw new Violation(ANSWERED, `${what}, ${DRAIN_TIMEOUT / 1e6} s after every fault was over`);
     }
+
     const { settles = SETTLES_MS } = this.#config;
     let missing = this.#eventually.note(seen);
-    this.#visits.lookAfterwards(() => missing === null);
+    this.#iterations.pollAfterwards(() => missing === null);
     const isMet = (): boolean => {
       missing = this.#eventually.note(seen);
       return missing === null;
     };
     if (!(yield { until: world.now + settles * 1_000, isMet })) {
-      const { name, flaw } = missing!;
-      throw new Violation(name, `${flaw}, ${settles / 1000} s after every fault was over`);
+      const { name, message } = missing!;
+      throw new Violation(name, `${message}, ${settles / 1000} s after every fault was over`);
     }
+
     yield* this.#converge();
     return PASS;
   }
@@ -189,11 +194,11 @@ export class ProgramsSystem implements System {
     for (const names of clusters) {
       const states = (): string[] => names.map((name) => stateOf(this.#nodes.get(name)));
       const isMet = (): boolean => new Set(states()).size <= 1;
-      if (yield { until: world.now + SAME_WITHIN, isMet }) continue;
+      if (yield { until: world.now + CONVERGE_TIMEOUT, isMet }) continue;
       const found = names.map((name, at) => `${name} ${states()[at]}`).join(', ');
       throw new Violation(
         SAME,
-        `the members are not in one state ${SAME_WITHIN / 1e6} s after every fault was over: ${found}`,
+        `the members are not in one state ${CONVERGE_TIMEOUT / 1e6} s after every fault was over: ${found}`,
       );
     }
   }
@@ -204,26 +209,26 @@ export class ProgramsSystem implements System {
     const { model } = this.#config;
     if (model === undefined) return PASS;
     const history = this.seen.history();
-    this.#judged = history.length;
-    return judgedBy(model, history);
+    this.#checkedOperations = history.length;
+    return checkAgainstModel(model, history);
   }
 
   outcomeOfError(thrown: unknown): RunOutcome {
     const { eventually = {} } = this.#config;
-    const isLater = (rule: string): boolean => Object.hasOwn(eventually, rule);
-    return outcomeOfError(thrown, (rule) => rule === ANSWERED || rule === SAME || isLater(rule));
+    const isEventual = (rule: string): boolean => Object.hasOwn(eventually, rule);
+    return outcomeOfError(thrown, (rule) => rule === ANSWERED || rule === SAME || isEventual(rule));
   }
 
   definitionOf(rule: string | null): string | undefined {
-    if (rule === ALIVE) return 'A program ends only when it is told to.';
-    if (rule === ANSWERED) return 'Once every fault is over, everything that a client began ends.';
+    if (rule === ALIVE) return 'A program never ends unless it is stopped.';
+    if (rule === ANSWERED) return 'Once every fault is over, clients finish all that they started.';
     if (rule === SAME)
-      return 'Once every fault is over, the members of a cluster come to one state.';
+      return 'Once every fault is over, the members of a cluster converge to the same state.';
     if (rule === null || rule === 'LIN') return undefined;
-    const isLater = Object.hasOwn(this.#config.eventually ?? {}, rule);
-    return isLater
-      ? 'Holds at last, once every fault is over.'
-      : 'Holds whenever a client or a program shows something new.';
+    const isEventual = Object.hasOwn(this.#config.eventually ?? {}, rule);
+    return isEventual
+      ? 'Holds eventually, once every fault is over.'
+      : 'Holds after every operation and every exposed value.';
   }
 
   bears(): boolean {
@@ -236,7 +241,7 @@ export class ProgramsSystem implements System {
       rules: {
         ...this.#always.counts,
         ...this.#eventually.counts,
-        ...(this.#config.model !== undefined && { LIN: this.#judged }),
+        ...(this.#config.model !== undefined && { LIN: this.#checkedOperations }),
       },
       messages: {},
       sometimes: this.#sometimes.counts,

@@ -21,7 +21,7 @@ import { Exit } from '../shims/process.ts';
 import { Host, type HostOptions } from './host.ts';
 
 /** Delay after which a supervisor restarts a program. */
-const SUPERVISION: Micros = 1_000_000;
+const RESTART_DELAY: Micros = 1_000_000;
 
 export interface ProgramWorldOptions {
   readonly plan: Plan;
@@ -35,7 +35,7 @@ export interface Printed {
   readonly line: string;
 }
 
-/** Hears of the lives of programs. */
+/** Observes when programs start, end and print. */
 export interface ProgramObserver {
   onStart(host: Host): void;
   onEnd(host: Host): void;
@@ -45,13 +45,13 @@ export interface ProgramObserver {
 export class ProgramWorld extends Engine<Host> implements WorldView {
   readonly members: readonly Host[];
   readonly printed: Printed[] = [];
-  witness: ProgramObserver | null = null;
+  earlyObserver: ProgramObserver | null = null;
   /** The machine whose program is running, including its promises. */
   #current: Host | null = null;
   #failure: Error | null = null;
-  /** A program has run since the event loop last turned. */
+  /** Whether a program has run since the event loop last turned. */
   #hasRun = false;
-  /** The instance that the next connection to a group of machines reaches. */
+  /** A round-robin counter for each group of machines. */
   readonly #turns = new Map<string, number>();
 
   constructor({ plan, hosts, keepChoices }: ProgramWorldOptions) {
@@ -74,7 +74,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
 
   /**
    * Finds a host by name, address, or `#id`. The name of a group (`shop` for `shop-1` and `shop-2`)
-   * leads to each of them in turn.
+   * resolves to each of them in turn.
    */
   hostNamed(name: string): Host | null {
     const found = this.members.find(
@@ -105,13 +105,12 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     }
     this.executed(EventKind.Boot, host.id, 0, host.boots);
     if (this.now > 0) this.tell('start', `${host.name} starts`);
-    this.witness?.onStart(host);
+    this.earlyObserver?.onStart(host);
     host.start();
   }
 
   /**
-   * `kept`: the process is killed, and its machine continues to run. Otherwise the machine loses
-   * its power.
+   * Kills only the process if `how` is `kept`. Otherwise the machine loses power.
    */
   crash(host: Host, how: CrashFate): void {
     if (!host.isAlive) return;
@@ -121,7 +120,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
 
   // --- programs' own code
 
-  /** The program of this machine goes on. Its promises must settle before the next event. */
+  /** Marks this machine's program as running. Its promises must settle before the next event. */
   enter(host: Host): void {
     this.#current = host;
     this.#hasRun = true;
@@ -134,7 +133,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     this.guard(run);
   }
 
-  /** An error that the program throws ends it. */
+  /** Runs code of the current program, and treats what it throws as an uncaught exception. */
   guard(run: () => void): void {
     try {
       run();
@@ -161,13 +160,13 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     host.kill();
     host.options.ended?.(code);
     if (!host.isSupervised) return;
-    this.#bootLater(host, SUPERVISION);
+    this.#bootLater(host, RESTART_DELAY);
   }
 
   print(host: Host, line: string): void {
     const shown = withSourceLines(line);
     this.printed.push({ at: this.now, host: host.name, line: shown });
-    this.witness?.onPrint(host, shown);
+    this.earlyObserver?.onPrint(host, shown);
   }
 
   // --- the driver
@@ -187,7 +186,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
     }
   }
 
-  /** The program did not catch an error. It ends, unless it has a handler for this event. */
+  /** Handles an uncaught error: the program dies unless it has a handler for `event`. */
   uncaught(thrown: unknown, event?: Parameters<Host['catches']>[0]): void {
     const host = this.#current;
     if (host === null || !host.isAlive || thrown instanceof Exit) return;

@@ -100,7 +100,7 @@ class RunRecorder implements Moment {
     if (world instanceof ProtocolWorld) {
       this.#messages = new MessageLog(this, protocolContents(world.protocol));
       const notes = new ProtocolNotes(this, this.#states, world, this.#faults);
-      world.witness = notes.witness;
+      world.earlyObserver = notes.witness;
       this.#notes = notes;
     } else this.#notes = new RaftNotes(this, this.#states, world);
     if (world instanceof ScheduleWorld) world.mail = this.#messages;
