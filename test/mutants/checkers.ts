@@ -12,7 +12,7 @@ import type * as Sim from 'seedraft/sim';
 import { type Golden, readGoldens } from '../check/golden.ts';
 import { CHECKERS } from '../check/mutants.ts';
 import { buildWith } from './build.ts';
-import { Ground, place, seedRange } from './ground.ts';
+import { Ground, place, seedRange } from './hunt-process.ts';
 import type { Planted } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
 import { BLINDINGS, type Blinding } from './planted/rules.ts';
@@ -28,7 +28,7 @@ export interface Sentence {
   readonly seconds: number;
 }
 
-/** What judges histories (test/check/court.ts), maybe with a bug in it. */
+/** What judges histories (test/check/history-checker.ts), maybe with a bug in it. */
 type Court = typeof Check & Pick<typeof Sim, 'assertHistory'>;
 
 interface Claim {
@@ -56,7 +56,7 @@ export async function tryChecker(id: string, folder: string): Promise<Sentence> 
 
 export async function court(planted: readonly Planted[], folder: string): Promise<Court> {
   const file = path.join(folder, `${planted[0]?.id ?? 'clean'}.mjs`);
-  await buildWith(planted, 'test/check/court.ts', file);
+  await buildWith(planted, 'test/check/history-checker.ts', file);
   return (await import(/* @vite-ignore */ pathToFileURL(file).href)) as Court;
 }
 

@@ -9,15 +9,15 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { CHECKER_IDS, type Sentence, tryChecker } from './checkers.ts';
-import { Ground } from './ground.ts';
-import { type Row, type TrialOptions, tryMutant } from './judge.ts';
-import { inLanes } from './lanes.ts';
+import { Ground } from './hunt-process.ts';
+import { type Row, type TrialOptions, tryMutant } from './trials.ts';
+import { inLanes } from './parallel.ts';
 import { applyMutant, type Mutant, type Planted, patchesOf, reversed } from './mutant.ts';
 import { MUTANTS, SMOKE } from './mutants.ts';
 import { PROGRAMS } from './planted/programs.ts';
 import { ROOT } from './root.ts';
 import { jsonOf, lineOf, lineOfChecker, saveTable } from './table.ts';
-import { MEMBER_IDS, PROGRAM_IDS, tryAmongMembers, tryProgram } from './workshop.ts';
+import { MEMBER_IDS, PROGRAM_IDS, tryAmongMembers, tryProgram } from './program-trials.ts';
 
 const USAGE = `npm run mutants -- [ID...] [options]
 

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { CHECKER_IDS, type Sentence } from './checkers.ts';
 import type { Shrunk } from './hunt.ts';
-import type { Column, Row } from './judge.ts';
+import type { Column, Row } from './trials.ts';
 import { MUTANTS } from './mutants.ts';
 
 export function lineOf(row: Row): string {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { UsageError } from 'seedraft';
-import { inLanes } from '../lanes.ts';
+import { inLanes } from '../parallel.ts';
 import type { Planted } from '../mutant.ts';
 import { MUTANTS } from '../mutants.ts';
 import { TypeChecker } from '../types.ts';

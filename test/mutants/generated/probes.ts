@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { Ground, place, seedRange } from '../ground.ts';
+import { Ground, place, seedRange } from '../hunt-process.ts';
 import type { Patch, Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
 import type { Mistake } from './mistakes.ts';

@@ -3,7 +3,7 @@
  * a mistake. The times are those of the run with probes, in which both swarms take turns in one
  * warm process. A swarm that finds nothing is charged the whole time.
  */
-import { inLanes } from '../lanes.ts';
+import { inLanes } from '../parallel.ts';
 import type { Planted } from '../mutant.ts';
 import { type Occasions, occasionsOf } from './probes.ts';
 import { swarmSeeds } from './seeds.ts';

@@ -1,7 +1,7 @@
 /** The seeds that look for mistakes, as `seedraft fuzz swarm` runs them. */
 import { seedOf } from '#command/testbed/campaign/runner';
 import { Steering } from '#command/testbed/steering/steering';
-import { place } from '../ground.ts';
+import { place } from '../hunt-process.ts';
 
 /** `steer`: a file of learned seeds. */
 export function swarmSeeds(count: number, root: string, steer?: string): string[] {

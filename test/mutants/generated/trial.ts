@@ -1,7 +1,7 @@
 /**
  * The trial of one small mistake: seeds of the swarm, one after another, until any rule is broken.
  */
-import { Ground, place } from '../ground.ts';
+import { Ground, place } from '../hunt-process.ts';
 import type { Planted } from '../mutant.ts';
 import type { Mistake, Room } from './mistakes.ts';
 

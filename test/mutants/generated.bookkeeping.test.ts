@@ -6,10 +6,10 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { transform } from 'esbuild';
 import { expect, test } from 'vitest';
-import { HARMLESS } from '../../mutants/generated/harmless.ts';
-import { drawn, mistakesIn } from '../../mutants/generated/mistakes.ts';
-import { applyMutant } from '../../mutants/mutant.ts';
-import { ROOT } from '../../mutants/root.ts';
+import { HARMLESS } from './generated/harmless.ts';
+import { drawn, mistakesIn } from './generated/mistakes.ts';
+import { applyMutant } from './mutant.ts';
+import { ROOT } from './root.ts';
 
 test('each changes one place, and what comes of it can be compiled', async () => {
   const mistakes = await mistakesIn(['client']);

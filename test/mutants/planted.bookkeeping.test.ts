@@ -7,14 +7,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { CHECKERS } from '../../check/mutants.ts';
-import { applyMutant, patchesOf, reversed } from '../../mutants/mutant.ts';
-import { MUTANTS, SMOKE } from '../../mutants/mutants.ts';
-import { PROGRAMS } from '../../mutants/planted/programs.ts';
-import { BLINDINGS } from '../../mutants/planted/rules.ts';
-import { ROOT } from '../../mutants/root.ts';
-import { summaryOf, tableOf } from '../../mutants/table.ts';
-import { TypeChecker } from '../../mutants/types.ts';
+import { CHECKERS } from '../check/mutants.ts';
+import { applyMutant, patchesOf, reversed } from './mutant.ts';
+import { MUTANTS, SMOKE } from './mutants.ts';
+import { PROGRAMS } from './planted/programs.ts';
+import { BLINDINGS } from './planted/rules.ts';
+import { ROOT } from './root.ts';
+import { summaryOf, tableOf } from './table.ts';
+import { TypeChecker } from './types.ts';
 
 const RULES_BY_ID = new Map(
   [...RULES.map(({ definition }) => definition), LINEARIZABILITY, ...LIVENESS_RULES].map(

@@ -3,7 +3,7 @@
  * its story, and once more in the swarm with only those rules that look from outside. Under several
  * roots (disjoint ranges of seeds) the figures are medians.
  */
-import { Ground, place, seedRange } from './ground.ts';
+import { Ground, place, seedRange } from './hunt-process.ts';
 import type { HuntResult, Place, Shrunk } from './hunt.ts';
 import { type Mutant, SEEDS } from './mutant.ts';
 
