@@ -4,6 +4,8 @@
  * - `x.test.ts` (quick) runs from the sources, so nothing has to compile.
  * - `x.sim.test.ts` has long seeded runs.
  * - `x.system.test.ts` needs processes, servers, browsers or compilers.
+ *
+ * `x.bookkeeping.test.ts` compares source text with lists and tables; `npm run check` runs those.
  */
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
@@ -15,6 +17,19 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** A `runs` folder holds the tests that shrinking wrote for local failures. */
 const EXCLUDED = ['**/node_modules/**', '**/runs/**'];
+
+/** A tier that imports the package from its sources. */
+function sourceTier(
+  name: string,
+  include: string,
+  exclude: string[] = [],
+): TestProjectInlineConfiguration {
+  return {
+    extends: true,
+    ssr: { resolve: { conditions: ['@seedraft/source', 'node'] } },
+    test: { name, include: [include], exclude: [...EXCLUDED, ...exclude] },
+  };
+}
 
 /** Redirects relative imports of a package's `src` to its `dist`. */
 const importsFromDist = {
@@ -59,15 +74,8 @@ export default defineConfig({
   root,
   test: {
     projects: [
-      {
-        extends: true,
-        ssr: { resolve: { conditions: ['@seedraft/source', 'node'] } },
-        test: {
-          name: 'quick',
-          include: ['test/**/*.test.ts'],
-          exclude: [...EXCLUDED, '**/*.{sim,system}.test.ts'],
-        },
-      },
+      sourceTier('quick', 'test/**/*.test.ts', ['**/*.{sim,system,bookkeeping}.test.ts']),
+      sourceTier('bookkeeping', 'test/**/*.bookkeeping.test.ts'),
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
       compiledTier('system', ['test/**/*.system.test.ts']),
     ],

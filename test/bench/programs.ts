@@ -3,7 +3,7 @@
  * second of CPU, idle and under load.
  */
 import { defineConfig } from 'seedraft/programs';
-import members from '#members/config';
+import { members } from '../mutants/internals.ts';
 import { membersWith } from '../mutants/members.ts';
 
 export interface ProgramsResults {

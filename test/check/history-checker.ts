@@ -1,7 +1,7 @@
 /**
- * Bundled with a bug in it, what judges histories: the checker, and the simulator's last rule over
- * it.
+ * The entry of the bundles that have a bug in a history checker: the linearizability checker, and
+ * the simulator's rule that calls it.
  */
 export * from 'seedraft/check';
-// Not by the simulator's front door: this is built once for every bug, and needs little of it.
+// Not from `seedraft/sim`: this file is bundled once for every bug, and needs little of it.
 export { assertHistory } from '../../sim/src/properties/history.ts';

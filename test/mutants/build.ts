@@ -1,4 +1,4 @@
-/** Builds any program of the house with bugs planted in it, from the sources, in milliseconds. */
+/** Bundles a program from the sources, with bugs planted in it. A build takes milliseconds. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { build, type Plugin } from 'esbuild';
@@ -10,15 +10,15 @@ function patchedFiles(mutants: readonly Planted[]): Map<string, string> {
   const patched = new Map<string, string>();
   for (const mutant of mutants) {
     for (const file of new Set(patchesOf(mutant).map((patch) => patch.file))) {
-      const place = path.join(ROOT, file);
-      const text = patched.get(place) ?? readFileSync(place, 'utf8');
-      patched.set(place, applyMutant(mutant, file, text));
+      const absolute = path.join(ROOT, file);
+      const text = patched.get(absolute) ?? readFileSync(absolute, 'utf8');
+      patched.set(absolute, applyMutant(mutant, file, text));
     }
   }
   return patched;
 }
 
-function planting(patched: ReadonlyMap<string, string>): Plugin {
+function plantPlugin(patched: ReadonlyMap<string, string>): Plugin {
   return {
     name: 'plant bugs',
     setup(builder) {
@@ -31,8 +31,7 @@ function planting(patched: ReadonlyMap<string, string>): Plugin {
 }
 
 /**
- * Bundles the program at `entry` into `outfile`, an ES module, with these mutants in it (none: the
- * clean house).
+ * Bundles the program at `entry`, with these mutants in it, into the ES module `outfile`.
  */
 export async function buildWith(
   mutants: readonly Planted[],
@@ -52,7 +51,7 @@ export async function buildWith(
     banner: {
       js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
     },
-    plugins: [planting(patched)],
+    plugins: [plantPlugin(patched)],
     logLevel: 'error',
   });
 }

@@ -1,7 +1,7 @@
 /**
- * Bugs planted in what judges. A wrong judge of histories must contradict a golden history or claim
- * (test/check), a person's verdict; a blinded rule must miss the bug that it has caught before. A
- * judge that passes what is bad would make every other test worthless.
+ * Trials of bugs in the checkers themselves. A broken history checker must contradict a golden
+ * history or claim (test/check), whose verdict a person has given. A disabled rule must miss a bug
+ * that it finds otherwise. A checker that passed bad runs would make every other test worthless.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -12,24 +12,26 @@ import type * as Sim from 'seedraft/sim';
 import { type Golden, readGoldens } from '../check/golden.ts';
 import { CHECKERS } from '../check/mutants.ts';
 import { buildWith } from './build.ts';
-import { Ground, place, seedRange } from './hunt-process.ts';
+import { HuntProcess, seedRange, targetOf } from './hunt-process.ts';
 import type { Planted } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
 import { BLINDINGS, type Blinding } from './planted/rules.ts';
 import { ROOT } from './root.ts';
 
-/** What became of a bug in a judge. */
-export interface Sentence {
+/** The outcome of the trial of a bug in a checker or a program. */
+export interface Outcome {
   readonly id: string;
   readonly title: string;
   readonly caught: boolean;
-  /** Golden histories that it contradicts, or the mutant and the seed that it overlooks. */
+  /**
+   * What caught it: the golden histories that it contradicts, the mutant that it misses, or a test.
+   */
   readonly by: readonly string[];
   readonly seconds: number;
 }
 
-/** What judges histories (test/check/history-checker.ts), maybe with a bug in it. */
-type Court = typeof Check & Pick<typeof Sim, 'assertHistory'>;
+/** The module test/check/history-checker.ts, possibly with a planted bug. */
+type Checker = typeof Check & Pick<typeof Sim, 'assertHistory'>;
 
 interface Claim {
   readonly story: string;
@@ -40,46 +42,45 @@ interface Claim {
 
 export const CHECKER_IDS: readonly string[] = [...CHECKERS, ...BLINDINGS].map(({ id }) => id);
 
-export async function tryChecker(id: string, folder: string): Promise<Sentence> {
+export async function tryChecker(id: string, folder: string): Promise<Outcome> {
   const began = performance.now();
   const blinding = BLINDINGS.find((known) => known.id === id);
-  const judge = blinding ?? CHECKERS.find((known) => known.id === id);
-  if (judge === undefined) throw new Error(`no bug of a judge is called ${id}`);
+  const bug = blinding ?? CHECKERS.find((known) => known.id === id);
+  if (bug === undefined) throw new Error(`no bug of a checker is called ${id}`);
   const by = blinding
-    ? await overlooked(blinding, folder)
-    : contradicted(await court([judge], folder));
+    ? await missedBy(blinding, folder)
+    : contradicted(await buildChecker([bug], folder));
   const seconds = Math.round(performance.now() - began) / 1000;
-  return { id, title: judge.title, caught: by.length > 0, by, seconds };
+  return { id, title: bug.title, caught: by.length > 0, by, seconds };
 }
 
-// --- judges of histories
+// --- history checkers
 
-export async function court(planted: readonly Planted[], folder: string): Promise<Court> {
+export async function buildChecker(planted: readonly Planted[], folder: string): Promise<Checker> {
   const file = path.join(folder, `${planted[0]?.id ?? 'clean'}.mjs`);
   await buildWith(planted, 'test/check/history-checker.ts', file);
-  return (await import(/* @vite-ignore */ pathToFileURL(file).href)) as Court;
+  return (await import(/* @vite-ignore */ pathToFileURL(file).href)) as Checker;
 }
 
 /**
- * The golden histories and claims on which this court does not say what it should; to throw is not
- * to say it.
+ * Names the golden histories and claims on which the checker gives a wrong verdict or throws.
  */
-export function contradicted(judges: Court): string[] {
-  const histories = readGoldens().filter((golden) => !agreesOn(judges, golden));
-  const claims = readClaims().filter(([, claim]) => verdictOn(judges, claim) !== claim.expect);
+export function contradicted(checker: Checker): string[] {
+  const histories = readGoldens().filter((golden) => !agreesOn(checker, golden));
+  const claims = readClaims().filter(([, claim]) => verdictOn(checker, claim) !== claim.expect);
   return [...histories.map(({ name }) => name), ...claims.map(([name]) => name)];
 }
 
-function agreesOn(judges: Court, golden: Golden): boolean {
-  const parsed = judges.parseOperations(golden.text, golden.format);
+function agreesOn(checker: Checker, golden: Golden): boolean {
+  const parsed = checker.parseOperations(golden.text, golden.format);
   if (!parsed.ok) return false;
-  const models = [judges.register(), judges.casRegister(), judges.kv(), judges.namespacedKv()];
+  const models = [checker.register(), checker.casRegister(), checker.kv(), checker.namespacedKv()];
   const model = models.find(({ name }) => name === golden.model);
   if (model === undefined) return false;
   return (['depth-first', 'sweep'] as const).every((strategy) => {
     const options = { maxSteps: 10_000, windowSteps: 0, strategy };
     try {
-      const { verdict } = judges.checkLinearizability(parsed.operations, model, options);
+      const { verdict } = checker.checkLinearizability(parsed.operations, model, options);
       return verdict === golden.expect;
     } catch {
       return false;
@@ -96,40 +97,44 @@ function readClaims(): [name: string, claim: Claim][] {
   });
 }
 
-function verdictOn(judges: Court, { history, maxSteps }: Claim): string {
+function verdictOn(checker: Checker, { history, maxSteps }: Claim): string {
   const operations = history.map((operation) => ({ ...operation }));
   try {
     const options = { blackBox: false, ...(maxSteps !== undefined && { maxSteps }) };
-    return judges.assertHistory(operations, options).outcome;
+    return checker.assertHistory(operations, options).outcome;
   } catch (thrown) {
     return (thrown as { rule?: string }).rule ?? 'error';
   }
 }
 
-// --- blinded rules
+// --- disabled rules
 
 /** Seeds within which the rule must find the bug. */
 const SEEDS = seedRange(1, 20);
 
 /**
- * With its judge blinded, the planted bug must not be found where it was found: else the patch
- * blinds nothing.
+ * Describes the run in which the disabled rule misses a bug that it finds otherwise. Returns no run
+ * if the bug is still found, which means that the patch disables nothing.
  */
-async function overlooked(blinding: Blinding, folder: string): Promise<string[]> {
+async function missedBy(blinding: Blinding, folder: string): Promise<string[]> {
   const { mutant: id, rule, scenario } = blinding.golden;
   const mutant = MUTANTS.find((known) => known.id === id);
   if (mutant === undefined) throw new Error(`${blinding.id} is about ${id}, which is no mutant`);
+
   const find = async (planted: readonly Planted[], seeds: readonly string[]) => {
-    const ground = await Ground.plant(planted, folder);
+    const hunter = await HuntProcess.plant(planted, folder);
     try {
-      return (await ground.hunt({ rules: [rule], places: [place(scenario, seeds)] })).found;
+      return (await hunter.hunt({ rules: [rule], targets: [targetOf(scenario, seeds)] })).found;
     } finally {
-      await ground.leave();
+      await hunter.stop();
     }
   };
+
   const found = await find([mutant], SEEDS);
   if (found === null) {
-    throw new Error(`${blinding.id}: ${rule} does not find ${id} in ${scenario}: look for another`);
+    throw new Error(
+      `${blinding.id}: ${rule} does not find ${id} in ${scenario}: choose another scenario`,
+    );
   }
   const isSeen = (await find([mutant, blinding], [found.seed])) !== null;
   return isSeen ? [] : [`${id} in ${scenario}, seed ${found.seed}`];

@@ -1,6 +1,6 @@
 /**
- * A hunting ground: a process that runs the house with bugs planted in it, asked one task at a
- * time. No thread, since some bugs end V8 itself.
+ * A child process that runs the simulator with planted bugs, one task at a time. It is not a
+ * thread, because some bugs crash V8.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,28 +11,28 @@ import { buildWith } from './build.ts';
 import type {
   HuntResult,
   HuntTask,
-  Place,
   Probed,
   ProbeTask,
   ShrinkTask,
   Shrunk,
+  Target,
   Task,
 } from './hunt.ts';
 import type { Planted } from './mutant.ts';
 import { ROOT } from './root.ts';
 
-/** A shipped scenario under these seeds. */
-export function place(scenario: string, seeds: readonly string[]): Place {
+/** Reads a shipped scenario, to be run with these seeds. */
+export function targetOf(scenario: string, seeds: readonly string[]): Target {
   const file = path.join(ROOT, 'scenarios', `${scenario}.yaml`);
   return { scenario, text: readFileSync(file, 'utf8'), seeds };
 }
 
-/** `count` seeds from `first` on. */
+/** Returns `count` consecutive seeds, starting at `first`. */
 export function seedRange(first: number, count: number): string[] {
   return Array.from({ length: count }, (_, n) => String(first + n));
 }
 
-export class Ground {
+export class HuntProcess {
   readonly #process: ChildProcess;
   /** Resolves with what the process wrote to stderr. */
   readonly #ended: Promise<string>;
@@ -45,11 +45,11 @@ export class Ground {
     this.#ended = text(this.#process.stderr!);
   }
 
-  static async plant(mutants: readonly Planted[], folder: string): Promise<Ground> {
+  static async plant(mutants: readonly Planted[], folder: string): Promise<HuntProcess> {
     const name = mutants.map(({ id }) => id).join('+') || 'clean';
     const file = path.join(folder, `${name}.mjs`);
     await buildWith(mutants, 'test/mutants/hunt.ts', file);
-    return new Ground(file);
+    return new HuntProcess(file);
   }
 
   hunt(task: Omit<HuntTask, 'type'>): Promise<HuntResult> {
@@ -64,7 +64,7 @@ export class Ground {
     return this.#ask({ type: 'probe', ...task });
   }
 
-  async leave(): Promise<void> {
+  async stop(): Promise<void> {
     this.#process.kill('SIGKILL');
     await this.#ended;
   }
@@ -73,7 +73,7 @@ export class Ground {
     const answered = once(this.#process, 'message') as Promise<[{ readonly answer: T }]>;
     this.#process.send(task);
     const first = await Promise.race([answered, this.#ended]);
-    if (typeof first === 'string') throw new Error(`the hunt has ended: ${first}`);
+    if (typeof first === 'string') throw new Error(`the hunt process has exited: ${first}`);
     return first[0].answer;
   }
 }

@@ -1,13 +1,12 @@
 /**
- * Runs in a process of its own, bundled with a mutant (or with none): scenarios under seeds until
- * the expected rule fires, one hunt at a time as the program asks. Also shrinks what it found, in
- * the world in which the bug lives.
+ * The program of a hunt process, bundled with a mutant or with none. It runs scenarios until the
+ * expected rule fires. It also shrinks failures, which only reproduce in a build with the bug.
  */
 import { parseScenario, shrinkRun } from 'seedraft';
 import { type Plan, type RunResult, run, scenarioToPlan } from 'seedraft/sim';
 import { probes } from './probed.ts';
 
-export interface Place {
+export interface Target {
   readonly scenario: string;
   readonly text: string;
   readonly seeds: readonly string[];
@@ -16,13 +15,13 @@ export interface Place {
 export interface HuntTask {
   readonly type: 'hunt';
   /**
-   * Any of these is what is looked for. Null: nothing may be found, and a run that is not judged
-   * counts as a find (the clean house). `any`: whatever ends a campaign.
+   * The rules to look for; `any` accepts whatever would fail a campaign. Null is for the build
+   * without a bug, where an inconclusive run also counts as a finding.
    */
   readonly rules: readonly string[] | 'any' | null;
-  /** Only these rules watch (beside linearizability and the liveness phase); absent: all. */
+  /** The rules to check, besides linearizability and the liveness phase. The default is all. */
   readonly only?: readonly string[];
-  readonly places: readonly Place[];
+  readonly targets: readonly Target[];
 }
 
 export interface ShrinkTask {
@@ -31,14 +30,14 @@ export interface ShrinkTask {
   readonly text: string;
   readonly seed: string;
   /** Milliseconds of wall time. */
-  readonly patience: number;
+  readonly timeout: number;
 }
 
 export interface ProbeTask {
   readonly type: 'probe';
-  /** They take turns, so that a machine whose speed changes favours none. */
-  readonly places: readonly Place[];
-  /** CPU time after which the further seeds of a place are left out. */
+  /** The targets take turns, so that a change in the machine's speed favours none of them. */
+  readonly targets: readonly Target[];
+  /** CPU time after which the remaining seeds of a target are skipped. */
   readonly secondsEach?: number;
 }
 
@@ -49,13 +48,13 @@ export interface Found {
   readonly sentence: string;
   readonly where: string;
   readonly seed: string;
-  /** To the violation. */
+  /** The number of events up to the violation. */
   readonly events: number;
 }
 
 export interface HuntResult {
   readonly found: Found | null;
-  /** Seeds run in the scenario of the find, or in all of them. */
+  /** Seeds run in the scenario of the finding, or in all of them. */
   readonly seeds: number;
   readonly seconds: number;
   /** Other rules that fired on the way, with how often. */
@@ -63,20 +62,20 @@ export interface HuntResult {
 }
 
 export interface Probed {
-  /** By probe: the seeds that met it. */
+  /** For each probe, the seeds that triggered it. */
   readonly met: Readonly<Record<string, readonly string[]>>;
-  /** By seed: the CPU time of its run. */
+  /** For each seed, the CPU time of its run. */
   readonly seconds: Readonly<Record<string, number>>;
 }
 
 export interface Shrunk {
   readonly rawEvents: number;
   readonly events: number;
-  /** False: patience ended it. */
+  /** False if the time limit ended the shrinking. */
   readonly finished: boolean;
   readonly seconds: number;
-  /** What people would keep: its scenario file, and the seed under which that fails. */
-  readonly kept: Place;
+  /** The shrunk scenario file, and the seed with which it fails. */
+  readonly kept: Target;
 }
 
 function planOf(scenario: string, text: string, seed: string): Plan {
@@ -86,8 +85,8 @@ function planOf(scenario: string, text: string, seed: string): Plan {
 }
 
 /**
- * A crash of the simulator breaks no rule; and the clean house must pass, not merely fail to be
- * judged.
+ * Names the rule that a run broke. A crash of the simulator gets a name of its own, and so does an
+ * inconclusive run of the build without a bug, which has to pass.
  */
 function verdictOf({ rules }: HuntTask, result: RunResult): string | null {
   if (result.verdict === 'error') return 'ERROR';
@@ -106,8 +105,9 @@ function hunt(task: HuntTask): HuntResult {
     const seconds = Math.round(performance.now() - began) / 1000;
     return { found, seeds, seconds, others };
   };
+
   let total = 0;
-  for (const { scenario, text, seeds } of task.places) {
+  for (const { scenario, text, seeds } of task.targets) {
     for (const [n, seed] of seeds.entries()) {
       const options = task.only === undefined ? {} : { rules: task.only };
       const result = run(planOf(scenario, text, seed), options);
@@ -126,9 +126,9 @@ function hunt(task: HuntTask): HuntResult {
   return end(null, total);
 }
 
-function shrink({ scenario, text, seed, patience }: ShrinkTask): Shrunk | null {
+function shrink({ scenario, text, seed, timeout }: ShrinkTask): Shrunk | null {
   const began = performance.now();
-  const until = began + patience;
+  const until = began + timeout;
   const plan = planOf(scenario, text, seed);
   const shrunk = shrinkRun(plan, run(plan), {
     own: undefined,
@@ -137,38 +137,41 @@ function shrink({ scenario, text, seed, patience }: ShrinkTask): Shrunk | null {
     onProgress: () => {},
   });
   if (shrunk === null) return null;
+
   const { rawEvents, finished, artifacts, result } = shrunk;
   const seconds = Math.round(performance.now() - began) / 1000;
   const kept = { scenario, text: artifacts.scenario, seeds: [shrunk.plan.seed] };
   return { rawEvents, events: result.events, finished, seconds, kept };
 }
 
-/** What was met while the code was loaded counts for every seed. */
+/** Probes that were triggered while the code loaded count for every seed. */
 const always = [...probes.met];
 
-function probe({ places, secondsEach = Infinity }: ProbeTask): Probed {
+function probe({ targets, secondsEach = Infinity }: ProbeTask): Probed {
   const met: Record<string, string[]> = {};
   const seconds: Record<string, number> = {};
-  const measure = ({ scenario, text }: Place, seed: string): number => {
+
+  const measure = ({ scenario, text }: Target, seed: string): number => {
     probes.met = new Set(always);
     const plan = planOf(scenario, text, seed);
     const before = process.cpuUsage();
     const { verdict, sentence, reason } = run(plan);
     const { user, system } = process.cpuUsage(before);
     if (verdict !== 'pass' && verdict !== 'inconclusive') {
-      throw new Error(`${scenario}, seed ${seed}, fails without a mistake: ${sentence ?? reason}`);
+      throw new Error(`${scenario}, seed ${seed}, fails without a mutant: ${sentence ?? reason}`);
     }
     for (const id of probes.met) met[id] = [...(met[id] ?? []), seed];
     return (user + system) / 1e6;
   };
-  const lanes = places.map((place) => ({ place, waiting: [...place.seeds], spent: 0 }));
+
+  const queues = targets.map((target) => ({ target, waiting: [...target.seeds], spent: 0 }));
   for (;;) {
-    const open = lanes.filter(({ waiting, spent }) => waiting.length > 0 && spent < secondsEach);
-    const [lane] = open.sort((one, other) => one.spent - other.spent);
-    if (lane === undefined) return { met, seconds };
-    const seed = lane.waiting.shift()!;
-    seconds[seed] ??= measure(lane.place, seed);
-    lane.spent += seconds[seed];
+    const open = queues.filter(({ waiting, spent }) => waiting.length > 0 && spent < secondsEach);
+    const [queue] = open.sort((one, other) => one.spent - other.spent);
+    if (queue === undefined) return { met, seconds };
+    const seed = queue.waiting.shift()!;
+    seconds[seed] ??= measure(queue.target, seed);
+    queue.spent += seconds[seed];
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Bundled with a mutant, a whole laboratory in which it lives: what is found and shrunk there must
- * be gone outside.
+ * The entry of bundles that contain the simulator, the shrinker and a mutant. Tests find and shrink
+ * a failure in such a bundle, and check that it passes without the mutant.
  */
 
 export { shrinkRun } from 'seedraft';

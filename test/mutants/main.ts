@@ -1,38 +1,38 @@
 /**
- * `npm run mutants -- [ID...]`: plants each bug, hunts it, and demands that it dies by its expected
- * rule within its budget while the clean house passes the killing seeds; that each bug planted in a
- * judge (CHECK-...) is caught, and each of a program by its test. Exit 1 when one gets away. See
- * docs/development.md, Planted bugs.
+ * `npm run mutants -- [ID...]` plants each bug and hunts it. A mutant must break its expected rule
+ * within its budget, and the build without it must pass the same seeds. A bug in a checker
+ * (CHECK-...) must be caught by known verdicts, and a bug in a program by its test. Exits with 1 if
+ * a bug survives.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { CHECKER_IDS, type Sentence, tryChecker } from './checkers.ts';
-import { Ground } from './hunt-process.ts';
-import { type Row, type TrialOptions, tryMutant } from './trials.ts';
-import { inLanes } from './parallel.ts';
+import { CHECKER_IDS, type Outcome, tryChecker } from './checkers.ts';
+import { HuntProcess } from './hunt-process.ts';
 import { applyMutant, type Mutant, type Planted, patchesOf, reversed } from './mutant.ts';
 import { MUTANTS, SMOKE } from './mutants.ts';
+import { mapConcurrently } from './parallel.ts';
 import { PROGRAMS } from './planted/programs.ts';
+import { MEMBER_IDS, PROGRAM_IDS, tryAmongMembers, tryProgram } from './program-trials.ts';
 import { ROOT } from './root.ts';
 import { jsonOf, lineOf, lineOfChecker, saveTable } from './table.ts';
-import { MEMBER_IDS, PROGRAM_IDS, tryAmongMembers, tryProgram } from './program-trials.ts';
+import { type Row, type TrialOptions, tryMutant } from './trials.ts';
 
 const USAGE = `npm run mutants -- [ID...] [options]
 
-  IDs               mutants (M1, LEASE-RESTART, ...), bugs of judges (CHECK-S10, ...) and of programs (DEAD-LINK, ...); none: all of them
+  IDs               mutants (M1, LEASE-RESTART, ...), bugs of checkers (CHECK-S10, ...) and of programs (DEAD-LINK, ...); none: all of them
   --smoke           the few that CI plants on every run, in the swarm only
   --only COLUMNS    of swarm,scenarios,outside (default: all three; outside: only S1, S5, S16, S21, linearizability, liveness)
   --programs        the bugs of programs alone, each hunted by its test
   --only members    those that \`seedraft fuzz members\` can find, hunted there by --seeds N (default 10)
   --seeds N         seeds of the swarm within which a mutant must die (default: its own budget)
-  --roots N         that many disjoint ranges of seeds; figures are medians (default 1)
+  --roots N         that many disjoint ranges of seeds; results are medians (default 1)
   --shrink S        shrink each failure for up to S seconds (default 0: not at all)
   --workers N       hunts at a time (default 2)
   --json            one object on standard output
-  --save FILE       the table in Markdown, line by line between its marks if FILE has them; may be given again for another file
-  --generated       small mistakes made by machine instead (--generated --help)
+  --save FILE       write the tables in Markdown; if FILE has their markers (test/mutants/RESULTS.md), update those rows (repeatable)
+  --generated       use generated mutants instead (--generated --help)
   --plant ID        patch the working tree instead, to fuzz it by hand (any mutant); --uproot ID takes it out again
 `;
 
@@ -49,7 +49,7 @@ function mutantNamed(id: string): Mutant {
   );
 }
 
-/** Patches the working tree, each place exactly once, or nothing at all. */
+/** Patches the working tree. Writes nothing unless every patch applies exactly once. */
 function patch(mutant: Planted, what: string): number {
   const files = [...new Set(patchesOf(mutant).map(({ file }) => file))];
   let texts: string[];
@@ -69,18 +69,18 @@ function patch(mutant: Planted, what: string): number {
   return 0;
 }
 
-/** Of the command line: only what is to be found is planted by hand. */
+/** Looks up a bug for `--plant`. Bugs in checkers are refused, because fuzzing cannot find them. */
 function plantable(id: string): Planted {
   const program = PROGRAMS.find((known) => known.id === id.toUpperCase());
   if (program !== undefined) return program;
   if (!CHECKER_IDS.includes(id.toUpperCase())) return mutantNamed(id);
-  fail(`${id} is a bug of a judge: npm run mutants -- ${id} tries it; it is not for planting.`);
+  fail(`${id} is a bug in a checker and cannot be planted by hand. Run: npm run mutants -- ${id}`);
 }
 
 function positive(name: string, text: string): number {
   const value = Number(text);
   if (!Number.isSafeInteger(value) || value < 1)
-    fail(`--${name} wants a number from 1 on, not ${text}`);
+    fail(`--${name} takes a positive integer, not ${text}`);
   return value;
 }
 
@@ -92,7 +92,7 @@ function columnsOf(text: string | undefined, smoke: boolean): ReadonlySet<Column
   const names = text.split(',');
   const columns = COLUMNS.filter((name) => names.includes(name));
   if (columns.length !== names.length)
-    fail(`--only wants some of ${COLUMNS.join(',')}, not ${text}`);
+    fail(`--only takes some of ${COLUMNS.join(',')}, not ${text}`);
   return new Set(columns);
 }
 
@@ -143,61 +143,65 @@ function trialOptions(): TrialOptions {
     roots: positive('roots', values.roots),
     seeds: values.seeds === undefined ? null : positive('seeds', values.seeds),
     columns: columnsOf(areMembers ? undefined : values.only, values.smoke),
-    patience: values.shrink === undefined ? 0 : positive('shrink', values.shrink) * 1000,
+    timeout: values.shrink === undefined ? 0 : positive('shrink', values.shrink) * 1000,
   };
 }
 
-async function hold(chosen: Chosen, folder: string): Promise<number> {
+async function runTrials(chosen: Chosen, folder: string): Promise<number> {
   const options = trialOptions();
-  const lanes = positive('workers', values.workers);
-  const say = values.json ? console.error : console.log;
-  const sentences = await inLanes(chosen.checkers, lanes, async (id) => {
-    const sentence = await tryChecker(id, folder);
-    say(lineOfChecker(sentence));
-    save([], [sentence]);
-    return sentence;
+  const workers = positive('workers', values.workers);
+  const print = values.json ? console.error : console.log;
+
+  const outcomes = await mapConcurrently(chosen.checkers, workers, async (id) => {
+    const outcome = await tryChecker(id, folder);
+    print(lineOfChecker(outcome));
+    save([], [outcome]);
+    return outcome;
   });
-  const programs = await inLanes(chosen.programs, lanes, async (id) => {
-    const sentence = areMembers
+
+  const programs = await mapConcurrently(chosen.programs, workers, async (id) => {
+    const outcome = areMembers
       ? await tryAmongMembers(id, options.seeds ?? MEMBERS_SEEDS)
       : await tryProgram(id, folder);
-    say(lineOfChecker(sentence));
-    return sentence;
+    print(lineOfChecker(outcome));
+    return outcome;
   });
-  const clean = await Ground.plant([], folder);
-  const rows = await inLanes(chosen.mutants, lanes, async (mutant) => {
+
+  const clean = await HuntProcess.plant([], folder);
+  const rows = await mapConcurrently(chosen.mutants, workers, async (mutant) => {
     const row = await tryMutant(mutant, clean, folder, options);
-    say(lineOf(row));
+    print(lineOf(row));
     save([row], []);
     return row;
   });
-  await clean.leave();
-  return tell(rows, sentences, programs);
+  await clean.stop();
+  return report(rows, outcomes, programs);
 }
 
-/** At once: a hunt over all of them takes hours, and may be cut short. */
-function save(rows: readonly Row[], sentences: readonly Sentence[]): void {
-  for (const file of values.save) saveTable(file, rows, sentences);
+/** Saves each result at once, because a full run takes hours and may be interrupted. */
+function save(rows: readonly Row[], outcomes: readonly Outcome[]): void {
+  for (const file of values.save) saveTable(file, rows, outcomes);
 }
 
-function tell(
+function report(
   rows: readonly Row[],
-  sentences: readonly Sentence[],
-  programs: readonly Sentence[],
+  outcomes: readonly Outcome[],
+  programs: readonly Outcome[],
 ): number {
-  // What was looked at from outside alone need not be found there.
+  // A mutant that was only hunted with the black-box rules is allowed to survive.
   const hunted = rows.filter((row) => row.swarm !== null || row.scenarios !== null);
   const dead = hunted.filter((row) => row.killed && row.cleanPasses === true).length;
   const outside = rows.filter((row) => row.outside !== null);
   const seen = outside.filter((row) => row.outside?.killed !== 0).length;
-  const caughtOf = (tried: readonly Sentence[]) => tried.filter(({ caught }) => caught).length;
-  const all = [...sentences, ...programs];
+  const caughtOf = (tried: readonly Outcome[]) => tried.filter(({ caught }) => caught).length;
+  const all = [...outcomes, ...programs];
   const lines = [
     [dead, hunted.length, 'mutants killed by their expected rule'],
     [seen, outside.length, 'mutants found from outside'],
-    [caughtOf(sentences), sentences.length, 'bugs of judges caught'],
+    [caughtOf(outcomes), outcomes.length, 'bugs of checkers caught'],
     [caughtOf(programs), programs.length, 'bugs of programs caught'],
   ] as const;
+
   if (values.json) console.log(jsonOf(rows, all));
   else {
     for (const [found, of, what] of lines) if (of > 0) console.log(`${found} of ${of} ${what}`);
@@ -214,7 +218,7 @@ async function main(): Promise<number> {
   if (values.uproot !== undefined) return patch(reversed(plantable(values.uproot)), 'taken out of');
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-mutants-'));
   try {
-    return await hold(choose(), folder);
+    return await runTrials(choose(), folder);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

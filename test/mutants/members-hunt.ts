@@ -1,9 +1,9 @@
 /**
- * A thread that hunts one bug by seeds of `seedraft fuzz members`, and answers with the rule that
- * was broken first.
+ * A worker thread that hunts one bug with seeds of `seedraft fuzz members`. It posts the first rule
+ * that broke, or null if none did.
  */
 import { parentPort, workerData } from 'node:worker_threads';
-import members from '#members/config';
+import { members } from './internals.ts';
 import { membersWith } from './members.ts';
 import type { Planted } from './mutant.ts';
 
@@ -12,7 +12,6 @@ export interface MembersHunt {
   readonly seeds: number;
 }
 
-/** Null: nothing was found. */
 export interface MembersFinding {
   readonly rule: string;
   readonly where: string;

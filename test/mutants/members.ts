@@ -1,35 +1,37 @@
 /**
- * Whole members with their clients, as `seedraft fuzz members` runs them, with a bug planted in
- * their source or without.
+ * Runs whole members and their clients as `seedraft fuzz members` does, with or without a planted
+ * bug.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Plugin } from 'esbuild';
 import type { ProgramsConfig } from 'seedraft/programs';
 import { defineScenario, type RunResult, scenarioToPlan } from 'seedraft/sim';
-import { bundleMember } from '#command/testbed/programs/member-bundle';
-import members from '#members/config';
 import { bundleService, drive, MEMBER, machinesOf, Program, ProgramsSystem } from '#programs';
 import { Run } from '#simulator';
+import { bundleMember, members } from './internals.ts';
 import { applyMutant, type Planted, patchesOf } from './mutant.ts';
 import { ROOT } from './root.ts';
 
 const SOURCE = 'packages/seedraft/src/chaos/simulated';
 
-export interface Played {
+export interface MembersRun {
   readonly result: RunResult;
   readonly system: ProgramsSystem;
 }
 
 type Scenario = Parameters<typeof defineScenario>[0];
-export type PlayMembers = (
+export type RunMembers = (
   scenario: Scenario,
   seed: number,
   config?: ProgramsConfig,
-) => Promise<Played>;
+) => Promise<MembersRun>;
 
-/** One run at a time: programs take the process's own globals. */
-export async function membersWith(bug: Planted | null): Promise<PlayMembers> {
+/**
+ * Bundles the members and returns a function that runs them. Only one run may be active at a time,
+ * because programs replace the globals of the process.
+ */
+export async function membersWith(bug: Planted | null): Promise<RunMembers> {
   const plugins = [sourceWith(bug)];
   const client = path.join(ROOT, SOURCE, 'client.ts');
   const texts = {
@@ -39,6 +41,7 @@ export async function membersWith(bug: Planted | null): Promise<PlayMembers> {
   const programs = new Map(
     Object.entries(texts).map(([file, text]) => [file, new Program(text, ['SEEDRAFT', 'MACHINE'])]),
   );
+
   return async (scenario, seed, config = members) => {
     const { always = {}, eventually = {}, sometimes = {} } = config;
     const described = {
@@ -55,7 +58,7 @@ export async function membersWith(bug: Planted | null): Promise<PlayMembers> {
   };
 }
 
-/** Bundles packages from their source, which need not be compiled anew for each bug. */
+/** Bundles packages from their source, so that no bug needs its own compilation. */
 function sourceWith(bug: Planted | null): Plugin {
   const files = bug === null ? [] : [...new Set(patchesOf(bug).map(({ file }) => file))];
   return {
@@ -63,10 +66,10 @@ function sourceWith(bug: Planted | null): Plugin {
     setup: (build) => {
       build.initialOptions.conditions = ['@seedraft/source'];
       for (const file of files) {
-        const place = path.join(ROOT, file);
-        const contents = applyMutant(bug!, file, readFileSync(place, 'utf8'));
-        build.onLoad({ filter: /\.ts$/ }, ({ path: asked }) =>
-          asked === place ? { contents, loader: 'ts' } : undefined,
+        const absolute = path.join(ROOT, file);
+        const contents = applyMutant(bug!, file, readFileSync(absolute, 'utf8'));
+        build.onLoad({ filter: /\.ts$/ }, ({ path: loaded }) =>
+          loaded === absolute ? { contents, loader: 'ts' } : undefined,
         );
       }
     },

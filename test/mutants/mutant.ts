@@ -1,15 +1,16 @@
 /**
- * A planted bug: a small patch of a source file, kept outside the rooms, never a switch in shipped
- * code. `find` must occur exactly once in the file, so that a patch that no longer applies is an
- * error, not a survivor. In a mutant what replaces it must too, so that it can be taken out again,
- * and what comes of it must compile: a condition that never holds, where a line would go.
+ * A small patch of a source file. Planted bugs are patches, so that shipped code needs no switches.
+ *
+ * `find` must occur exactly once in the file: a patch that no longer applies is then an error and
+ * not a survivor. In a mutant, `replace` must also be unique, so that the patch can be reversed,
+ * and the result must compile. To remove a line, put it under a condition that never holds.
  */
 export interface Patch {
-  /** Patched file, from the top of the house. */
+  /** The patched file, relative to the repository root. */
   readonly file: string;
   readonly find: string;
   readonly replace: string;
-  /** Position of `find` in the file, for patches made by machine. */
+  /** Position of `find` in the file, for generated patches. */
   readonly at?: number;
 }
 
@@ -17,17 +18,16 @@ export interface Planted extends Patch {
   readonly id: string;
   readonly title: string;
   /**
-   * Where the bug needs more than one place: a call and what it calls, or an assertion that has to
-   * look away.
+   * Further patches, for example of a caller, or of an assertion that would stop the bug early.
    */
   readonly also?: readonly Patch[];
 }
 
-/** A bug of what is tested. */
+/** A bug in the code that the simulator tests. */
 export interface Mutant extends Planted {
   /** The rule that must kill it. */
   readonly expectedRule: string;
-  /** Shipped scenarios that tell its story, where it is hunted apart from the swarm. */
+  /** Shipped scenarios that provoke it. It is hunted in these as well as in the swarm. */
   readonly scenarios: readonly string[];
   /** Seeds of the swarm within which it must die; default SEEDS. */
   readonly budget?: number;
@@ -35,12 +35,11 @@ export interface Mutant extends Planted {
   readonly source: string;
 }
 
-/** A bug between sockets, files and clients: a test of running programs must fail with it. */
+/** A bug in code that uses real sockets or files. The named test must fail with it. */
 export interface ProgramMutant extends Planted {
   readonly test: { readonly file: string; readonly name: string };
   /**
-   * The rule of `seedraft fuzz members` that finds it too; absent: what it needs is not simulated
-   * there.
+   * The rule of `seedraft fuzz members` that also finds it, if that simulation can.
    */
   readonly rule?: string;
 }
@@ -50,7 +49,7 @@ export const SEEDS = 200;
 
 export const patchesOf = (mutant: Planted): readonly Patch[] => [mutant, ...(mutant.also ?? [])];
 
-/** What takes a planted bug out again: its patches backwards, the last one first. */
+/** Returns the patches that undo a planted bug, the last one first. */
 export function reversed<P extends Planted>(mutant: P): P {
   const [first, ...also] = patchesOf(mutant)
     .map(({ file, find, replace }) => ({ file, find: replace, replace: find }))
@@ -59,7 +58,7 @@ export function reversed<P extends Planted>(mutant: P): P {
 }
 
 /**
- * The text of `file` with whatever the mutant changes there. Throws when a patch does not apply
+ * Applies the mutant's patches for `file` to its text. Throws when a patch does not apply
  * exactly once.
  */
 export function applyMutant(mutant: Planted, file: string, text: string): string {

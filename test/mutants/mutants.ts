@@ -1,6 +1,5 @@
 /**
- * All planted bugs, in the order of the list that every reader of Raft post-mortems knows (M1 to
- * M35), then those with names.
+ * All mutants: first the well-known Raft bugs M1 to M35 by number, then those with names.
  */
 import type { Mutant } from './mutant.ts';
 import { clients } from './planted/clients.ts';
@@ -28,5 +27,5 @@ export const MUTANTS: readonly Mutant[] = [
   return left === right ? 0 : left - right;
 });
 
-/** What CI plants on every run. */
+/** The mutants that CI hunts on every run. */
 export const SMOKE: readonly string[] = ['M1', 'M6', 'M8', 'M19', 'M28'];

@@ -1,17 +1,17 @@
-/** Runs `each` over the list, `lanes` at a time; the results in the order of the list. */
-export async function inLanes<T, R>(
+/** Maps the list with at most `limit` calls in flight. The results keep the order of the list. */
+export async function mapConcurrently<T, R>(
   list: readonly T[],
-  lanes: number,
+  limit: number,
   each: (one: T) => Promise<R>,
 ): Promise<R[]> {
   const results: R[] = [];
   let next = 0;
-  const lane = async (): Promise<void> => {
+  const worker = async (): Promise<void> => {
     while (next < list.length) {
       const at = next++;
       results[at] = await each(list[at] as T);
     }
   };
-  await Promise.all(Array.from({ length: lanes }, lane));
+  await Promise.all(Array.from({ length: limit }, worker));
   return results;
 }

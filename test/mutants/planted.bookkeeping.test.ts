@@ -1,7 +1,7 @@
 /**
- * The planted bugs (test/mutants) as data: each patch still fits its source exactly once, names
- * scenarios that are shipped, and is listed by the rule that must catch it; what is planted by hand
- * compiles, and comes out again. Hunting them is `npm run mutants`.
+ * Bookkeeping of the planted bugs. Each patch applies exactly once, can be reversed and compiles;
+ * each mutant names shipped scenarios and is listed by the rule that must catch it. Hunting them is
+ * `npm run mutants`.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -45,8 +45,8 @@ test.each(BUGS)('$id can be taken out again', (planted) => {
 
 test('every mutant compiles when it is planted', () => {
   const types = new TypeChecker(BUGS);
-  // Together, where they change different files: the compiler needs most of its time for what they
-  // share.
+  // Bugs in different files are checked together, because the compiler spends most of its time on
+  // what they share.
   const rounds = [];
   for (const bug of BUGS) {
     const files = patchesOf(bug).map(({ file }) => file);
@@ -93,7 +93,7 @@ describe('test/mutants/RESULTS.md', () => {
   test('counts what its table says', () => {
     expect(page).toContain(summaryOf(table('mutants')));
   });
-  test('has every bug of what judges', () => {
-    expect(titles('judges')).toEqual(known([...CHECKERS, ...BLINDINGS]));
+  test('has every bug of a checker or rule', () => {
+    expect(titles('checkers')).toEqual(known([...CHECKERS, ...BLINDINGS]));
   });
 });

@@ -1,45 +1,43 @@
 /**
- * Bugs of programs: between sockets, files and clients. Their tests are run in a copy of the house
- * as in any house: they compile first, and start the command as users do. Or whole members on
- * simulated machines look for them.
+ * Trials of bugs in code that uses real sockets or files. A bug is planted in a copy of the
+ * repository, where its test must fail; or it is hunted among whole members on simulated machines.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { Worker } from 'node:worker_threads';
-import type { Sentence } from './checkers.ts';
+import type { Outcome } from './checkers.ts';
 import type { MembersFinding, MembersHunt } from './members-hunt.ts';
 import { applyMutant, type ProgramMutant, patchesOf } from './mutant.ts';
 import { PROGRAMS } from './planted/programs.ts';
 import { ROOT } from './root.ts';
 
-/** What a copy can do without, or has its own of. */
+/** Folders that are not copied. */
 const LEFT_OUT = new Set(['.git', 'node_modules', 'runs']);
 /** Longer than any of these tests takes with the bug in it. */
 const TIMEOUT_MS = 300_000;
 
 export const PROGRAM_IDS: readonly string[] = PROGRAMS.map(({ id }) => id);
-/** Those that `seedraft fuzz members` can find. */
+/** The bugs that `seedraft fuzz members` can find. */
 export const MEMBER_IDS: readonly string[] = PROGRAMS.filter(({ rule }) => rule !== undefined).map(
   ({ id }) => id,
 );
 
 /**
- * The bug is caught when its test fails with it. That the test passes without it is what `npm test`
- * says.
+ * The bug is caught when its test fails with it. `npm run test:all` shows that it passes without.
  */
-export async function tryProgram(id: string, folder: string): Promise<Sentence> {
+export async function tryProgram(id: string, folder: string): Promise<Outcome> {
   return await trial(id, async (mutant) => {
     const copy = path.join(folder, id);
-    copyHouse(copy);
+    copyRepository(copy);
     plant(mutant, copy);
     return await failedTest(mutant, copy);
   });
 }
 
 /** The bug is caught when a seed of `seedraft fuzz members` breaks its rule. */
-export async function tryAmongMembers(id: string, seeds: number): Promise<Sentence> {
+export async function tryAmongMembers(id: string, seeds: number): Promise<Outcome> {
   return await trial(id, async (bug) => {
     const worker = new Worker(new URL('members-hunt.js', import.meta.url), {
       workerData: { bug, seeds } satisfies MembersHunt,
@@ -51,22 +49,25 @@ export async function tryAmongMembers(id: string, seeds: number): Promise<Senten
   });
 }
 
-/** `look`: returns what caught the bug; null or an error: nothing did as it should. */
+/**
+ * Times a hunt. `hunt` returns what caught the bug, null if nothing did, or an error if the wrong
+ * rule did.
+ */
 async function trial(
   id: string,
-  look: (mutant: ProgramMutant) => Promise<string | Error | null>,
-): Promise<Sentence> {
+  hunt: (mutant: ProgramMutant) => Promise<string | Error | null>,
+): Promise<Outcome> {
   const began = performance.now();
   const mutant = PROGRAMS.find((known) => known.id === id);
   if (mutant === undefined) throw new Error(`no bug of a program is called ${id}`);
-  const by = await look(mutant);
+  const by = await hunt(mutant);
   const seconds = Math.round(performance.now() - began) / 1000;
-  const told = by instanceof Error ? by.message : by;
+  const message = by instanceof Error ? by.message : by;
   const caught = typeof by === 'string';
-  return { id, title: mutant.title, caught, by: told === null ? [] : [told], seconds };
+  return { id, title: mutant.title, caught, by: message === null ? [] : [message], seconds };
 }
 
-function copyHouse(copy: string): void {
+function copyRepository(copy: string): void {
   for (const name of readdirSync(ROOT)) {
     if (!LEFT_OUT.has(name))
       cpSync(path.join(ROOT, name), path.join(copy, name), {
@@ -74,8 +75,8 @@ function copyHouse(copy: string): void {
         preserveTimestamps: true,
       });
   }
-  // The house's own name is a link that leads into whichever copy it stands in; other packages are
-  // the same for every copy.
+  // node_modules/seedraft is a relative link, and must lead into the copy. The other packages are
+  // shared.
   const modules = path.join(ROOT, 'node_modules');
   mkdirSync(path.join(copy, 'node_modules'));
   for (const name of readdirSync(modules)) {
@@ -87,8 +88,8 @@ function copyHouse(copy: string): void {
 
 function plant(mutant: ProgramMutant, copy: string): void {
   for (const file of new Set(patchesOf(mutant).map((patch) => patch.file))) {
-    const place = path.join(copy, file);
-    writeFileSync(place, applyMutant(mutant, file, readFileSync(place, 'utf8')));
+    const absolute = path.join(copy, file);
+    writeFileSync(absolute, applyMutant(mutant, file, readFileSync(absolute, 'utf8')));
   }
 }
 
@@ -99,39 +100,43 @@ interface Report {
   }[];
 }
 
-/** Throws when the test was not run at all: a house that does not compile has caught nothing. */
+/**
+ * Runs the mutant's test, and returns its name if it failed. Throws if the test did not run,
+ * because a compile error proves nothing.
+ */
 async function failedTest({ id, test }: ProgramMutant, copy: string): Promise<string | null> {
   const output = path.join(copy, 'tests.json');
   const vitest = path.join(copy, 'node_modules/vitest/vitest.mjs');
-  const words = ['run', '-c', '.config/vitest.config.ts', test.file, '-t', asPattern(test.name)];
+  const args = ['run', '-c', '.config/vitest.config.ts', test.file, '-t', asPattern(test.name)];
   const report = ['--reporter=json', `--outputFile=${output}`];
-  const said = await outputOf(copy, [vitest, ...words, ...report], TIMEOUT_MS);
+  const streams = await outputOf(copy, [vitest, ...args, ...report], TIMEOUT_MS);
+
   const results = reportIn(output).testResults.flatMap((file) => file.assertionResults);
   const found = results.find(({ title }) => title === test.name);
   if (found?.status === 'failed') return test.name;
   if (found?.status === 'passed') return null;
   throw new Error(
-    `${id}: "${test.name}" in ${test.file} was not run:\n${said.join('').slice(-2000)}`,
+    `${id}: "${test.name}" in ${test.file} was not run:\n${streams.join('').slice(-2000)}`,
   );
 }
 
-/** Standard output and standard error. */
-async function outputOf(cwd: string, words: readonly string[], timeout = 0): Promise<string[]> {
+/** Runs Node, and returns its standard output and standard error. */
+async function outputOf(cwd: string, args: readonly string[], timeout = 0): Promise<string[]> {
   const env = { ...process.env, SOAK_TESTS: '1' };
-  const child = spawn(process.execPath, words, {
+  const child = spawn(process.execPath, args, {
     cwd,
     env,
     timeout,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  const said = ['', ''];
+  const streams = ['', ''];
   for (const [at, stream] of [child.stdout, child.stderr].entries()) {
     stream.setEncoding('utf8').on('data', (text: string) => {
-      said[at] += text;
+      streams[at] += text;
     });
   }
   await new Promise((resolve) => child.once('close', resolve));
-  return said;
+  return streams;
 }
 
 function reportIn(file: string): Report {

@@ -1,12 +1,11 @@
 /**
- * How the outcome of the trials is shown: a line each as they end, one object for machines, and the
- * tables in Markdown.
+ * Formats the results of trials: as progress lines, as JSON, and as Markdown tables.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { CHECKER_IDS, type Sentence } from './checkers.ts';
+import { CHECKER_IDS, type Outcome } from './checkers.ts';
 import type { Shrunk } from './hunt.ts';
-import type { Column, Row } from './trials.ts';
 import { MUTANTS } from './mutants.ts';
+import type { Column, Row } from './trials.ts';
 
 export function lineOf(row: Row): string {
   const isHunted = row.swarm !== null || row.scenarios !== null;
@@ -16,11 +15,11 @@ export function lineOf(row: Row): string {
   const where = row.killed ? `${row.rule} in ${row.where}, seed ${row.seed}` : survived;
   const others = Object.entries(row.otherRules).map(([rule, count]) => `${rule} x${count}`);
   const aside = [`${row.seconds} s`, ...others].join(', ');
-  const clean = row.cleanPasses === false ? '  BUT THE CLEAN HOUSE FAILS THERE TOO' : '';
+  const clean = row.cleanPasses === false ? '  BUT THE BUILD WITHOUT THE BUG FAILS THERE TOO' : '';
   return `${row.id.padEnd(16)} ${row.title.padEnd(64)} ${where} (${aside})${clean}`;
 }
 
-export function lineOfChecker({ id, title, caught, by }: Sentence): string {
+export function lineOfChecker({ id, title, caught, by }: Outcome): string {
   return `${id.padEnd(26)} ${title.padEnd(64)} ${caught ? `caught by ${by[0]}` : 'NOT CAUGHT'}${by.length > 1 ? ` and ${by.length - 1} more` : ''}`;
 }
 
@@ -34,7 +33,7 @@ export function markdownOf(rows: readonly Row[]): string {
     const cells = [
       row.id,
       row.title,
-      // Where its story was not told nothing is known.
+      // A mutant only counts as a survivor if its scenarios were run too.
       row.killed || row.scenarios === null ? row.expectedRule : `${row.expectedRule} (survived)`,
       swarmCell(row.swarm),
       scenarioCell(row.scenarios),
@@ -47,13 +46,13 @@ export function markdownOf(rows: readonly Row[]): string {
   return [...HEAD, ...lines].join('\n');
 }
 
-export function markdownOfCheckers(sentences: readonly Sentence[]): string {
-  const lines = sentences.map(
+export function markdownOfCheckers(outcomes: readonly Outcome[]): string {
+  const lines = outcomes.map(
     ({ id, title, caught, by }) =>
       `| ${id} | ${title} | ${caught ? by.join(', ') : 'not caught'} |`,
   );
   return [
-    '| mutant | what is wrong with the judge | caught by |',
+    '| mutant | what is wrong with the checker | caught by |',
     '| --- | --- | --- |',
     ...lines,
   ].join('\n');
@@ -66,7 +65,7 @@ function swarmCell(column: Column | null): string {
   return `${column.seeds}, ${column.seconds.toFixed(1)}${roots === '' ? '' : ` (${roots})`}`;
 }
 
-/** `5 roots`, `4 of 5 roots`; '' for one alone. */
+/** Returns `5 roots` or `4 of 5 roots`, or '' if there was only one root. */
 function rootsOf({ killed, roots }: Column): string {
   if (roots === 1) return '';
   return killed < roots ? `${killed} of ${roots} roots` : `${roots} roots`;
@@ -83,20 +82,20 @@ function outsideCell(column: Column | null): string {
   return column.killed === 0 ? `not in ${column.seeds}` : `${column.rule} after ${column.seeds}`;
 }
 
-/** `3504 to 53, 4.1 s`, and how it ended if patience did. */
+/** Returns `3504 to 53, 4.1 s`, followed by `(cut)` if the time limit ended the shrinking. */
 function shrunkCell(shrunk: Shrunk | null): string {
   if (shrunk === null) return '';
   const { rawEvents, events, seconds, finished } = shrunk;
   return `${rawEvents} to ${events}, ${seconds.toFixed(1)} s${finished ? '' : ' (cut)'}`;
 }
 
-/** What a saved table says in all; '' for one that has no such columns. */
+/** Sums up a table of mutants. Returns '' for another kind of table. */
 export function summaryOf({ head, lines }: Table): string {
   const column = (name: string): string[] =>
     [...lines.values()].map((cells) => cells[head.indexOf(name)] ?? '');
-  const said = [countOf(column('rule')), countOfOutside(column('from outside'))];
+  const counts = [countOf(column('rule')), countOfOutside(column('from outside'))];
   return head.includes('shrunk')
-    ? `${[...said, countOfShrunk(column('shrunk'))].join(' ').trim()}\n\n`
+    ? `${[...counts, countOfShrunk(column('shrunk'))].join(' ').trim()}\n\n`
     : '';
 }
 
@@ -123,9 +122,9 @@ function countOfShrunk(all: readonly string[]): string {
   return `${cells.length} failures were shrunk, to a median of ${median} events, at most ${events.at(-1)}; the slowest took ${slowest} s.`;
 }
 
-/** Judges stand beside mutants, in the same shape: `rule` is what caught them. */
-export function jsonOf(rows: readonly Row[], sentences: readonly Sentence[]): string {
-  const judges = sentences.map(({ id, title, caught, by, seconds }) => ({
+/** Lists the bugs of checkers and programs after the mutants, in the same shape. */
+export function jsonOf(rows: readonly Row[], outcomes: readonly Outcome[]): string {
+  const checkers = outcomes.map(({ id, title, caught, by, seconds }) => ({
     id,
     title,
     expectedRule: 'caught',
@@ -137,32 +136,28 @@ export function jsonOf(rows: readonly Row[], sentences: readonly Sentence[]): st
     seconds,
     by,
   }));
-  return JSON.stringify({ mutants: [...rows, ...judges] });
+  return JSON.stringify({ mutants: [...rows, ...checkers] });
 }
 
 const MARKS = {
   mutants: ['<!-- mutants -->', '<!-- end of mutants -->'],
-  judges: ['<!-- judges -->', '<!-- end of judges -->'],
+  checkers: ['<!-- checkers -->', '<!-- end of checkers -->'],
 } as const;
 
 /**
- * Into a file that has the marks only what stands between them changes, line by line: who was not
- * tried this time stays as it is, and so does a cell about which nothing is known this time. The
- * head that stands there says which columns are wanted. Any other file becomes the tables.
+ * Saves the tables. In a file with markers, only the cells between them that have a new result
+ * change, and the existing header selects the columns. Any other file is overwritten.
  */
-export function saveTable(
-  file: string,
-  rows: readonly Row[],
-  sentences: readonly Sentence[],
-): void {
+export function saveTable(file: string, rows: readonly Row[], outcomes: readonly Outcome[]): void {
   const before = existsSync(file) ? readFileSync(file, 'utf8') : '';
   const tables: [keyof typeof MARKS, string][] = [];
   if (rows.length > 0) tables.push(['mutants', markdownOf(rows)]);
-  if (sentences.length > 0) tables.push(['judges', markdownOfCheckers(sentences)]);
+  if (outcomes.length > 0) tables.push(['checkers', markdownOfCheckers(outcomes)]);
   if (!before.includes(MARKS.mutants[0])) {
     writeFileSync(file, `${tables.map(([, table]) => table).join('\n\n')}\n`);
     return;
   }
+
   let text = before;
   for (const [name, table] of tables) {
     const [from, to] = MARKS[name].map((mark) => text.indexOf(mark)) as [number, number];
@@ -174,22 +169,23 @@ export function saveTable(
 }
 
 /**
- * The old table with the lines of the new one, in the order of the house; what the house no longer
- * knows is gone.
+ * Updates the old table with the rows of the new one. Rows of unknown bugs are dropped.
  */
 function merged(old: string, table: string): string {
   const fresh = tableOf(table);
   const former = tableOf(old);
   const head = former.head.length === 0 ? fresh.head : former.head;
   const order = [...MUTANTS.map(({ id }) => id), ...CHECKER_IDS];
+
   const lines = new Map<string, readonly string[]>();
   for (const id of order) {
     const cells = fresh.lines.get(id);
     const before = former.lines.get(id);
     if (cells === undefined && before === undefined) continue;
-    const told = head.map((name, at) => cells?.[fresh.head.indexOf(name)] || (before?.[at] ?? ''));
-    lines.set(id, told);
+    const row = head.map((name, at) => cells?.[fresh.head.indexOf(name)] || (before?.[at] ?? ''));
+    lines.set(id, row);
   }
+
   const shown = [head, head.map(() => '---'), ...lines.values()];
   const text = shown.map((cells) => `| ${cells.join(' | ')} |`).join('\n');
   return summaryOf({ head, lines }) + text;
@@ -197,11 +193,11 @@ function merged(old: string, table: string): string {
 
 export interface Table {
   readonly head: readonly string[];
-  /** By their first cell. */
+  /** The rows, by their first cell. */
   readonly lines: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Reads a table in Markdown; no head and no lines when there is none. */
+/** Parses a Markdown table. The result is empty if the text has none. */
 export function tableOf(text: string): Table {
   const [head = [], , ...lines] = text
     .split('\n')

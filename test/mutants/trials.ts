@@ -1,30 +1,31 @@
 /**
- * The trial of one mutant: hunted in the swarm with every rule watching, in the scenarios that tell
- * its story, and once more in the swarm with only those rules that look from outside. Under several
- * roots (disjoint ranges of seeds) the figures are medians.
+ * The trial of one mutant. It is hunted in the swarm with all rules, in the scenarios written for
+ * it, and in the swarm again with only the black-box rules. With several roots (disjoint ranges of
+ * seeds), the results are medians.
  */
-import { Ground, place, seedRange } from './hunt-process.ts';
-import type { HuntResult, Place, Shrunk } from './hunt.ts';
+
+import type { HuntResult, Shrunk, Target } from './hunt.ts';
+import { HuntProcess, seedRange, targetOf } from './hunt-process.ts';
 import { type Mutant, SEEDS } from './mutant.ts';
 
 /**
- * What needs no theory of Raft; linearizability and the liveness phase judge from outside as well.
+ * The rules that need no knowledge of Raft. Linearizability and liveness are black-box too.
  */
 const OUTSIDE: readonly string[] = ['S1', 'S5', 'S16', 'S21'];
 const FROM_OUTSIDE = [...OUTSIDE, 'LIN', 'L1', 'L2', 'L3', 'L4', 'L5', 'L6', 'L7'];
-/** Seeds of each scenario, a root; a story is scripted, so few differ. */
+/** Seeds for each scenario and root. Scenarios are scripted, so their runs differ little. */
 const SEEDS_PER_SCENARIO = 20;
 
 export interface TrialOptions {
   readonly roots: number;
-  /** Seeds of the swarm, a root. Absent: the mutant's own budget. */
+  /** Swarm seeds for each root. Null means the mutant's own budget. */
   readonly seeds: number | null;
   readonly columns: ReadonlySet<'swarm' | 'scenarios' | 'outside'>;
-  /** Milliseconds to shrink for; 0: not at all. */
-  readonly patience: number;
+  /** The time limit for shrinking, in milliseconds. 0 turns shrinking off. */
+  readonly timeout: number;
 }
 
-/** One way of hunting. */
+/** The result of one way of hunting: a column of the table. */
 export interface Column {
   /** Roots under which it was killed. */
   readonly killed: number;
@@ -32,7 +33,7 @@ export interface Column {
   readonly rule: string | null;
   readonly where: string | null;
   readonly seed: string | null;
-  /** Medians over the roots; of a root without a kill, all that was spent. */
+  /** Medians over the roots; a root without a kill counts with all that it spent. */
   readonly seeds: number;
   readonly seconds: number;
   /** Rules that were not looked for and fired on the way. */
@@ -54,7 +55,8 @@ export interface Row {
   readonly sentence: string | null;
   readonly otherRules: Readonly<Record<string, number>>;
   /**
-   * The clean house under the killing seeds, and in the shrunk failure; null: nothing to compare.
+   * Whether the build without the bug passes the killing seeds and the shrunk scenario. Null if
+   * there are none.
    */
   readonly cleanPasses: boolean | null;
   readonly swarm: Column | null;
@@ -67,24 +69,26 @@ export interface Row {
 
 export async function tryMutant(
   mutant: Mutant,
-  clean: Ground,
+  clean: HuntProcess,
   folder: string,
   options: TrialOptions,
 ): Promise<Row> {
-  const ground = await Ground.plant([mutant], folder);
+  const hunter = await HuntProcess.plant([mutant], folder);
   try {
     const { columns } = options;
-    const swarm = columns.has('swarm') ? await huntSwarm(ground, mutant, options) : null;
+    const swarm = columns.has('swarm') ? await huntSwarm(hunter, mutant, options) : null;
     const scenarios = columns.has('scenarios')
-      ? await huntScenarios(ground, mutant, options)
+      ? await huntScenarios(hunter, mutant, options)
       : null;
     const outside = columns.has('outside')
-      ? await huntSwarm(ground, mutant, options, FROM_OUTSIDE)
+      ? await huntSwarm(hunter, mutant, options, FROM_OUTSIDE)
       : null;
+
     const best = [swarm, scenarios].find((column) => column !== null && column.killed > 0) ?? null;
     const shown = best ?? swarm ?? scenarios;
-    const shrunk = await shrinkLeast(ground, mutant, [scenarios, swarm], options.patience);
+    const shrunk = await shrinkToSmallest(hunter, mutant, [scenarios, swarm], options.timeout);
     const kept = shrunk === null ? [] : [shrunk.kept];
+
     return {
       id: mutant.id,
       title: mutant.title,
@@ -105,12 +109,12 @@ export async function tryMutant(
       shrunk,
     };
   } finally {
-    await ground.leave();
+    await hunter.stop();
   }
 }
 
 async function huntSwarm(
-  ground: Ground,
+  hunter: HuntProcess,
   mutant: Mutant,
   { roots, seeds }: TrialOptions,
   outside?: readonly string[],
@@ -118,26 +122,26 @@ async function huntSwarm(
   const budget = seeds ?? mutant.budget ?? SEEDS;
   const results: HuntResult[] = [];
   for (let root = 0; root < roots; root += 1) {
-    const places = [place('swarm', seedRange(root * budget + 1, budget))];
+    const targets = [targetOf('swarm', seedRange(root * budget + 1, budget))];
     const task =
       outside === undefined
-        ? { rules: [mutant.expectedRule], places }
-        : { rules: outside, only: OUTSIDE, places };
-    results.push(await ground.hunt(task));
+        ? { rules: [mutant.expectedRule], targets }
+        : { rules: outside, only: OUTSIDE, targets };
+    results.push(await hunter.hunt(task));
   }
   return columnOf(results);
 }
 
 async function huntScenarios(
-  ground: Ground,
+  hunter: HuntProcess,
   { expectedRule, scenarios }: Mutant,
   { roots }: TrialOptions,
 ): Promise<Column> {
   const results: HuntResult[] = [];
   for (let root = 0; root < roots; root += 1) {
     const seeds = seedRange(root * SEEDS_PER_SCENARIO + 1, SEEDS_PER_SCENARIO);
-    const places = scenarios.map((name) => place(name, seeds));
-    results.push(await ground.hunt({ rules: [expectedRule], places }));
+    const targets = scenarios.map((name) => targetOf(name, seeds));
+    results.push(await hunter.hunt({ rules: [expectedRule], targets }));
   }
   return columnOf(results);
 }
@@ -151,6 +155,7 @@ function columnOf(results: readonly HuntResult[]): Column {
       others[rule] = (others[rule] ?? 0) + count;
     }
   }
+
   return {
     killed: kills.length,
     roots: results.length,
@@ -169,48 +174,49 @@ function median(numbers: readonly number[]): number {
   return sorted[(sorted.length - 1) >> 1] ?? 0;
 }
 
-/** Whatever kills a mutant must not kill the house without it. */
+/** Checks that the runs that kill a mutant pass without it. Returns null if there are none. */
 async function passesClean(
-  clean: Ground,
+  clean: HuntProcess,
   columns: readonly (Column | null)[],
-  kept: readonly Place[],
+  kept: readonly Target[],
 ): Promise<boolean | null> {
   const killing = columns.flatMap((column) =>
     column === null || column.where === null || column.seed === null
       ? []
-      : [place(column.where, [column.seed])],
+      : [targetOf(column.where, [column.seed])],
   );
-  const places = [...killing, ...kept];
-  if (places.length === 0) return null;
-  return (await clean.hunt({ rules: null, places })).found === null;
-}
-
-/** What a user would keep of the kills. Null: nobody asked, or there was no kill. */
-async function shrinkLeast(
-  ground: Ground,
-  mutant: Mutant,
-  columns: readonly (Column | null)[],
-  patience: number,
-): Promise<Shrunk | null> {
-  let least: Shrunk | null = null;
-  for (const column of columns) {
-    if (patience === 0 || column === null || column.where === null || column.seed === null)
-      continue;
-    const { scenario, text } = place(column.where, []);
-    const shrunk = await ground.shrink({ scenario, text, seed: column.seed, patience });
-    if (shrunk === null) continue;
-    await assertFails(ground, mutant, shrunk);
-    if (least === null || shrunk.events < least.events) least = shrunk;
-  }
-  return least;
+  const targets = [...killing, ...kept];
+  if (targets.length === 0) return null;
+  return (await clean.hunt({ rules: null, targets })).found === null;
 }
 
 /**
- * As a scenario file like any other, by the same rule. That it passes without the bug is the clean
- * house's to say.
+ * Shrinks the failures and returns the smallest. Returns null if shrinking is off or nothing
+ * failed.
  */
-async function assertFails(ground: Ground, mutant: Mutant, { kept }: Shrunk): Promise<void> {
-  const { found } = await ground.hunt({ rules: [mutant.expectedRule], places: [kept] });
+async function shrinkToSmallest(
+  hunter: HuntProcess,
+  mutant: Mutant,
+  columns: readonly (Column | null)[],
+  timeout: number,
+): Promise<Shrunk | null> {
+  let smallest: Shrunk | null = null;
+  for (const column of columns) {
+    if (timeout === 0 || column === null || column.where === null || column.seed === null) continue;
+    const { scenario, text } = targetOf(column.where, []);
+    const shrunk = await hunter.shrink({ scenario, text, seed: column.seed, timeout });
+    if (shrunk === null) continue;
+    await assertFails(hunter, mutant, shrunk);
+    if (smallest === null || shrunk.events < smallest.events) smallest = shrunk;
+  }
+  return smallest;
+}
+
+/**
+ * Throws unless the shrunk scenario, read as an ordinary file, still breaks the mutant's rule.
+ */
+async function assertFails(hunter: HuntProcess, mutant: Mutant, { kept }: Shrunk): Promise<void> {
+  const { found } = await hunter.hunt({ rules: [mutant.expectedRule], targets: [kept] });
   if (found === null)
-    throw new Error(`${mutant.id}: what is left of ${kept.scenario} does not break its rule`);
+    throw new Error(`${mutant.id}: the shrunk ${kept.scenario} does not break its rule`);
 }

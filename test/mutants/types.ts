@@ -1,5 +1,5 @@
 /**
- * What the compiler says of files with bugs planted in them, each from memory: nothing is written.
+ * Type-checks files with planted bugs, in memory.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -18,21 +18,22 @@ export class TypeChecker {
   readonly #service: ts.LanguageService;
   #versions = 0;
 
-  /** `leniency`: options of the compiler that replace those of the house. */
-  constructor(bugs: readonly Planted[], leniency: ts.CompilerOptions = {}) {
+  /** `overrides` replaces options of the repository's tsconfig.json. */
+  constructor(bugs: readonly Planted[], overrides: ts.CompilerOptions = {}) {
     this.#files = [...new Set(bugs.flatMap(filesOf))];
-    this.#service = ts.createLanguageService(this.#host(leniency));
+    this.#service = ts.createLanguageService(this.#host(overrides));
   }
 
   /**
-   * In the files that these bugs change, in the form `file: message`. No two may change one file.
+   * Returns the errors, as `file: message`, in the files that these bugs change. No two of the bugs
+   * may change the same file.
    */
   errorsWith(...planted: readonly Planted[]): string[] {
     this.#patched.clear();
     for (const bug of planted) {
       for (const file of filesOf(bug)) {
-        const inHouse = path.relative(ROOT, file).replaceAll(path.sep, '/');
-        const text = applyMutant(bug, inHouse, readFileSync(file, 'utf8'));
+        const relative = path.relative(ROOT, file).replaceAll(path.sep, '/');
+        const text = applyMutant(bug, relative, readFileSync(file, 'utf8'));
         this.#patched.set(file, { text, version: String(++this.#versions) });
       }
     }
@@ -44,7 +45,7 @@ export class TypeChecker {
     );
   }
 
-  #host(leniency: ts.CompilerOptions): ts.LanguageServiceHost {
+  #host(overrides: ts.CompilerOptions): ts.LanguageServiceHost {
     const { sys } = ts;
     const text = readFileSync(path.join(ROOT, 'tsconfig.json'), 'utf8');
     const { compilerOptions } = JSON.parse(text) as { compilerOptions: object };
@@ -53,7 +54,7 @@ export class TypeChecker {
     const textOf = (file: string): string | undefined =>
       this.#patched.get(file)?.text ?? sys.readFile(file);
     return {
-      getCompilationSettings: () => ({ ...options, ...leniency }),
+      getCompilationSettings: () => ({ ...options, ...overrides }),
       getScriptFileNames: () => [...this.#files],
       getScriptVersion: (file) => this.#patched.get(file)?.version ?? '0',
       getScriptSnapshot: (file) => {

@@ -3,7 +3,7 @@
  * real bugs of the past break them.
  */
 import { expect, test } from 'vitest';
-import members from '#members/config';
+import members from '../../packages/seedraft/src/chaos/simulated/config.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
 import { soakTest } from '../tools/soak.ts';

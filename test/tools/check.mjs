@@ -1,8 +1,9 @@
 #!/usr/bin/env node
-// `npm run check`: never writes. Format, lint, types, boundaries, dead code, tests; stops at
-// nothing, fails if any failed.
+// `npm run check [-- WORD...]` runs every step below, or those whose name has one of the words. It
+// changes no source file, goes on after a failure, and fails if any step failed.
 import { spawnSync } from 'node:child_process';
 
+const vitest = ['vitest', 'run', '-c', '.config/vitest.config.ts', '--project'];
 const steps = [
   ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
   ['format of comments', 'node', 'test/tools/comments.mjs'],
@@ -10,8 +11,10 @@ const steps = [
   ['purity and typed rules', 'eslint', '-c', '.config/eslint.config.js', 'packages', 'sim', 'test'],
   ['boundaries', 'depcruise', '-c', '.config/dependency-cruiser.mjs', 'packages', 'sim'],
   ['dead code', 'knip', '-c', '.config/knip.json'],
-  ['tests', 'vitest', 'run', '-c', '.config/vitest.config.ts'],
+  ['bookkeeping of planted bugs and tags', ...vitest, 'bookkeeping'],
+  ['tests', ...vitest, 'quick'],
 ];
+
 const only = process.argv.slice(2);
 const failed = [];
 for (const [name, command, ...args] of steps) {
@@ -22,6 +25,7 @@ for (const [name, command, ...args] of steps) {
   console.log(`${status === 0 ? 'ok  ' : 'FAIL'} ${name} (${seconds} s)`);
   if (status !== 0) failed.push(name);
 }
+
 if (failed.length > 0) {
   console.error(`check failed: ${failed.join(', ')}. \`npm run fix\` repairs formatting.`);
   process.exit(1);

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { UsageError } from 'seedraft';
-import { inLanes } from '../parallel.ts';
 import type { Planted } from '../mutant.ts';
 import { MUTANTS } from '../mutants.ts';
+import { mapConcurrently } from '../parallel.ts';
 import { TypeChecker } from '../types.ts';
 import { isHarmless } from './harmless.ts';
 import { drawn, type Mistake, mistakesIn, type Room, SOURCE_FOLDERS } from './mistakes.ts';
@@ -156,7 +156,7 @@ async function score({ seeds: count, workers, ...search }: Options): Promise<str
     else if (positionals.length === 0 && isHarmless(mistake)) note(fateOf(mistake, ALIVE));
   }
   const occasions = await occasionsOf(open(), { lists: [seeds], ...search });
-  await inLanes(open(), workers, async (mistake) => {
+  await mapConcurrently(open(), workers, async (mistake) => {
     note(
       await tryMistake(mistake, { seeds, met: occasions.seeds.get(mistake.id)! }, search.folder),
     );

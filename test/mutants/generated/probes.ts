@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { Ground, place, seedRange } from '../hunt-process.ts';
+import { HuntProcess, seedRange, targetOf } from '../hunt-process.ts';
 import type { Patch, Planted } from '../mutant.ts';
 import { ROOT } from '../root.ts';
 import type { Mistake } from './mistakes.ts';
@@ -72,7 +72,7 @@ export interface Search {
   readonly folder: string;
 }
 
-const WARM_UP = place('swarm', seedRange(1_000_001, 40));
+const WARM_UP = targetOf('swarm', seedRange(1_000_001, 40));
 
 /** Runs the seeds once, with a probe for each mistake that a machine has made. */
 export async function occasionsOf(
@@ -88,16 +88,16 @@ export async function occasionsOf(
     ),
   );
   const planted = first === undefined ? [] : [{ id: 'probes', title: 'probes', ...first, also }];
-  const ground = await Ground.plant(planted, folder);
+  const ground = await HuntProcess.plant(planted, folder);
   try {
-    if (secondsEach !== undefined) await ground.probe({ places: [WARM_UP] });
-    const places = lists.map((seeds) => place('swarm', seeds));
-    const { met, seconds } = await ground.probe({ places, ...(secondsEach && { secondsEach }) });
+    if (secondsEach !== undefined) await ground.probe({ targets: [WARM_UP] });
+    const targets = lists.map((seeds) => targetOf('swarm', seeds));
+    const { met, seconds } = await ground.probe({ targets, ...(secondsEach && { secondsEach }) });
     const all = lists.flat().filter((seed) => seed in seconds);
     const seeds = new Map(mistakes.map(({ id }): [string, readonly string[]] => [id, all]));
     for (const { mistake } of probes) seeds.set(mistake.id, met[mistake.id] ?? []);
     return { seeds, seconds };
   } finally {
-    await ground.leave();
+    await ground.stop();
   }
 }

@@ -3,8 +3,9 @@
  * a mistake. The times are those of the run with probes, in which both swarms take turns in one
  * warm process. A swarm that finds nothing is charged the whole time.
  */
-import { inLanes } from '../parallel.ts';
+
 import type { Planted } from '../mutant.ts';
+import { mapConcurrently } from '../parallel.ts';
 import { type Occasions, occasionsOf } from './probes.ts';
 import { swarmSeeds } from './seeds.ts';
 import { Hunter } from './trial.ts';
@@ -48,7 +49,7 @@ export async function race(mistakes: readonly Planted[], options: Race): Promise
   );
   const lists = ranges.flatMap(({ plain, steered }) => [plain, steered]);
   const occasions = await occasionsOf(mistakes, { lists, secondsEach, folder });
-  const results = await inLanes(mistakes, workers, async (mistake) => {
+  const results = await mapConcurrently(mistakes, workers, async (mistake) => {
     const laps: BySwarm<Lap[]> = { plain: [], steered: [] };
     const hunter = new Hunter(mistake, folder);
     for (const range of ranges) {

@@ -1,7 +1,7 @@
 /**
  * The trial of one small mistake: seeds of the swarm, one after another, until any rule is broken.
  */
-import { Ground, place } from '../hunt-process.ts';
+import { HuntProcess, targetOf } from '../hunt-process.ts';
 import type { Planted } from '../mutant.ts';
 import type { Mistake, Room } from './mistakes.ts';
 
@@ -61,7 +61,7 @@ export async function tryMistake(
 export class Hunter {
   readonly mistake: Planted;
   readonly #folder: string;
-  #ground: Ground | null = null;
+  #ground: HuntProcess | null = null;
 
   constructor(mistake: Planted, folder: string) {
     this.mistake = mistake;
@@ -70,7 +70,7 @@ export class Hunter {
 
   async firstFind(seeds: readonly string[]): Promise<{ rule: string; seed: string } | null> {
     for (const seed of seeds) {
-      this.#ground ??= await Ground.plant([this.mistake], this.#folder);
+      this.#ground ??= await HuntProcess.plant([this.mistake], this.#folder);
       const rule = await ruleOf(this.#ground, seed);
       if (rule === NEVER_ENDS || rule === ENDS_THE_PROCESS) await this.leave();
       if (rule !== null) return { rule, seed };
@@ -79,15 +79,15 @@ export class Hunter {
   }
 
   async leave(): Promise<void> {
-    await this.#ground?.leave();
+    await this.#ground?.stop();
     this.#ground = null;
   }
 }
 
-async function ruleOf(ground: Ground, seed: string): Promise<string | null> {
+async function ruleOf(ground: HuntProcess, seed: string): Promise<string | null> {
   try {
-    const places = [place('swarm', [seed])];
-    const result = await within(LONGEST_MS, ground.hunt({ rules: 'any', places }));
+    const targets = [targetOf('swarm', [seed])];
+    const result = await within(LONGEST_MS, ground.hunt({ rules: 'any', targets }));
     return result === null ? NEVER_ENDS : (result.found?.rule ?? null);
   } catch {
     return ENDS_THE_PROCESS;
