@@ -102,13 +102,13 @@ const OBSTACLES: readonly [string, (folder: string) => void, RegExp, (folder: st
   [
     'a file where a folder goes',
     (folder) => writeFileSync(path.join(folder, 'scenarios'), 'mine'),
-    /scenarios is no folder, so scenarios\/leader-crashes\.yaml has no place; nothing was written/,
+    /scenarios is not a folder, so scenarios\/leader-crashes\.yaml cannot be created; nothing was written/,
     (folder) => unlinkSync(path.join(folder, 'scenarios')),
   ],
   [
     'a link to nowhere where a folder goes',
     (folder) => symlinkSync('nowhere', path.join(folder, '.github')),
-    /\.github is no folder, so \.github\/workflows\/seedraft\.yml has no place/,
+    /\.github is not a folder, so \.github\/workflows\/seedraft\.yml cannot be created/,
     (folder) => unlinkSync(path.join(folder, '.github')),
   ],
   [

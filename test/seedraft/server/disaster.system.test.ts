@@ -206,7 +206,7 @@ test.each(['memory', 'disk'])(
 
     const undecided = await command('debug', 'force-configuration', survivor.data);
     expect(undecided).toMatchObject({ code: 64 });
-    expect(undecided.error).toMatch(/lost: whatever only the others had[\s\S]*Give --yes/);
+    expect(undecided.error).toMatch(/lost: whatever only the other members had[\s\S]*Give --yes/);
     const forced = await command('debug', 'force-configuration', survivor.data, '--yes', '--json');
     expect(forced).toMatchObject({ code: 0 });
     const { clusterId, lastIndex } = JSON.parse(forced.out);

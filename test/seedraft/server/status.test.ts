@@ -6,7 +6,7 @@
 import type { Member } from 'seedraft/core';
 import type { MemberStatus } from 'seedraft/wire';
 import { expect, test } from 'vitest';
-import { outline } from '../../../packages/seedraft/src/cli/commands/debug-node.ts';
+import { statusText } from '../../../packages/seedraft/src/cli/commands/debug-node.ts';
 import {
   type Answer,
   advice,
@@ -187,9 +187,9 @@ test('what a member says of its disk, or of a founding, is passed on', () => {
 
 test('one member alone says what keeps it from voting, and nothing of it afterwards', () => {
   const founding = 'waits for n3 at h:3';
-  expect(outline(status(1, three, { founding }))).toMatch(/^founding +waits for n3 at h:3$/m);
-  expect(outline(status(1, three))).not.toMatch(/founding/);
-  expect(outline(status(1, three))).toMatch(/^disk +sound$/m);
+  expect(statusText(status(1, three, { founding }))).toMatch(/^founding +waits for n3 at h:3$/m);
+  expect(statusText(status(1, three))).not.toMatch(/founding/);
+  expect(statusText(status(1, three))).toMatch(/^disk +sound$/m);
   const full = [{ code: 'DISK_FULL', subject: '', since: 0, sentence: 'no room' }];
-  expect(outline(status(1, three, { problems: full }))).toMatch(/^disk +full$/m);
+  expect(statusText(status(1, three, { problems: full }))).toMatch(/^disk +full$/m);
 });

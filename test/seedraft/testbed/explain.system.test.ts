@@ -246,7 +246,7 @@ describe('the command', () => {
       seedraft('explain', 'short.yaml', '--seed', '1'),
     ]);
     expect(unknown).toMatchObject({ code: 64, stdout: '' });
-    expect(unknown.stderr).toContain('--format html: take one of text, ndjson, shiviz, edn.');
+    expect(unknown.stderr).toContain('--format html: give one of text, ndjson, shiviz, edn.');
     expect(seedless.stderr).toContain(
       'To explain a run of a scenario, add its seed, such as --seed 17.',
     );

@@ -1,4 +1,4 @@
-/** A command of `seedraft`: examples in its help, and an action that gives the exit code. */
+/** A command of `seedraft`, with examples in its help and an action that returns the exit code. */
 import { Command, type Help } from 'commander';
 import pc from 'picocolors';
 import { commandLine } from '../support/shell.ts';
@@ -22,7 +22,7 @@ export class CliCommand extends Command {
     return help;
   }
 
-  /** Adds options that several verbs share. */
+  /** Adds options that several commands share. */
   use(add: (command: CliCommand) => unknown): this {
     add(this);
     return this;
@@ -32,17 +32,15 @@ export class CliCommand extends Command {
     return this.addHelpText('after', examples(...lines));
   }
 
-  /**
-   * The action gets the arguments, then the flags; the process ends with the code that it returns.
-   */
-  runs<Given extends unknown[]>(action: (...given: Given) => number | Promise<number>): this {
-    return this.action(async (...given) => {
-      process.exitCode = await action(...(given as Given));
+  /** Sets the action. It receives the arguments, then the flags, and returns the exit code. */
+  runs<Args extends unknown[]>(action: (...args: Args) => number | Promise<number>): this {
+    return this.action(async (...args) => {
+      process.exitCode = await action(...(args as Args));
     });
   }
 }
 
-/** Commands to paste, and their purpose, in two columns. */
+/** Formats example commands and their purposes in two columns. */
 function examples(...lines: readonly Example[]): string {
   const rows = lines.map(([command, purpose]) => [`${commandLine()} ${command}`, purpose] as const);
   return ['', pc.bold('Examples:'), ...columns(rows)].join('\n');

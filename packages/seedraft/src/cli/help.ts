@@ -10,13 +10,13 @@ import { out } from './output.ts';
 
 type Row = readonly [left: string, right: string];
 
-/** What the simulator knows is loaded for its topics alone. */
+/** The help topics. Those that need the simulator import it on demand. */
 const TOPICS: ReadonlyMap<string, (program: CliCommand) => string | Promise<string>> = new Map([
   [
     'commands',
     (program: CliCommand): string | Promise<string> =>
       groupsOf(program)
-        .map(([title, commands]) => table(title, commands.map(described)))
+        .map(([title, commands]) => table(title, commands.map(summaryRow)))
         .join('\n\n'),
   ],
   [
@@ -90,7 +90,7 @@ function overview(program: CliCommand): string {
   );
   return [
     `Usage: ${commandLine()} COMMAND [options]\n\n${program.description()}`,
-    table(first![0], first![1].map(described)),
+    table(first![0], first![1].map(summaryRow)),
     table('More commands:', names),
     table('Details:', [
       [commandLine('COMMAND', '--help'), 'options and examples of a command'],
@@ -102,10 +102,10 @@ function overview(program: CliCommand): string {
     .concat('\n');
 }
 
-/** In the order in which the commands were added. */
+/** Groups the commands by title, in the order in which they were added. */
 function groupsOf(
   program: CliCommand,
-): readonly (readonly [title: string, verbs: readonly CliCommand[]])[] {
+): readonly (readonly [title: string, commands: readonly CliCommand[]])[] {
   const commands = program.commands as readonly CliCommand[];
   const titles = new Set(commands.map((command) => command.helpGroup()));
   return [...titles].map((title) => [
@@ -114,8 +114,8 @@ function groupsOf(
   ]);
 }
 
-/** A command with a single subcommand is shown as both words: `cluster up`. */
-function described(command: CliCommand): Row {
+/** Returns a command's row. One with a single subcommand is shown as both words: `cluster up`. */
+function summaryRow(command: CliCommand): Row {
   const [only, ...others] = command.commands;
   const isPair = only !== undefined && others.length === 0;
   return [isPair ? `${command.name()} ${only.name()}` : command.name(), command.summary()];

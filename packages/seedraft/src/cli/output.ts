@@ -21,8 +21,7 @@ export const outputClosed: AbortSignal = closing.signal;
 export const out = (text: string): void => {
   try {
     isFile ??= fstatSync(STDOUT).isFile();
-    // A stream reports a partial write to a full disk to nobody, so files are written
-    // synchronously.
+    // A stream silently ignores a partial write to a full disk, so files are written synchronously.
     if (isFile) writeFileSync(STDOUT, `${text}\n`);
     else process.stdout.write(`${text}\n`);
   } catch (error) {
@@ -30,10 +29,10 @@ export const out = (text: string): void => {
   }
 };
 
-/** One object on one line. */
+/** Prints a value as one line of JSON. */
 export const outObject = (value: unknown): void => out(harmlessJson(value));
 
-/** One line of JSON, with bytes in base64 instead of an object of numbers. */
+/** Serializes a value as JSON, with bytes in base64 instead of an object of numbers. */
 export const jsonText = (value: unknown): string =>
   JSON.stringify(value, (_, one: unknown) =>
     one instanceof Uint8Array ? { base64: Buffer.from(one).toString('base64') } : one,
@@ -43,12 +42,11 @@ export const note = (text: string): void => {
   process.stderr.write(`${text}\n`);
 };
 
-/** A problem besides the result. */
+/** Prints a warning that does not affect the result. */
 export const warn = (text: string): void => note(`${pc.yellow('warning:')} ${harmless(text)}`);
 
 /**
- * The exit code if part of the result was lost: findings keep their code, and success becomes an
- * error.
+ * Returns the exit code. If output was lost, success becomes an error; failures keep their code.
  */
 export function exitWith(verdict: number, isSomethingLost: boolean): number {
   return isSomethingLost && verdict === EXIT.pass ? EXIT.refused : verdict;

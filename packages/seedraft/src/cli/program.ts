@@ -8,19 +8,20 @@ const WIDTH = 100;
 const operate = () => import('./commands/operate.ts');
 
 /**
- * SIGHUP would end the process until it is handled. Ignoring it at first is safe, since the files
- * that it refers to are read later anyway.
+ * Loads `serve`. SIGHUP would end the process before its handler is installed, so it is ignored at
+ * first. That is safe, since the files that it reloads have not been read yet.
  */
 async function serve() {
   process.on('SIGHUP', () => {});
-  // Node opens all files of an import at once, and a process may be allowed only a few.
+  // Load in two steps: Node opens all files of an import at once, and the limit may be low.
   await import('seedraft/store/level');
   return (await import('./commands/serve.ts')).addServe;
 }
 
 /**
- * Each command is loaded only when it is used, so that reading a key does not wait for the
- * simulator.
+ * Each command is loaded only when it is used, so that `kv get` does not wait for the simulator.
+ * The CLI is not bundled: a config and the simulator must share one copy of every module, and the
+ * build hash in a run folder covers the files that actually run.
  */
 const COMMANDS: Readonly<Record<string, () => Promise<(program: CliCommand) => void>>> = {
   init: async () => (await import('./commands/init.ts')).addInit,
@@ -65,15 +66,15 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     run: 'run one scenario with one seed',
     replay: 'reproduce a run folder exactly',
     shrink: 'find the smallest run that fails in the same way',
-    report: 'draw a run as a page for a browser',
-    explore: 'check every interleaving of a small cluster, and find the shortest counterexample',
+    report: 'draw a run as an HTML page',
+    explore: 'model-check every interleaving of a small cluster',
     check: 'check a recorded history for linearizability',
     corpus: 'merge the results of many machines',
-    chaos: 'inject faults into a real local cluster, and check what its clients saw',
+    chaos: 'inject faults into a real local cluster, and check the client history',
   },
   'Run a cluster:': {
     serve: 'run one member of a cluster',
-    compat: "run a member by another system's command line",
+    compat: "run a member with another system's command line",
     lock: 'run a command while holding a lock',
     elect: 'elect one of several machines, or show which one is elected',
   },
@@ -83,21 +84,21 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     leader: 'transfer leadership',
     snapshot: 'take a snapshot now',
     level: 'raise the feature level after an upgrade',
-    backup: 'copy the whole state of a running cluster into a file or a bucket, or check a backup',
-    restore: 'make the data directory of a member of a new cluster from a backup',
+    backup: 'back up a running cluster to a file or S3, or verify a backup',
+    restore: 'create a member of a new cluster from a backup',
     debug: 'inspect a data directory or a member',
   },
   'Other:': {
-    completion: 'complete commands and options in your shell',
+    completion: 'print a shell completion script',
     help: 'show the help of a command, or a topic',
   },
 };
 
-/** These need all commands. */
-const WHOLE = ['completion', 'help'];
+/** Commands that need all other commands to be loaded. */
+const NEED_ALL_COMMANDS = ['completion', 'help'];
 
-/** `meant`: the first word of the command line; undefined: all commands are loaded. */
-export async function program(meant: string | undefined): Promise<CliCommand> {
+/** Builds the program for the first word of the command line. Without one, loads all commands. */
+export async function program(requested: string | undefined): Promise<CliCommand> {
   const root = new CliCommand('seedraft')
     .description(
       'Replicates a state machine or a key-value store with Raft, and tests it in a simulator.',
@@ -108,19 +109,21 @@ export async function program(meant: string | undefined): Promise<CliCommand> {
     .showSuggestionAfterError(true)
     .showHelpAfterError(`(${commandLine('--help')} lists the commands)`)
     .exitOverride();
-  if (meant === '--version' || meant === '-V') return root;
-  const isWhole = meant === undefined || WHOLE.includes(meant);
-  const loaded = Object.hasOwn(COMMANDS, meant ?? '') ? meant : 'help';
+  if (requested === '--version' || requested === '-V') return root;
+
+  const loadsAll = requested === undefined || NEED_ALL_COMMANDS.includes(requested);
+  const loaded = Object.hasOwn(COMMANDS, requested ?? '') ? requested : 'help';
   for (const [title, summaries] of Object.entries(GROUPS)) {
     root.commandsGroup(title);
     for (const [line, summary] of Object.entries(summaries)) {
       const words = line.split(' ');
       const name = words[0]!;
-      if (isWhole || name === loaded) (await COMMANDS[name]!())(root);
+      if (loadsAll || name === loaded) (await COMMANDS[name]!())(root);
       else words.reduce((command, word) => command.command(word), root);
       root.commands.at(-1)!.summary(summary);
     }
   }
+
   for (const command of root.commands) {
     command.allowExcessArguments(false);
     const names = command.commands.map((one) => one.name());

@@ -9,7 +9,9 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { note } from '../output.ts';
 import { oneBackup, openLocation, type S3Flags } from '../shared/s3-flags.ts';
 
-/** For a prefix, chooses a name from time and entry in the cluster's folder. */
+/**
+ * Uploads a backup. If `destination` is a prefix, the key is derived from the time and log index.
+ */
 export async function writeToS3(
   destination: string,
   about: BackupAbout,
@@ -21,7 +23,7 @@ export async function writeToS3(
   try {
     if (isObject && !flags.force && (await backups.bucket.about(key, signal)) !== null) {
       throw new UsageError(
-        `OBJECT_EXISTS: ${destination} is there already, and a backup is not overwritten unasked: name another, or give --force.`,
+        `OBJECT_EXISTS: ${destination} already exists. Choose another key, or use --force.`,
       );
     }
     const lineage = lineageOf(about.configuration);
@@ -33,7 +35,7 @@ export async function writeToS3(
   }
 }
 
-export type Looked =
+export type S3CheckResult =
   | ({ readonly outcome: 'ok'; readonly file: string; readonly fileBytes: number } & Pick<
       CheckedBackup,
       'about' | 'chunks'
@@ -41,7 +43,7 @@ export type Looked =
   | { readonly outcome: 'refused'; readonly code: S3Failure['code']; readonly sentence: string };
 
 /** Streams the backup and verifies every byte without storing it. Refuses an incomplete one. */
-export async function lookInS3(source: string, flags: S3Flags): Promise<Looked> {
+export async function checkInS3(source: string, flags: S3Flags): Promise<S3CheckResult> {
   const location = await openLocation(source, flags);
   const { backups } = location;
   try {
@@ -57,8 +59,8 @@ export async function lookInS3(source: string, flags: S3Flags): Promise<Looked> 
 }
 
 /**
- * Throws UsageError if the backup is not complete, and S3Failure if it cannot be read. Prints its
- * name if the user did not give it.
+ * Downloads a backup to `file`, and prints its URL if --latest selected it. Throws UsageError if
+ * the backup is incomplete, and S3Failure if it cannot be read.
  */
 export async function fetchFromS3(source: string, file: string, flags: S3Flags): Promise<void> {
   const location = await openLocation(source, flags);

@@ -28,7 +28,7 @@ import {
   type S3Flags,
 } from '../shared/s3-flags.ts';
 import { parseTime } from '../shared/time.ts';
-import { lookInS3, writeToS3 } from './backup-s3.ts';
+import { checkInS3, writeToS3 } from './backup-s3.ts';
 
 export interface BackupFlags extends ReachFlags, S3Flags {
   readonly at?: string;
@@ -43,10 +43,9 @@ export function addBackup(program: CliCommand): void {
   program
     .command('backup')
     .description(
-      'Writes the state as of one entry of the log: keys, sessions with their results, cluster ' +
-        'time. It contains everything acknowledged before the backup began, whichever member ' +
-        'makes it, and the cluster goes on meanwhile. The file appears only when it is complete. ' +
-        'An object in S3 or a compatible store is read back and checked. Needs the admin role.',
+      'Saves the state of a running cluster (keys, sessions, cluster time) without pausing it. ' +
+        'The backup contains every write acknowledged before it began. A file appears only when ' +
+        'it is complete; an S3 object is read back and verified. Requires the admin role.',
     )
     .use(addReachOptions)
     .use(addEndpointOption)
@@ -54,22 +53,22 @@ export function addBackup(program: CliCommand): void {
     .use(addLatestOption)
     .argument(
       '<file>',
-      'where to write it: a file, - for stdout, s3://BUCKET/PREFIX/ (it gets a name of its own there), s3://BUCKET/KEY.backup; or with --check what to look at',
+      'a file, - for stdout, s3://BUCKET/KEY.backup, or s3://BUCKET/PREFIX/ for a generated name',
     )
     .option('--at <host:port>', 'client address of the member that makes the backup')
     .option(
       '--stale',
       'back up the state of one member, even without a leader; writes may be missing',
     )
-    .option('--force', 'overwrite what is there')
-    .option('--check', 'verify every byte of a backup and print what is in it; asks no cluster')
+    .option('--force', 'overwrite an existing backup')
+    .option('--check', 'verify an existing backup and print a summary; needs no cluster')
     .examples(
       ['backup monday.backup', 'from the member that answers first'],
-      ['backup --check monday.backup', 'ends with 1 when it is not whole'],
-      ['backup s3://backups/seedraft/', 'into a bucket; `serve --backup` does so by itself'],
+      ['backup --check monday.backup', 'exits with 1 if it is damaged'],
+      ['backup s3://backups/seedraft/', 'to a bucket; `serve --backup` does this periodically'],
       ['backup --check s3://backups/seedraft/ --latest', 'without restoring it'],
-      ['backup - | ssh elsewhere "cat > monday.backup"', 'without a file here'],
-      ['restore --help', 'a new cluster from it'],
+      ['backup - | ssh elsewhere "cat > monday.backup"', 'without a local file'],
+      ['restore --help', 'how to restore it'],
     )
     .runs((file: string, flags: BackupFlags) =>
       flags.check ? check(file, flags) : backup(file, flags),
@@ -77,9 +76,10 @@ export function addBackup(program: CliCommand): void {
 }
 
 async function backup(file: string, flags: BackupFlags): Promise<number> {
-  if (flags.latest) throw new UsageError('--latest goes with --check: a new backup is the newest.');
+  if (flags.latest) throw new UsageError('--latest requires --check.');
   const timeout = parseTime('--timeout', flags.timeout);
   const endpoints = findEndpoints(flags.at === undefined ? flags : { endpoints: flags.at });
+
   try {
     return await interruptible(async (signal) => {
       const opened = await openBackup({
@@ -92,7 +92,7 @@ async function backup(file: string, flags: BackupFlags): Promise<number> {
       });
       try {
         const written = await write(file, opened, flags, signal);
-        report(written, opened, flags);
+        printWritten(written, opened, flags);
         return EXIT.pass;
       } finally {
         opened.close();
@@ -125,6 +125,7 @@ async function write(
   if (isS3(file)) return writeToS3(file, about, opened.chunks, flags, signal);
   const bytes = encodeBackup(about, opened.chunks);
   if (file === STDOUT) return writeToStdout(bytes);
+
   const written = await writeBackup(file, bytes, { overwrite: flags.force === true });
   if (written.outcome === 'ok') return { name: file, bytes: written.fileBytes };
   const advice = written.code === 'FILE_EXISTS' ? ', or give --force' : '';
@@ -135,71 +136,81 @@ async function writeToStdout(parts: AsyncIterable<Uint8Array>): Promise<Written>
   let bytes = 0;
   for await (const part of parts) {
     bytes += part.length;
-    await handOver(part);
+    await writeChunk(part);
   }
   return { name: STDOUT, bytes };
 }
 
-/** Throws if the reader of the pipe has ended. */
-function handOver(part: Uint8Array): Promise<void> {
+/** Writes one chunk to stdout. Rejects if the pipe was closed. */
+function writeChunk(part: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     process.stdout.write(part, (error) => {
       if (!error) resolve();
       else
         reject(
-          new UsageError(`-: the backup is not whole, for nobody reads on (${error.message}).`),
+          new UsageError(
+            `-: the backup is incomplete, because the pipe was closed (${error.message}).`,
+          ),
         );
     });
   });
 }
 
-function report({ name, bytes }: Written, { about, address }: Backup, { json }: BackupFlags): void {
-  const say = name === STDOUT ? note : out;
+function printWritten(
+  { name, bytes }: Written,
+  { about, address }: Backup,
+  { json }: BackupFlags,
+): void {
+  const print = name === STDOUT ? note : out;
   const { clusterId, member, index, term, stateDigest, clusterTime } = about;
+
   if (json) {
     const state = { index, term, clusterTime, stateDigest };
-    say(JSON.stringify({ file: name, bytes, clusterId, member, address, ...state }));
+    print(JSON.stringify({ file: name, bytes, clusterId, member, address, ...state }));
     return;
   }
-  const readBack = isS3(name) ? ', read back and whole' : '';
-  say(
+
+  const readBack = isS3(name) ? ', read back and verified' : '';
+  print(
     `${name === STDOUT ? 'the backup' : name}: cluster ${clusterId} as of entry ${index} (term ${term}), state ${stateDigest}, ` +
       `from member ${member} at ${address}; ${bytes} bytes${readBack}`,
   );
 }
 
 /** A backup whose bytes were all verified, in a file or a bucket. */
-type Looked = Pick<BackupFile, 'file' | 'fileBytes' | 'about' | 'chunks'>;
+type VerifiedBackup = Pick<BackupFile, 'file' | 'fileBytes' | 'about' | 'chunks'>;
 
 async function check(file: string, flags: BackupFlags): Promise<number> {
   const { json } = flags;
-  if (!isS3(file) && flags.latest) throw new UsageError('--latest goes with an s3:// prefix.');
-  const looked = isS3(file) ? await lookInS3(file, flags) : readBackup(file);
-  if (looked.outcome === 'ok') {
-    out(json ? JSON.stringify(contents(looked)) : described(looked));
+  if (!isS3(file) && flags.latest) throw new UsageError('--latest requires an s3:// prefix.');
+  const checked = isS3(file) ? await checkInS3(file, flags) : readBackup(file);
+
+  if (checked.outcome === 'ok') {
+    out(json ? JSON.stringify(backupJson(checked)) : backupText(checked));
     return EXIT.pass;
   }
-  const { code, sentence } = looked;
+
+  const { code, sentence } = checked;
   if (code === 'FILE_UNUSABLE') throw new UsageError(`${code}: ${sentence}.`);
   if (json) out(JSON.stringify({ file, whole: false, error: { code, message: sentence } }));
   note(`${code}: ${sentence}.`);
   return EXIT.missing;
 }
 
-function contents({ file, fileBytes, about, chunks }: Looked) {
+function backupJson({ file, fileBytes, about, chunks }: VerifiedBackup) {
   const taken = new Date(about.takenAt).toISOString();
   return { file, whole: true, bytes: fileBytes, stateBytes: chunks.size, ...about, takenAt: taken };
 }
 
-function described(backup: Looked): string {
+function backupText(backup: VerifiedBackup): string {
   const { file, fileBytes, about, chunks } = backup;
   const table = facts([
-    ['file', `${file}, ${fileBytes} bytes, whole`],
+    ['file', `${file}, ${fileBytes} bytes, verified`],
     ['taken', `${new Date(about.takenAt).toISOString()} from member ${about.member}`],
     ['cluster', `${about.clusterId}, version ${about.version}`],
     ['as of', `entry ${about.index}, term ${about.term}, cluster time ${about.clusterTime} ms`],
     ['state', `${about.stateDigest}, ${chunks.size} bytes`],
-    ['members then', describeMembers(about.configuration)],
+    ['members', describeMembers(about.configuration)],
   ]);
-  return `${table}\n\nA new cluster from it: ${commandLine('restore', '--help')}`;
+  return `${table}\n\nTo restore it: ${commandLine('restore', '--help')}`;
 }

@@ -50,7 +50,7 @@ interface ChaosFlags {
 
 const DEFAULTS = { for: '60s', members: '3', every: '2s', clients: '8', rate: '100' } as const;
 /** Options that a scenario file defines itself. */
-const OF_THE_FILE = ['for', 'members', 'faults', 'every', 'clients', 'rate', 'state'] as const;
+const SCENARIO_OPTIONS = ['for', 'members', 'faults', 'every', 'clients', 'rate', 'state'] as const;
 const MAX_MEMBERS = 9;
 const MAX_CLIENTS = 256;
 const MAX_RATE = 10_000;
@@ -60,39 +60,39 @@ export function addChaos(program: CliCommand): void {
   program
     .command('chaos')
     .description(
-      'Starts members as processes of this machine, kills, stops, wipes and replaces them, and ' +
-        'breaks the links between them, while clients read, write and lock. At the end all members must ' +
-        'reach the same state, every acknowledged write must be there, the history must be ' +
-        'linearizable, and no lock may have had two holders. The seed decides the schedule of faults, real time decides their effect.',
+      'Runs a local cluster of real processes. Kills, pauses, wipes and replaces members and ' +
+        'breaks their links while clients read, write and lock. Then checks that the members ' +
+        'converge, no acknowledged write is lost, the history is linearizable, and no lock had two ' +
+        'holders. The seed fixes the fault schedule, but runs use real time and are not reproducible.',
     )
-    .argument('[scenario...]', 'files, or names of shipped scenarios, that real processes can play')
+    .argument('[scenario...]', 'scenario files, or names of shipped scenarios')
     .option('--for <time>', `how long faults are injected (default: ${DEFAULTS.for})`)
     .option('-n, --members <n>', `number of members at the start (default: ${DEFAULTS.members})`)
-    .option('--seed <text>', 'seed of the schedule of faults (default: a new one)')
-    .option('--faults <class,...>', 'which classes of faults; "none" for none (default: all)')
-    .option('--every <time>', `average time between two faults (default: ${DEFAULTS.every})`)
+    .option('--seed <text>', 'seed of the fault schedule (default: random)')
+    .option('--faults <class,...>', 'fault classes to inject, or "none" (default: all)')
+    .option('--every <time>', `mean time between faults (default: ${DEFAULTS.every})`)
     .option('--clients <n>', `number of clients (default: ${DEFAULTS.clients})`)
     .option(
       '--api <protocol,...>',
-      `protocols of the clients, each with keys of its own: ${CHAOS_APIS.join(', ')} (default: native)`,
+      `client protocols, each with its own keys: ${CHAOS_APIS.join(', ')} (default: native)`,
     )
-    .option('--rate <n>', `operations a second, over all clients (default: ${DEFAULTS.rate})`)
+    .option('--rate <n>', `total operations per second (default: ${DEFAULTS.rate})`)
     .option('--state <memory|disk>', 'where the members keep their state (default: memory)')
     .option('--out <dir>', 'directory for the run folder', 'runs')
-    .option('--data <dir>', 'directory for the data, which is kept (default: the run folder)')
+    .option('--data <dir>', 'keep the data in this directory (default: the run folder)')
     .option('--save', 'also keep logs and data of a run that passes')
     .option('--json', 'print one JSON object on stdout')
     .addHelpText('after', () => ['', 'Classes of faults:', ...classes].join('\n'))
     .examples(
-      ['chaos --for 60s --json', 'a minute of everything, for a program'],
+      ['chaos --for 60s --json', 'one minute with all faults, as JSON'],
       ['chaos -n 5 --faults kill --every 500ms', 'one kill -9 after another'],
-      ['chaos --api redis,uring --faults kill', 'through the ports of two other systems'],
-      ['chaos elections/mute-leader', 'a scenario of the simulator, with real processes'],
+      ['chaos --api redis,uring --faults kill', 'through the Redis and uring protocols'],
+      ['chaos elections/mute-leader', 'a simulator scenario, with real processes'],
     )
     .runs((names: string[], flags: ChaosFlags) => chaos(names, flags));
 }
 
-/** One run, checked before anything starts. */
+/** The input of one run, validated before anything starts. */
 interface Act {
   readonly plan: Plan;
   readonly weather: Partial<NetworkKnobs>;
@@ -101,26 +101,28 @@ interface Act {
 async function chaos(names: readonly string[], flags: ChaosFlags): Promise<number> {
   const seed = flags.seed ?? randomBytes(4).toString('hex');
   if (seed === '') throw new UsageError('--seed: give some text, such as --seed 1.');
-  const acts = names.length === 0 ? [drawnAct(seed, flags)] : writtenActs(names, seed, flags);
-  const apis = apisOf(flags.api, acts);
+  const acts = names.length === 0 ? [randomRun(seed, flags)] : scenarioRuns(names, seed, flags);
+  const apis = parseApis(flags.api, acts);
   assertWritable(flags.out);
   const data = dataFolder(flags.data);
+
   const reports = await interruptible(async (signal) => {
     const done: ChaosReport[] = [];
     for (const act of acts) {
       if (signal.aborted && done.length > 0) break;
       const place = data !== null && acts.length > 1 ? path.join(data, `${done.length + 1}`) : data;
-      const report = await perform(act, apis, place, flags, signal);
+      const report = await execute(act, apis, place, flags, signal);
       if (!flags.json) out(chaosText(report));
       done.push(report);
     }
     return done;
   });
-  if (flags.json) out(JSON.stringify(together(reports)));
-  return gravest(reports);
+
+  if (flags.json) out(JSON.stringify(combinedJson(reports)));
+  return worstExitCode(reports);
 }
 
-async function perform(
+async function execute(
   { plan, weather }: Act,
   apis: readonly ChaosApi[],
   data: string | null,
@@ -130,6 +132,7 @@ async function perform(
   const folder = new ChaosFolder(flags.out, plan, data);
   const isQuiet = flags.json === true && !process.stderr.isTTY;
   const status = statusLine(isQuiet);
+
   let result: ChaosResult;
   try {
     result = await runChaos({
@@ -144,6 +147,7 @@ async function perform(
   } finally {
     status.stop();
   }
+
   const { scenario, seed } = plan;
   const { histories } = folder;
   const report = { scenario, seed, result, folder: shownPath(folder.path), histories };
@@ -154,7 +158,7 @@ async function perform(
 
 // --- the plan
 
-function drawnAct(seed: string, flags: ChaosFlags): Act {
+function randomRun(seed: string, flags: ChaosFlags): Act {
   const milliseconds = parseTime('--for', flags.for ?? DEFAULTS.for);
   const every = parseTime('--every', flags.every ?? DEFAULTS.every);
   const scenario = flagScenario({
@@ -162,36 +166,36 @@ function drawnAct(seed: string, flags: ChaosFlags): Act {
     clients: wholeNumber('--clients', flags.clients ?? DEFAULTS.clients, 1, MAX_CLIENTS),
     rate: wholeNumber('--rate', flags.rate ?? DEFAULTS.rate, 1, MAX_RATE),
     milliseconds: Math.round(milliseconds),
-    state: stateOf(flags.state),
+    state: parseState(flags.state),
   });
   const plan = chaosPlan(scenario, seed);
-  const faults = drawSchedule(seed, classesOf(flags.faults), plan.duration, every * 1000);
+  const faults = drawSchedule(seed, parseClasses(flags.faults), plan.duration, every * 1000);
   return { plan: { ...plan, faults }, weather: {} };
 }
 
-function stateOf(text = 'memory'): 'memory' | 'disk' {
+function parseState(text = 'memory'): 'memory' | 'disk' {
   if (text === 'memory' || text === 'disk') return text;
   throw new UsageError(`--state ${text}: give memory or disk.`);
 }
 
-/** Each protocol needs at least one client. */
-function apisOf(text: string | undefined, acts: readonly Act[]): readonly ChaosApi[] {
-  const apis = [...new Set(named('--api', 'protocol', text ?? 'native', CHAOS_APIS))];
+/** Parses --api. Each protocol needs at least one client. */
+function parseApis(text: string | undefined, acts: readonly Act[]): readonly ChaosApi[] {
+  const apis = [...new Set(parseNames('--api', 'protocol', text ?? 'native', CHAOS_APIS))];
   const fewest = Math.min(...acts.map(({ plan }) => plan.workload.clients));
   if (text === undefined || fewest >= apis.length) return apis;
   throw new UsageError(
-    `--api ${text}: ${fewest} clients cannot speak ${apis.length} protocols; give more --clients.`,
+    `--api ${text}: ${fewest} clients are too few for ${apis.length} protocols; give more --clients.`,
   );
 }
 
-function classesOf(text: string | undefined): readonly ChaosClassName[] {
+function parseClasses(text: string | undefined): readonly ChaosClassName[] {
   if (text === undefined) return CHAOS_CLASS_NAMES;
   if (text === 'none') return [];
-  return named('--faults', 'class', text, CHAOS_CLASS_NAMES);
+  return parseNames('--faults', 'class', text, CHAOS_CLASS_NAMES);
 }
 
-/** Names, separated by commas. */
-function named<T extends string>(
+/** Parses a comma-separated list of names. Throws UsageError for an unknown name. */
+function parseNames<T extends string>(
   flag: string,
   what: string,
   text: string,
@@ -206,49 +210,50 @@ function named<T extends string>(
   });
 }
 
-function writtenActs(names: readonly string[], seed: string, flags: ChaosFlags): Act[] {
-  const given = OF_THE_FILE.find((name) => flags[name] !== undefined);
+function scenarioRuns(names: readonly string[], seed: string, flags: ChaosFlags): Act[] {
+  const given = SCENARIO_OPTIONS.find((name) => flags[name] !== undefined);
   if (given !== undefined) {
-    throw new UsageError(`--${given}: a scenario file says that itself; give one or the other.`);
+    throw new UsageError(`--${given}: the scenario file sets this itself; give one or the other.`);
   }
+
   const sources = findScenarios(names);
   const scenarios = sources.map(loadScenario);
   const wrong = scenarios.flatMap((scenario, at) =>
     refusalsOf(scenario).map((why) => `${sources[at]!.file}: ${why}`),
   );
   if (wrong.length > 0) {
-    throw new UsageError(`real processes cannot play this:\n${wrong.join('\n')}`);
+    throw new UsageError(`this cannot run on real processes:\n${wrong.join('\n')}`);
   }
   return scenarios.map((scenario) => ({
     plan: chaosPlan(scenario, seed),
-    weather: weatherOf(scenario),
+    weather: networkOf(scenario),
   }));
 }
 
-function weatherOf({ network: { latency, drop } }: Scenario): Partial<NetworkKnobs> {
+function networkOf({ network: { latency, drop } }: Scenario): Partial<NetworkKnobs> {
   return { ...(latency !== undefined && { latency }), ...(drop !== undefined && { drop }) };
 }
 
-/** Null: inside the run folder. */
+/** Resolves --data. Returns null if the data belongs in the run folder. */
 function dataFolder(data: string | undefined): string | null {
   if (data === undefined) return null;
   if (existsSync(data) && readdirSync(data).length > 0) {
-    throw new UsageError(`--data ${data}: there is something there; a run begins with nothing.`);
+    throw new UsageError(`--data ${data}: the directory is not empty. Choose an empty one.`);
   }
   return path.resolve(data);
 }
 
 // --- the result
 
-/** The order in which one of several results counts. */
-const GRAVITY = [EXIT.safety, EXIT.liveness, EXIT.interrupted, EXIT.inconclusive, EXIT.pass];
+/** Exit codes, from most to least severe. */
+const SEVERITY = [EXIT.safety, EXIT.liveness, EXIT.interrupted, EXIT.inconclusive, EXIT.pass];
 
-function gravest(reports: readonly ChaosReport[]): number {
+function worstExitCode(reports: readonly ChaosReport[]): number {
   const exits = new Set(reports.map(({ result }) => result.exit));
-  return GRAVITY.find((exit) => exits.has(exit)) ?? EXIT.internal;
+  return SEVERITY.find((exit) => exits.has(exit)) ?? EXIT.internal;
 }
 
-function together(reports: readonly ChaosReport[]): unknown {
+function combinedJson(reports: readonly ChaosReport[]): unknown {
   const [only, ...others] = reports.map(chaosJson);
-  return others.length === 0 ? only : { exitCode: gravest(reports), runs: [only, ...others] };
+  return others.length === 0 ? only : { exitCode: worstExitCode(reports), runs: [only, ...others] };
 }

@@ -25,31 +25,32 @@ export function addCheck(program: CliCommand): void {
   program
     .command('check')
     .description(
-      'Reads the operations that clients of any system recorded, and searches for an order in which a single copy of the data gives the same answers. ' +
-        'If there is none, prints the fewest operations that prove it. An undecided history never passes. ' +
-        'One event looks like {"process":1,"type":"invoke","f":"write","value":5}; docs/histories.md says more.',
+      'Checks a client history from any system for linearizability. If it is not linearizable, ' +
+        'prints a minimal set of operations that proves it. An undecided history never passes. ' +
+        'An event looks like {"process":1,"type":"invoke","f":"write","value":5}; ' +
+        'docs/histories.md in the package has the format.',
     )
     .argument(
       '<history>',
-      "a file (JSON, one JSON object a line, or Jepsen's EDN), a folder such as Jepsen's store, or - for standard input",
+      "a file (JSON, NDJSON or Jepsen's EDN), a folder such as Jepsen's store, or - for stdin",
     )
-    .option('--model <name>', `what the clients used: ${KNOWN}`, 'kv')
-    .option('--initial <value>', 'its state before the first operation, if not empty; as JSON')
-    .option('--keyed', 'each value is [key value]: judge every key by itself')
-    .option('--no-keyed', 'no value is [key value], even if all look like it')
+    .option('--model <name>', `the model to check against: ${KNOWN}`, 'kv')
+    .option('--initial <value>', 'the initial state as JSON (default: empty)')
+    .option('--keyed', 'treat each value as [key value], and check each key separately')
+    .option('--no-keyed', 'never treat values as [key value]')
     .addOption(
       new Option(
         '--order <which>',
-        'trust the order of the lines or that of the times, where they differ. If hosts have different clocks, neither can be trusted',
+        'order events by line or by timestamp, if the two disagree; neither is reliable if the hosts have different clocks',
       ).choices(['lines', 'time']),
     )
-    .option('--steps <N>', 'give up, undecided, after about this many search steps')
+    .option('--steps <N>', 'give up as undecided after about this many search steps')
     .option('--json', 'print one JSON object on stdout')
     .examples(
-      ['check runs/swarm-seed-17/history.ndjson', 'what the clients of a kept run saw'],
-      ['check store --model cas-register', 'the newest run of Jepsen'],
-      ['check log.ndjson --model register --initial 0', 'a register that began as 0'],
-      ['check - --json < history.json', 'from a pipe, for a program'],
+      ['check runs/swarm-seed-17/history.ndjson', 'the history of a saved run'],
+      ['check store --model cas-register', 'the latest Jepsen run'],
+      ['check log.ndjson --model register --initial 0', 'a register that starts at 0'],
+      ['check - --json < history.json', 'from stdin, as JSON'],
     )
     .runs((given: string, flags: CheckFlags) => check(given, flags));
 }
@@ -61,7 +62,7 @@ function parseSteps(text: string | undefined): { maxSteps?: number } {
   throw new UsageError(`--steps ${text}: give a whole number above 0.`);
 }
 
-/** JSON or EDN: `0`, `""`, `{"x":0}`, `{:x 0}`. */
+/** Parses --initial as JSON or EDN: `0`, `""`, `{"x":0}`, `{:x 0}`. */
 function parseInitial(text: string | undefined): { initial?: unknown } {
   if (text === undefined) return {};
   try {
@@ -85,24 +86,26 @@ async function check(given: string, flags: CheckFlags): Promise<number> {
     ...(keyed !== undefined && { keyed }),
   };
   if (assumed.initial !== undefined && choice.takes?.(assumed.initial) !== true) {
-    throw new UsageError(`--initial ${flags.initial}: ${flags.model} cannot begin so.`);
+    throw new UsageError(`--initial ${flags.initial}: not a valid state of ${flags.model}.`);
   }
+
   const file = findHistory(given);
   const parsed = readHistory(file);
   const { verdict, model, notes } = judge(parsed, choice, assumed);
   const { leftOut } = parsed;
+
   if (flags.json) {
     outObject({ file, model: flags.model, ...verdict, leftOut, notes });
   } else {
     const counts = Object.entries(leftOut).map(([what, count]) => `${what} (${count})`);
     const all = counts.length === 0 ? notes : [`Left out: ${counts.join(', ')}.`, ...notes];
     const text = [explain(verdict, model), ...all].join('\n');
-    out(`${colour(verdict)}  ${file}\n${harmless(text)}`);
+    out(`${verdictLabel(verdict)}  ${file}\n${harmless(text)}`);
   }
   return verdictExit(verdict);
 }
 
-function colour({ verdict }: Verdict): string {
+function verdictLabel({ verdict }: Verdict): string {
   if (verdict === 'ok') return pc.green('linearizable');
   return verdict === 'illegal' ? pc.red('ILLEGAL') : pc.yellow('UNDECIDED');
 }

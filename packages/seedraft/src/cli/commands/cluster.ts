@@ -65,47 +65,41 @@ export function addCluster(program: CliCommand): void {
     .command('up')
     .summary('start a local cluster and keep it running')
     .description(
-      'Starts members as processes of this machine, shows their logs, and stops them at Ctrl-C. ' +
+      'Starts members as local processes, shows their logs, and stops them on Ctrl-C. ' +
         `Other commands in this directory find the cluster through ${CLUSTER_FILE}.`,
     )
-    .option('-n, --members <n>', 'number of members (default: 3, or as before if --data has data)')
-    .option('--data <dir>', 'directory for the data; without it the data is deleted at the end')
-    .option(
-      '--directory <dir>',
-      'directory in which other commands find the cluster (default: the working directory)',
-    )
-    .option('--port <port>', 'the first of the ports, three a member (default: free ones)')
+    .option('-n, --members <n>', 'number of members (default: 3, or the number stored in --data)')
+    .option('--data <dir>', 'keep the data in this directory (default: deleted on exit)')
+    .option('--directory <dir>', `where to write ${CLUSTER_FILE} (default: the working directory)`)
+    .option('--port <port>', 'first port; each member uses three (default: free ports)')
     .addOption(
       new Option(
         '--api <protocol=port>',
-        "also serve another system's client protocol, the first member at this port and each other one at the next",
+        'also serve another client protocol, such as redis; members use consecutive ports',
       ).argParser((text: string, before: readonly string[] = []) => [
         ...before,
         ...text.split(','),
       ]),
     )
-    .option('--api-testing', 'with --api: routes that disconnect a member and connect it again')
+    .option('--api-testing', 'with --api: enable routes that disconnect and reconnect a member')
     .option(
       '--api-origin <origin>',
-      'with --api: origins of web pages that may use it (several with commas; *: any)',
+      'with --api: allowed CORS origins, comma-separated, or * for any',
     )
     .option(
       '--restore <file>',
-      'begin with the state of a backup (a file or s3://); the data folder must be empty',
+      'start from a backup (a file or s3://); the data directory must be empty',
     )
     .use(addEndpointOption)
     .use(addLatestOption)
-    .option('--state <where>', 'memory, or disk: the state may be larger than the memory')
-    .option('--backup <s3://bucket/prefix>', 'the leader writes backups there')
+    .option('--state <where>', 'memory, or disk for a state larger than memory')
+    .option('--backup <s3://bucket/prefix>', 'write periodic backups to this location')
     .option('--backup-every <time>', 'with --backup: how often (default: 1d)')
     .option('--backup-keep <n>', 'with --backup: how many to keep (default: all)')
     .option('--log-level <level>', 'debug, info, warn, error or silent', 'info')
     .examples(
-      ['cluster up', 'three members on free ports, nothing is kept'],
-      [
-        'cluster up -n 5 --data ./cluster',
-        'five members; the next start with this --data finds their data',
-      ],
+      ['cluster up', 'three members on free ports, with temporary data'],
+      ['cluster up -n 5 --data ./cluster', 'five members whose data survives a restart'],
       ['cluster up --api raftnode=9001', "also raftnode's protocol, at 9001, 9002 and 9003"],
       ['cluster up --restore monday.backup', 'three members with the state of a backup'],
       ['kv put greeting hello', 'from another terminal, in the same directory'],
@@ -115,9 +109,9 @@ export function addCluster(program: CliCommand): void {
 
 async function up(flags: UpFlags): Promise<number> {
   const directory = path.resolve(flags.directory ?? '.');
-  refuseSecondCluster(directory);
+  claimDirectory(directory);
   if (flags.latest && flags.restore === undefined) {
-    throw new UsageError('--latest goes with --restore s3://BUCKET/PREFIX/.');
+    throw new UsageError('--latest requires --restore s3://BUCKET/PREFIX/.');
   }
   const held = flags.restore === undefined ? null : await holdBackup(flags.restore, flags);
   try {
@@ -130,12 +124,13 @@ async function up(flags: UpFlags): Promise<number> {
 async function start(flags: UpFlags, directory: string, held: HeldBackup | null): Promise<number> {
   const backup = held?.backup ?? null;
   const folder = dataFolder(flags.data);
-  const kept = await whatToStart(flags, folder, backup);
+  const kept = await clusterSettings(flags, folder, backup);
   const apis = (flags.api ?? []).map(apiSetting);
-  let phase: 'starting' | 'up' | 'stopping' = 'starting';
   const isLarge = backup !== null && flags.state === undefined && needsDisk(backup);
   if (isLarge)
     note('The state is too large for memory: using --state disk. Give it at each start.');
+
+  let phase: 'starting' | 'up' | 'stopping' = 'starting';
   let firstExit: Exit | null = null;
   const cluster = await LocalCluster.plan({
     cluster: kept.cluster,
@@ -147,15 +142,18 @@ async function start(flags: UpFlags, directory: string, held: HeldBackup | null)
     onLine: (member, line) => note(`${colourOf(member)(member.name.padEnd(3))} ${line}`),
     onExit: (member, exit) => {
       firstExit ??= exit;
-      if (phase === 'up') note(`${colourOf(member)(member.name)} ${ended(cluster, member, exit)}`);
+      if (phase === 'up')
+        note(`${colourOf(member)(member.name)} ${describeExit(cluster, member, exit)}`);
     },
   });
+
   try {
-    await refuseTakenPorts(cluster, folder, flags);
+    await assertPortsFree(cluster, folder, flags);
     if (backup !== null) await restoreAll(backup, cluster, kept.cluster);
     // The backup may be large, and its data is now in the members' directories.
     held?.release();
     writeKeptCluster(folder, kept);
+
     const stopped = untilInterrupted();
     const ready = cluster.members.map((member) => cluster.start(member).ready);
     writeClusterFile(clusterFile(cluster, kept.cluster), directory);
@@ -163,12 +161,13 @@ async function start(flags: UpFlags, directory: string, held: HeldBackup | null)
       await Promise.race([Promise.all(ready), stopped]);
     } catch (error) {
       note(`${pc.red('error:')} ${(error as Error).message}\nThe others are stopped too.`);
-      return codeOf(firstExit);
+      return startFailureCode(firstExit);
     }
+
     phase = 'up';
-    out(welcome(cluster, flags.data === undefined ? null : folder, directory));
+    out(startupBanner(cluster, flags.data === undefined ? null : folder, directory));
     await stopped;
-    note('stopping all members (once more Ctrl-C: at once)');
+    note('stopping all members (press Ctrl-C again to force)');
     return EXIT.pass;
   } finally {
     phase = 'stopping';
@@ -178,7 +177,7 @@ async function start(flags: UpFlags, directory: string, held: HeldBackup | null)
   }
 }
 
-/** Flags for every member. */
+/** Returns the `serve` flags that every member gets. */
 function serveFlags(flags: UpFlags): string[] {
   const { backup, backupEvery, backupKeep, s3Endpoint } = flags;
   const valued = {
@@ -188,7 +187,7 @@ function serveFlags(flags: UpFlags): string[] {
     '--backup': backup,
     '--backup-every': backupEvery,
     '--backup-keep': backupKeep,
-    // Also used for the backup from which the cluster begins.
+    // Without --backup the endpoint is only meant for --restore.
     '--s3-endpoint': backup === undefined ? undefined : s3Endpoint,
   };
   const given = Object.entries(valued).flatMap(([name, value]) =>
@@ -197,10 +196,8 @@ function serveFlags(flags: UpFlags): string[] {
   return [...given, ...(flags.apiTesting ? ['--api-testing'] : [])];
 }
 
-/**
- * A folder that already holds a cluster determines its settings; for an empty one, the flags do.
- */
-async function whatToStart(
+/** Returns the settings of the cluster stored in `folder`, or new ones from the flags. */
+async function clusterSettings(
   flags: UpFlags,
   folder: string,
   backup: BackupFile | null,
@@ -212,6 +209,7 @@ async function whatToStart(
       ? null
       : wholeNumber('--port', flags.port, 1, 65_536 - 3 * MAX_MEMBERS);
   const before = readKeptCluster(folder);
+
   if (before === null) {
     if (backup !== null && readdirSync(folder).length > 0) {
       throw new UsageError(`--restore: ${shownPath(folder)} is not empty; name another folder.`);
@@ -222,28 +220,29 @@ async function whatToStart(
     const cluster = backup === null ? 'local' : restoredClusterId(backup, randomUUID());
     return { version: 1, cluster, ports };
   }
+
   const shown = shownPath(folder);
   if (backup !== null) {
     throw new UsageError(
-      `--restore: ${shown} holds cluster ${before.cluster}, and a running cluster is never set back; name an empty folder.`,
+      `--restore: ${shown} holds cluster ${before.cluster}, and an existing cluster cannot be rolled back; name an empty folder.`,
     );
   }
   const count = before.ports.length / 3;
   if (size !== null && size !== count) {
-    throw new UsageError(`--members ${size}: the data in ${shown} is of ${count} members.`);
+    throw new UsageError(`--members ${size}: the cluster in ${shown} has ${count} members.`);
   }
   if (port !== null && port !== before.ports[0]) {
     throw new UsageError(
-      `--port ${port}: the members of ${shown} know each other by ports from ${before.ports[0]} on; leave it out.`,
+      `--port ${port}: the cluster in ${shown} uses ports from ${before.ports[0]} on; leave it out.`,
     );
   }
   return before;
 }
 
 async function restoreAll(backup: BackupFile, cluster: LocalCluster, name: string): Promise<void> {
-  const members = cluster.members.map(({ place, name: called, peer, client }) => ({
+  const members = cluster.members.map(({ place, name: memberName, peer, client }) => ({
     id: place,
-    name: called,
+    name: memberName,
     peerAddress: peer,
     clientAddress: client,
   }));
@@ -258,18 +257,18 @@ function clusterFile(cluster: LocalCluster, name: string) {
   return { version: 1, cluster: name, pid: process.pid, members } as const;
 }
 
-function refuseSecondCluster(directory: string): void {
+function claimDirectory(directory: string): void {
   const running = readClusterFile(directory);
   if (running !== null && isAlive(running)) {
     throw new UsageError(
-      `a cluster runs in this directory already (process ${running.pid}, ${CLUSTER_FILE}): stop it, or start this one elsewhere.`,
+      `a cluster is already running in this directory (process ${running.pid}, ${CLUSTER_FILE}): stop it, or start this one elsewhere.`,
     );
   }
   try {
     prepareClusterFile(directory);
   } catch (error) {
     throw new UsageError(
-      `${directory} ${writeProblem(error)}; name another folder for ${CLUSTER_FILE}, by which the other verbs find the cluster: --directory DIR.`,
+      `${directory} ${writeProblem(error)}; name another folder for ${CLUSTER_FILE}, by which other commands find the cluster: --directory DIR.`,
     );
   }
 }
@@ -284,11 +283,12 @@ function dataFolder(data: string | undefined): string {
   return path.resolve(data);
 }
 
-function welcome(cluster: LocalCluster, kept: string | null, directory: string): string {
+function startupBanner(cluster: LocalCluster, kept: string | null, directory: string): string {
   const apisOf = (member: LocalMember) =>
     Object.entries(cluster.describe(member).apis ?? {})
       .map(([name, at]) => `  ${name} ${at}`)
       .join('');
+
   const rows = cluster.members.map(
     (member) =>
       `  ${colourOf(member)(member.name.padEnd(3))} clients ${member.client}  members ${member.peer}  page http://${member.http}/${apisOf(member)}`,
@@ -308,13 +308,13 @@ function welcome(cluster: LocalCluster, kept: string | null, directory: string):
   ].join('\n');
 }
 
-/** The code with which a member failed to start. */
-function codeOf(exit: Exit | null): number {
+/** Returns the exit code for a member that failed to start. */
+function startFailureCode(exit: Exit | null): number {
   return exit?.code === EXIT.usage ? EXIT.usage : EXIT.internal;
 }
 
-/** The consequences for the cluster, and the command that starts the member again. */
-function ended(cluster: LocalCluster, member: LocalMember, { code, signal }: Exit): string {
+/** Describes a member's exit, its effect on the cluster, and how to restart the member. */
+function describeExit(cluster: LocalCluster, member: LocalMember, { code, signal }: Exit): string {
   const how = signal === null ? `ended with exit code ${code}` : `was ended by ${signal}`;
   const all = cluster.members.length;
   const left = cluster.running;
@@ -332,7 +332,7 @@ function ended(cluster: LocalCluster, member: LocalMember, { code, signal }: Exi
  * Checks all ports before anything is started or written, so that all problems are reported at
  * once.
  */
-async function refuseTakenPorts(
+async function assertPortsFree(
   cluster: LocalCluster,
   folder: string,
   flags: UpFlags,
@@ -343,28 +343,30 @@ async function refuseTakenPorts(
     { what: `metrics at ${name}`, at: http },
     ...Object.entries(apis).map(([protocol, at]) => ({ what: `${protocol} at ${name}`, at })),
   ]);
-  const ofApis = new Set(cluster.members.flatMap(({ apis }) => Object.values(apis)));
-  const flaws: string[] = [];
-  let isApis = true;
+
+  const apiAddresses = new Set(cluster.members.flatMap(({ apis }) => Object.values(apis)));
+  const problems: string[] = [];
+  let areAllApiPorts = true;
   const seen = new Map<string, string>();
   for (const { what, at } of wanted) {
     const { host, port } = parseAddress(at)!;
     const other = seen.get(at);
-    const flaw = other === undefined ? await probePort(host, port) : `is for ${other} too`;
+    const problem = other === undefined ? await probePort(host, port) : `is for ${other} too`;
     seen.set(at, what);
-    if (flaw === null) continue;
-    flaws.push(`  ${at} (${what}) ${flaw}`);
-    isApis &&= ofApis.has(at);
+    if (problem === null) continue;
+    problems.push(`  ${at} (${what}) ${problem}`);
+    areAllApiPorts &&= apiAddresses.has(at);
   }
-  if (flaws.length === 0) return;
+
+  if (problems.length === 0) return;
   const isKept = readKeptCluster(folder) !== null;
-  const help = isApis
-    ? 'Give --api other ports, or stop who has these.'
+  const help = areAllApiPorts
+    ? 'Give --api other ports, or stop the processes that use these.'
     : isKept
-      ? `Stop who has them: the members of ${shownPath(folder)} know each other by these ports.`
-      : `Stop who has them, or ${flags.port === undefined ? 'try again' : 'give another --port, or none for free ones'}.`;
+      ? `Stop the processes that use them: the cluster in ${shownPath(folder)} needs these ports.`
+      : `Stop the processes that use them, or ${flags.port === undefined ? 'try again' : 'give another --port, or none for free ones'}.`;
   throw new UsageError(
-    `no member was started, for not all ports are free:\n${flaws.join('\n')}\n${help}`,
+    `no member was started, because some ports are not free:\n${problems.join('\n')}\n${help}`,
   );
 }
 

@@ -1,6 +1,6 @@
 /**
- * `seedraft compat`: the command lines of other systems, with seedraft members behind them. compat/
- * interprets their arguments.
+ * `seedraft compat`: starts a member from the command line of another system. server/compat
+ * interprets the arguments.
  */
 import { Option } from 'commander';
 import { distraftLaunch } from '../../server/compat/distraft.ts';
@@ -14,8 +14,8 @@ export function addCompat(program: CliCommand): void {
   const compat = program
     .command('compat')
     .description(
-      'Quick starts of raftnode, distraft, uring and raftify work with only the name of the program changed. ' +
-        'Members stand open to everybody, as theirs do, unless SEEDRAFT_CLUSTER_SECRET is set.',
+      'Accepts the command lines of raftnode, distraft, uring and raftify. As in those systems, ' +
+        'members are unauthenticated, unless SEEDRAFT_CLUSTER_SECRET is set.',
     );
   addRaftnode(compat);
   addDistraft(compat);
@@ -32,10 +32,10 @@ function addRaftnode(compat: CliCommand): void {
     .addOption(new Option('--store <kind>', 'memory or database').choices(['memory', 'database']))
     .option('-d, --database [name]', 'keep the data under this name')
     .option('-v, --volume <dir>', 'keep the data here')
-    .option('-t, --timeout <seconds>', 'accepted; every request ends within 5 s')
+    .option('-t, --timeout <seconds>', 'ignored; requests time out after 5 s')
     .examples([
       'compat raftnode --ip 127.0.0.1:5001 --peers 127.0.0.1:5002,127.0.0.1:5003',
-      'one of three; LOW_TIMEOUT, HIGH_TIMEOUT, HB_TIME (ms) and LOG_LEVEL are read',
+      'one of three; reads LOW_TIMEOUT, HIGH_TIMEOUT, HB_TIME (ms) and LOG_LEVEL',
     ])
     .runs((flags: RaftnodeFlags) => launch(raftnodeLaunch(flags, process.env)));
 }
@@ -54,25 +54,29 @@ function addDistraft(compat: CliCommand): void {
 }
 
 function addUring(compat: CliCommand): void {
-  const many = (text: string, before: readonly string[] = []) => [...before, ...text.split(',')];
+  const collect = (text: string, before: readonly string[] = []) => [...before, ...text.split(',')];
   compat
     .command('uring')
     .summary('REST, WebSocket and a ring of vnodes')
     .requiredOption('-i, --id <n>', "this member's number")
     .requiredOption('-e, --endpoint <host:port>', 'address of this member, for members and clients')
-    .option('-b, --bootstrap', 'begin the cluster')
+    .option('-b, --bootstrap', 'bootstrap a new cluster')
     .addOption(
       new Option('-p, --peers <host:port>', 'address of another member; may be repeated').argParser(
-        many,
+        collect,
       ),
     )
     .option('-r, --ring-size <n>', 'with -b: the size of the ring')
     .option('--http <host:port>', 'address for clients, if it is not the endpoint')
-    .option('--answers <form>', 'where documentation and later code differ: head or doc', 'head')
+    .option(
+      '--answers <form>',
+      "reply like uring's latest code (head) or its documentation (doc)",
+      'head',
+    )
     .examples(
       [
         'compat uring -i 1 -b -e 127.0.0.1:8081 -p 127.0.0.1:8082',
-        'the first; then at it: POST /node/2',
+        'the first member; POST /node/2 to it adds the second',
       ],
       ['compat uring -i 2 -e 127.0.0.1:8082 -p 127.0.0.1:8081', 'waits until member 1 adds it'],
     )
@@ -87,10 +91,13 @@ function addRaftify(compat: CliCommand): void {
     .requiredOption('--web-server <host:port>', 'address for HTTP')
     .option('--peer-addr <host:port>', 'join the cluster of this member')
     .examples(
-      ['compat raftify --raft-addr 127.0.0.1:60061 --web-server 127.0.0.1:8001', 'the first'],
+      [
+        'compat raftify --raft-addr 127.0.0.1:60061 --web-server 127.0.0.1:8001',
+        'the first member',
+      ],
       [
         'compat raftify --raft-addr 127.0.0.1:60062 --web-server 127.0.0.1:8002 --peer-addr 127.0.0.1:60061',
-        'one more',
+        'another member',
       ],
     )
     .runs((flags: RaftifyFlags) => launch(raftifyLaunch(flags)));

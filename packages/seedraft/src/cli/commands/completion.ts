@@ -1,7 +1,4 @@
-/**
- * `seedraft completion`: a script by which a shell completes commands and options, written from the
- * program's own description of them.
- */
+/** `seedraft completion`: generates a shell completion script from the registered commands. */
 import { Argument, type Command } from 'commander';
 import { EXIT } from '../../support/exit-codes.ts';
 import type { CliCommand } from '../command.ts';
@@ -12,7 +9,7 @@ const SHELLS = { bash, zsh, fish };
 export function addCompletion(program: CliCommand): void {
   program
     .command('completion')
-    .description('Prints a script that makes the shell complete commands and options of seedraft.')
+    .description('Prints a shell completion script for commands and options.')
     .addArgument(new Argument('<shell>', 'your shell').choices(Object.keys(SHELLS)))
     .examples(
       ['completion bash >> ~/.bashrc', 'for each new shell; zsh: ~/.zshrc'],
@@ -25,12 +22,12 @@ export function addCompletion(program: CliCommand): void {
 }
 
 interface Completion {
-  /** `kv get`; '' for the program itself. */
+  /** The command typed so far, such as `kv get`. Empty at the top level. */
   readonly after: string;
   readonly words: string;
 }
 
-/** The longest commands first. */
+/** Lists the completions of a command, subcommands first, so that the longest prefix matches. */
 function completions(command: Command, after = ''): readonly Completion[] {
   const names = command.commands.map((one) => one.name());
   const flags = command.options.map(({ long }) => long);

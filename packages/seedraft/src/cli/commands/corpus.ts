@@ -27,43 +27,47 @@ export function addCorpus(program: CliCommand): void {
     .description('Works on files that `fuzz --results FILE` wrote.');
   command
     .command('merge')
-    .summary('judge the results of many machines as one campaign')
+    .summary('merge the results of several machines into one campaign')
     .description(
-      'Reads results (one JSON object a line) and judges them as if one machine had run them all: the same campaign hash, the same exit codes. ' +
-        'The order of the files does not matter, and what several of them hold is counted once. Seeds that are in none of them fail the campaign.',
+      'Gives the same campaign hash and exit code as if one machine had run all seeds. The order ' +
+        'of the files does not matter, and duplicates count once. Missing seeds fail the campaign.',
     )
-    .argument('<file...>', 'files of results, or - for standard input')
-    .option('--seeds <N|A..B>', 'expected seeds: 1..N, or A..B (default: no holes)')
+    .argument('<file...>', 'result files, or - for stdin')
+    .option('--seeds <N|A..B>', 'expected seeds: 1..N, or A..B (default: any range without gaps)')
     .option('--results <file>', 'write the merged results to this new file')
     .option('--junit <file>', 'also write JUnit XML')
     .option('--json', 'print one JSON object on stdout')
     .examples(
       ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'on one of three machines'],
-      ['corpus merge *.ndjson --seeds 3000', 'then, anywhere: one verdict over all seeds'],
+      ['corpus merge *.ndjson --seeds 3000', 'one verdict for all seeds'],
     )
     .runs((files: string[], flags: MergeFlags) => mergeFiles(files, flags));
 }
 
 async function mergeFiles(files: readonly string[], flags: MergeFlags): Promise<number> {
-  const whole = flags.seeds === undefined ? null : parseSeeds(flags.seeds);
-  if (flags.seeds !== undefined && whole === null) {
+  const expected = flags.seeds === undefined ? null : parseSeeds(flags.seeds);
+  if (flags.seeds !== undefined && expected === null) {
     throw new UsageError(`--seeds ${flags.seeds}: say how many (3000), or which (1..3000).`);
   }
+
   const { campaigns, seeds } = readAll(files);
   const merging = merge(campaigns, seeds);
   if (!merging.ok) throw new UsageError(merging.sentence);
   prepareJunit(flags);
-  if (flags.results !== undefined) writeSum(flags.results, merging.merged);
-  return await publish(reportOf(merging.merged, whole, await wordsOf(merging.merged)), flags);
+  if (flags.results !== undefined) writeMerged(flags.results, merging.merged);
+  return await publish(
+    reportOf(merging.merged, expected, await configArgsOf(merging.merged)),
+    flags,
+  );
 }
 
-/** The arguments that select the campaign's config on this machine. */
-async function wordsOf({ campaign: { configFile } }: Merged): Promise<readonly string[]> {
+/** Returns the arguments that select the campaign's config on this machine. */
+async function configArgsOf({ campaign: { configFile } }: Merged): Promise<readonly string[]> {
   return configFile === null ? (await findConfig(false)).words : ['--config', configFile];
 }
 
-/** Never overwrites a file, since it may be one of the inputs. */
-function writeSum(file: string, { campaign, sums }: Merged): void {
+/** Writes the merged results. Never overwrites a file, since it may be one of the inputs. */
+function writeMerged(file: string, { campaign, sums }: Merged): void {
   const text = [campaign, ...sums].map((line) => `${JSON.stringify(line)}\n`).join('');
   try {
     writeFileSync(file, text, { flag: 'wx' });
@@ -77,7 +81,7 @@ function readAll(files: readonly string[]): { campaigns: CampaignLine[]; seeds: 
   const seeds: SeedsLine[] = [];
   for (const file of files) {
     const lines = readText(file).split('\n');
-    lines.forEach((text, place) => {
+    lines.forEach((text, index) => {
       if (text.trim() === '') return;
       const line = parseLine(text);
       if (!('wrong' in line)) {
@@ -85,8 +89,8 @@ function readAll(files: readonly string[]): { campaigns: CampaignLine[]; seeds: 
         else seeds.push(line);
       } else if (isTorn(text)) {
         // The machine was stopped while it wrote this line. Its seeds are reported as missing.
-        note(`${file}:${place + 1}: cut off; left out`);
-      } else throw new UsageError(`${file}:${place + 1}: ${line.wrong}.`);
+        note(`${file}:${index + 1}: cut off; left out`);
+      } else throw new UsageError(`${file}:${index + 1}: ${line.wrong}.`);
     });
   }
   return { campaigns, seeds };
@@ -98,21 +102,23 @@ function reportOf(
   words: readonly string[],
 ): CampaignReport {
   const { campaign, tally, covered, wallSeconds } = merged;
-  const hull = { first: covered[0]?.first ?? 1, last: covered.at(-1)?.last ?? 0 };
-  const missing = missingFrom(asked ?? hull, covered);
+  const span = { first: covered[0]?.first ?? 1, last: covered.at(-1)?.last ?? 0 };
+  const missing = missingFrom(asked ?? span, covered);
+
   const fileOf = (unit: number): string =>
     campaign.scenarios[unit % campaign.scenarios.length]!.file;
   const free = campaign.scenarios.filter(({ leavesAllToTheSeed }) => leavesAllToTheSeed).length;
   const vacuity = checkVacuity(free, campaign.scenarios.length, tally, campaign.expected);
   const result = { tally, interrupted: false, wallSeconds, workers: 1 };
   const found = campaignVerdict(result, tally.failures, vacuity);
+
   return {
     result,
     failures: tally.failures.map((unit) =>
       listed({ file: fileOf(unit.unit), text: '' }, unit, { ...NO_CONFIG, words }),
     ),
     vacuity,
-    verdict: withHoles(found, merged.disagreements, missing),
+    verdict: withMergeProblems(found, merged.disagreements, missing),
     scenarios: campaign.scenarios.length,
     root: campaign.root,
     seeds: listOf(covered),
@@ -125,10 +131,10 @@ const listOf = (ranges: readonly SeedRange[]): string | null =>
   ranges.length === 0 ? null : ranges.map(formatSeeds).join(',');
 
 /**
- * A failure of a run is worse than missing seeds, and a contradiction between machines is worse
- * than a failure on one of them.
+ * Adds the problems found by merging to a verdict. Disagreement between machines outranks a failed
+ * run, which outranks missing seeds.
  */
-function withHoles(
+function withMergeProblems(
   found: CampaignVerdict,
   disagreements: readonly string[],
   missing: readonly SeedRange[],

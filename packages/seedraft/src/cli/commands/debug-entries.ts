@@ -29,46 +29,45 @@ export function addDebugEntries(debug: CliCommand): void {
     .command('entries')
     .summary('the entries in a log')
     .description(
-      'Shows the entries of a data directory, whose member may be running, or of a running ' +
-        'member. Entries that a snapshot covers are gone. --json prints one object a line.',
+      'Prints the log entries of a data directory or a running member. Entries compacted into a ' +
+        'snapshot are not shown. --json prints one object per line.',
     )
     .argument('<dir or host:port>', "a data directory, or a member's client address")
-    .option('--from <index>', 'the first one shown', '1')
-    .option('--to <index>', 'the last one shown')
+    .option('--from <index>', 'first index to show', '1')
+    .option('--to <index>', 'last index to show')
     .use(addReachOptions)
     .examples(
       ['debug entries seedraft-data --from 1000 --to 1020', 'with their commands'],
-      ['debug entries 127.0.0.1:7401', 'as this member has them in memory'],
+      ['debug entries 127.0.0.1:7401', "from a running member's memory"],
     )
-    .runs((place: string, flags: EntryFlags) => entries(place, flags));
+    .runs((source: string, flags: EntryFlags) => entries(source, flags));
 }
 
-async function entries(place: string, flags: EntryFlags): Promise<number> {
+async function entries(source: string, flags: EntryFlags): Promise<number> {
   const from = wholeNumber('--from', flags.from);
   const to = flags.to === undefined ? Number.MAX_SAFE_INTEGER : wholeNumber('--to', flags.to);
   const isJson = flags.json === true;
-  if (!existsSync(place) && /^(\[[^\]]+\]|[^:\s/]+):\d{1,5}$/.test(place)) {
-    return await reach({ ...flags, endpoints: place, json: false }, async (client) => ({
-      text: textOf(await ofMember(client, place, { from, to }), isJson),
+
+  if (!existsSync(source) && /^(\[[^\]]+\]|[^:\s/]+):\d{1,5}$/.test(source)) {
+    return await reach({ ...flags, endpoints: source, json: false }, async (client) => ({
+      text: formatEntries(await fetchFromMember(client, source, { from, to }), isJson),
       json: null,
     }));
   }
-  const text = textOf(ofDirectory(place, { from, to }), isJson);
+
+  const text = formatEntries(readFromDirectory(source, { from, to }), isJson);
   if (text !== '') out(text);
   return EXIT.pass;
 }
 
-function ofDirectory(directory: string, { from, to }: Range): readonly Entry[] {
+function readFromDirectory(directory: string, { from, to }: Range): readonly Entry[] {
   const { member, sentence } = found(directory);
   if (member === null) throw new UsageError(`the log cannot be read: ${sentence}`);
   return member.core.entries.filter(({ index }) => index >= from && index <= to);
 }
 
-/**
- * Each answer contains a limited number of entries. The log may grow meanwhile; the entries that
- * existed at the beginning are enough.
- */
-async function ofMember(client: Client, address: string, range: Range): Promise<Entry[]> {
+/** Fetches entries page by page. Entries appended after the first request are ignored. */
+async function fetchFromMember(client: Client, address: string, range: Range): Promise<Entry[]> {
   const { lastIndex } = await client.status({ address });
   const to = Math.min(range.to, lastIndex);
   const all: Entry[] = [];
@@ -81,16 +80,16 @@ async function ofMember(client: Client, address: string, range: Range): Promise<
   return all;
 }
 
-function textOf(found: readonly Entry[], isJson: boolean): string {
-  if (isJson) return found.map((entry) => jsonText(plain(entry))).join('\n');
+function formatEntries(found: readonly Entry[], isJson: boolean): string {
+  if (isJson) return found.map((entry) => jsonText(entryJson(entry))).join('\n');
   const rows = found.map((entry) => {
-    const { index, term, kind, bytes, session, what } = plain(entry);
+    const { index, term, kind, bytes, session, what } = entryJson(entry);
     return [`${index}`, `${term}`, kind, `${bytes}`, session, shortened(what)];
   });
   return table(['index', 'term', 'kind', 'bytes', 'session', 'what'], rows);
 }
 
-function plain(entry: Entry) {
+function entryJson(entry: Entry) {
   const { index, term, data, configuration } = entry;
   const command = describeCommand(entry);
   const session =
@@ -107,10 +106,10 @@ function plain(entry: Entry) {
   };
 }
 
-const LONGEST = 100;
+const MAX_BODY_LENGTH = 100;
 
 function shortened(what: unknown): string {
   if (what === null) return '';
   const text = jsonText(what);
-  return text.length > LONGEST ? `${text.slice(0, LONGEST)}...` : text;
+  return text.length > MAX_BODY_LENGTH ? `${text.slice(0, MAX_BODY_LENGTH)}...` : text;
 }

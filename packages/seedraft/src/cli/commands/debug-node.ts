@@ -13,7 +13,7 @@ import { describeMembers } from '../shared/describe-members.ts';
 export function addDebugNode(debug: CliCommand): void {
   debug
     .command('node')
-    .summary('everything a running member says of itself')
+    .summary('the full status of a running member')
     .description(
       "Shows the member's identity, leader, log, snapshot and disk. A leader also shows the " +
         'progress of each follower.',
@@ -23,36 +23,43 @@ export function addDebugNode(debug: CliCommand): void {
     .runs((address: string, flags: ReachFlags) =>
       reach({ ...flags, endpoints: address }, async (client) => {
         const json = await client.status({ address });
-        return { text: outline(json), json };
+        return { text: statusText(json), json };
       }),
     );
 }
 
-/** Formats the status for people. */
-export function outline(of: MemberStatus): string {
-  const follows = of.leader === 0 ? 'nobody it knows of' : `member ${of.leader}`;
-  const leader = of.role === 'leader' ? 'itself' : `${follows} ${of.leaderAddress}`.trimEnd();
-  const problems = problemsOf(of);
+/** Formats a member's status as text. */
+export function statusText(status: MemberStatus): string {
+  const follows = status.leader === 0 ? 'nobody it knows of' : `member ${status.leader}`;
+  const leader =
+    status.role === 'leader' ? 'itself' : `${follows} ${status.leaderAddress}`.trimEnd();
+  const problems = problemsOf(status);
   const isFull = problems.some(({ code }) => code === 'DISK_FULL');
   const text = facts([
-    ['node', `${of.id} (${of.name}) of cluster ${of.clusterId}, incarnation ${of.incarnation}`],
-    ['role', `${of.role} in term ${of.term}`],
+    [
+      'node',
+      `${status.id} (${status.name}) of cluster ${status.clusterId}, incarnation ${status.incarnation}`,
+    ],
+    ['role', `${status.role} in term ${status.term}`],
     ['leader', leader],
-    ['members', describeMembers(of.configuration)],
-    ['log', `${of.firstIndex}..${of.lastIndex}, the last of term ${of.lastTerm}`],
-    ['committed', `${of.commitIndex}`],
-    ['applied', `${of.appliedIndex}, cluster time ${of.clusterTime} ms`],
-    ['snapshot', of.snapshotIndex === 0 ? 'none' : `of everything up to ${of.snapshotIndex}`],
-    ['state', `${of.stateBytes} bytes, digest ${of.stateDigest}`],
-    ['disk', of.damaged ?? (isFull ? 'full' : 'sound')],
-    ...(of.founding === null ? [] : [['founding', of.founding] as const]),
+    ['members', describeMembers(status.configuration)],
+    ['log', `${status.firstIndex}..${status.lastIndex}, the last of term ${status.lastTerm}`],
+    ['committed', `${status.commitIndex}`],
+    ['applied', `${status.appliedIndex}, cluster time ${status.clusterTime} ms`],
+    [
+      'snapshot',
+      status.snapshotIndex === 0 ? 'none' : `of everything up to ${status.snapshotIndex}`,
+    ],
+    ['state', `${status.stateBytes} bytes, digest ${status.stateDigest}`],
+    ['disk', status.damaged ?? (isFull ? 'full' : 'sound')],
+    ...(status.founding === null ? [] : [['founding', status.founding] as const]),
     ...problems.map(({ sentence }) => ['problem', withLocalCommands(sentence)] as const),
-    ['runs', `version ${of.version}, for ${Math.round(of.uptime / 1000)} s`],
+    ['runs', `version ${status.version}, for ${Math.round(status.uptime / 1000)} s`],
   ]);
-  return of.role === 'leader' ? `${text}\n\n${followers(of)}` : text;
+  return status.role === 'leader' ? `${text}\n\n${followerTable(status)}` : text;
 }
 
-function followers({ progress, lastIndex, configuration }: MemberStatus): string {
+function followerTable({ progress, lastIndex, configuration }: MemberStatus): string {
   const rows = progress.map(({ id, matchIndex, nextIndex, state }) => {
     const member = configuration.members.find((one) => one.id === id);
     const numbers = [matchIndex, nextIndex, lastIndex - matchIndex].map(String);

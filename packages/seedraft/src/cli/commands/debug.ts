@@ -21,12 +21,12 @@ export function addDebug(program: CliCommand): void {
     .command('persisted')
     .summary('what a data directory holds')
     .description(
-      "Shows the member's identity, what a start would find, the hard state, the extent of the " +
-        'log, and the members. The member may be running: a copy is read.',
+      "Shows the member's identity, recovery verdict, hard state, log range and configuration. " +
+        'It reads a copy, so the member may be running.',
     )
     .argument('<dir>')
     .option('--json', 'print one JSON object on stdout')
-    .examples(['debug persisted seedraft-data', 'before a member is given up'])
+    .examples(['debug persisted seedraft-data', 'check a directory before discarding it'])
     .runs((directory: string, flags: { json?: boolean }) =>
       persisted(directory, flags.json === true),
     );
@@ -36,12 +36,16 @@ export function addDebug(program: CliCommand): void {
 }
 
 function persisted(directory: string, json: boolean): number {
-  const of = found(directory);
-  out(json ? JSON.stringify(contents(of)) : facts([...whose(of), ...extent(of)]));
+  const inspection = found(directory);
+  out(
+    json
+      ? JSON.stringify(directoryJson(inspection))
+      : facts([...identityFacts(inspection), ...logFacts(inspection)]),
+  );
   return EXIT.pass;
 }
 
-function contents({ place, bytesOnDisk, identity, verdict, sentence, member }: Found) {
+function directoryJson({ place, bytesOnDisk, identity, verdict, sentence, member }: Found) {
   const core = member?.core ?? null;
   const { hardState = null, snapshot = null, repairUntil = 0 } = core ?? {};
   const log = core && logOf(core);
@@ -53,7 +57,7 @@ function contents({ place, bytesOnDisk, identity, verdict, sentence, member }: F
 type Core = NonNullable<Found['member']>['core'];
 type Facts = Parameters<typeof facts>[0];
 
-function whose({ place, bytesOnDisk, identity, verdict, sentence }: Found): Facts {
+function identityFacts({ place, bytesOnDisk, identity, verdict, sentence }: Found): Facts {
   return [
     ['directory', `${place}, ${bytesOnDisk} bytes`],
     [
@@ -66,8 +70,8 @@ function whose({ place, bytesOnDisk, identity, verdict, sentence }: Found): Fact
   ];
 }
 
-/** The readable part of the log. */
-function extent({ member }: Found): Facts {
+/** Describes the readable part of the log. */
+function logFacts({ member }: Found): Facts {
   if (member === null) return [];
   const { core } = member;
   const { hardState, snapshot, repairUntil } = core;
@@ -77,15 +81,16 @@ function extent({ member }: Found): Facts {
       ? 'no entries'
       : `${first}..${last}, ${entries} entries, the last of term ${lastTerm}`;
   const where = snapshot?.size === 0 ? 'in the state on disk' : `${snapshot?.size} bytes`;
-  const kept =
+  const snapshotText =
     snapshot === null
       ? 'none'
       : `${snapshot.lastIncludedIndex}@${snapshot.lastIncludedTerm}, ${where}`;
   const repair = `no vote and no acknowledgement before entry ${repairUntil} is back`;
+
   return [
     ['hard state', `term ${hardState.term}, vote for ${hardState.votedFor || 'nobody'}`],
     ['log', log],
-    ['snapshot', kept],
+    ['snapshot', snapshotText],
     ['members', describeMembers(latestConfiguration(member))],
     ...(repairUntil > 0 ? [['repair', repair] as const] : []),
   ];

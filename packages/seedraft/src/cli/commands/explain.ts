@@ -40,21 +40,20 @@ export function addExplain(program: CliCommand): void {
   program
     .command('explain')
     .description(
-      'Repeats the run and follows the violation back through messages, writes and elections. ' +
-        'Prints what happened, the rule, and the events that mattered, each with its reason. ' +
-        'Exits with the code of the run.',
+      'Reruns a failure and traces the violation back through messages, writes and elections. ' +
+        'Prints a summary, the broken rule and the relevant events. Exits with the code of the run.',
     )
     .use(addOneRun)
     .option(
       '--format <format>',
-      'text; ndjson: one event a line, with the events it follows from; shiviz: a log for ShiViz; edn: what clients saw, as Jepsen writes it',
+      'text; ndjson (events with their causes); shiviz (a ShiViz log); edn (a Jepsen history)',
       'text',
     )
-    .option('--all', 'every event that the violation follows from, not only those that mattered')
+    .option('--all', 'show every causal predecessor of the violation, not only the relevant ones')
     .use(addScenarioFlags)
     .examples(
       ['explain runs/swarm-seed-17/shrunk', 'why the smallest run fails'],
-      ['explain swarm --seed 17', 'runs it first, without a run folder'],
+      ['explain swarm --seed 17', 'without a run folder'],
       ['explain runs/swarm-seed-17 --format shiviz > 17.log', 'to open in ShiViz'],
       ['explain runs/swarm-seed-17 --all --format ndjson', 'for tools: every event that led to it'],
     )
@@ -62,35 +61,37 @@ export function addExplain(program: CliCommand): void {
 }
 
 async function explainRun(name: string, flags: ExplainFlags): Promise<number> {
-  const format = formatOf(flags);
+  const format = parseFormat(flags);
   const one = await oneRun(name, flags, 'explain');
   const { plan, inForce } = one;
+
   // A scenario that documents a known-bad configuration is explained like any other failure.
   const { result, recording } = record(
     { ...plan, expect: 'pass' },
     { record: { history: true }, ...ownOf(inForce.config) },
   );
   compareWithRecorded(one, result);
+
   const isBroken = recording.header.violation !== null;
   if (!isBroken && format === 'text') return nothingToExplain(name, one, result);
   const explanation = isBroken ? explain(recording, flags.all === true) : wholeRun(recording);
   if (flags.json) outObject(explanationJson(explanation));
-  else out(printed(format, explanation, result));
+  else out(formatExplanation(format, explanation, result));
   return verdictExit(result);
 }
 
-function formatOf({ format, json }: ExplainFlags): Format {
+function parseFormat({ format, json }: ExplainFlags): Format {
   const known = FORMATS.find((one) => one === format);
   if (known === undefined) {
-    throw new UsageError(`--format ${format}: take one of ${FORMATS.join(', ')}.`);
+    throw new UsageError(`--format ${format}: give one of ${FORMATS.join(', ')}.`);
   }
   if (json && known !== 'text') {
-    throw new UsageError(`--json is the text as one object; leave it out with --format ${known}.`);
+    throw new UsageError(`--json cannot be combined with --format ${known}.`);
   }
   return known;
 }
 
-function printed(format: Format, explanation: Explanation, result: RunResult): string {
+function formatExplanation(format: Format, explanation: Explanation, result: RunResult): string {
   switch (format) {
     case 'text':
       return explanationText(explanation);

@@ -24,9 +24,9 @@ import { interruptible } from '../interrupt.ts';
 import { out, outObject } from '../output.ts';
 import { parseTime } from '../shared/time.ts';
 
-type Numbers = Exclude<keyof Bounds, 'preVote'>;
+type NumericBound = Exclude<keyof Bounds, 'preVote'>;
 
-type ExploreFlags = { readonly [name in Numbers]: string } & {
+type ExploreFlags = { readonly [name in NumericBound]: string } & {
   readonly preVote?: boolean;
   readonly drops?: boolean;
   readonly rules?: string;
@@ -39,44 +39,51 @@ type ExploreFlags = { readonly [name in Numbers]: string } & {
 const SLICE = 5000;
 const DEFAULT_MEMORY = 4096;
 
-const WHAT: { readonly [name in Numbers]: string } = {
-  voters: 'members that vote',
-  terms: 'the highest term that an election may begin',
-  entries: 'commands proposed to whoever leads',
-  crashes: 'crashes; the disk keeps none, some or all of the writes under way',
-  duplicates: 'deliveries of a message that stays on its way',
-  heartbeats: 'ticks that only send again: of a leader, or of a pre-candidate',
-  changes: 'single-server changes: a voter removed, or a spare member added',
+const BOUND_HELP: { readonly [name in NumericBound]: string } = {
+  voters: 'number of voters',
+  terms: 'highest term in which an election may start',
+  entries: 'number of commands proposed',
+  crashes: 'number of crashes; each keeps none, some or all of the pending writes',
+  duplicates: 'number of duplicated messages',
+  heartbeats: 'number of ticks on which a leader or pre-candidate resends',
+  changes: 'number of single-server membership changes',
 };
 
 export function addExplore(program: CliCommand): void {
   const command = program
     .command('explore')
     .description(
-      'Checks every order in which messages arrive or are lost, timers fire, writes complete ' +
-        'and members crash, within the bounds below, shortest first. S1 to S15 are checked at ' +
-        'every step, as far as they concern the core.',
+      'Model-checks the Raft core: tries every order of deliveries, losses, timeouts, writes and ' +
+        'crashes within the bounds below, breadth first. Checks the rules among S1 to S15 that ' +
+        'apply to the core at every step.',
     );
-  for (const name of Object.keys(WHAT) as Numbers[]) {
-    command.option(`--${name} <N>`, WHAT[name], String(DEFAULT_BOUNDS[name]));
+  for (const name of Object.keys(BOUND_HELP) as NumericBound[]) {
+    command.option(`--${name} <N>`, BOUND_HELP[name], String(DEFAULT_BOUNDS[name]));
   }
   command
-    .option('--drops', 'no effect: any message may be lost without it')
-    .option('--pre-vote', 'with PreVote')
-    .option('--rules <ids>', 'only these rules count, such as S1,S3,S4,S5')
-    .option('--for <time>', 'stop after this much wall time')
-    .option('--memory <MB>', 'stop when the process takes more', String(DEFAULT_MEMORY))
+    .option('--drops', 'no effect: message loss is always explored')
+    .option('--pre-vote', 'enable PreVote')
+    .option('--rules <ids>', 'check only these rules, such as S1,S3,S4,S5')
+    .option('--for <time>', 'stop after this much real time')
+    .option(
+      '--memory <MB>',
+      'stop when the process uses more memory than this',
+      String(DEFAULT_MEMORY),
+    )
     .option('--json', 'print one JSON object on stdout')
     .examples(
       ['explore --voters 3 --terms 1', 'every first election'],
       ['explore --voters 2 --terms 3 --entries 2 --crashes 1', 'two members, three terms'],
-      ['explore --rules S1,S3,S4,S5 --for 10m', "only the paper's own rules, for ten minutes"],
+      [
+        'explore --rules S1,S3,S4,S5 --for 10m',
+        'only the rules of the Raft paper, for ten minutes',
+      ],
     )
     .runs((flags: ExploreFlags) => explore(flags));
 }
 
 function readBounds(flags: ExploreFlags): Bounds {
-  const numbers = (Object.keys(WHAT) as Numbers[]).map((name) => [
+  const numbers = (Object.keys(BOUND_HELP) as NumericBound[]).map((name) => [
     name,
     wholeNumber(`--${name}`, flags[name]),
   ]);
@@ -100,10 +107,12 @@ async function explore(flags: ExploreFlags): Promise<number> {
   const rules = readRules(flags.rules);
   const milliseconds = flags.for === undefined ? Infinity : parseTime('--for', flags.for);
   const megabytes = wholeNumber('--memory', flags.memory);
+
   const exploration = new Exploration({ bounds, ...(rules && { rules }) });
   const quiet = flags.json === true && !process.stderr.isTTY;
   const limits = { milliseconds, bytes: megabytes * 1e6 };
-  const explored = await walk(exploration, limits, quiet);
+  const explored = await runExploration(exploration, limits, quiet);
+
   if (flags.json) outObject(exploreJson(explored));
   else out(exploreText(explored));
   if (explored.status.found !== null) return EXIT.safety;
@@ -116,8 +125,12 @@ interface Limits {
   readonly bytes: number;
 }
 
-/** Works in slices, so that Ctrl-C and timers are handled. */
-function walk(exploration: Exploration, limits: Limits, quiet: boolean): Promise<Explored> {
+/** Runs the exploration in slices, so that Ctrl-C and timers are handled in between. */
+function runExploration(
+  exploration: Exploration,
+  limits: Limits,
+  quiet: boolean,
+): Promise<Explored> {
   const progress = statusLine(quiet);
   const began = performance.now();
   return interruptible(async (signal) => {
@@ -126,6 +139,7 @@ function walk(exploration: Exploration, limits: Limits, quiet: boolean): Promise
       const { status } = exploration;
       const seconds = (performance.now() - began) / 1000;
       const { rss } = process.memoryUsage();
+
       let ended: Explored['ended'] | null = rss > limits.bytes ? 'memory' : null;
       if (seconds * 1000 >= limits.milliseconds) ended = 'time';
       if (signal.aborted) ended = 'interrupted';
@@ -134,6 +148,7 @@ function walk(exploration: Exploration, limits: Limits, quiet: boolean): Promise
         progress.stop();
         return { exploration, status, seconds, rss, ended };
       }
+
       progress.update(() => exploreProgress(status, seconds, rss));
       await new Promise((resolve) => setImmediate(resolve));
     }

@@ -24,31 +24,29 @@ interface ForceFlags extends MemberAddresses, JumpFlag {
 export function addForceConfiguration(debug: CliCommand): void {
   debug
     .command('force-configuration')
-    .summary('a majority is gone or damaged for good: let the member of this directory go on alone')
+    .summary('force a new cluster from one survivor after a majority is lost')
     .description(
-      'Use this on ONE stopped survivor when most voters and their disks are lost for good, or ' +
-        'are damaged and wait for one another. The survivor keeps everything intact, names what ' +
-        'is lost, and becomes the only voter of a cluster with a new name. Other members join it ' +
-        'with empty directories. Writes that only the lost majority had are lost, though they may ' +
-        'have been acknowledged. If a majority can still be brought back (a disk in another ' +
-        'machine is enough), do that instead. Compare the survivors with `debug persisted`: the ' +
-        'one with the highest term of the last entry, then the highest index, has lost least. ' +
-        'Copy its directory first.',
+      'A last resort when a majority of the voters is permanently lost or damaged. Run it on ONE ' +
+        'stopped survivor, which becomes the only voter of a new cluster; others then join with ' +
+        'empty directories. Acknowledged writes may be lost, so restore a majority instead if you ' +
+        'can (moving a disk to another machine is enough). Use `debug persisted` to pick the ' +
+        'survivor whose last entry has the highest term, then the highest index, and copy its ' +
+        'directory first.',
     )
-    .argument('<dir>', 'the data directory of the survivor; it must not run')
+    .argument('<dir>', 'the data directory of the stopped survivor')
     .option(
       '--also <dir...>',
-      'directories of other members of the cluster, stopped, or copies of them: what is damaged in <dir> is taken from there',
+      'directories of other stopped members, or copies, from which to repair damage in <dir>',
     )
-    .option('--yes', 'do it; without this, at a terminal, the name of the cluster is asked for')
+    .option('--yes', 'do not ask for confirmation')
     .option('--cluster <text>', 'the new name (default: the old one and a random suffix)')
-    .option('--peer <host:port>', 'where members will reach it, if that changes')
-    .option('--client <host:port>', 'where clients will')
+    .option('--peer <host:port>', 'new address for other members')
+    .option('--client <host:port>', 'new address for clients')
     .use(addJumpOption)
     .option('--json', 'print one JSON object on stdout')
     .examples(
       ['debug persisted data-n1', 'how far its log goes'],
-      ['debug force-configuration data-n1', 'says what may be lost, and asks'],
+      ['debug force-configuration data-n1', 'shows what may be lost, and asks'],
       ['debug force-configuration data-n1 --yes', 'in a script'],
       [
         'debug force-configuration data-n1 --also copy-of-n2 copy-of-n3',
@@ -61,11 +59,12 @@ export function addForceConfiguration(debug: CliCommand): void {
 async function force(directory: string, flags: ForceFlags): Promise<number> {
   refuseFlawedAddresses(flags);
   const jump = parseJump(flags);
+
   let seen: Forceable | null = null;
   const decide = async (what: Forceable): Promise<string | null> => {
     seen = what;
-    note(warning(directory, what));
-    if (!(flags.yes === true || (await isTyped(what)))) return null;
+    note(lossWarning(directory, what));
+    if (!(flags.yes === true || (await confirm(what)))) return null;
     return flags.cluster ?? forcedClusterId(what.identity.clusterId);
   };
   const forced = await forceConfiguration(directory, decide, undefined, flags.also, jump);
@@ -73,11 +72,12 @@ async function force(directory: string, flags: ForceFlags): Promise<number> {
   if (forced.outcome === 'left') {
     throw new UsageError('nothing was changed. Give --yes, or type the name of the cluster.');
   }
-  report(directory, forced, seen!, flags);
+
+  printResult(directory, forced, seen!, flags);
   return EXIT.pass;
 }
 
-function report(
+function printResult(
   directory: string,
   { identity: { clusterId, id, name }, kept }: Extract<Forced, { outcome: 'forced' }>,
   { identity, forcing, state }: Forceable,
@@ -86,13 +86,14 @@ function report(
   // A member without others records its own address at the next start.
   const was = forcing.configuration.members[0]!;
   const { peer: peerAddress = was.peerAddress, client: clientAddress = was.clientAddress } = flags;
-  // '': the record with the address is damaged.
+  // An address is empty if the record that held it is damaged.
   const at = (address: string): string => address || 'HOST:PORT';
   const listen = ['--peer-listen', at(peerAddress), '--client-listen', at(clientAddress)];
   const kind = state === 'disk' ? ['--state', 'disk'] : [];
   const jump = parseJump(flags);
   const start = commandLine('serve', '--data', shownPath(directory), ...kind, ...listen);
   const join = commandLine('serve', '--join', at(clientAddress), '--data', 'NEW_DIR', ...kind);
+
   if (flags.json) {
     const { lastIndex, committed, lostUntil, missing, hardState } = forcing;
     const log = { lastIndex, committed, lostUntil, missing };
@@ -100,22 +101,23 @@ function report(
     out(JSON.stringify({ clusterId, id, name, ...old, term: hardState.term, jump, start, join }));
     return;
   }
+
   out(
     [
       `Member ${id} is the only voter of cluster ${clusterId} now. Start it, with your settings for security`,
-      `(where they name the cluster or first members, take that out: its directory knows):`,
+      '(remove any that name the cluster or its initial members; the directory records both):',
       `  ${start}`,
       'Then let others join it, each with an empty directory and addresses of its own:',
       `  ${join} --peer-listen HOST:PORT --client-listen HOST:PORT`,
       describeJump(jump),
       ...kept.map(
-        (place) => `The damaged files are still in ${place}: remove them when all is well.`,
+        (folder) => `The damaged files are still in ${folder}: remove them when all is well.`,
       ),
     ].join('\n'),
   );
 }
 
-function warning(directory: string, { identity, forcing, sentence }: Forceable): string {
+function lossWarning(directory: string, { identity, forcing, sentence }: Forceable): string {
   const { previously, committed, lastIndex, missing } = forcing;
   const gap =
     missing.length > 0
@@ -126,17 +128,17 @@ function warning(directory: string, { identity, forcing, sentence }: Forceable):
     'If it goes on alone:',
     `- kept: entries up to ${committed}, committed for certain${committed === 0 ? ' (none is known to be)' : ''}.`,
     lastIndex > committed
-      ? `- kept: entries ${committed + 1}..${lastIndex}. Some may never have been committed: writes whose clients heard no answer can take effect now.`
+      ? `- kept: entries ${committed + 1}..${lastIndex}. Some may never have been committed: unacknowledged writes can take effect now.`
       : '- its log holds nothing beyond that.',
     ...gap,
-    '- lost: whatever only the others had, acknowledged or not; it cannot be seen from here how much that is.',
-    '- shut out for good: every other member of the old cluster, with all it holds. Never start one of them again for its clients to find:',
-    '  a majority of the old members would go on as the old cluster, beside this one.',
+    '- lost: whatever only the other members had, acknowledged or not; the amount cannot be determined here.',
+    '- shut out for good: every other member of the old cluster, with its data. Never restart them where clients can reach them:',
+    '  a majority of the old members would continue as a second cluster.',
   ].join('\n');
 }
 
-/** Works only at a terminal; scripts must use --yes. */
-async function isTyped({ identity }: Forceable): Promise<boolean> {
+/** Asks the user to type the cluster's name. Without a terminal it returns false. */
+async function confirm({ identity }: Forceable): Promise<boolean> {
   if (!process.stdin.isTTY) return false;
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   try {

@@ -1,16 +1,10 @@
-/**
- * `seedraft fuzz`: scenarios under many seeds, on all workers, until the seeds or the time run out.
- */
+/** `seedraft fuzz`: runs scenarios on worker threads until the seeds or the time run out. */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { TOP } from '../../support/installation.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
-import {
-  type CampaignResult,
-  defaultWorkers,
-  runCampaign,
-} from '../../testbed/campaign/campaign.ts';
+import { type CampaignResult, runCampaign } from '../../testbed/campaign/campaign.ts';
 import { type DetailedFailure, detailed, listed } from '../../testbed/campaign/failure-detail.ts';
 import { placeOf, seedOf } from '../../testbed/campaign/runner.ts';
 import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
@@ -55,43 +49,40 @@ interface FuzzFlags extends PublishFlags, ScenarioFlags, SteeringFlags {
   readonly shrink?: boolean;
 }
 
-/** Run folders and stories for this many failures; all are listed. */
+/** Number of failures that get a run folder and a list of events. The others are only listed. */
 const DETAILED_FAILURES = 10;
-/** The largest run takes some seconds; on the slowest machines a minute or two. */
-const DEFAULT_UNIT_TIME = '5m';
+/** The largest run takes a few seconds, or up to two minutes on a very slow machine. */
+const DEFAULT_UNIT_TIMEOUT = '5m';
 
 export function addFuzz(program: CliCommand): void {
   program
     .command('fuzz')
     .description(
-      'Runs scenarios under many seeds and checks every rule after every event. Without a scenario, runs those of your seedraft.config.ts, or else all shipped ones. ' +
-        'Prints each failure with the command that replays it. The same seeds give the same campaign hash on any machine and with any number of workers.',
+      'Runs scenarios under many seeds and checks every rule after every event. Prints each ' +
+        'failure with the command that replays it. The same seeds give the same campaign hash on ' +
+        'any machine, with any number of workers.',
     )
     .argument(
       '[scenario...]',
-      "files, folders, or names of shipped scenarios; members: seedraft's own members as whole programs",
+      "files, folders or names of shipped scenarios (default: those of your config, else all shipped ones); `members` tests seedraft's own server in the simulator",
     )
     .option('--seeds <N|A..B>', 'seed numbers: 1..N, or A..B (default: as many as fit)')
     .option(
       '--for <time>',
-      `start no run after this much real time, except those of the first seed; the result covers the seeds before the first unfinished one (default: ${CAMPAIGN_TIME} without --seeds)`,
+      `time limit; the first seed always completes (default: ${CAMPAIGN_TIME} without --seeds)`,
     )
-    .option('--workers <N>', `worker threads (default: one per CPU, here ${defaultWorkers()})`)
+    .option('--workers <N>', 'worker threads (default: one per CPU)')
     .option(
       '--unit-timeout <time>',
-      'stop at a run that takes longer than this in real time, and report it; 0: never',
-      DEFAULT_UNIT_TIME,
+      'real-time limit for a single run, which stops the campaign; 0 disables it',
+      DEFAULT_UNIT_TIMEOUT,
     )
-    .option('--shard <i/n>', 'work on the i-th of n parts of the seed range')
-    .option(
-      '--root <text>',
-      'gives the same seed numbers other runs; "random" chooses a text and prints it',
-      '',
-    )
+    .option('--shard <i/n>', 'run the i-th of n parts of the seed range')
+    .option('--root <text>', 'salt for the seeds; "random" picks a salt and prints it', '')
     .use(addSteeringFlags)
     .option('--out <dir>', 'directory for the run folders of failures', 'runs')
     .option('--shrink', 'shrink the shortest failure, as `shrink` does')
-    .option('--results <file>', 'append the results, one JSON object a line, for `corpus merge`')
+    .option('--results <file>', 'append the results as NDJSON, for `corpus merge`')
     .option('--junit <file>', 'also write JUnit XML')
     .use(addScenarioFlags)
     .examples(
@@ -99,15 +90,15 @@ export function addFuzz(program: CliCommand): void {
       ['fuzz swarm --seeds 10000', '10,000 clusters with random faults'],
       ['fuzz paper my/scenario.yaml --seeds 500', "the Raft paper's scenarios and one of yours"],
       ['fuzz swarm --seeds 3000 --shard 2/3 --results 2.ndjson', 'one of three machines'],
-      ['fuzz members --seeds 20', 'three members as you run them, with their sockets and disks'],
-      ['fuzz --root random --for 8h', 'new runs, all night'],
-      ['fuzz swarm --learn seeds.json --root random --for 1h', 'learn which seeds reach the most'],
-      ['fuzz swarm --steer seeds.json', 'those seeds first'],
+      ['fuzz members --seeds 20', 'the real server code on simulated sockets and disks'],
+      ['fuzz --root random --for 8h', 'fresh seeds, all night'],
+      ['fuzz swarm --learn seeds.json --root random --for 1h', 'collect high-coverage seeds'],
+      ['fuzz swarm --steer seeds.json', 'run those seeds first'],
     )
     .runs((names: string[], flags: FuzzFlags) => fuzz(names, flags));
 }
 
-/** What was asked for, checked before anything runs. */
+/** The parsed arguments, validated before anything runs. */
 interface Request {
   readonly scenarios: readonly ScenarioSource[];
   readonly root: string;
@@ -121,7 +112,7 @@ interface Request {
   readonly flags: FuzzFlags;
 }
 
-/** The config that tests seedraft's own members as programs; it stands for a scenario's name. */
+/** Given in place of a scenario, this name selects the config that simulates seedraft's server. */
 const MEMBERS = 'members';
 
 async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<Request> {
@@ -132,6 +123,7 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
   const isOpenEnded = flags.seeds === undefined;
   const time = flags.for ?? (isOpenEnded ? CAMPAIGN_TIME : null);
   const inForce = await findConfig(isMembers ? shownPath(members) : flags.config);
+
   const request = {
     inForce,
     seeds: seedRange(flags.seeds, flags.shard),
@@ -144,6 +136,7 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
     scenarios: findScenarios(names, inForce),
     flags,
   };
+
   assertWritable(flags.out);
   prepareJunit(flags);
   return { ...request, guide: guideOf(flags, request, planOptions(inForce.config)) };
@@ -153,34 +146,42 @@ async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number>
   const request = await readRequest(names, flags);
   if (flags.root === 'random' && flags.learn === undefined)
     note(`root: ${request.root} (repeat with --root ${request.root})`);
+
   const recorder = recorderFor(request);
   const learning = request.guide instanceof Learning ? request.guide : null;
-  const result = await perform(request, recorder, learning);
+  const result = await execute(request, recorder, learning);
   const lost = [recorder?.problem, learning?.problem].flatMap((problem) => problem ?? []);
   const report = reportOf(request, result);
-  const shortest = flags.shrink ? shortestOf(report) : undefined;
+
+  const shortest = flags.shrink ? shortestFailure(report) : undefined;
   if (shortest === undefined) return await publish(report, flags, lost);
-  const shrink = (): Promise<string | null> => shrunkOf(shortest, request);
-  // One object tells of both; people read the failure while it is shrunk.
+  const shrink = (): Promise<string | null> => tryShrink(shortest, request);
+  // JSON is one object that includes the shrunk run. Text shows the failure before shrinking starts.
   if (flags.json) return await publish(withShrunk(report, shortest, await shrink()), flags, lost);
   const code = await publish(report, flags, lost);
   await shrink();
   return code;
 }
 
-type Foldered = DetailedFailure & { readonly folder: string };
+type SavedFailure = DetailedFailure & { readonly folder: string };
 
-/**
- * Of the failures that a rule found and that have a folder, the one that took the fewest events.
- */
-function shortestOf({ failures }: CampaignReport): Foldered | undefined {
+/** Returns the shrinkable failure with the fewest events, among those that have a run folder. */
+function shortestFailure({ failures }: CampaignReport): SavedFailure | undefined {
   return failures
-    .filter((failure): failure is Foldered => failure.folder !== null && canBeShrunk(failure.unit))
+    .filter(
+      (failure): failure is SavedFailure => failure.folder !== null && canBeShrunk(failure.unit),
+    )
     .sort((one, other) => one.unit.events - other.unit.events)[0];
 }
 
-/** Where it is. Never throws: whatever becomes of shrinking, the failure was found. */
-async function shrunkOf({ folder }: Foldered, { flags, inForce }: Request): Promise<string | null> {
+/**
+ * Shrinks a failure and returns the new folder. If shrinking fails, it warns and returns null, so
+ * that the failure itself is still reported.
+ */
+async function tryShrink(
+  { folder }: SavedFailure,
+  { flags, inForce }: Request,
+): Promise<string | null> {
   try {
     return await shrinkFolder(folder, inForce, flags.json === true);
   } catch (error) {
@@ -191,7 +192,7 @@ async function shrunkOf({ folder }: Foldered, { flags, inForce }: Request): Prom
 
 function withShrunk(
   report: CampaignReport,
-  shortest: Foldered,
+  shortest: SavedFailure,
   shrunk: string | null,
 ): CampaignReport {
   const failures = report.failures.map((failure) =>
@@ -203,7 +204,7 @@ function withShrunk(
 const canBeShrunk = ({ verdict, rule }: UnitResult): boolean =>
   (verdict === 'violation' || verdict === 'liveness') && rule !== 'EXPECT';
 
-function perform(
+function execute(
   request: Request,
   recorder: CorpusRecorder | null,
   learning: Learning | null,
@@ -213,6 +214,7 @@ function perform(
   const runs = request.isOpenEnded ? Infinity : seedsIn(seeds) * scenarios.length;
   const quiet = flags.json === true && !process.stderr.isTTY;
   const status = statusLine(quiet);
+
   return interruptible(async (signal) => {
     if (!quiet) note(firstLine(request));
     try {
@@ -225,7 +227,7 @@ function perform(
         onSeed: (seed, results) => recorder?.take(seed, results),
         onLong: (unit, seconds) => {
           const seed = guide?.seedOf(unit) ?? seedOf(request, unit);
-          status.say(longLine(request, { unit, seed }, seconds));
+          status.say(slowRunLine(request, { unit, seed }, seconds));
         },
       });
     } finally {
@@ -246,8 +248,8 @@ function firstLine(request: Request): string {
   return `testing ${subjectOf(inForce)}: ${length} scenario${length === 1 ? '' : 's'}, ${count}${time}${least}`;
 }
 
-/** One that never ends, in a machine's `apply` for instance, is found by this line alone. */
-function longLine(
+/** Reports a slow run. This line is the only sign of an endless loop, such as one in `apply`. */
+function slowRunLine(
   request: Request,
   { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
   seconds: number,
@@ -267,16 +269,18 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
   const { scenarios, flags, inForce, root, seeds } = request;
   const sourceOf = (unit: number): ScenarioSource => scenarios[unit % scenarios.length]!;
   const failures = [...result.tally.failures, ...result.beyond].map(
-    (unit, place): DetailedFailure =>
-      place < DETAILED_FAILURES
+    (unit, index): DetailedFailure =>
+      index < DETAILED_FAILURES
         ? detailed(sourceOf(unit.unit), unit, flags.out, inForce)
         : listed(sourceOf(unit.unit), unit, inForce),
   );
+
   const free = scenarios.filter((source) => leavesAllToTheSeed(loadScenario(source))).length;
   const expected = expectedFrom(systemOf(inForce.config));
   const vacuity = checkVacuity(free, scenarios.length, result.tally, expected);
   const units = failures.map(({ unit }) => unit);
   const verdict = campaignVerdict(result, units, vacuity);
+
   const rest = { first: result.seeds.last + 1, last: seeds.last };
   return {
     result,
@@ -288,7 +292,7 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
     ...(flags.learn !== undefined && { learn: flags.learn }),
     ...(flags.steer !== undefined && { steer: flags.steer }),
     seeds: formatSeeds(result.seeds),
-    // Open-ended: as many seeds as the time allowed, none is missing.
+    // Without --seeds no range was requested, so none is missing.
     missing: request.isOpenEnded ? null : formatSeeds(rest),
     lineOf: ({ unit, seed }) =>
       commandLine('run', sourceOf(unit).file, '--seed', seed, ...inForce.words),

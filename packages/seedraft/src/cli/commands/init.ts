@@ -27,7 +27,8 @@ export function addInit(program: CliCommand): void {
   program
     .command('init')
     .description(
-      'Writes seedraft.config.ts, scenarios/leader-crashes.yaml and seedraft.test.ts into the working directory, and a workflow for GitHub or GitLab into the repository. In a CommonJS project .mts takes the place of .ts. Nothing is overwritten: if one of them exists, none is written.',
+      'Creates seedraft.config.ts, seedraft.test.ts and scenarios/leader-crashes.yaml (.mts in a ' +
+        'CommonJS project), and a GitHub or GitLab workflow. If any of them exists, nothing is written.',
     )
     .examples(['init', 'writes the files and prints the next steps'])
     .runs(() => init());
@@ -38,14 +39,16 @@ const namesOf = (all: readonly Template[]): string[] => all.map(({ file }) => fi
 function init(): number {
   const layout = layoutHere();
   const all = templates(layout);
-  assertRoom(namesOf(all));
-  const written = new Written();
+  assertCreatable(namesOf(all));
+
+  const written = new CreatedFiles();
   try {
     for (const { file, text } of all) written.add(file, text);
   } catch (error) {
-    written.takeBack();
+    written.rollBack();
     throw error;
   }
+
   const { runs, adds } = layout.manager;
   out(
     [
@@ -54,7 +57,7 @@ function init(): number {
       '',
       'Next:',
       `  ${commandLine('fuzz', '--for', '20s')}`,
-      `  ${runs} vitest run          (${adds} vitest fast-check, if they are not there)`,
+      `  ${runs} vitest run          (needs: ${adds} vitest fast-check)`,
       `  then put your own state machine, workload and model into ${all[0]?.file}`,
     ].join('\n'),
   );
@@ -64,44 +67,44 @@ function init(): number {
 /**
  * Checks that no file exists, and that their folders exist or can be created. Throws UsageError.
  */
-function assertRoom(files: readonly string[]): void {
+function assertCreatable(files: readonly string[]): void {
   for (const file of files) {
-    const inTheWay = foldersOf(file).find((folder) => isThere(folder) && !isFolder(folder));
-    if (inTheWay === undefined) continue;
+    const blocker = foldersOf(file).find((folder) => exists(folder) && !isFolder(folder));
+    if (blocker === undefined) continue;
     throw new UsageError(
-      `${inTheWay} is no folder, so ${file} has no place; nothing was written. Move it away first.`,
+      `${blocker} is not a folder, so ${file} cannot be created; nothing was written. Move it away first.`,
     );
   }
-  const taken = files.filter(isThere);
+  const taken = files.filter(exists);
   if (taken.length > 0) {
-    const command = taken.length === 1 ? 'exists' : 'exist';
+    const verb = taken.length === 1 ? 'exists' : 'exist';
     throw new UsageError(
-      `${taken.join(', ')} ${command} already; nothing was written. Run init in another folder, or move them away first.`,
+      `${taken.join(', ')} ${verb} already; nothing was written. Run init in another folder, or move them away first.`,
     );
   }
 }
 
-/** Also true for a broken link. */
-const isThere = (file: string): boolean => lstatSync(file, { throwIfNoEntry: false }) !== undefined;
+/** Like `existsSync`, but also true for a broken link. */
+const exists = (file: string): boolean => lstatSync(file, { throwIfNoEntry: false }) !== undefined;
 
 const isFolder = (file: string): boolean =>
   statSync(file, { throwIfNoEntry: false })?.isDirectory() === true;
 
-/** `.github/workflows/seedraft.yml`: `.github`, then `.github/workflows`. */
+/** Lists the parent folders of a file, outermost first: `.github`, then `.github/workflows`. */
 function foldersOf(file: string): string[] {
   const parts = path.dirname(file).split('/');
   return parts[0] === '.' ? [] : parts.map((_, at) => parts.slice(0, at + 1).join('/'));
 }
 
 /** The files created by this run, which are removed if a later one fails. */
-class Written {
+class CreatedFiles {
   readonly #files: string[] = [];
   readonly #folders: string[] = [];
 
   add(file: string, text: string): void {
     try {
       for (const folder of foldersOf(file)) {
-        if (isThere(folder)) continue;
+        if (exists(folder)) continue;
         mkdirSync(folder);
         this.#folders.push(folder);
       }
@@ -117,7 +120,7 @@ class Written {
     }
   }
 
-  takeBack(): void {
+  rollBack(): void {
     for (const file of this.#files) rmSync(file, { force: true });
     for (const folder of this.#folders.reverse()) {
       // Keeps files that somebody else created meanwhile.

@@ -37,24 +37,24 @@ export function addKv(program: CliCommand): void {
       .use(addReachOptions)
       .option(
         '-n, --namespace <text>',
-        "namespace of the keys; other systems' protocols use the default",
+        'key namespace; Redis and the other protocols use the default one',
         'default',
       );
-  const reading = (one: CliCommand): CliCommand =>
+  const withReadOptions = (one: CliCommand): CliCommand =>
     one.option('--consistency <how>', CONSISTENCIES.join(', '), 'linearizable');
-  const writing = (one: CliCommand): CliCommand =>
+  const withWriteOptions = (one: CliCommand): CliCommand =>
     one
       .option('--json-value', 'values are JSON, not text')
       .option('--ttl <time>', 'expire after this much cluster time');
 
-  reading(command('get', 'print the value of a key'))
+  withReadOptions(command('get', 'print the value of a key'))
     .argument('<key>')
     .examples(
-      ['kv get greeting', 'the value, and nothing else'],
+      ['kv get greeting', 'prints only the value'],
       ['kv get greeting --json', 'with its revision'],
     )
     .runs((key: string, flags: KvFlags) => reach(flags, get(key, flags)));
-  writing(command('put', 'store a value'))
+  withWriteOptions(command('put', 'store a value'))
     .argument('<key>')
     .argument('<value>')
     .option('--if-absent', 'only if there is no such key')
@@ -62,7 +62,7 @@ export function addKv(program: CliCommand): void {
   command('delete', 'delete a key')
     .argument('<key>')
     .runs((key: string, flags: KvFlags) => reach(flags, remove(key, flags)));
-  writing(command('cas', 'store a value only if the key is as expected'))
+  withWriteOptions(command('cas', 'store a value only if the key is as expected'))
     .argument('<key>')
     .argument('<value>')
     .option('--expect <value>', 'expected value')
@@ -73,18 +73,18 @@ export function addKv(program: CliCommand): void {
     .addArgument(new Argument('<key>'))
     .addArgument(new Argument('[by]').default('1'))
     .examples(
-      ['kv incr visits', 'one more'],
-      ['kv incr stock -- -5', 'five less; -- since a word that begins with - is an option'],
+      ['kv incr visits', 'adds 1'],
+      ['kv incr stock -- -5', 'subtracts 5; -- ends the options'],
     )
     .runs((key: string, by: string, flags: KvFlags) => reach(flags, increment(key, by, flags)));
   command('expire', 'expire a key after this much cluster time; `never` removes the expiry')
     .argument('<key>')
     .argument('<time>')
     .runs((key: string, time: string, flags: KvFlags) => reach(flags, expire(key, time, flags)));
-  reading(command('scan', 'print the keys that begin with a prefix'))
+  withReadOptions(command('scan', 'print the keys that begin with a prefix'))
     .addArgument(new Argument('[prefix]').default(''))
     .option('--limit <n>', 'maximum number of keys', '1000')
-    .option('--after <key>', 'continue after this key, where another scan ended')
+    .option('--after <key>', 'start after this key, to continue a scan')
     .examples(
       ['kv scan session: --limit 1000000', 'up to a million, page by page'],
       ['kv scan session: --after session:17', 'the next thousand'],
@@ -105,24 +105,25 @@ function get(key: string, flags: KvFlags): Action {
       if (!flags.json) note('there is no such key');
       return { text: '', json: { key, found: false }, code: EXIT.missing };
     }
-    return { text: shown(item.value), json: { ...plain(item), found: true } };
+    return { text: formatValue(item.value), json: { ...itemJson(item), found: true } };
   };
 }
 
 function put(key: string, text: string, flags: KvFlags): Action {
   const value = parsedValue(text, flags);
-  const ttl = lifetime(flags);
+  const ttl = ttlOption(flags);
   return async (client) => {
     const options = { ...ttl, ...(flags.ifAbsent && { ifAbsent: true }) };
-    return stored(key, await client.kv(flags.namespace).put(key, value, options));
+    return writeOutput(key, await client.kv(flags.namespace).put(key, value, options));
   };
 }
 
 function cas(key: string, text: string, flags: KvFlags): Action {
   const value = parsedValue(text, flags);
-  const ttl = lifetime(flags);
+  const ttl = ttlOption(flags);
   const given = [flags.expect, flags.revision, flags.absent].filter((one) => one !== undefined);
   if (given.length !== 1) throw new UsageError('give one of --expect, --revision and --absent.');
+
   const expected =
     flags.expect !== undefined
       ? (['value', parsedValue(flags.expect, flags)] as const)
@@ -130,7 +131,7 @@ function cas(key: string, text: string, flags: KvFlags): Action {
         ? (['revision', wholeNumber('--revision', flags.revision)] as const)
         : (['absent'] as const);
   return async (client) =>
-    stored(key, await client.kv(flags.namespace).cas(key, expected, value, ttl));
+    writeOutput(key, await client.kv(flags.namespace).cas(key, expected, value, ttl));
 }
 
 function remove(key: string, { namespace }: KvFlags): Action {
@@ -153,34 +154,37 @@ function expire(key: string, time: string, { namespace }: KvFlags): Action {
   const ttl = time === 'never' ? null : parseTime('<time>', time);
   return async (client) => {
     const kv = client.kv(namespace);
-    const lives = await (ttl === null ? kv.persist(key) : kv.expire(key, ttl));
-    if (lives === null) {
+    const updated = await (ttl === null ? kv.persist(key) : kv.expire(key, ttl));
+    if (updated === null) {
       return { text: 'there is no such key', json: { key, found: false }, code: EXIT.missing };
     }
     const text = ttl === null ? 'does not expire' : `expires in ${ttl / 1000} s`;
-    return { text, json: { key, found: true, expires: lives.expires } };
+    return { text, json: { key, found: true, expires: updated.expires } };
   };
 }
 
-/** Most items that a member returns at once; up to this many are one consistent view. */
-const MAX_AT_ONCE = 10_000;
+/**
+ * The largest page that a member returns. A scan of up to this many keys is one consistent view.
+ */
+const MAX_PAGE_SIZE = 10_000;
 /** Page size for longer lists, small enough not to delay other requests. */
-const PAGE = 1000;
+const PAGE_SIZE = 1000;
 
 function scan(prefix: string, flags: KvFlags): Action {
   const mode = consistency(flags);
   const limit = wholeNumber('--limit', flags.limit, 1);
-  const most = limit <= MAX_AT_ONCE ? limit : PAGE;
+  const pageSize = limit <= MAX_PAGE_SIZE ? limit : PAGE_SIZE;
   return async (client) => {
     const kv = client.kv(flags.namespace);
-    const items: ReturnType<typeof plain>[] = [];
+    const items: ReturnType<typeof itemJson>[] = [];
     let { after } = flags;
     for (let left = limit; ; ) {
       const from = after === undefined ? {} : { after };
-      const page = await kv.scan(prefix, { mode, limit: Math.min(left, most), ...from });
+      const page = await kv.scan(prefix, { mode, limit: Math.min(left, pageSize), ...from });
       left -= page.items.length;
       after = page.items.at(-1)?.key;
-      if (flags.json) items.push(...page.items.map(plain));
+
+      if (flags.json) items.push(...page.items.map(itemJson));
       else if (page.items.length > 0) out(page.items.map(lineOf).join('\n'));
       if (outputClosed.aborted) return { text: '', json: null };
       if (page.more && left > 0) continue;
@@ -190,32 +194,36 @@ function scan(prefix: string, flags: KvFlags): Action {
   };
 }
 
-const lineOf = ({ key, value }: KvItem): string => `${key}\t${shown(value)}`;
+const lineOf = ({ key, value }: KvItem): string => `${key}\t${formatValue(value)}`;
 
 /** Interval of progress messages while the first answer takes long, ms. */
-const ALIVE_EVERY = 5000;
+const PROGRESS_INTERVAL = 5000;
 
 function watch(prefix: string, flags: KvFlags): Action {
   return async (client: Client) => {
     const stop = (): void => void client.close({ within: 0 });
     for (const name of STOP_SIGNALS) process.once(name, stop);
     outputClosed.addEventListener('abort', stop);
+
     const kv = client.kv(flags.namespace);
-    note(`first everything that is there: the namespace has ${await kv.count()} keys`);
-    const alive = setInterval(() => note('still reads what is there ...'), ALIVE_EVERY);
+    note(`listing the current keys first: the namespace has ${await kv.count()} keys`);
+    const progress = setInterval(
+      () => note('still listing the current keys ...'),
+      PROGRESS_INTERVAL,
+    );
     try {
       for await (const event of kv.watch(prefix)) {
-        clearInterval(alive);
-        out(flags.json ? jsonText(event) : described(event));
+        clearInterval(progress);
+        out(flags.json ? jsonText(event) : formatEvent(event));
       }
     } finally {
-      clearInterval(alive);
+      clearInterval(progress);
     }
     return { text: '', json: null };
   };
 }
 
-function described(
+function formatEvent(
   event: { readonly type: string; readonly index: number } & Record<string, unknown>,
 ): string {
   switch (event.type) {
@@ -225,14 +233,14 @@ function described(
     }
     case 'put': {
       const item = event.item as KvItem;
-      return `@${event.index} put ${item.key}\t${shown(item.value)}`;
+      return `@${event.index} put ${item.key}\t${formatValue(item.value)}`;
     }
     default:
       return `@${event.index} delete ${event.key as string}`;
   }
 }
 
-function stored(key: string, result: { readonly status: string } & Record<string, unknown>) {
+function writeOutput(key: string, result: { readonly status: string } & Record<string, unknown>) {
   if (result.status === 'stored') {
     return {
       text: `stored, revision ${result.revision}`,
@@ -244,8 +252,8 @@ function stored(key: string, result: { readonly status: string } & Record<string
     text:
       current === null
         ? 'not stored: there is no such key'
-        : `not stored: the value is ${shown(current.value)}, revision ${current.revision}`,
-    json: { key, stored: false, current: current === null ? null : plain(current) },
+        : `not stored: the value is ${formatValue(current.value)}, revision ${current.revision}`,
+    json: { key, stored: false, current: current === null ? null : itemJson(current) },
     code: EXIT.missing,
   };
 }
@@ -255,7 +263,7 @@ function consistency({ consistency: mode }: KvFlags): KvFlags['consistency'] {
   throw new UsageError(`--consistency ${mode}: give one of ${CONSISTENCIES.join(', ')}.`);
 }
 
-function lifetime({ ttl }: KvFlags): { ttl?: number } {
+function ttlOption({ ttl }: KvFlags): { ttl?: number } {
   return ttl === undefined ? {} : { ttl: parseTime('--ttl', ttl) };
 }
 
@@ -269,21 +277,21 @@ function parsedValue(text: string, { jsonValue }: KvFlags): KvValue {
 }
 
 /**
- * Text unchanged, also if Redis clients wrote it as bytes; other values as JSON, with bytes in
- * base64, since a terminal cannot show them.
+ * Formats a value for the terminal. Text is printed as is, even if a Redis client stored it as
+ * bytes. Other values are printed as JSON, with bytes in base64.
  */
-function shown(value: KvValue): string {
+function formatValue(value: KvValue): string {
   const text = value instanceof Uint8Array ? printable(value) : value;
   return typeof text === 'string' ? text : jsonText(value);
 }
 
-/** Null: the bytes are not text, or contain characters that would not be visible. */
+/** Decodes bytes as UTF-8. Returns null if they are invalid or contain invisible characters. */
 function printable(bytes: Uint8Array): string | null {
   const text = Buffer.from(bytes).toString('utf8');
   const isText = isUtf8(bytes) && !/[^\P{C}\n\t]/u.test(text);
   return isText ? text : null;
 }
 
-function plain({ key, value, revision, expires }: KvItem) {
+function itemJson({ key, value, revision, expires }: KvItem) {
   return { key, value, revision, expires };
 }

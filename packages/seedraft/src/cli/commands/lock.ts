@@ -29,51 +29,51 @@ const RELEASE_TIMEOUT = 5000;
 const MIN_ATTEMPT = 2000;
 
 export function addLock(program: CliCommand): void {
-  holding(program, 'lock', addReachOptions)
+  addLockCommand(program, 'lock', addReachOptions)
     .description(
-      'Waits for the lock, runs the command, and releases the lock when all processes of the ' +
-        'command have ended. Without a command it holds the lock until Ctrl-C. ' +
-        'SEEDRAFT_LOCK_TOKEN in its environment grows with each holder, so that databases and ' +
-        'devices can refuse smaller ones. On SIGINT, SIGTERM, SIGHUP or SIGQUIT these processes ' +
-        'get SIGTERM, and on a second signal SIGKILL. If the lock is lost (the cluster could not ' +
-        'be reached for --ttl), they get SIGTERM and soon SIGKILL. Exits with the code of the ' +
-        'command (128 plus a signal that ended it); with 1 if another holder keeps the lock until ' +
-        '--timeout, 69 if the lock was lost, and 130 if interrupted while it waits.',
+      'Acquires the lock, runs the command, and releases the lock once all its processes have ' +
+        'exited. Without a command, holds the lock until Ctrl-C. The command gets a fencing token ' +
+        'in SEEDRAFT_LOCK_TOKEN.\n\n' +
+        'On SIGINT, SIGTERM, SIGHUP or SIGQUIT its processes get SIGTERM, and on a second signal ' +
+        'SIGKILL. If the lock is lost (the cluster is unreachable for --ttl), they get SIGTERM, ' +
+        'then SIGKILL.\n\n' +
+        "Exit codes: the command's own (128 + n after signal n); 1 if the lock is still taken at " +
+        '--timeout; 69 if the lock was lost; 130 if interrupted while waiting.',
     )
     .argument('<name>')
     .argument('[command...]')
     .examples(
       ['lock nightly -- ./backup.sh', 'one machine at a time'],
-      ['lock nightly --timeout 0 -- ./backup.sh', 'not at all if another machine holds it'],
+      ['lock nightly --timeout 0 -- ./backup.sh', 'skip it if another machine holds the lock'],
     )
     .runs((name: string, command: string[], flags: LockFlags) => hold(name, null, command, flags));
 }
 
 export function addElect(program: CliCommand): void {
-  holding(program, 'elect', (command) =>
+  addLockCommand(program, 'elect', (command) =>
     addReachOptions(command, 'a candidate waits until elected'),
   )
     .description(
-      'With a value, waits to be elected, publishes the value, and runs the command (or prints ' +
-        'the token, until Ctrl-C) as `lock --help` describes. Without a value, prints the value ' +
-        'of the elected machine; --watch also prints each change.',
+      'With a value: waits to be elected, publishes the value, and runs the command like ' +
+        '`lock`. Without a command, prints the token and stays elected until Ctrl-C. Without a ' +
+        "value: prints the elected machine's value.",
     )
     .argument('<name>')
     .argument('[value]')
     .argument('[command...]')
-    .option('--watch', 'print who is elected whenever that changes')
+    .option('--watch', 'print the elected value whenever it changes')
     .examples(
       ['elect scheduler 10.0.0.7:80 -- ./scheduler.sh', 'runs on one machine; others take over'],
       ['elect scheduler', 'where it runs now'],
     )
     .runs((name: string, value: string | undefined, command: string[], flags: ElectFlags) => {
-      if (value === undefined) return show(name, flags);
+      if (value === undefined) return showElected(name, flags);
       if (!flags.watch) return hold(name, value, command, flags);
       throw new UsageError('give a value to be elected, or --watch to see who is.');
     });
 }
 
-function holding(
+function addLockCommand(
   program: CliCommand,
   command: string,
   addOptions: (command: CliCommand) => CliCommand,
@@ -112,7 +112,7 @@ function hold(
     try {
       const code = await (command.length > 0
         ? runLocked(command, lock, ttl, stop)
-        : wait(lock, stop.first));
+        : holdUntilStopped(lock, stop.first));
       return { text: '', json: { name, held: true, token: lock.token, exitCode: code }, code };
     } finally {
       await release(lock, ttl);
@@ -123,7 +123,7 @@ function hold(
   return reach({ ...flags, timeout }, action, deadline);
 }
 
-/** A lock that is held. Null: interrupted, or somebody else holds it, which is printed. */
+/** Acquires the lock. Returns null if interrupted, or if another holder keeps it (and says so). */
 async function acquire(
   client: Client,
   name: string,
@@ -150,7 +150,7 @@ async function acquire(
   }
 }
 
-/** A failure must not replace the job's result, or the caller would run the job again. */
+/** Releases the lock. A failure only prints a note: an error would make callers rerun the job. */
 async function release(lock: Lock, ttl: number): Promise<void> {
   try {
     await lock.release({ timeout: Math.min(ttl, RELEASE_TIMEOUT) });
@@ -160,8 +160,8 @@ async function release(lock: Lock, ttl: number): Promise<void> {
   }
 }
 
-/** Waits for an interruption, or until the lock is lost. */
-async function wait(lock: Lock, signal: AbortSignal): Promise<number> {
+/** Prints the token, and holds the lock until it is lost or the process is interrupted. */
+async function holdUntilStopped(lock: Lock, signal: AbortSignal): Promise<number> {
   out(`${lock.token}`);
   const over = AbortSignal.any([signal, lock.signal]);
   // Keeps the process alive.
@@ -176,8 +176,8 @@ async function wait(lock: Lock, signal: AbortSignal): Promise<number> {
   return EXIT.refused;
 }
 
-function show(name: string, flags: ElectFlags): Promise<number> {
-  const told = (value: KvValue | null) => ({
+function showElected(name: string, flags: ElectFlags): Promise<number> {
+  const output = (value: KvValue | null) => ({
     text: `${value ?? '(nobody)'}`,
     json: { name, elected: value },
   });
@@ -185,13 +185,13 @@ function show(name: string, flags: ElectFlags): Promise<number> {
     // `holders` would wait through an outage, past --timeout.
     const item = await client.kv('locks').get(name);
     const holder = item === null ? null : holderOf(item);
-    return { ...told(holder?.value ?? null), code: holder === null ? EXIT.missing : EXIT.pass };
+    return { ...output(holder?.value ?? null), code: holder === null ? EXIT.missing : EXIT.pass };
   };
   const watch = (client: Client) =>
     interruptible(async (interrupted) => {
       const signal = AbortSignal.any([interrupted, outputClosed]);
       for await (const holder of client.holders(name, { signal })) {
-        const one = told(holder?.value ?? null);
+        const one = output(holder?.value ?? null);
         out(flags.json ? JSON.stringify(one.json) : one.text);
       }
       return { text: '', json: null };

@@ -22,39 +22,39 @@ interface TicketFlags extends ReachFlags {
 }
 
 export function addTickets(command: AddCommand): void {
-  command('ticket', 'reserve an id for a member, to join with others in one change')
+  command('ticket', 'reserve an id for a new member, for a later `member join`')
     .description(
-      'Reserves an id for an address and prints the command that starts the new member. It ' +
-        'stays a learner until `member join`. An address that has an id keeps it, unless its disk was ' +
-        'lost. The address of a voter is refused.',
+      'Reserves an id for an address and prints the command that starts the new member, which ' +
+        'stays a learner until `member join`. An address keeps its id unless its disk was lost. ' +
+        "A voter's address is refused.",
     )
     .argument('<host:port>', 'address for other members')
     .option('--client <host:port>', 'address for clients (default: the next port)')
     .option('--name <text>', 'name of the member')
-    .option('--lost-disk', 'what the member at this address had stored is gone')
+    .option('--lost-disk', 'the previous member at this address has lost its data')
     .runs((address: string, flags: TicketFlags) =>
       reach(flags, (client) => ticket(client, address, flags)),
     );
-  command('join', 'make the owners of these ids voters, all in one joint change')
+  command('join', 'promote these learners to voters in one joint-consensus change')
     .description(
-      'Waits until each learner has caught up, then makes all of them voters in one joint ' +
-        'change, within --timeout. Members that were replaced because of a lost disk are removed ' +
-        'in the same change.',
+      'Waits until the learners have caught up, then promotes all of them at once, within ' +
+        '--timeout. The same change removes members that they replace after a lost disk.',
     )
     .argument('<id...>')
-    .option('--stay-joint', 'leave the joint configuration only by `member leave-joint`')
+    .option('--stay-joint', 'stay in the joint configuration until `member leave-joint`')
     .examples(
-      ['member ticket 10.0.0.4:7400', 'an id for it, and how to start it; another for 10.0.0.5'],
-      ['member join 4 5 --timeout 2m', 'both are voters, or neither'],
+      ['member ticket 10.0.0.4:7400', 'reserves an id; repeat for 10.0.0.5'],
+      ['member join 4 5 --timeout 2m', 'both become voters, or neither'],
     )
     .runs((ids: readonly string[], flags: ReachFlags & { stayJoint?: boolean }) =>
-      reach(flags, (client, timeout) => joinThem(client, ids, timeout, flags)),
+      reach(flags, (client, timeout) => joinMembers(client, ids, timeout, flags)),
     );
-  command('leave-joint', 'leave a joint configuration that was to stay').runs((flags: ReachFlags) =>
-    reach(flags, async (client) => {
-      await client.members.leaveJoint();
-      return told(client);
-    }),
+  command('leave-joint', 'leave the joint configuration after --stay-joint').runs(
+    (flags: ReachFlags) =>
+      reach(flags, async (client) => {
+        await client.members.leaveJoint();
+        return configurationOutput(client);
+      }),
   );
 }
 
@@ -64,17 +64,19 @@ async function ticket(client: Client, address: string, flags: TicketFlags) {
   if (flags.client !== undefined && parseAddress(flags.client) === null) {
     throw new UsageError(`--client ${flags.client}: give host:port, where clients will reach it.`);
   }
+
   const { client: clients = formatAddress({ host: at.host, port: at.port + 1 }), name } = flags;
   const lostDisk = flags.lostDisk === true;
-  const given = await client.members.requestId(address, {
+  const reserved = await client.members.requestId(address, {
     lostDisk,
     ...(name !== undefined && { name }),
   });
-  const id = given.reservedId;
+
+  const id = reserved.reservedId;
   const line = commandLine(
     'serve',
     '--join',
-    given.leaderAddr,
+    reserved.leaderAddr,
     '--id',
     `${id}`,
     '--learner',
@@ -89,11 +91,11 @@ async function ticket(client: Client, address: string, flags: TicketFlags) {
   const next = commandLine('member', 'join', `${id}`);
   return {
     text: `member ${id} is reserved for ${address}. Start it with:\n  ${line}\nMake it a voter, alone or with others:\n  ${next}`,
-    json: { ...given, start: line },
+    json: { ...reserved, start: line },
   };
 }
 
-async function joinThem(
+async function joinMembers(
   client: Client,
   ids: readonly string[],
   timeout: number,
@@ -101,10 +103,10 @@ async function joinThem(
 ) {
   const tickets = ids.map((id) => ({ reservedId: idOf(id) }));
   await client.members.join(tickets, { timeout, stayJoint: flags.stayJoint === true });
-  return told(client);
+  return configurationOutput(client);
 }
 
-async function told(client: Client) {
+async function configurationOutput(client: Client) {
   const configuration = await client.members.configuration();
   return { text: describeMembers(configuration), json: configuration };
 }

@@ -15,10 +15,10 @@ export function addMember(program: CliCommand): void {
   const command = (line: string, summary: string): CliCommand =>
     member.command(line).summary(summary).description(summary).use(addReachOptions);
   command('list', 'print the members').runs((flags: ReachFlags) => reach(flags, list));
-  command('add', 'record a new member and print how to start it')
+  command('add', 'add a learner and print how to start it')
     .description(
-      'Reserves an id for a new member, which begins as a learner, and prints the command that ' +
-        'starts it. (`serve --join` alone does both.)',
+      'Adds a new member as a learner and prints the command that starts it. ' +
+        '`serve --join` does both in one step.',
     )
     .requiredOption('--peer <host:port>', 'address for other members')
     .requiredOption('--client <host:port>', 'address for clients')
@@ -31,28 +31,28 @@ export function addMember(program: CliCommand): void {
     .runs((id: string, flags: ReachFlags) =>
       reach(
         flags,
-        changed(`member ${id} is a voter`, (client) => client.members.promote(idOf(id))),
+        changeAction(`member ${id} is a voter`, (client) => client.members.promote(idOf(id))),
       ),
     );
-  command('remove', 'remove a member for good')
+  command('remove', 'remove a member permanently')
     .argument('<id>')
     .runs((id: string, flags: ReachFlags) =>
       reach(
         flags,
-        changed(`member ${id} is removed`, (client) => client.members.remove(idOf(id))),
+        changeAction(`member ${id} is removed`, (client) => client.members.remove(idOf(id))),
       ),
     );
-  command('update', 'change where a member is reached, or its name')
+  command('update', "change a member's addresses or name")
     .description(
-      'Changes the recorded address or name of a member. A member that starts at ' +
-        'another address announces it itself; use this for one that cannot.',
+      'Changes the recorded addresses or name of a member. A member that restarts at a new ' +
+        'address announces it itself; use this if it cannot.',
     )
     .argument('<id>')
     .option('--peer <host:port>', 'address for other members')
     .option('--client <host:port>', 'address for clients')
     .option('--name <text>', 'name of the member')
-    .runs((id: string, flags: ReachFlags & MemberFacts) =>
-      reach(flags, changed(`member ${id} is changed`, update(idOf(id), flags))),
+    .runs((id: string, flags: ReachFlags & UpdateFlags) =>
+      reach(flags, changeAction(`member ${id} is changed`, update(idOf(id), flags))),
     );
   command('replace', 'replace a voter by a learner that has caught up, in one change')
     .argument('<old>')
@@ -61,7 +61,7 @@ export function addMember(program: CliCommand): void {
     .runs((old: string, learner: string, flags: ReachFlags) =>
       reach(
         flags,
-        changed(`member ${learner} has taken the place of member ${old}`, (client) =>
+        changeAction(`member ${learner} has taken the place of member ${old}`, (client) =>
           client.members.replace(idOf(old), idOf(learner)),
         ),
       ),
@@ -94,6 +94,7 @@ function add(flags: { readonly peer: string; readonly client: string; readonly n
     const { peer: peerAddress, client: clientAddress } = flags;
     const named = flags.name === undefined ? {} : { name: flags.name };
     const id = await client.members.add({ ...named, peerAddress, clientAddress });
+
     const { name = `n${id}` } = flags;
     const { leaderAddress } = await client.status();
     const line = commandLine(
@@ -119,11 +120,11 @@ function add(flags: { readonly peer: string; readonly client: string; readonly n
   };
 }
 
-interface MemberFacts extends MemberAddresses {
+interface UpdateFlags extends MemberAddresses {
   readonly name?: string;
 }
 
-function update(id: number, flags: MemberFacts) {
+function update(id: number, flags: UpdateFlags) {
   const { peer, client: clients, name } = flags;
   refuseFlawedAddresses(flags);
   if ((peer ?? clients ?? name) === undefined) {
@@ -146,7 +147,7 @@ function update(id: number, flags: MemberFacts) {
   };
 }
 
-function changed(text: string, action: (client: Client) => Promise<void>) {
+function changeAction(text: string, action: (client: Client) => Promise<void>) {
   return async (client: Client) => {
     await action(client);
     return { text, json: await client.members.configuration() };
@@ -159,10 +160,10 @@ export function addLeader(program: CliCommand): void {
   const leader = program.command('leader');
   leader
     .command('transfer')
-    .summary('hand leadership over')
+    .summary('transfer leadership to another member')
     .description(
-      'Transfers leadership to the given member, or to the one with the longest log. Nothing is ' +
-        'lost, and there is no election timeout.',
+      'Transfers leadership to the given member, or to the one with the longest log, without ' +
+        'waiting for an election timeout.',
     )
     .use(addReachOptions)
     .argument('[id]')
@@ -178,8 +179,8 @@ export function addSnapshot(program: CliCommand): void {
   program
     .command('snapshot')
     .description(
-      'Takes a snapshot of the leader, or of the member at --at, and prints the index that it ' +
-        'covers once it is durable.',
+      'Takes a snapshot on the leader, or on the member given by --at, and prints its index once ' +
+        'it is durable.',
     )
     .use(addReachOptions)
     .option('--at <host:port>', "the member's client address")
@@ -195,11 +196,10 @@ export function addLevel(program: CliCommand): void {
   const level = program.command('level');
   level
     .command('raise')
-    .summary('let the cluster use what only the newer version can read')
+    .summary('enable the features of the newer version')
     .description(
-      'Run this once every member has been upgraded and none will be downgraded. Members of an older ' +
-        'version stop afterwards. Refused, with their names, while members are older or not ' +
-        'connected.',
+      'Run this once every member is upgraded and none will be downgraded: older versions can no ' +
+        'longer run in the cluster. It is refused while any member is older or disconnected.',
     )
     .use(addReachOptions)
     .runs((flags: ReachFlags) =>

@@ -26,8 +26,8 @@ export function addReplay(program: CliCommand): void {
   program
     .command('replay')
     .description(
-      'Runs the recorded plan again and compares every event with the recorded choice log. Nothing is written. ' +
-        'Refuses an incomplete folder, and one that another version, build or config has written.',
+      'Reruns a recorded run and compares every event with the recording. Writes nothing. Refuses ' +
+        'a folder that is incomplete or comes from another version, build or config.',
     )
     .argument('<folder>', 'a run folder')
     .option('--trace', 'print every event')
@@ -41,7 +41,7 @@ export function addReplay(program: CliCommand): void {
 
 interface Agreement {
   readonly agrees: boolean;
-  readonly sentence: string;
+  readonly message: string;
 }
 
 function agreementOf({ choices, record }: RunFolder, result: RunResult): Agreement {
@@ -52,36 +52,39 @@ function agreementOf({ choices, record }: RunFolder, result: RunResult): Agreeme
   if (same < Math.max(choices.length, now.length)) {
     // Events are numbered from 0, as in a trace.
     const event = Math.floor(same / CHOICE_BYTES);
-    const sentence = `event #${event} differs from the recorded one (recorded ${record.events} events, now ${result.events})`;
-    return { agrees: false, sentence };
+    const message = `event #${event} differs from the recorded one (recorded ${record.events} events, now ${result.events})`;
+    return { agrees: false, message };
   }
+
   if (result.hash !== record.hash) {
-    const sentence = `all ${result.events} events are the same, but the hash is ${result.hash}, recorded ${record.hash}`;
-    return { agrees: false, sentence };
+    const message = `all ${result.events} events are the same, but the hash is ${result.hash}, recorded ${record.hash}`;
+    return { agrees: false, message };
   }
   if (result.verdict !== record.verdict || result.rule !== record.rule) {
-    const sentence = `all ${result.events} events are the same, but the verdict is ${result.rule ?? result.verdict}, recorded ${record.rule ?? record.verdict}`;
-    return { agrees: false, sentence };
+    const message = `all ${result.events} events are the same, but the verdict is ${result.rule ?? result.verdict}, recorded ${record.rule ?? record.verdict}`;
+    return { agrees: false, message };
   }
-  return { agrees: true, sentence: `hash ${result.hash} agrees over all ${result.events} events` };
+  return { agrees: true, message: `hash ${result.hash} agrees over all ${result.events} events` };
 }
 
 async function replay(path: string, flags: ReplayFlags): Promise<number> {
   const inForce = await findConfig(flags.config);
   const { config, bundle, words } = inForce;
   const kept = readRunFolder(path, bundle);
-  const told = recordStory();
+
+  const story = recordStory();
   const record = { choices: true, history: true, trace: flags.trace === true };
-  const result = run(kept.plan, { record, observers: told.observers, ...ownOf(config) });
-  const { agrees, sentence } = agreementOf(kept, result);
+  const result = run(kept.plan, { record, observers: story.observers, ...ownOf(config) });
+  const { agrees, message } = agreementOf(kept, result);
+
   const folder = shownPath(path);
   const again = commandLine('replay', folder, ...words);
   const subject = subjectOf(inForce);
-  const report = { plan: kept.plan, subject, result, story: told.lines(), folder, replay: again };
-  if (flags.json) outObject({ ...runJson(report), agrees, agreement: sentence });
+  const report = { plan: kept.plan, subject, result, story: story.lines(), folder, replay: again };
+  if (flags.json) outObject({ ...runJson(report), agrees, agreement: message });
   else {
     out(runText(report));
-    out(agrees ? pc.green(`replayed: ${sentence}`) : pc.red(`NOT the recorded run: ${sentence}`));
+    out(agrees ? pc.green(`replayed: ${message}`) : pc.red(`NOT the recorded run: ${message}`));
   }
   return agrees ? verdictExit(result) : EXIT.nondeterminism;
 }

@@ -30,16 +30,15 @@ export function addReport(program: CliCommand): void {
   program
     .command('report')
     .description(
-      'Repeats the run and writes a page that shows every member at any moment: messages, roles ' +
-        'and terms, faults, logs and clients. The page is one file below 1 MB that needs no ' +
-        'network. After `shrink` it shows the original run and the shrunk one.',
+      'Reruns a run and writes an offline HTML page (under 1 MB) that shows messages, roles, ' +
+        'terms, faults, logs and clients at any moment. After `shrink` it shows both runs.',
     )
-    .use((command) => addOneRun(command, 'which run of it'))
+    .use((command) => addOneRun(command, 'the seed to run'))
     .option('--out <file>', `file for the page (default: ${REPORT_FILE} in the run folder)`)
     .use(addScenarioFlags)
     .examples(
       ['report runs/swarm-seed-17', 'writes runs/swarm-seed-17/report.html'],
-      ['report paper/figure-8 --seed 1', "the paper's figure, as a picture"],
+      ['report paper/figure-8 --seed 1', 'figure 8 of the Raft paper'],
     )
     .runs((name: string, flags: ReportFlags) => report(name, flags));
 }
@@ -53,7 +52,7 @@ async function report(name: string, flags: ReportFlags): Promise<number> {
       ? `${runFolderName(one.plan.scenario, one.plan.seed)}.html`
       : path.join(one.folder, REPORT_FILE);
   const written = writeReport(flags.out ?? file, drawn);
-  tell(shownPath(flags.out ?? file), written, flags.json === true);
+  printResult(shownPath(flags.out ?? file), written, flags.json === true);
   return EXIT.pass;
 }
 
@@ -64,19 +63,20 @@ function scenarioRun({ plan, source, inForce: { config, words } }: OneRun): Repo
   return recordRun(shown, systemOf(config)).run;
 }
 
-/** The shrunk run first. Null: the runs can no longer be reproduced exactly. */
+/** Records the runs of a folder, the shrunk one first. Returns null if one no longer reproduces. */
 function folderRuns(name: string, { bundle, config, words }: ConfigInForce): ReportedRun[] | null {
-  const shrunk = shrunkIn(name);
+  const shrunk = latestShrunkFolder(name);
   const isShrunk = path.basename(path.resolve(name)).startsWith(SHRUNK);
   const folders = [
     ...(shrunk === null ? [] : [[shrunk, 'shrunk'] as const]),
     [name, isShrunk ? 'shrunk' : 'raw'] as const,
   ];
+
   const runs: ReportedRun[] = [];
-  for (const [folder, called] of folders) {
+  for (const [folder, runName] of folders) {
     const { plan, record, otherBuild } = readRecordedRun(folder, bundle);
     const replay = commandLine('replay', shownPath(folder), ...words);
-    const { run, result } = recordRun({ name: called, plan, replay }, systemOf(config));
+    const { run, result } = recordRun({ name: runName, plan, replay }, systemOf(config));
     if (otherBuild !== null) {
       compareWithRecorded({ recordedElsewhere: { plan, record, otherBuild } }, result);
     } else if (result.hash !== record.hash) {
@@ -91,17 +91,17 @@ function folderRuns(name: string, { bundle, config, words }: ConfigInForce): Rep
 const SHRUNK = 'shrunk';
 
 /** The latest shrunk run in a run folder, or null. */
-function shrunkIn(folder: string): string | null {
+function latestShrunkFolder(folder: string): string | null {
   const numbered = readdirSync(folder).flatMap((name) => {
     const match = /^shrunk(?:-(\d+))?$/.exec(name);
     return match === null ? [] : [{ name, number: Number(match[1] ?? 1) }];
   });
-  const whole = numbered.filter(({ name }) => existsSync(path.join(folder, name, RECORD_FILE)));
-  const latest = whole.sort((one, other) => other.number - one.number)[0];
+  const complete = numbered.filter(({ name }) => existsSync(path.join(folder, name, RECORD_FILE)));
+  const latest = complete.sort((one, other) => other.number - one.number)[0];
   return latest === undefined ? null : path.join(folder, latest.name);
 }
 
-function tell(file: string, { bytes, report }: Written, json: boolean): void {
+function printResult(file: string, { bytes, report }: Written, json: boolean): void {
   const runs = report.runs.map(({ name, recording: { header } }) => ({
     name,
     scenario: header.scenario,
@@ -111,14 +111,15 @@ function tell(file: string, { bytes, report }: Written, json: boolean): void {
     events: header.eventCount,
     leftOut: header.leftOut?.events ?? 0,
   }));
+
   if (json) {
     outObject({ file, bytes, runs });
     return;
   }
-  const told = runs.map(({ name, events, leftOut }) => {
+  const parts = runs.map(({ name, events, leftOut }) => {
     const less = leftOut === 0 ? '' : `, ${leftOut} of them left out to stay below 1 MB`;
     return `${name} ${events} events${less}`;
   });
-  out(`${file} (${Math.ceil(bytes / 1000)} kB): ${told.join('; ')}`);
+  out(`${file} (${Math.ceil(bytes / 1000)} kB): ${parts.join('; ')}`);
   out('Open it in a browser; ? on the page lists the keys.');
 }

@@ -1,6 +1,6 @@
 /**
- * `seedraft restore`: creates the data directory of a first member of a new cluster from a backup.
- * Needs no running member.
+ * `seedraft restore`: creates the data directory of an initial member of a new cluster from a
+ * backup. Needs no running member.
  */
 
 import { type FirstMember, parseAddress } from 'seedraft/node';
@@ -28,24 +28,23 @@ export function addRestore(program: CliCommand): void {
   program
     .command('restore')
     .description(
-      'Run this once for each first member, with the same file and the same --members, then ' +
-        'start the members with `serve --data DIR`. The new cluster has a name of its own, so ' +
-        'that members of the old one cannot reach it. A running cluster cannot be set back to a ' +
-        'backup: start a new one and send the clients there.',
+      'Creates the data directory of one member of a new cluster. Run it for each initial member ' +
+        'with the same backup and --members, then start them with `serve --data DIR`. The cluster ' +
+        'gets a new name, so old members cannot reach it. A running cluster cannot be rolled back.',
     )
     .argument(
       '<file>',
-      'a backup, a file or s3://BUCKET/KEY (every byte is checked before anything is made; from S3 it goes through a file in TMPDIR)',
+      'a backup file or s3://BUCKET/KEY (downloaded to TMPDIR); it is verified first',
     )
     .use(addEndpointOption)
     .use(addLatestOption)
-    .option('--data <dir>', 'the directory to make; must be empty', 'seedraft-data')
+    .option('--data <dir>', 'the directory to create; must be empty', 'seedraft-data')
     .requiredOption(
       '--members <id=peer/client>',
-      'the first members of the new cluster, with commas between them, as for serve --bootstrap',
+      'the initial members, comma-separated, as for serve --bootstrap',
       (text: string, before: readonly string[] = []) => [...before, ...text.split(',')],
     )
-    .option('--id <n>', 'which of --members this directory is for (may be left out for one)')
+    .option('--id <n>', 'which of --members this directory is for (optional if there is one)')
     .option(
       '--cluster <text>',
       'the name of the new cluster (default: derived from the file and --members)',
@@ -63,7 +62,7 @@ export function addRestore(program: CliCommand): void {
       ],
       [
         'restore s3://backups/seedraft/ --latest --data d1 --members 1=127.0.0.1:7400/127.0.0.1:7401',
-        'the newest in a bucket; for several members name one',
+        'the newest backup; with several members, give its key instead',
       ],
       ['cluster up --data new --restore monday.backup', 'a local cluster in one command'],
     )
@@ -92,25 +91,28 @@ async function restoreFrom(
   const clusterId = flags.cluster ?? restoredClusterId(backup, JSON.stringify(members));
   if (clusterId === backup.about.clusterId || clusterId === '') {
     throw new UsageError(
-      `--cluster ${JSON.stringify(clusterId)}: give a name, and not the old cluster's: members of the two must never hear each other.`,
+      `--cluster ${JSON.stringify(clusterId)}: give a name other than the old cluster's, so that old and new members cannot connect.`,
     );
   }
+
   await restoreMember(backup, flags.data, clusterId, member.id, members, jump);
   const { index, term, stateDigest } = backup.about;
   const isLarge = needsDisk(backup);
   const start = startLine(flags.data, member, members, isLarge);
+
   if (flags.json) {
     const identity = { clusterId, id: member.id, name: member.name };
     out(JSON.stringify({ data: flags.data, ...identity, index, term, stateDigest, jump, start }));
     return EXIT.pass;
   }
+
   const others = members.filter(({ id }) => id !== member.id).map(({ id }) => id);
   out(
     [
       `${shownPath(flags.data)} is member ${member.id} of the new cluster ${clusterId}, as of entry ${index} (term ${term}), state ${stateDigest}.`,
       describeJump(jump),
       ...(isLarge
-        ? ['The state is too large for the memory of a member here: it needs --state disk.']
+        ? ["The state is too large for this machine's memory: it needs --state disk."]
         : []),
       ...(others.length > 0
         ? [`Make the directories of members ${others.join(', ')} with the same file and --members.`]
@@ -132,7 +134,7 @@ function firstMembers(written: readonly string[]): readonly FirstMember[] {
   });
   members.sort((a, b) => a.id - b.id);
   if (new Set(members.map(({ id }) => id)).size < members.length) {
-    throw new UsageError('--members: an id stands there twice.');
+    throw new UsageError('--members: an id appears twice.');
   }
   return members;
 }
@@ -161,7 +163,7 @@ function startLine(
     shownPath(data),
     ...state,
     ...listen,
-    ...figures(own, members),
+    ...metricsFlags(own, members),
   );
 }
 
@@ -169,10 +171,10 @@ function startLine(
  * Members on the same host would all use the default port for /metrics and /status, so each gets
  * one above its other ports.
  */
-function figures(own: FirstMember, members: readonly FirstMember[]): string[] {
+function metricsFlags(own: FirstMember, members: readonly FirstMember[]): string[] {
   const { host } = parseAddress(own.peerAddress)!;
-  const there = members.filter(({ peerAddress }) => parseAddress(peerAddress)!.host === host);
-  if (there.length === 1) return [];
-  const taken = there.flatMap(({ peerAddress, clientAddress }) => [peerAddress, clientAddress]);
-  return metricsPortOf(taken, there.indexOf(own));
+  const sameHost = members.filter(({ peerAddress }) => parseAddress(peerAddress)!.host === host);
+  if (sameHost.length === 1) return [];
+  const taken = sameHost.flatMap(({ peerAddress, clientAddress }) => [peerAddress, clientAddress]);
+  return metricsPortOf(taken, sameHost.indexOf(own));
 }

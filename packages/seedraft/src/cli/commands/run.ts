@@ -27,17 +27,17 @@ export function addRun(program: CliCommand): void {
   program
     .command('run')
     .description(
-      'Draws the plan from the scenario and the seed, runs it, and says what happened. A failure leaves a run folder.',
+      'Derives a plan from the scenario and the seed, runs it, and prints the result. A failure is saved in a run folder.',
     )
     .argument('<scenario>', 'a file, or the name of a shipped scenario')
-    .requiredOption('--seed <text>', 'required: any text; numbers are what `fuzz` uses')
+    .requiredOption('--seed <text>', 'any text; `fuzz` uses numbers (required)')
     .option('--trace', 'print every event')
     .option('--plan', 'print the plan of this seed, and do not run it')
     .option('--save', 'write a run folder even when the run passes')
     .option('--out <dir>', 'directory for the run folder', 'runs')
     .use(addScenarioFlags)
     .examples(
-      ['run paper/figure-8 --seed 1 --trace', "the paper's figure, event by event"],
+      ['run paper/figure-8 --seed 1 --trace', 'figure 8 of the Raft paper, event by event'],
       ['run swarm --seed 17 --plan', 'what seed 17 would do, without doing it'],
       ['run my/scenario.yaml --seed 3 --save', 'keep the run, to replay it later'],
     )
@@ -55,7 +55,7 @@ const VERDICT_EXITS: Readonly<Record<RunResult['verdict'], number>> = {
 
 export const verdictExit = ({ verdict }: RunResult): number => VERDICT_EXITS[verdict];
 
-/** The plan for a scenario and a seed. */
+/** Derives the plan for a scenario and a seed. */
 export function drawnPlan(
   name: string,
   seed: string,
@@ -70,7 +70,7 @@ function oneScenario(name: string, inForce: ConfigInForce): ScenarioSource {
   const sources = findScenarios([name], inForce);
   if (sources.length === 1) return sources[0]!;
   const files = sources.map(({ file }) => file).join(', ');
-  throw new UsageError(`${name} names ${sources.length} scenarios; take one of: ${files}`);
+  throw new UsageError(`${name} names ${sources.length} scenarios; choose one of: ${files}`);
 }
 
 async function runOne(name: string, flags: RunFlags): Promise<number> {
@@ -82,27 +82,30 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     out(JSON.stringify(plan, null, 2));
     return EXIT.pass;
   }
+
   assertWritable(flags.out);
-  const told = recordStory();
+  const story = recordStory();
   const record = { choices: true, history: true, trace: flags.trace === true };
-  const result = run(plan, { record, observers: told.observers, ...ownOf(config) });
-  const kept = keep({ source: source.file, plan, result, bundle: inForce.bundle }, flags);
-  const { folder, note } = kept;
+  const result = run(plan, { record, observers: story.observers, ...ownOf(config) });
+
+  const saved = saveRun({ source: source.file, plan, result, bundle: inForce.bundle }, flags);
+  const { folder, note } = saved;
   const replay =
     folder === null
       ? commandLine('run', source.file, '--seed', flags.seed, ...words)
       : commandLine('replay', folder, ...words);
-  const picture = folder === null ? null : drawn(plan, result, folder, replay, inForce);
+  const picture = folder === null ? null : writeFailurePage(plan, result, folder, replay, inForce);
+
   const subject = subjectOf(inForce);
-  const report = { plan, subject, result, story: told.lines(), folder, replay, picture, note };
+  const report = { plan, subject, result, story: story.lines(), folder, replay, picture, note };
   if (flags.json) outObject(runJson(report));
   else out(runText(report));
   if (note !== null) warn(note);
   return exitWith(verdictExit(result), note !== null);
 }
 
-/** The report page of a failure. */
-function drawn(
+/** Writes the report page of a failure. Returns null if no rule was broken. */
+function writeFailurePage(
   plan: Plan,
   result: RunResult,
   folder: string,
@@ -114,18 +117,18 @@ function drawn(
   return drawFailure(folder, runs, result.events, systemOf(config), words);
 }
 
-interface Kept {
-  /** Path for people; null: there is no folder. */
+interface Saved {
+  /** The folder as shown to the user, or null if none was written. */
   readonly folder: string | null;
   /** Explains why a folder is missing. */
   readonly note: string | null;
 }
 
-/** Never throws because of a folder, since that would hide the result. */
-function keep(run: KeptRun, flags: RunFlags): Kept {
+/** Saves the run if it failed or --save is set. A write error becomes a note beside the result. */
+function saveRun(run: KeptRun, flags: RunFlags): Saved {
   const { verdict } = run.result;
-  const isDull = verdict === 'pass' || verdict === 'inconclusive' || verdict === 'mistake';
-  if (isDull && !flags.save) return { folder: null, note: null };
+  const isUnremarkable = verdict === 'pass' || verdict === 'inconclusive' || verdict === 'mistake';
+  if (isUnremarkable && !flags.save) return { folder: null, note: null };
   try {
     return { folder: shownPath(writeRunFolder(flags.out, run)), note: null };
   } catch (error) {

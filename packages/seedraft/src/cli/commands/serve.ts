@@ -32,7 +32,7 @@ import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
 import type { CliCommand } from '../command.ts';
 
-/** Codes of `startNode` that are errors in the arguments. */
+/** Error codes of `startNode` that mean wrong arguments. */
 const USAGE_CODES: readonly string[] = [
   'INVALID_OPTIONS',
   'DIRECTORY_EMPTY',
@@ -52,16 +52,17 @@ export function addServe(program: CliCommand): void {
   const command = program
     .command('serve')
     .description(
-      'Runs a member until SIGTERM or Ctrl-C. It then transfers leadership, lets clients ' +
-        'finish, and ends within 10 s. Every setting is also an environment variable ' +
-        '(SEEDRAFT_PEER_LISTEN) and a key of the config file (peer-listen: ...). A flag overrides ' +
-        'the environment, which overrides the file. SIGHUP reads certificates and tokens again.',
+      'Runs a member. On SIGTERM or Ctrl-C it transfers leadership, drains its clients, and exits ' +
+        'within 10 s. SIGHUP reloads certificates and tokens. Every flag is also an environment ' +
+        'variable (SEEDRAFT_PEER_LISTEN) and a config key (peer-listen). Flags override the ' +
+        'environment, which overrides the config file.',
     )
     .option('--config <file>', 'a YAML file of settings (or SEEDRAFT_CONFIG)');
+
   for (const { name, kind, help, fallback } of SETTINGS) {
-    const shown =
+    const hidesDefault =
       typeof fallback === 'object' || fallback === '' || fallback === false || fallback === 0;
-    const note = shown ? '' : ` (default: ${kind.show?.(fallback) ?? fallback})`;
+    const note = hidesDefault ? '' : ` (default: ${kind.show?.(fallback) ?? fallback})`;
     const option = new Option(
       `--${name}${kind.operand === '' ? '' : ` ${kind.operand}`}`,
       help + note,
@@ -72,13 +73,14 @@ export function addServe(program: CliCommand): void {
       );
     command.addOption(option);
   }
+
   command
     .examples(
       ['serve --bootstrap --cluster blue --data d1', 'a cluster of one; others can join it'],
       ['serve --join 127.0.0.1:7401 --data d2 --peer-listen 127.0.0.1:7410 ...', 'one more member'],
       [
         'serve --data d1 --backup s3://backups/seedraft/ --backup-every 6h --backup-keep 28',
-        'and a week of backups; the same flags on every member',
+        'with a week of backups; use the same flags on every member',
       ],
       ['serve --config member.yaml', 'settings from a file'],
     )
@@ -86,7 +88,7 @@ export function addServe(program: CliCommand): void {
       try {
         return await serve(command);
       } finally {
-        // The listener for the parent's end would keep the process alive.
+        // The IPC channel to the parent would keep the process alive.
         if (process.connected) process.disconnect();
       }
     });
@@ -100,15 +102,18 @@ async function serve(command: CliCommand): Promise<number> {
     file: await configFile(command),
   });
   const stop = listenForStop();
+
   const { given, converted } = merged;
   const logger = createLogger(merged.settings.name || 'seedraft', merged.settings);
   const settings = withConvertedPaths(merged, (message) => logger.warn(message));
   const options = nodeOptions(settings, given, () => new KvMachine());
   const credentials = new Credentials(options.security);
   reloadOnSignal(settings, credentials, logger);
+
   const schedule = await scheduleOf(settings, given, logger);
   const watched = new WatchedMember(credentials, () => schedule?.figures ?? null);
   const serving: Serving = { settings, converted, credentials, logger, schedule, watched };
+
   const http = await httpListener(serving);
   if (http === 'failed') return EXIT.usage;
   try {
@@ -119,7 +124,7 @@ async function serve(command: CliCommand): Promise<number> {
   }
 }
 
-// Loaded only when needed, which saves a third of the start time.
+// The next two functions import on demand, which saves a third of the startup time.
 
 async function scheduleOf(
   settings: ServeSettings,
@@ -139,7 +144,7 @@ async function apisOf(
   const { openApis } = await import('../../server/serve/apis.ts');
   try {
     const ports = apiPorts(settings, credentials);
-    const apis = await openApis(node, ports, (sentence) => logger.warn(sentence));
+    const apis = await openApis(node, ports, (message) => logger.warn(message));
     for (const [protocol, address] of Object.entries(apis.addresses)) {
       logger.info({ protocol, address }, `serves ${protocol} at ${address}`);
     }
@@ -169,6 +174,7 @@ async function startAndRun(
       schedule?.heard(event);
     },
   };
+
   const earlierName = serving.converted.get('cluster');
   const started = await startWithConvertedCluster(running, earlierName, (message) =>
     logger.warn(message),
@@ -180,13 +186,14 @@ async function startAndRun(
     logger.error({ code: started.code }, started.sentence);
     return started.code === 'JOIN_FAILED' ? EXIT.refused : EXIT.internal;
   }
+
   const code = await run(started.node, serving, http, requested);
   if (code !== 'damaged') return code;
   logger.warn('starts again without the damaged state, which the other members have');
   return startAndRun(options, serving, http, { signal, requested });
 }
 
-/** What a member is run with. */
+/** The settings and services of a running member. */
 interface Serving {
   readonly settings: ServeSettings;
   readonly converted: MergedSettings['converted'];
@@ -208,11 +215,13 @@ async function run(
     await node.stop();
     return EXIT.usage;
   }
-  // It counts as ready only when all its ports are open.
+
+  // The member counts as ready only when all its ports are open.
   watched.begin(node);
   http?.started();
   schedule?.begin(node);
-  tellParent(node, http, apis);
+  notifyParent(node, http, apis);
+
   try {
     const first = await Promise.race([node.stopped, interrupted]);
     if (first === 'interrupted') {
@@ -221,6 +230,7 @@ async function run(
       await node.stop();
       return EXIT.pass;
     }
+
     const isAlone = node.status().configuration.members.length === 1;
     if (first.code === 'STATE_DAMAGED' && !isAlone) return 'damaged';
     if (first.code === 'STATE_TOO_LARGE') return EXIT.usage;
@@ -238,12 +248,12 @@ async function httpListener({
   const address = settings['http-listen'];
   if (address === null) return null;
   try {
-    const door = await openHttpListener(address, watched);
+    const listener = await openHttpListener(address, watched);
     logger.info(
-      { address: door.address },
-      `metrics at http://${door.address}/metrics, status page at http://${door.address}/`,
+      { address: listener.address },
+      `metrics at http://${listener.address}/metrics, status page at http://${listener.address}/`,
     );
-    return door;
+    return listener;
   } catch (error) {
     logger.error(`--http-listen: ${(error as Error).message}. Give another, or off.`);
     return 'failed';
@@ -251,10 +261,10 @@ async function httpListener({
 }
 
 /**
- * `cluster up` and `chaos` wait for this. A member whose parent is gone has nobody who would ever
- * stop it, so it stops by itself.
+ * Sends the ready message that `cluster up` and `chaos` wait for. Such a member also stops when its
+ * parent exits, since nothing else would stop it.
  */
-function tellParent(node: RunningNode, http: HttpListener | null, apis: Apis): void {
+function notifyParent(node: RunningNode, http: HttpListener | null, apis: Apis): void {
   if (process.send === undefined) return;
   const { id, peerAddress, clientAddress } = node;
   const ready: ReadyMessage = {
@@ -268,7 +278,7 @@ function tellParent(node: RunningNode, http: HttpListener | null, apis: Apis): v
   process.send(ready);
 }
 
-/** As they were written, by setting. */
+/** Returns the unparsed text of each given flag, by setting name. */
 function flagTexts(command: CliCommand): Record<string, string> {
   const texts: Record<string, string> = {};
   for (const option of command.options) {

@@ -1,6 +1,4 @@
-/**
- * `seedraft shrink`: a failed run to the least run that breaks the same rule, written beside it.
- */
+/** `seedraft shrink`: reduces a failed run to the smallest one that breaks the same rule. */
 import path from 'node:path';
 import { failureOf, type Plan, type RunResult, run, type ShrinkProgress } from 'seedraft/sim';
 import { harmlessBlock } from '../../support/escape.ts';
@@ -44,30 +42,29 @@ interface ShrinkFlags extends OneRunFlags {
   readonly quiet?: boolean;
 }
 
-const RUNS = '1500';
-const TIME = '45s';
+const DEFAULT_RUNS = '1500';
+const DEFAULT_TIME = '45s';
 
 export function addShrink(program: CliCommand): void {
   program
     .command('shrink')
     .description(
-      'Removes everything from a failed run that the failure does not need, as long as the same ' +
-        'rule is broken. Writes the smallest run into its folder shrunk/, with a scenario file ' +
-        'and a vitest test that both fail in the same way.',
+      'Removes everything from a failed run that is not needed to break the same rule. Writes the ' +
+        'result to shrunk/ in the run folder, with a scenario file and a Vitest test that reproduce it.',
     )
     .use(addOneRun)
     .option(
       '--runs <count>',
       'try at most this many runs; the same number gives the same result',
-      RUNS,
+      DEFAULT_RUNS,
     )
-    .option('--for <time>', 'stop after this much real time', TIME)
+    .option('--for <time>', 'stop after this much real time', DEFAULT_TIME)
     .option('--out <dir>', 'for a scenario: directory for its run folder', 'runs')
-    .option('--quiet', 'no progress')
+    .option('--quiet', 'do not show progress')
     .use(addScenarioFlags)
     .examples(
       ['shrink runs/swarm-seed-17', 'the smallest run that fails in the same way'],
-      ['shrink swarm --seed 17', 'runs it first, as there is no run folder yet'],
+      ['shrink swarm --seed 17', 'without a run folder'],
     )
     .runs((name: string, flags: ShrinkFlags) => shrink(name, flags));
 }
@@ -76,14 +73,16 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
   const budget = budgetOf(flags);
   const one = await oneRun(name, flags, 'shrink');
   const { plan, inForce } = one;
-  assertRoom(one, flags);
+  assertSavable(one, flags);
+
   const record = { choices: true, history: true };
   const result = run(plan, { record, ...ownOf(inForce.config) });
   compareWithRecorded(one, result);
   if (failureOf(result) === null) return nothingToShrink(name, one, result);
+
   const folder =
     one.folder ?? writeRunFolder(flags.out, { ...one, result, bundle: inForce.bundle });
-  const outcome = await least({
+  const outcome = await shrinkWithProgress({
     plan,
     result,
     folder,
@@ -91,13 +90,13 @@ async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
     budget,
     quiet: flags.quiet === true,
   });
-  const kept = keep(outcome, plan, folder, inForce);
-  tell(outcome, folder, kept, flags.json === true);
+  const saved = saveShrunk(outcome, plan, folder, inForce);
+  printResult(outcome, folder, saved, flags.json === true);
   return outcome.interrupted ? EXIT.interrupted : verdictExit(result);
 }
 
-/** Before time is spent: could the shrunk run be kept? Throws UsageError. */
-function assertRoom({ folder }: OneRun, flags: ShrinkFlags): void {
+/** Checks before shrinking that the result can be saved. Throws UsageError if not. */
+function assertSavable({ folder }: OneRun, flags: ShrinkFlags): void {
   if (folder === null) {
     assertWritable(flags.out);
     return;
@@ -110,9 +109,8 @@ function assertRoom({ folder }: OneRun, flags: ShrinkFlags): void {
 }
 
 /**
- * The run in this folder, which failed, as small as the usual budget makes it: beside it, and told
- * unless `quiet`. Returns its folder, as shown to people; null: it could not be kept, and that is
- * said.
+ * Shrinks the failed run in a folder with the default budget, and prints the result unless `quiet`.
+ * Returns the new folder as shown to the user, or null (with a warning) if it could not be saved.
  */
 export async function shrinkFolder(
   name: string,
@@ -121,19 +119,19 @@ export async function shrinkFolder(
 ): Promise<string | null> {
   const { plan } = readRunFolder(name, inForce.bundle);
   const result = run(plan, ownOf(inForce.config));
-  const budget = budgetOf({ runs: RUNS, for: TIME });
-  const outcome = await least({ plan, result, folder: name, inForce, budget, quiet });
-  const kept = keep(outcome, plan, name, inForce);
-  if (!quiet) tell(outcome, name, kept, false);
-  else if (kept.note !== null) warn(kept.note);
-  return kept.folder;
+  const budget = budgetOf({ runs: DEFAULT_RUNS, for: DEFAULT_TIME });
+  const outcome = await shrinkWithProgress({ plan, result, folder: name, inForce, budget, quiet });
+  const saved = saveShrunk(outcome, plan, name, inForce);
+  if (!quiet) printResult(outcome, name, saved, false);
+  else if (saved.note !== null) warn(saved.note);
+  return saved.folder;
 }
 
-interface ToShrink {
+interface ShrinkInput {
   readonly plan: Plan;
-  /** A failure of the plan. */
+  /** The failed result of the plan. */
   readonly result: RunResult;
-  /** Keeps it. */
+  /** The run folder of that result. */
   readonly folder: string;
   readonly inForce: ConfigInForce;
   readonly budget: Budget;
@@ -142,8 +140,15 @@ interface ToShrink {
 
 type Outcome = Pick<ShrunkReport, 'shrunk' | 'seconds' | 'interrupted'>;
 
-/** Ctrl-C, like the end of the time, leaves what was reached. */
-function least({ plan, result, folder, inForce, budget, quiet }: ToShrink): Promise<Outcome> {
+/** Shrinks with a progress line. On Ctrl-C or timeout it returns the best result so far. */
+function shrinkWithProgress({
+  plan,
+  result,
+  folder,
+  inForce,
+  budget,
+  quiet,
+}: ShrinkInput): Promise<Outcome> {
   const began = performance.now();
   const status = statusLine(quiet);
   return interruptible(async (signal) => {
@@ -170,21 +175,21 @@ function originOf(
   return { scenario, seed, config: importPath(path.join(folder, SHRUNK), bundle.file) };
 }
 
-/** What a file in `folder` writes to import `file`. */
+/** Returns the specifier with which a module in `folder` imports `file`. */
 function importPath(folder: string, file: string): string {
   const relative = path.relative(folder, file).replaceAll(path.sep, '/');
   return relative.startsWith('.') ? relative : `./${relative}`;
 }
 
-type Kept = Pick<ShrunkReport, 'folder' | 'replay' | 'picture' | 'note'>;
+type Saved = Pick<ShrunkReport, 'folder' | 'replay' | 'picture' | 'note'>;
 
-/** What is not kept is still told: never throws over the folder. */
-function keep(
+/** Saves the shrunk run and its page. A write error becomes a note beside the result. */
+function saveShrunk(
   { shrunk }: Outcome,
   rawPlan: Plan,
   raw: string,
   { bundle, words, config }: ConfigInForce,
-): Kept {
+): Saved {
   try {
     const folder = shownPath(writeShrunkFolder(raw, shrunk, bundle));
     const replay = commandLine('replay', folder, ...words);
@@ -201,11 +206,11 @@ function keep(
   }
 }
 
-function tell(outcome: Outcome, raw: string, kept: Kept, json: boolean): void {
-  const report = { ...outcome, ...kept, raw: shownPath(raw) };
+function printResult(outcome: Outcome, raw: string, saved: Saved, json: boolean): void {
+  const report = { ...outcome, ...saved, raw: shownPath(raw) };
   if (json) outObject(shrunkJson(report));
   else out(shrunkText(report));
-  if (kept.note !== null) warn(kept.note);
+  if (saved.note !== null) warn(saved.note);
 }
 
 type Budget = Pick<ShrinkAside, 'runs' | 'milliseconds'>;
@@ -218,8 +223,8 @@ function budgetOf(flags: Pick<ShrinkFlags, 'runs' | 'for'>): Budget {
 function nothingToShrink(name: string, one: OneRun, result: RunResult): number {
   const { verdict, reason, sentence } = result;
   const why = sentence ?? reason;
-  const told = why === null ? '' : ` (${harmlessBlock(why)})`;
-  note(`${name}: ${verdict}${told}. Only a broken rule can be shrunk.`);
+  const suffix = why === null ? '' : ` (${harmlessBlock(why)})`;
+  note(`${name}: ${verdict}${suffix}. Only a broken rule can be shrunk.`);
   return exitWithout(one, result);
 }
 

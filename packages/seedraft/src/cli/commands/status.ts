@@ -1,6 +1,6 @@
 /**
- * `seedraft status`: every member asked for itself, one row each; what is not known is a `?`, and
- * what an operator can do about it stands below.
+ * `seedraft status`: asks every member for its status and prints one row for each, followed by
+ * advice for the operator. Unknown values are shown as `?`.
  */
 
 import type { Client } from 'seedraft/client';
@@ -22,15 +22,15 @@ import { table } from '../../testbed/reporters/table.ts';
 import type { CliCommand } from '../command.ts';
 import { addReachOptions, findEndpoints, type ReachFlags, reach } from '../shared/connect.ts';
 
-/** ms for each member; one that takes longer is shown as silent. */
-const WITHIN = 2000;
+/** Timeout for each member, ms. A slower member is shown as "no answer". */
+const MEMBER_TIMEOUT = 2000;
 
 export function addStatus(program: CliCommand): void {
   program
     .command('status')
     .description(
-      'Asks every member, and shows why one does not answer. Unknown values are shown as ?. ' +
-        'Exits with 1 if there is no leader, or no majority of the voters answers.',
+      'Queries every member and shows why any is unreachable. Unknown values are shown as ?. ' +
+        'Exits with 1 if there is no leader or no majority of the voters answers.',
     )
     .use(addReachOptions)
     .runs((flags: ReachFlags) => reach(flags, (client) => status(client, flags)));
@@ -42,7 +42,10 @@ async function status(client: Client, flags: ReachFlags) {
   const addresses = [
     ...new Set([...known.filter((address) => address !== ''), ...findEndpoints(flags)]),
   ];
-  const answers = await Promise.all(addresses.map((address) => ask(client, address, WITHIN)));
+  const answers = await Promise.all(
+    addresses.map((address) => ask(client, address, MEMBER_TIMEOUT)),
+  );
+
   const seen = see(answers);
   const level = levelLine(seen);
   const lines = [
@@ -83,6 +86,7 @@ function row({ leader }: Seen) {
       const where = address || (isStarted ? 'no client port' : '?');
       return [...who, role, vote, '?', '?', '?', '?', '?', '?', '?', where];
     }
+
     const behind = leader === null ? '?' : `${Math.max(0, leader.commitIndex - it.appliedIndex)}`;
     const log = it.lastIndex < it.firstIndex ? 'none' : `${it.firstIndex}..${it.lastIndex}`;
     const numbers = [it.term, log, it.commitIndex, it.appliedIndex, behind].map(String);
@@ -91,7 +95,7 @@ function row({ leader }: Seen) {
   };
 }
 
-/** In the configuration of whoever knows best. */
+/** Returns the member's role in the most recent known configuration. */
 function voteOf(member: Member | null, it: MemberStatus | null): string {
   if (member !== null) return member.role;
   return it === null ? '?' : 'none';
@@ -118,7 +122,9 @@ function asJson({ clusterId, leader, places, voters, answering, hasMajority }: S
   };
 }
 
-/** How a member of this directory's local cluster is started again; null: it is none. */
+/**
+ * Returns the command that restarts a member of the local cluster, or null for any other member.
+ */
 function startLine(address: string): string | null {
   const file = readClusterFile();
   const member = file?.members.find(({ client }) => client === address);

@@ -1,6 +1,6 @@
 /**
- * Starts a process that runs its command only when told to, so that its pid can be passed on first.
- * Node cannot pause between fork and exec, so a shell waits and then replaces itself.
+ * Starts a process that runs its command only after `open()`, so that the watchdog can learn its
+ * pid first. Node cannot pause between fork and exec, so a shell waits and then calls exec.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, constants, statSync } from 'node:fs';
@@ -19,7 +19,9 @@ export interface Gated {
   open(): void;
 }
 
-/** The command starts at once where a shell is missing, or would change its environment. */
+/**
+ * Spawns a gated command. It starts at once if no shell exists or one would alter the environment.
+ */
 export function spawnGated(
   [file = '', ...args]: readonly string[],
   options: { readonly env: NodeJS.ProcessEnv; readonly detached: boolean },

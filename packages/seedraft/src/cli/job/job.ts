@@ -15,9 +15,9 @@ import { type Gated, spawnGated } from './gate.ts';
 import { environmentOf, listProcesses, type ProcessInfo } from './process-table.ts';
 import { Watchdog } from './watchdog.ts';
 
-/** Interval of looks at the process table while the first process runs, ms. */
+/** Interval between scans of the process table while the first process runs, ms. */
 const SCAN_INTERVAL = 1000;
-/** The interval afterwards starts here, and doubles up to its maximum. */
+/** After it has exited, the interval starts at MIN_POLL and doubles up to MAX_POLL, ms. */
 const MIN_POLL = 5;
 const MAX_POLL = 200;
 
@@ -55,7 +55,7 @@ export class Job {
     const scanning = setInterval(() => this.#scan(), SCAN_INTERVAL);
     this.exitCode = new Promise<number>((resolve, reject) => {
       this.#first.on('error', (error) => {
-        // Otherwise a signal could not be sent, and the process still runs.
+        // With a pid, the error means that a signal could not be sent; the process still runs.
         if (pid !== undefined) return;
         this.#watchdog.dismiss();
         reject(error);
@@ -108,7 +108,7 @@ export class Job {
     }
   }
 
-  /** Each process once; by its group if possible, which includes children forked since the scan. */
+  /** Lists what to signal. Groups are preferred: they include children forked since the scan. */
   #targets(): number[] {
     const others = [...this.#processes.values()].filter(({ group }) => !this.#groups.has(group));
     return [...[...this.#groups].map((group) => -group), ...others.map(({ pid }) => pid)];
@@ -143,7 +143,7 @@ export class Job {
     );
   }
 
-  /** Stands in for the process table where there is none. */
+  /** Replaces the process table on systems that have none. */
   #firstOnly(): ProcessInfo[] {
     if (!this.#isFirstRunning) return [];
     const pid = this.#first.pid!;

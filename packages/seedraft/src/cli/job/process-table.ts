@@ -10,7 +10,10 @@ export interface ProcessInfo {
   readonly started: number;
 }
 
-/** Zombies are left out, since in a container nobody may ever reap them. Null: no table here. */
+/**
+ * Lists the processes without zombies, which in a container may never be reaped. Returns null if
+ * the table cannot be read.
+ */
 export function listProcesses(): ProcessInfo[] | null {
   try {
     return process.platform === 'linux' ? fromProc() : fromPs();

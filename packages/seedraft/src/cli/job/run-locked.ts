@@ -6,8 +6,8 @@ import { Job } from './job.ts';
 import type { StopSignals } from './stop-signals.ts';
 
 /**
- * After the loss of the lock, SIGKILL follows SIGTERM after this fraction of the ttl. The client
- * gives a lock up earlier than that before it can expire in the cluster.
+ * After the lock is lost, SIGKILL follows SIGTERM after this fraction of the ttl. The client gives
+ * up a lock by more than this margin before it can expire in the cluster.
  */
 const KILL_AFTER = 1 / 25;
 /** Time for a job to handle the terminal's own Ctrl-C before it gets SIGTERM, ms. */
@@ -15,7 +15,9 @@ const TERMINAL_DELAY = 1000;
 /** Processes that outlive the first one are mentioned after this time, ms. */
 const NOTE_DELAY = 1000;
 
-/** Resolves when all of the job's processes are gone: with its exit code, or 69 after a loss. */
+/**
+ * Resolves when all processes of the job are gone: to its exit code, or 69 if the lock was lost.
+ */
 export async function runLocked(
   command: readonly string[],
   lock: Lock,
@@ -57,7 +59,7 @@ export async function runLocked(
   }
 }
 
-/** Node throws some errors of a start, and emits the others. */
+/** Starts the job. Node throws some spawn errors and emits others; both become a UsageError. */
 function start(command: readonly string[], lock: Lock): { job: Job; exitCode: Promise<number> } {
   const refuse = (error: unknown): never => {
     throw new UsageError(`${command[0]} cannot be run: ${(error as Error).message}.`);

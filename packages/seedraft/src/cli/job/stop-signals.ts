@@ -1,7 +1,7 @@
 /** The signals that ask the holder of a lock to stop. None ends the process before its job. */
 import { STOP_SIGNALS } from '../interrupt.ts';
 
-/** The others that can be handled, and would end a process of Node. */
+/** The other catchable signals that would terminate a Node process. */
 const OTHERS = ['SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGPWR'] as const;
 /** Signals within this time count as one, ms: npx repeats the terminal's Ctrl-C. */
 const REPEAT_WINDOW = 1000;
@@ -12,7 +12,7 @@ export interface StopSignals {
   readonly second: AbortSignal;
 }
 
-/** The handlers stay until the process ends. */
+/** Installs the handlers, which stay until the process ends. */
 export function listenForStopSignals(): StopSignals {
   const first = new AbortController();
   const second = new AbortController();

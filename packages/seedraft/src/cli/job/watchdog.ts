@@ -33,7 +33,7 @@ export class Watchdog {
     this.#input?.on('error', () => {});
   }
 
-  /** `targets`: pids, and process groups as negative numbers. */
+  /** Sets what to kill: pids, and process groups as negative numbers. */
   watch(targets: readonly number[]): void {
     const line = targets.join(' ');
     if (line !== this.#line) this.#input?.write(`${line}\n`);

@@ -18,7 +18,7 @@ export interface ReachFlags {
 
 export const DEFAULT_TIMEOUT = '10s';
 
-/** `withoutTimeout`: what the command does if --timeout has no default. */
+/** Adds the connection options. With `withoutTimeout`, that text replaces the default timeout. */
 export function addReachOptions(command: CliCommand, withoutTimeout?: string): CliCommand {
   return command
     .option(
@@ -38,10 +38,7 @@ export function addReachOptions(command: CliCommand, withoutTimeout?: string): C
     .option('--json', 'print one JSON object on stdout');
 }
 
-/**
- * `--endpoints` takes precedence over SEEDRAFT_ENDPOINTS, and that over the local cluster in this
- * directory.
- */
+/** Returns the addresses from `--endpoints`, else SEEDRAFT_ENDPOINTS, else the local cluster. */
 export function findEndpoints(flags: Pick<ReachFlags, 'endpoints'>): readonly string[] {
   const written = flags.endpoints ?? process.env.SEEDRAFT_ENDPOINTS;
   if (written !== undefined) {
@@ -50,17 +47,18 @@ export function findEndpoints(flags: Pick<ReachFlags, 'endpoints'>): readonly st
     if (wrong === undefined) return endpoints;
     throw new UsageError(`--endpoints: ${JSON.stringify(wrong)} is not host:port.`);
   }
+
   const file = readClusterFile();
   if (file !== null && isAlive(file)) return file.members.map(({ client }) => client);
   throw new UsageError(
     `which cluster? Give --endpoints HOST:PORT,..., set SEEDRAFT_ENDPOINTS, or start one here: ${commandLine('cluster', 'up')}` +
-      `${file === null ? '' : ` (${CLUSTER_FILE} is of one that runs no more)`}.`,
+      `${file === null ? '' : ` (${CLUSTER_FILE} belongs to a cluster that has stopped)`}.`,
   );
 }
 
 /**
- * Runs the action with a client, and prints its result as text or as an object. `connectUntil`: a
- * time of `performance.now()` until which a cluster that does not answer is tried again.
+ * Runs the action with a client, and prints its result as text or JSON. An unreachable cluster is
+ * retried until `connectUntil`, a time on the clock of `performance.now()`.
  */
 export async function reach(
   flags: ReachFlags,
@@ -72,6 +70,7 @@ export async function reach(
 ): Promise<number> {
   const timeout = parseTime('--timeout', flags.timeout);
   const endpoints = findEndpoints(flags);
+
   let client: Client | null = null;
   try {
     const options = { endpoints, name: 'seedraft command', ...credentials(flags) };
@@ -104,6 +103,7 @@ async function connectRetrying(
   }
 }
 
+/** Prints a client error and returns the exit code. */
 export function failed(
   error: SeedraftError,
   endpoints: readonly string[],
@@ -111,12 +111,13 @@ export function failed(
 ): number {
   const { code, message, outcome } = error;
   if (flags.json) out(JSON.stringify({ error: { code, message, outcome } }));
-  const doubt =
+
+  const caveat =
     outcome === 'unknown' ? ' It may have taken effect, or may yet: read to find out.' : '';
-  const said = doubt === '' || /[.!?]$/.test(message) ? message : `${message}.`;
+  const text = caveat === '' || /[.!?]$/.test(message) ? message : `${message}.`;
   const ca = caFile(flags);
   const trusted = ca === undefined ? '' : `; trusted: ${ca}`;
-  note(`error: ${said}${doubt} (asked: ${endpoints.join(', ')}${trusted})`);
+  note(`error: ${text}${caveat} (asked: ${endpoints.join(', ')}${trusted})`);
   return EXIT.refused;
 }
 

@@ -10,7 +10,7 @@ export interface JumpFlag {
 export function addJumpOption(command: CliCommand): CliCommand {
   return command.option(
     '--jump <n>',
-    `how far revisions and fencing tokens jump ahead, at least (default and least: ${MIN_JUMP})`,
+    `advance revisions and fencing tokens by at least this much (default and minimum: ${MIN_JUMP})`,
   );
 }
 
@@ -26,6 +26,6 @@ export function parseJump({ jump }: JumpFlag): number {
 export function describeJump(jump = MIN_JUMP): string {
   return (
     `Revisions and fencing tokens jump ahead by at least ${jump} when the cluster starts.\n` +
-    "They continue that far beyond this host's clock in microseconds, and so above all that were given out before."
+    "They restart that far beyond this host's clock in microseconds, and so exceed all earlier ones."
   );
 }

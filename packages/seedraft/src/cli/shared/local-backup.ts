@@ -9,14 +9,14 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { fetchFromS3 } from '../commands/backup-s3.ts';
 import type { S3Flags } from './s3-flags.ts';
 
-/** Throws UsageError if the backup is damaged, or this version cannot read it. */
+/** Reads and verifies a backup. Throws UsageError if it is damaged or too new for this version. */
 function usableBackup(file: string): BackupFile {
   const backup = readBackup(file);
   if (backup.outcome === 'refused') throw new UsageError(`${backup.code}: ${backup.sentence}.`);
   const level = levelOfSnapshot(backup.readChunk(0));
   if (level <= HIGHEST_LEVEL) return backup;
   throw new UsageError(
-    `FORMAT_NEWER: ${file} is of a cluster at feature level ${level}, and this version reads ${HIGHEST_LEVEL}: use seedraft ${backup.about.version} or newer.`,
+    `FORMAT_NEWER: ${file} comes from a cluster at feature level ${level}, and this version reads ${HIGHEST_LEVEL}: use seedraft ${backup.about.version} or newer.`,
   );
 }
 
@@ -27,12 +27,12 @@ export interface HeldBackup {
 }
 
 /**
- * `source`: a file, or an s3:// URL, which is downloaded to a private temporary file. Throws
- * UsageError if it cannot be used, and S3Failure if it cannot be read.
+ * Opens a backup file, or downloads an s3:// URL to a private temporary file. Throws UsageError if
+ * the backup is unusable, and S3Failure if it cannot be read.
  */
 export async function holdBackup(source: string, flags: S3Flags): Promise<HeldBackup> {
   if (!isS3(source)) {
-    if (flags.latest) throw new UsageError('--latest goes with an s3:// prefix.');
+    if (flags.latest) throw new UsageError('--latest requires an s3:// prefix.');
     return { backup: usableBackup(source), release: () => {} };
   }
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-restore-'));

@@ -4,9 +4,9 @@
  */
 import { formatAddress, parseAddress } from 'seedraft/node/address';
 
-/** `place`: position among the members with the same addresses. */
-export function metricsPortOf(addresses: readonly string[], place = 0): string[] {
+/** Returns the --http-listen flag. `offset` separates members that pass the same addresses. */
+export function metricsPortOf(addresses: readonly string[], offset = 0): string[] {
   const ports = addresses.map((address) => parseAddress(address)?.port ?? 0);
-  const port = Math.max(...ports) + 1 + place;
+  const port = Math.max(...ports) + 1 + offset;
   return ['--http-listen', port < 65_536 ? formatAddress({ host: '127.0.0.1', port }) : 'off'];
 }

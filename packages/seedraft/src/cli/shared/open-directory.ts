@@ -10,7 +10,9 @@ export function found(directory: string): Found {
     throw new UsageError(`${inspection.code}: ${inspection.sentence}`);
   }
   if (inspection.outcome === 'empty') {
-    throw new UsageError(`${directory} holds no member. Name the directory that --data names.`);
+    throw new UsageError(
+      `${directory} holds no member. Give the directory that was passed to --data.`,
+    );
   }
   return inspection;
 }

@@ -26,7 +26,7 @@ export function prepareJunit({ junit }: PublishFlags): void {
   if (problem !== null) throw new UsageError(problem);
 }
 
-/** Returns a sentence if the file could not be written; it then does not exist. */
+/** Writes the file. On failure it removes the file and returns an error message. */
 function writeJunit(file: string, text: string): string | null {
   try {
     writeFileSync(file, text);
@@ -38,9 +38,8 @@ function writeJunit(file: string, text: string): string | null {
 }
 
 /**
- * Prints the result, then writes the other formats, and returns the exit code. `lost`: describes
- * results that could not be saved before. They do not change a finding, but a campaign that passed
- * then ends with an error.
+ * Prints the result, writes the other formats, and returns the exit code. `lost` holds messages
+ * about results that could not be saved earlier: they turn a pass into an error.
  */
 export async function publish(
   report: CampaignReport,
@@ -50,17 +49,19 @@ export async function publish(
   if (process.env.GITHUB_ACTIONS === 'true') toGithub(report);
   if (flags.json === true) outObject(campaignJson(report));
   else out(campaignText(report));
+
   const problems = [...lost];
   if (flags.junit !== undefined) {
     const { junitXml } = await import('../../testbed/reporters/junit.ts');
     const problem = writeJunit(flags.junit, junitXml(report));
     if (problem !== null) problems.push(problem);
   }
+
   for (const problem of problems) warn(problem);
   return exitWith(report.verdict.exit, problems.length > 0);
 }
 
-/** An error here must not hide the result. */
+/** Writes annotations and the step summary. An error here only warns, so the result still shows. */
 function toGithub(report: CampaignReport): void {
   for (const line of annotations(report)) note(line);
   const summary = process.env.GITHUB_STEP_SUMMARY;

@@ -19,7 +19,7 @@ export interface S3Flags {
 export function addEndpointOption(command: CliCommand): CliCommand {
   return command.option(
     '--s3-endpoint <url>',
-    'URL of the store, if it is not AWS (or AWS_ENDPOINT_URL_S3); credentials and region come from the environment, as for the AWS tools',
+    'URL of an S3-compatible store (or AWS_ENDPOINT_URL_S3); credentials and region come from the usual AWS variables',
   );
 }
 
@@ -38,7 +38,7 @@ export interface OpenedLocation extends S3Location {
   readonly backups: S3Backups;
 }
 
-/** Throws UsageError. For an object, `backups` covers its whole folder. */
+/** Opens an s3:// URL, or throws UsageError. For an object, `backups` covers its whole folder. */
 export async function openLocation(
   text: string,
   { s3Endpoint = '', s3Encryption = '' }: S3Flags,
@@ -63,6 +63,7 @@ export async function oneBackup(
       `--latest: ${urlOf(bucket, key)} is one backup; name a prefix, or leave it out.`,
     );
   }
+
   const prefix = urlOf(bucket, key);
   const found = (await backups.list()).sort((a, b) => b.name.takenAt - a.name.takenAt);
   const [newest] = found;
@@ -72,7 +73,7 @@ export async function oneBackup(
     throw new UsageError(
       `${prefix} is a prefix: name a backup, such as ${example}, or give --latest.`,
     );
-  refuseSeveral(
+  assertOneCluster(
     found.map((one) => backups.url(one.key)),
     prefix,
   );
@@ -80,7 +81,7 @@ export async function oneBackup(
 }
 
 /** Two clusters in different folders may have the same name. */
-function refuseSeveral(found: readonly string[], prefix: string): void {
+function assertOneCluster(found: readonly string[], prefix: string): void {
   const folders = new Set(found.map((url) => url.slice(0, url.lastIndexOf('/') + 1)));
   if (folders.size < 2) return;
   const names = [...folders].sort().join(', ');

@@ -4,7 +4,7 @@ import type { CliCommand } from '../command.ts';
 
 export interface ScenarioFlags {
   readonly json?: boolean;
-  /** `false`: `--no-config`. */
+  /** The config file, or false for `--no-config`. */
   readonly config?: string | boolean;
 }
 
@@ -13,7 +13,7 @@ export function addScenarioFlags(command: CliCommand): CliCommand {
     .option('--json', 'print one JSON object on stdout')
     .option(
       '--config <file>',
-      `your state machine, workload, model and scenarios (default: ${CONFIG_FILE} here, if there is one)`,
+      `your state machine, workload, model and scenarios (default: ./${CONFIG_FILE}, if it exists)`,
     )
-    .option('--no-config', 'test the built-in key-value store, and ignore a config');
+    .option('--no-config', 'ignore the config, and test the built-in key-value store');
 }

@@ -15,7 +15,7 @@ export interface OneRunFlags extends ScenarioFlags {
   readonly seed?: string;
 }
 
-/** `which`: describes the seed for the help. */
+/** Adds the <run> argument and --seed. `which` describes the seed in the help. */
 export function addOneRun(command: CliCommand, which = 'the seed that fails'): CliCommand {
   return command
     .argument('<run>', 'a run folder, or a scenario with --seed')
@@ -27,17 +27,17 @@ export interface OneRun {
   readonly plan: Plan;
   /** The scenario as given to `seedraft run`. */
   readonly source: string;
-  /** Null: a scenario was named. */
+  /** The run folder, or null if a scenario was given. */
   readonly folder: string | null;
   /** Set if another build recorded the folder. */
   readonly recordedElsewhere: RecordedRun | null;
 }
 
-/** `verb`: the purpose, for error messages. Throws UsageError. */
+/** Resolves the <run> argument. `action` is the verb for error messages. Throws UsageError. */
 export async function oneRun(
   name: string,
   { seed, config }: OneRunFlags,
-  command: string,
+  action: string,
 ): Promise<OneRun> {
   const inForce = await findConfig(config);
   if (existsSync(path.join(name, RECORD_FILE))) {
@@ -52,16 +52,17 @@ export async function oneRun(
     }
     return { inForce, plan, source: record.source, folder: name, recordedElsewhere };
   }
+
   if (seed === undefined || seed === '') {
     throw new UsageError(
-      `${name} is not a run folder. To ${command} a run of a scenario, add its seed, such as --seed 17.`,
+      `${name} is not a run folder. To ${action} a run of a scenario, add its seed, such as --seed 17.`,
     );
   }
   const { plan, source } = drawnPlan(name, seed, inForce);
   return { inForce, plan, source: source.file, folder: null, recordedElsewhere: null };
 }
 
-/** For a folder from another build: whether the same rule is still broken. */
+/** Prints whether a run recorded by another build still breaks the same rule. */
 export function compareWithRecorded(
   { recordedElsewhere }: Pick<OneRun, 'recordedElsewhere'>,
   { verdict, rule }: Pick<RunResult, 'verdict' | 'rule'>,
@@ -75,8 +76,8 @@ export function compareWithRecorded(
 }
 
 /**
- * The exit code if the run does not break a rule: an error in the arguments, unless another build
- * recorded the folder, since the bug may have been corrected.
+ * Returns the exit code for a run that breaks no rule. A pass is a usage error, unless another
+ * build recorded the folder: then the bug may have been fixed.
  */
 export function exitWithout({ recordedElsewhere }: OneRun, result: RunResult): number {
   if (result.verdict === 'pass' && recordedElsewhere === null) return EXIT.usage;

@@ -19,12 +19,12 @@ export function addSteeringFlags(command: CliCommand): void {
   command
     .option(
       '--learn <file>',
-      'measure the coverage of each run, and keep the seeds that reach the most in this file',
+      'measure coverage, and save the seeds with the most coverage in this file',
     )
-    .option('--steer <file>', 'run the seeds that --learn has kept first, then variations of them');
+    .option('--steer <file>', 'run the seeds saved by --learn first, then variations of them');
 }
 
-/** Throws UsageError. Must come before any file is written. */
+/** Throws UsageError for conflicting flags. Call it before any file is written. */
 export function refuseConflicts(flags: SteeringFlags): void {
   const { learn, steer, results } = flags;
   const file = learn ?? steer;
@@ -44,7 +44,7 @@ export function refuseConflicts(flags: SteeringFlags): void {
   }
 }
 
-/** Null: the seeds are plain. Throws UsageError. */
+/** Returns what chooses the seeds, or null without --learn and --steer. Throws UsageError. */
 export function guideOf(
   { learn, steer }: SteeringFlags,
   work: CampaignWork,
@@ -53,7 +53,7 @@ export function guideOf(
   if (learn !== undefined) return new Learning(learn, work, options);
   if (steer === undefined) return null;
   const steering = new Steering(steer, work, options);
-  const unknown = work.scenarios.filter((_, place) => steering.learned[place]!.length === 0);
+  const unknown = work.scenarios.filter((_, index) => steering.learned[index]!.length === 0);
   if (unknown.length > 0) {
     const more = unknown.length > 1 ? ` and ${unknown.length - 1} more` : '';
     warn(

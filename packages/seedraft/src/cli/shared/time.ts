@@ -1,11 +1,11 @@
-/** Times as people write them in flags. */
+/** Parses durations in flags. */
 import { microsOf } from 'seedraft/codec';
 import { UsageError } from '../../support/exit-codes.ts';
 
-/** Of a campaign, when neither seeds nor time are given. */
+/** Default duration of a campaign when neither --seeds nor --for is given. */
 export const CAMPAIGN_TIME = '45s';
 
-/** `90s`, `2m`, `1.5h`; a bare number is seconds. In whole milliseconds, at least one. */
+/** Parses `90s`, `2m`, `1.5h` or a number of seconds into whole milliseconds, at least one. */
 export function parseTime(flag: string, text: string): number {
   const time = parseTimeOrZero(flag, text);
   if (time === 0) throw new UsageError(`${flag} ${text}: give a time above 0, such as 60s.`);

@@ -16,13 +16,13 @@ export interface CampaignReport {
   readonly verdict: CampaignVerdict;
   readonly scenarios: number;
   readonly root: string;
-  /** The file of learned seeds, under the name of its option. */
+  /** The file of learned seeds, as given to --learn or --steer. */
   readonly learn?: string;
   readonly steer?: string;
-  /** `1..640`, or several ranges; null: no complete seed. */
+  /** The completed seeds, as `1..640` or several ranges. Null if no seed was completed. */
   readonly seeds: string | null;
   /** Requested seeds that are missing. */
   readonly missing: string | null;
-  /** The command that runs an inconclusive unit alone. */
+  /** Returns the command that repeats an inconclusive run. */
   readonly lineOf: (undecided: Undecided) => string;
 }

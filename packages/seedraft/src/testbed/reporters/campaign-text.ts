@@ -1,7 +1,4 @@
-/**
- * The text that `fuzz` prints: progress, and at the end failures, figures, and a last line with the
- * result.
- */
+/** The text that `fuzz` prints: progress, then failures, statistics, and the verdict. */
 
 import pc from 'picocolors';
 import { VACUITY_RUNS } from 'seedraft/sim';
@@ -15,16 +12,17 @@ import type { CampaignReport } from './campaign-report.ts';
 import { failureText } from './failure.ts';
 import { compact } from './status-line.ts';
 
-const YEAR = 31_557_600;
+const SECONDS_PER_YEAR = 31_557_600;
 const REASONS_SHOWN = 5;
 /** Number of failures that are described in full. */
-const TOLD = 3;
+const FAILURES_IN_FULL = 3;
 
 const plural = (count: number, word: string): string =>
   `${count.toLocaleString('en')} ${word}${count === 1 ? '' : 's'}`;
 
 /**
- * `runs`: Infinity if they are as many as fit; `least`: those that are finished whatever the time.
+ * Formats the progress line. `runs` is the total, or Infinity in an open-ended campaign. `least` is
+ * the number of runs that complete regardless of the time limit.
  */
 export function campaignProgress(now: CampaignProgress, runs: number, least: number): string {
   const { units, events, simulatedMicros, failed, wallSeconds } = now;
@@ -39,8 +37,8 @@ export function campaignText(report: CampaignReport): string {
   const passed = verdict.exit === EXIT.pass;
   return [
     ...failures.map(failureLines),
-    coverage(report),
-    ...figures(result, failures.length),
+    seedsLine(report),
+    ...statisticsLines(result, failures.length),
     ...undecidedLines(report),
     ...vacuityLines(vacuity),
     ...(result.tally.units > 0 ? [`campaign hash ${result.tally.hash}`] : []),
@@ -49,28 +47,28 @@ export function campaignText(report: CampaignReport): string {
 }
 
 /** The first failures are described in full, the others in one line each. */
-function failureLines({ unit, ...detail }: DetailedFailure, place: number): string {
-  if (place < TOLD) return `${failureText({ ...unit, ...detail })}\n`;
+function failureLines({ unit, ...detail }: DetailedFailure, index: number): string {
+  if (index < FAILURES_IN_FULL) return `${failureText({ ...unit, ...detail })}\n`;
   const { rule, verdict, scenario, seed } = unit;
   return `${pc.red('also failed:')} ${harmlessLine(`${rule ?? verdict} ${scenario}, seed ${seed}`)}: ${detail.replay}`;
 }
 
-function coverage(report: CampaignReport): string {
+function seedsLine(report: CampaignReport): string {
   const { scenarios, seeds, missing, result } = report;
   const flags = (['learn', 'steer', 'root'] as const).map((flag) =>
     report[flag] ? `--${flag} ${shellWord(report[flag])} ` : '',
   );
-  const range = seeds === null ? 'no whole seed' : `${flags.join('')}--seeds ${seeds}`;
+  const range = seeds === null ? 'no complete seed' : `${flags.join('')}--seeds ${seeds}`;
   const left = missing === null ? '' : ` (not reached: --seeds ${missing})`;
   return `${plural(result.tally.units, 'run')}: ${plural(scenarios, 'scenario')}, ${range}${left}`;
 }
 
-function figures(result: CampaignReport['result'], failed: number): string[] {
+function statisticsLines(result: CampaignReport['result'], failed: number): string[] {
   const { tally, wallSeconds, workers } = result;
   const share = ((100 * tally.inconclusive) / Math.max(1, tally.units)).toFixed(1);
   const perSecond = Math.round(tally.events / Math.max(wallSeconds, 1e-3));
   const seconds = Math.round(tally.simulatedMicros / 1e6);
-  const years = tally.simulatedMicros / 1e6 / YEAR;
+  const years = tally.simulatedMicros / 1e6 / SECONDS_PER_YEAR;
   const inYears = years < 0.01 ? '' : ` (${years.toFixed(2)} years)`;
   return [
     `${pc.green(`${tally.passed} passed`)}, ${failed > 0 ? pc.red(`${failed} failed`) : '0 failed'}, ${tally.inconclusive} inconclusive (${share} %); ${tally.twice} repeated and compared`,

@@ -28,7 +28,7 @@ export interface Explanation {
   readonly waiting: readonly Waiting[];
 }
 
-/** `all`: all causes, including those of relevant events that are not causes of the violation. */
+/** Selects the events to show. With `all`, it adds every causal predecessor of a relevant event. */
 export function explain(recording: Recording, all: boolean): Explanation {
   const past = relevantPast(recording);
   const whys = new Map(past.steps.map(({ event, why }) => [event, why]));
@@ -38,7 +38,7 @@ export function explain(recording: Recording, all: boolean): Explanation {
   return { recording, past, events, whys, waiting };
 }
 
-/** A run that broke no rule has nothing to explain, but its log may be useful. */
+/** Returns all events of a run that broke no rule, for the formats that export a log. */
 export function wholeRun(recording: Recording): Explanation {
   const past = { steps: [], leftOut: 0 };
   return { recording, past, events: recording.events, whys: new Map(), waiting: [] };
@@ -46,7 +46,7 @@ export function wholeRun(recording: Recording): Explanation {
 
 const seconds = (micros: number): string => (micros / 1e6).toFixed(3);
 
-/** The rule, a summary, members that waited, and the events. */
+/** Formats the summary, the rule, the waiting members, and the events. */
 export function explanationText(explanation: Explanation): string {
   const { recording, past, waiting } = explanation;
   const { scenario, seed, rule, cause } = recording.header;
@@ -60,10 +60,12 @@ export function explanationText(explanation: Explanation): string {
     const title = harmlessLine(`${rule} ${name}`.trimEnd());
     lines.push('', pc.bold(`${title}:`), ...wrapped(harmless(text), WIDTH));
   }
+
   if (waiting.length > 0)
     lines.push('', pc.bold('State of each member and client:'), waitingTable(waiting));
   lines.push('', pc.bold('Events that led to it:'), stepTable(explanation));
   if (past.leftOut > 0) lines.push('', `${past.leftOut} less relevant events are not shown.`);
+
   const text = lines.join('\n');
   return /\d@\d/.test(text) ? `${text}\n\n7@3 means entry 7 of the log, of term 3.` : text;
 }
@@ -79,16 +81,16 @@ function waitingTable(waiting: readonly Waiting[]): string {
 
 function stepTable({ events, whys }: Explanation): string {
   const rows = events.flatMap(({ number, time, where, what }) => {
-    const [first = '', ...more] = wrapped(harmlessLine(whys.get(number) ?? ''), WHY);
-    const row = [`#${number}`, seconds(time), where, clip(harmlessLine(what), WHAT), first];
+    const [first = '', ...more] = wrapped(harmlessLine(whys.get(number) ?? ''), WHY_WIDTH);
+    const row = [`#${number}`, seconds(time), where, clip(harmlessLine(what), WHAT_WIDTH), first];
     return [row, ...more.map((line) => ['', '', '', '', line])];
   });
   return table(['event', 't (s)', 'who', 'what came in', 'why it mattered'], rows);
 }
 
 const WIDTH = 100;
-const WHAT = 44;
-const WHY = 64;
+const WHAT_WIDTH = 44;
+const WHY_WIDTH = 64;
 
 /** Wraps text at `width` columns between words; a longer word gets its own line. */
 function wrapped(text: string, width: number): string[] {
@@ -110,8 +112,8 @@ function clip(text: string, length: number): string {
   return text.length <= length ? text : `${text.slice(0, length - 1)}…`;
 }
 
-/** Most events in the summary. */
-const MESSAGES = 8;
+/** Maximum number of events in the summary. */
+const MAX_SUMMARY_EVENTS = 8;
 
 /** The summary: the cluster, the most relevant events, and the violation. */
 export function paragraph({ recording }: Pick<Explanation, 'recording'>): string {
@@ -120,19 +122,21 @@ export function paragraph({ recording }: Pick<Explanation, 'recording'>): string
   const times = new Map(events.map(({ number, time }) => [number, time]));
   const moment = (event: number): string =>
     isSchedule ? `In event ${event}` : `At ${seconds(times.get(event) ?? 0)} s`;
-  const asking = clients > 0 ? ` and ${count(clients, 'client')}` : '';
+
+  const clientText = clients > 0 ? ` and ${count(clients, 'client')}` : '';
   const subject = header.protocol?.name === 'programs' ? 'machine' : 'member';
-  const sentences = [`${count(members.length, subject)}${isSchedule ? '' : asking}.`];
-  for (const { event, why } of relevantPast(recording, MESSAGES).steps) {
+  const sentences = [`${count(members.length, subject)}${isSchedule ? '' : clientText}.`];
+  for (const { event, why } of relevantPast(recording, MAX_SUMMARY_EVENTS).steps) {
     if (event !== violation) sentences.push(`${moment(event)} ${why}.`);
   }
+
   const end = isJudgedAtEnd
     ? `At the end it shows: ${withoutStates(header.sentence ?? '')}`
     : `${moment(violation ?? 0)} ${header.sentence}: that breaks ${header.rule}.`;
   return [...sentences, end].join(' ');
 }
 
-/** Liveness violations list the state of every member, which is shown as a table instead. */
+/** Removes the member states from a liveness message, since they are shown as a table. */
 function withoutStates(sentence: string): string {
   return sentence.replace(/ \(at [0-9.]+ s: [^()]*\)$/, '.');
 }
@@ -141,7 +145,7 @@ function count(number: number, what: string): string {
   return `${number} ${what}${number === 1 ? '' : 's'}`;
 }
 
-/** The same as one object. */
+/** Returns the explanation as one JSON object. */
 export function explanationJson(explanation: Explanation): Record<string, unknown> {
   const { recording, past, events, whys, waiting } = explanation;
   const { scenario, seed, verdict, rule, sentence, violation, about, hash, cause } =

@@ -19,18 +19,18 @@ export interface Explored {
   readonly status: ExplorationStatus;
   readonly seconds: number;
   readonly rss: number;
-  /** `complete`: all states were visited, or a counterexample was found. */
+  /** Why it stopped. `complete` means that all states were visited or a counterexample was found. */
   readonly ended: 'complete' | 'time' | 'memory' | 'interrupted';
 }
 
 export function exploreJson(explored: Explored): Record<string, unknown> {
   const { exploration, status, seconds, rss, ended } = explored;
-  const { found, ...figures } = status;
+  const { found, ...counts } = status;
   const lines = found === null ? [] : explainCounterexample(exploration, found);
   return {
     verdict: found === null ? (ended === 'complete' ? 'pass' : 'inconclusive') : 'violation',
     bounds: exploration.bounds,
-    ...figures,
+    ...counts,
     ended,
     seconds: Math.round(seconds * 1000) / 1000,
     rss,
@@ -56,12 +56,12 @@ export function exploreText(explored: Explored): string {
   const { status, exploration } = explored;
   const { found } = status;
   const lines = found === null ? verdictLines(explored) : foundLines(exploration, found);
-  return [...lines, figuresLine(explored)].join('\n');
+  return [...lines, statisticsLine(explored)].join('\n');
 }
 
 const number = new Intl.NumberFormat('en');
 
-function figuresLine({ status, seconds, rss }: Explored): string {
+function statisticsLine({ status, seconds, rss }: Explored): string {
   const { states, transitions, depth, memberStates, messages, coreSteps } = status;
   return (
     `${number.format(states)} states, ${number.format(transitions)} transitions, depth ${depth}, ${seconds.toFixed(1)} s ` +
@@ -79,7 +79,7 @@ function verdictLines({ ended, status, exploration }: Explored): string[] {
   const why = { time: 'The time is up', memory: 'The memory is full', interrupted: 'Interrupted' };
   return [
     `${pc.yellow('inconclusive')}  ${bounds}`,
-    `${why[ended]}: no rule is broken in any state up to depth ${Math.max(0, status.depth - 1)}; ${number.format(status.frontier)} states were not looked at.`,
+    `${why[ended]}: no rule is broken in any state up to depth ${Math.max(0, status.depth - 1)}; ${number.format(status.frontier)} states were not explored.`,
   ];
 }
 
@@ -93,6 +93,7 @@ function foundLines(exploration: Exploration, found: Found): string[] {
     const head = `${String(at + 1).padStart(3)}  ${pc.bold((steps[at] ?? '').padEnd(width))}  ${first}`;
     return [head, ...more.map((what) => `${' '.repeat(width + 7)}${what}`)];
   });
+
   return [
     pc.red(pc.bold(`SAFETY VIOLATION after ${lines.length} steps, and after no fewer`)),
     found.sentence,

@@ -15,7 +15,7 @@ export interface FailureReport {
   readonly seed: string;
   readonly verdict: string;
   readonly rule: string | null;
-  /** For a rule of the user's protocol. */
+  /** The definition of the rule, if it belongs to the user's protocol. */
   readonly definition?: string;
   readonly sentence: string | null;
   readonly simulatedMicros: number;
@@ -25,10 +25,10 @@ export interface FailureReport {
   /** The run folder, or null if none was written. */
   readonly folder: string | null;
   readonly replay: string;
-  /** The report page, or the command that creates it; null or absent: neither. */
+  /** The report page, or the command that creates it. */
   readonly picture?: string | null;
   readonly divergence?: Divergence | null;
-  /** A remark about this report. */
+  /** Explains why there is no run folder. */
   readonly note?: string | null;
 }
 
@@ -51,6 +51,7 @@ export function failureText(report: FailureReport): string {
     pc.red(pc.bold(`${heading}: ${harmlessLine(`${scenario}, seed ${seed}`)}`)),
     `At ${lastEvent(report)}: ${harmlessBlock(report.sentence ?? 'no reason was given')}`,
   ];
+
   if (definition !== undefined) {
     lines.push(
       '',
@@ -62,19 +63,20 @@ export function failureText(report: FailureReport): string {
   if (report.story.length > 0) {
     lines.push('', pc.bold('Events before it:'), ...report.story.map(indented));
   }
+
   lines.push('');
   if (report.folder !== null) lines.push(`${pc.bold('Run folder:')} ${shellWord(report.folder)}`);
   if (note) lines.push(`${pc.bold('No run folder:')} ${harmlessBlock(note)}`);
   lines.push(`${pc.bold('Replay it:')}  ${report.replay}`);
   if (report.picture) lines.push(`${pc.bold('See it:')}     ${harmlessLine(report.picture)}`);
-  lines.push(...further(report));
+  lines.push(...nextCommands(report));
   return lines.join('\n');
 }
 
 const indented = (line: string): string => `  ${harmlessLine(line)}`;
 
-/** Further commands for a broken rule, with the same run folder. */
-function further({ folder, verdict, replay }: FailureReport): string[] {
+/** Returns the `explain` and `shrink` commands for the run folder of a broken rule. */
+function nextCommands({ folder, verdict, replay }: FailureReport): string[] {
   if (folder === null || (verdict !== 'violation' && verdict !== 'liveness')) return [];
   const line = (command: string): string => replay.replace(' replay ', ` ${command} `);
   return [
@@ -83,14 +85,14 @@ function further({ folder, verdict, replay }: FailureReport): string[] {
   ];
 }
 
-/** The last events that both runs share, then those that differ. */
+/** Lists the last events that both runs share, then the first ones that differ. */
 function divergenceLines({ traces: [first, second] }: Divergence): string[] {
   let same = 0;
   while (same < first.length && first[same] === second[same]) same += 1;
   const side = (trace: readonly string[]): string[] =>
-    trace.slice(same, same + SHOWN).map(indented);
+    trace.slice(same, same + CONTEXT_LINES).map(indented);
   const lists: readonly (readonly [heading: string, lines: readonly string[]])[] = [
-    ['The same in both runs:', first.slice(Math.max(0, same - SHOWN), same).map(indented)],
+    ['The same in both runs:', first.slice(Math.max(0, same - CONTEXT_LINES), same).map(indented)],
     ['then in one:', side(first)],
     ['and in the other:', side(second)],
   ];
@@ -99,4 +101,4 @@ function divergenceLines({ traces: [first, second] }: Divergence): string[] {
   );
 }
 
-const SHOWN = 6;
+const CONTEXT_LINES = 6;

@@ -11,24 +11,25 @@ import { ruleDefinition } from '../rules.ts';
 import type { CampaignReport } from './campaign-report.ts';
 
 /** GitHub shows at most ten annotations per step. */
-const ANNOTATED = 10;
-const LISTED = 50;
+const MAX_ANNOTATIONS = 10;
+const MAX_TABLE_ROWS = 50;
 
-const data = (text: string): string =>
+const escapeData = (text: string): string =>
   harmless(text).replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A');
-const property = (text: string): string => data(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
+const escapeProperty = (text: string): string =>
+  escapeData(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
 
 export function annotations({ failures, verdict }: CampaignReport): string[] {
-  const lines = failures.slice(0, ANNOTATED).map(({ unit, replay }) => {
+  const lines = failures.slice(0, MAX_ANNOTATIONS).map(({ unit, replay }) => {
     const title = `${unit.rule ?? unit.verdict}: ${unit.scenario}, seed ${unit.seed}`;
     const text = `${unit.sentence ?? 'no reason was given'}\nReplay it: ${replay}`;
-    return `::error title=${property(title)}::${data(text)}`;
+    return `::error title=${escapeProperty(title)}::${escapeData(text)}`;
   });
   if (lines.length > 0 || verdict.exit === EXIT.pass) return lines;
-  return [`::error title=seedraft::${data(verdict.sentence)}`];
+  return [`::error title=seedraft::${escapeData(verdict.sentence)}`];
 }
 
-const cell = (text: string): string =>
+const escapeCell = (text: string): string =>
   text
     .replaceAll('&', '&amp;')
     .replaceAll('<', '&lt;')
@@ -43,7 +44,7 @@ export function stepSummary(report: CampaignReport): string {
   const lines = [
     `### seedraft: ${verdict.exit === EXIT.pass ? 'passed' : 'FAILED'}`,
     '',
-    cell(verdict.sentence),
+    escapeCell(verdict.sentence),
     '',
     '| runs | passed | failed | inconclusive | events | simulated | acknowledged operations | wall time |',
     '|---:|---:|---:|---:|---:|---:|---:|---:|',
@@ -53,17 +54,17 @@ export function stepSummary(report: CampaignReport): string {
   ];
   if (failures.length > 0) lines.push('', ...failureTable(failures));
   if (vacuity.judged && vacuity.gaps.length > 0) {
-    lines.push('', 'Never exercised:', '', ...vacuity.gaps.map((gap) => `- ${cell(gap)}`));
+    lines.push('', 'Never exercised:', '', ...vacuity.gaps.map((gap) => `- ${escapeCell(gap)}`));
   }
   return `${lines.join('\n')}\n`;
 }
 
 function failureTable(failures: readonly DetailedFailure[]): string[] {
-  const rows = failures.slice(0, LISTED).map(({ unit, replay }) => {
+  const rows = failures.slice(0, MAX_TABLE_ROWS).map(({ unit, replay }) => {
     const name = unit.rule === null ? '' : (ruleDefinition(unit.rule)?.name ?? '');
-    const rule = cell(`${unit.rule ?? unit.verdict} ${name}`.trim());
-    const seen = cell(unit.sentence ?? '');
-    return `| ${rule} | ${cell(unit.scenario)} | ${cell(unit.seed)} | ${seen} | <code>${cell(replay)}</code> |`;
+    const rule = escapeCell(`${unit.rule ?? unit.verdict} ${name}`.trim());
+    const seen = escapeCell(unit.sentence ?? '');
+    return `| ${rule} | ${escapeCell(unit.scenario)} | ${escapeCell(unit.seed)} | ${seen} | <code>${escapeCell(replay)}</code> |`;
   });
   const more = failures.length - rows.length;
   return [

@@ -12,8 +12,13 @@ import { failureText } from './failure.ts';
 
 const COLOUR = new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, 'g');
 
-/** Exit codes of a campaign without a failure of a single run. */
-const WHOLE = [EXIT.inconclusive, EXIT.vacuity, EXIT.interrupted, EXIT.nondeterminism] as const;
+/** Exit codes with which a campaign can fail although no single run failed. */
+const CAMPAIGN_FAILURES = [
+  EXIT.inconclusive,
+  EXIT.vacuity,
+  EXIT.interrupted,
+  EXIT.nondeterminism,
+] as const;
 
 export function junitXml(report: CampaignReport): string {
   const { result, failures } = report;
@@ -29,13 +34,13 @@ export function junitXml(report: CampaignReport): string {
   ).att({ name: 'seedraft', time: result.wallSeconds.toFixed(3) });
   for (const name of [...names].sort()) {
     const failed = failures.filter(({ unit }) => unit.scenario === name);
-    suite(root, name, result.tally.scenarios[name], failed, report.seeds);
+    addScenarioSuite(root, name, result.tally.scenarios[name], failed, report.seeds);
   }
-  campaign(root, report);
+  addCampaignSuite(root, report);
   return `${root.end({ pretty: true })}\n`;
 }
 
-function suite(
+function addScenarioSuite(
   root: XMLElement,
   name: string,
   counts: ScenarioCounts = { runs: 0, inconclusive: 0, simulatedMicros: 0 },
@@ -47,6 +52,7 @@ function suite(
   const skipped = counts.inconclusive > 0 ? 1 : 0;
   const tests = (passed > 0 ? 1 : 0) + skipped + failed.length;
   const node = root.ele('testsuite', { name, tests, failures: failed.length, errors: 0, skipped });
+
   const test = (title: string): XMLElement =>
     node.ele('testcase', { classname: `seedraft.${name}`, name: title });
   if (passed > 0) test(`seeds ${seeds}: ${passed} of ${counts.runs} runs passed`);
@@ -63,13 +69,17 @@ function suite(
   }
 }
 
-/** Otherwise a campaign that failed as a whole would appear as passed. */
-function campaign(root: XMLElement, { verdict, failures, vacuity, result }: CampaignReport): void {
-  const isWhole = WHOLE.some((code) => code === verdict.exit) && failures.length === 0;
+/** Adds a suite for the campaign itself. Without it, a campaign-level failure would look green. */
+function addCampaignSuite(
+  root: XMLElement,
+  { verdict, failures, vacuity, result }: CampaignReport,
+): void {
+  const hasFailed =
+    CAMPAIGN_FAILURES.some((code) => code === verdict.exit) && failures.length === 0;
   const node = root.ele('testsuite', {
     name: 'campaign',
     tests: 1,
-    failures: isWhole ? 1 : 0,
+    failures: hasFailed ? 1 : 0,
     errors: 0,
     skipped: 0,
   });
@@ -77,7 +87,7 @@ function campaign(root: XMLElement, { verdict, failures, vacuity, result }: Camp
     classname: 'seedraft.campaign',
     name: `campaign hash ${result.tally.hash}`,
   });
-  if (!isWhole) return;
+  if (!hasFailed) return;
   const text = vacuity.judged ? vacuity.gaps.join('\n') : '';
   test.ele('failure', { type: `exit ${verdict.exit}`, message: verdict.sentence }, text);
 }

@@ -6,8 +6,8 @@ interface Ended {
 }
 
 /**
- * `t=0.203 s, event #112`. Events are numbered from 0, as in traces, `explain` and pages. Without
- * an event if there was none.
+ * Returns text like `t=0.203 s, event #112`, or only the time if there was no event. Events are
+ * numbered from 0, as in traces, `explain` and pages.
  */
 export function lastEvent({ events, simulatedMicros }: Ended): string {
   const time = `t=${(simulatedMicros / 1e6).toFixed(3)} s`;

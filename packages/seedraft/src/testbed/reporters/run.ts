@@ -14,13 +14,13 @@ export interface RunReport {
   readonly story: readonly string[];
   readonly folder: string | null;
   readonly replay: string;
-  /** The report page, or the command that creates it; null or absent: neither. */
+  /** The report page, or the command that creates it. */
   readonly picture?: string | null;
   /** Explains why a folder is missing. */
   readonly note?: string | null;
 }
 
-/** Contains the trace if it was requested. */
+/** Returns the JSON object of a run, including the trace if it was requested. */
 export function runJson({
   plan,
   result,

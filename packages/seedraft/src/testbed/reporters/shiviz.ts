@@ -9,27 +9,27 @@ import type { RecordedEvent } from 'seedraft/sim';
 
 export const SHIVIZ_LINE = '(?<host>\\S+) (?<time>\\S+) (?<clock>\\{[^}]*\\}) (?<event>.*)';
 
-/** `said` returns the text of an event. Causes that are not among the events are skipped. */
+/** Formats the log. `describe` gives an event's text. Causes outside `events` are skipped. */
 export function shivizLog(
   events: readonly RecordedEvent[],
-  said: (event: RecordedEvent) => string,
+  describe: (event: RecordedEvent) => string,
 ): string {
   const clocks = new Map<number, ReadonlyMap<string, number>>();
   const latest = new Map<string, ReadonlyMap<string, number>>();
   const lines = events.map((event) => {
     const { number, where, time, causes } = event;
     const own = latest.get(where);
-    const clock = greatest([own, ...causes.map((cause) => clocks.get(cause))]);
+    const clock = mergeClocks([own, ...causes.map((cause) => clocks.get(cause))]);
     clock.set(where, (own?.get(where) ?? 0) + 1);
     clocks.set(number, clock);
     latest.set(where, clock);
-    const text = said(event).replaceAll(/\s*\n\s*/g, ' ');
+    const text = describe(event).replaceAll(/\s*\n\s*/g, ' ');
     return `${where} ${(time / 1e6).toFixed(6)} ${JSON.stringify(Object.fromEntries(clock))} ${text}`;
   });
   return [SHIVIZ_LINE, '', ...lines].join('\n');
 }
 
-function greatest(clocks: readonly (ReadonlyMap<string, number> | undefined)[]) {
+function mergeClocks(clocks: readonly (ReadonlyMap<string, number> | undefined)[]) {
   const result = new Map<string, number>();
   for (const clock of clocks) {
     for (const [host, count] of clock ?? []) {

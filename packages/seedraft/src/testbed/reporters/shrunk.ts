@@ -12,10 +12,10 @@ import { lastEvent } from './last-event.ts';
 export interface ShrunkReport {
   readonly shrunk: ShrunkRun;
   readonly raw: string;
-  /** Null: it could not be saved, so it cannot be replayed. */
+  /** The folder of the shrunk run, or null if it could not be saved. */
   readonly folder: string | null;
   readonly replay: string | null;
-  /** A page with both runs, or the command that creates it; null: neither. */
+  /** A page with both runs, or the command that creates it. */
   readonly picture: string | null;
   /** Explains why there is no folder. */
   readonly note: string | null;
@@ -66,13 +66,14 @@ export function shrunkText(report: ShrunkReport): string {
           count(plan.faults.length, 'fault'),
         ]
       : [count(plan.members.length, 'member'), count(plan.schedule.length, 'step')];
+
   const lines = [
     pc.red(
       pc.bold(
         `${harmlessLine(`${failure.rule} ${rule?.name ?? ''}`.trim())}, in ${result.events} events (before: ${rawEvents})`,
       ),
     ),
-    `${left.join(', ')}; ${count(runs, 'run')} in ${seconds.toFixed(1)} s${endOf(report)}`,
+    `${left.join(', ')}; ${count(runs, 'run')} in ${seconds.toFixed(1)} s${earlyStopNote(report)}`,
     '',
     `At ${lastEvent(result)}: ${harmlessBlock(result.sentence ?? '')}`,
     harmlessBlock(rule?.definition ?? ''),
@@ -80,6 +81,7 @@ export function shrunkText(report: ShrunkReport): string {
   if (story.length > 0) {
     lines.push('', pc.bold('Events before it:'), ...story.map((line) => `  ${harmlessLine(line)}`));
   }
+
   const named = folder === null ? '' : ` (${shellWord(`${folder}/scenario.yaml`)})`;
   lines.push(
     '',
@@ -89,6 +91,7 @@ export function shrunkText(report: ShrunkReport): string {
   );
   if (folder === null)
     return [...lines, `Run folder before shrinking: ${shellWord(raw)}`].join('\n');
+
   lines.push(
     `${pc.bold('As a test:')}    ${shellWord(`${folder}/${artifacts.testFile}`)} (vitest; fails until the bug is gone)`,
     `${pc.bold('Run folders:')}  ${shellWord(folder)} (before shrinking: ${shellWord(raw)})`,
@@ -99,7 +102,7 @@ export function shrunkText(report: ShrunkReport): string {
 }
 
 /** Explains why a smaller run may exist, if that is possible. */
-function endOf({ shrunk, interrupted }: ShrunkReport): string {
+function earlyStopNote({ shrunk, interrupted }: ShrunkReport): string {
   if (shrunk.finished) return '';
   return interrupted
     ? '; interrupted: a smaller run may exist'

@@ -2,7 +2,7 @@
 export interface StatusLine {
   /** `text` is called only when a new line is due. */
   update(text: () => string): void;
-  /** Prints a line that stays, also if the progress is quiet. */
+  /** Prints a permanent line, even in quiet mode. */
   say(line: string): void;
   stop(): void;
 }
@@ -28,7 +28,7 @@ export function statusLine(isQuiet: boolean): StatusLine {
 
 let format: Intl.NumberFormat | undefined;
 
-/** For example `1.2M`. */
+/** Formats a number like `1.2M`. */
 export function compact(value: number): string {
   // Created when needed, since that takes as long as a short run.
   format ??= new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });

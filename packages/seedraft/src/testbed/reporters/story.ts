@@ -10,41 +10,40 @@ export interface Story {
   lines(): readonly string[];
 }
 
-const KEPT = 14;
+const MAX_LINES = 14;
 
 export function recordStory(): Story {
-  const kept: string[] = [];
+  const lines: string[] = [];
   const observers = (world: WorldView): readonly Observer[] => {
-    const tell = (sentence: string): void => {
-      kept.push(`t=${(world.now / 1e6).toFixed(3)} s  ${sentence}`);
-      if (kept.length > KEPT) kept.shift();
+    const add = (message: string): void => {
+      lines.push(`t=${(world.now / 1e6).toFixed(3)} s  ${message}`);
+      if (lines.length > MAX_LINES) lines.shift();
     };
     const name = (id: number): string => world.member(id).name;
     return [
       {
-        onFault: (_fault, phase, sentence) =>
-          tell(phase === 'heal' ? `healed: ${sentence}` : sentence),
-        onCrash: (member) => tell(`${member.name} goes down and loses its memory`),
-        onWipe: (member) => tell(`${member.name} loses its disk`),
+        onFault: (_fault, phase, message) => add(phase === 'heal' ? `healed: ${message}` : message),
+        onCrash: (member) => add(`${member.name} goes down and loses its memory`),
+        onWipe: (member) => add(`${member.name} loses its disk`),
         onBoot: (member, recovered) => {
           if (world.now === 0) return;
           const { hardState, repairUntil } = recovered.core;
           const repair = repairUntil > 0 ? `, with entries missing up to ${repairUntil}` : '';
-          tell(`${member.name} starts from its disk in term ${hardState.term}${repair}`);
+          add(`${member.name} starts from its disk in term ${hardState.term}${repair}`);
         },
-        onLiveness: (core) => tell(`liveness phase: only ${core.map(name).join(', ')} are healed`),
+        onLiveness: (core) => add(`liveness phase: only ${core.map(name).join(', ')} are healed`),
         onStep: (member, _message, effects) => {
           for (const event of effects.events) {
             if (
               event.type === 'BecameRole' &&
               (event.role === 'leader' || member.raft?.role === 'leader')
             ) {
-              tell(`${member.name} becomes ${event.role} in term ${event.term}: ${event.reason}`);
+              add(`${member.name} becomes ${event.role} in term ${event.term}: ${event.reason}`);
             }
           }
         },
       },
     ];
   };
-  return { observers, lines: () => [...kept] };
+  return { observers, lines: () => [...lines] };
 }

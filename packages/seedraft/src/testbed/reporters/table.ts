@@ -1,4 +1,4 @@
-/** Aligned columns for people; programs use --json. */
+/** Aligned columns for terminal output. */
 import pc from 'picocolors';
 
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
