@@ -143,7 +143,7 @@ describe('a mistake is told where it stands', () => {
     [
       'two faults in one line',
       'name: x\nfaults:\n  - { at: 1s, crash: n1, pause: n2 }',
-      '3:5 faults[0]: one fault a line',
+      '3:5 faults[0]: a line takes one fault',
       'crash and pause',
     ],
     [
@@ -203,7 +203,7 @@ describe('a mistake is told where it stands', () => {
     [
       'leases without what they stand on',
       'name: x\ncluster: { raft: { leaseReads: true, checkQuorum: false } }',
-      'leaseReads: leases stand on checkQuorum',
+      'leaseReads: leases need checkQuorum',
       '',
     ],
     [

@@ -356,7 +356,7 @@ describe('a fault of its own', () => {
     const unknown = { name: 'told', faults: [{ at: '1s', own: 'mail-fail', for: '1s' }] };
     expect(runOf(outbox(false), unknown).reason).toContain('declares mail-fails');
     const raft = scenarioToPlan(defineScenario({ ...told, workload: { for: '2s' } }), '1');
-    expect(run(raft).reason).toContain("only a protocol of one's own has faults of its own");
+    expect(run(raft).reason).toContain('only a user-defined protocol can declare faults');
   });
 });
 

@@ -27,6 +27,7 @@ export const add = defineFault({
   },
   inject(world: RaftFaultWorld, parameters) {
     if (parameters.with === 'new' && currentVoters(world).length >= MAX_VOTERS) return null;
+
     const member = newMember(world, parameters.with);
     const { role, priority = 0 } = parameters;
     const added = { ...memberOf(member, role), priority };

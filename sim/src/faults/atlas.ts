@@ -7,7 +7,7 @@
  * that any member has in force (in both halves while joint), fewer than half of the voters may be
  * impaired. The others are then a quorum that holds every committed entry in intact copies, elects
  * a leader, and repairs or replaces the rest. A (term, votedFor) is lost only together with a disk
- * whose id never votes again (docs/design.md, Recovery at a start).
+ * whose id never votes again.
  */
 import type { Configuration, Index, MemberId } from 'seedraft/core';
 import type { WorldView } from '../plan/observer.ts';
@@ -40,8 +40,9 @@ export class Atlas {
       for (const member of configuration.members) {
         if (member.role === 'voter') incoming.push(member.id);
       }
-      if (!this.#spare(incoming, id)) return false;
-      if (configuration.outgoing !== null && !this.#spare(configuration.outgoing, id)) return false;
+      if (!this.#toleratesLossOf(incoming, id)) return false;
+      if (configuration.outgoing !== null && !this.#toleratesLossOf(configuration.outgoing, id))
+        return false;
     }
     return true;
   }
@@ -54,8 +55,8 @@ export class Atlas {
   }
 
   /**
-   * Call it after each boot from the id's own disk: intact (0), or with missing entries up to
-   * `repairUntil`.
+   * Call it after each boot from the id's own disk. `repairUntil` is the last index that the member
+   * must repair, or 0 if its disk is intact.
    */
   recovered(id: MemberId, repairUntil: Index): void {
     if (repairUntil === 0) this.#impaired.delete(id);
@@ -63,7 +64,7 @@ export class Atlas {
   }
 
   /** Whether the voters would still have a majority of intact members if `id` were impaired too. */
-  #spare(voters: readonly MemberId[], id: MemberId): boolean {
+  #toleratesLossOf(voters: readonly MemberId[], id: MemberId): boolean {
     if (!voters.includes(id)) return true;
     let impaired = 1;
     for (const voter of voters) if (voter !== id && this.#impaired.has(voter)) impaired += 1;
@@ -84,8 +85,8 @@ export class Atlas {
     const raft = this.#world.member(id).raft;
     const until = this.#repairing.get(id);
     if (raft === null || until === undefined) return false;
-    // The member also waits for the entries that its leader had committed, and does not vote
-    // before. So until then, a wiped disk elsewhere could cost the quorum.
+    // The member does not vote until it also has the entries that its leader had committed. Until
+    // then, a wiped disk elsewhere could cost the quorum.
     if (raft.repairUntil > 0 || raft.commitIndex < until) return false;
     // The repair is complete on its disk only after a leader has appended a later entry; a restart
     // before that begins it again.

@@ -1,6 +1,6 @@
 /**
- * An operator copies the state of a member while it works. Must stay recoverable: the copy is of
- * one index, and the member goes on.
+ * An operator backs up a running member. Must stay recoverable: the backup is the state at a single
+ * index, and the member keeps running.
  */
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
@@ -9,10 +9,10 @@ import { memberFault } from './define.ts';
 export const backup = memberFault({
   name: 'backup',
   group: 'membership',
-  summary: 'an operator copies the state of a member while it works',
+  summary: 'an operator backs up a running member',
   targets: ['leader', 'follower', 'random'],
   parameters: {
-    /** Until the operator reads the next piece. */
+    /** The delay before the operator reads the next piece. */
     pause: duration().default(1000),
   },
   draw: (draw) => ({ pause: draw.pick('pause', [0, 1000, 20_000]) }),

@@ -16,12 +16,10 @@ export const recordRot = damageFault(
   "a bit flips in a record, and LevelDB's checksums do not show it",
 );
 
-/** The member runs on for a while, so that it may read the row itself. */
+/** The member keeps running for a while, so that it may read the damaged row itself. */
 export const stateRot = damageFault('state-rot', 'a bit flips in the state on disk', 2_000_000);
 
-/**
- * The member must stop and write nothing, so its disk stays intact, and a restart must find it so.
- */
+/** The member must stop without writing the entry, so that a restart finds its disk intact. */
 export const memoryRot = damageFault(
   'memory-rot',
   'a bit flips in an entry on its way to the disk',

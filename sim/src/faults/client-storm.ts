@@ -9,7 +9,7 @@ import { defineFault } from './define.ts';
 export const clientStorm = defineFault({
   name: 'client-storm',
   group: 'clients',
-  summary: 'clients ask a multiple of the planned rate, or fall silent',
+  summary: 'clients send at a multiple of the planned rate, or send nothing',
   schema: z.strictObject({ rate: factor() }),
   subject: 'rate',
   window: [200_000, 2_000_000],
@@ -18,7 +18,7 @@ export const clientStorm = defineFault({
   },
   inject(world, parameters) {
     return {
-      sentence: `clients ask at ${parameters.rate / 10_000}% of the planned rate`,
+      sentence: `clients send at ${parameters.rate / 10_000}% of the planned rate`,
       heal: world.tuneClients(parameters.rate),
     };
   },

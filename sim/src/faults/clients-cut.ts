@@ -11,7 +11,7 @@ import { names, resolve, target } from './target.ts';
 export const clientsCut = defineFault({
   name: 'clients-cut',
   group: 'clients',
-  summary: 'clients do not reach some members, or do not hear their answers',
+  summary: 'clients cannot reach some members, or do not receive their answers',
   schema: z.strictObject({
     target: target().default('all'),
     direction: z.enum(['symmetric', 'inbound', 'outbound']).default('symmetric'),
@@ -27,16 +27,18 @@ export const clientsCut = defineFault({
   inject(world, parameters, draw) {
     const members = resolve(world, parameters.target, draw);
     if (members.length === 0) return null;
+
     const heals: (() => void)[] = [];
     for (const member of members) {
       if (parameters.direction !== 'outbound') heals.push(world.block(CLIENTS, member.id));
       if (parameters.direction !== 'inbound') heals.push(world.block(member.id, CLIENTS));
     }
+
     const what =
       parameters.direction === 'inbound'
         ? 'requests of clients do not reach'
         : parameters.direction === 'outbound'
-          ? 'clients do not hear the answers of'
+          ? 'clients do not receive the answers of'
           : 'clients are cut off from';
     return {
       sentence: `${what} ${names(members)}`,

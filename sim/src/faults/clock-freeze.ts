@@ -8,7 +8,7 @@ import { memberFault } from './define.ts';
 export const clockFreeze = memberFault({
   name: 'clock-freeze',
   group: 'clock',
-  summary: "a member's clock stands still while the member goes on",
+  summary: "a member's clock stands still while the member keeps running",
   window: [200_000, 3_000_000],
   targets: ['leader', 'follower', 'random'],
   hit: (world, { id, name }) => ({

@@ -37,6 +37,7 @@ export const clog = defineFault({
             .slice(0, 1)
         : resolve(world, parameters[ends[1]], draw, ends[1]);
     const [from, to] = ends[0] === 'from' ? [first, second] : [second, first];
+
     const releases: (() => void)[] = [];
     for (const source of from) {
       for (const sink of to) if (source !== sink) releases.push(world.clog(source.id, sink.id));

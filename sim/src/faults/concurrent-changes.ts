@@ -13,7 +13,7 @@ import { currentVoters } from './target.ts';
 export const concurrentChanges = defineFault({
   name: 'concurrent-changes',
   group: 'membership',
-  summary: 'several membership changes are asked for at the same moment',
+  summary: 'several membership changes are requested at once',
   schema: z.strictObject({
     count: z.int().min(2).max(8).default(3),
   }),
@@ -24,7 +24,8 @@ export const concurrentChanges = defineFault({
   inject(world: RaftFaultWorld, parameters, draw) {
     const voters = draw.shuffle('voters', currentVoters(world));
     if (world.leader() === null || voters.length < MIN_VOTERS) return null;
-    const told: string[] = [];
+
+    const requested: string[] = [];
     const removals: MemberChange[] = [];
     for (let ordinal = 0; ordinal < parameters.count; ordinal += 1) {
       const leaving = voters[ordinal >> 1];
@@ -32,15 +33,15 @@ export const concurrentChanges = defineFault({
       if (ordinal % 2 === 0 || leaving === undefined) {
         const joining = newMember(world);
         world.changeMembership([{ type: 'add', member: memberOf(joining, 'voter') }], 'single');
-        told.push(`add ${joining.name}`);
+        requested.push(`add ${joining.name}`);
       } else {
         const removal = { type: 'remove', id: leaving.id } as const;
         if (keepsQuorum(world, [...removals, removal])) removals.push(removal);
         else continue;
         world.changeMembership([removal], 'single');
-        told.push(`remove ${leaving.name}`);
+        requested.push(`remove ${leaving.name}`);
       }
     }
-    return { sentence: `asked for at the same moment: ${told.join(', ')}` };
+    return { sentence: `requested at once: ${requested.join(', ')}` };
   },
 });

@@ -18,7 +18,7 @@ const DISKS = ['kept', 'dropped', 'torn'] as const;
 
 const schema = z.strictObject({
   target: target().default('random'),
-  /** Fate of unsynced data; `drawn`: by the weights of the plan. */
+  /** What happens to unsynced data. `drawn` chooses by the weights in the plan. */
   disk: z.enum([...DISKS, 'drawn']).default('drawn'),
   /** Waits for this situation, at most `within`. Default: crashes at once. */
   when: z.enum(SITES).optional(),
@@ -67,9 +67,9 @@ export const crash = defineFault({
 function crashNow(world: FaultWorld, parameters: FaultParameters, targets: readonly MemberView[]) {
   const victims = targets.filter(isRunning);
   if (victims.length === 0) return null;
-  for (const victim of victims) lose(world, victim, parameters);
+  for (const victim of victims) crashAndRestart(world, victim, parameters);
   return {
-    sentence: `${names(victims)} ${victims.length > 1 ? 'crash' : 'crashes'}${aftermath(parameters)}`,
+    sentence: `${names(victims)} ${victims.length > 1 ? 'crash' : 'crashes'}${describeRecovery(parameters)}`,
     heal: () => {
       for (const victim of victims) restartIfDown(world, victim);
     },
@@ -83,6 +83,7 @@ function crashAtSite(world: FaultWorld, parameters: FaultParameters, site: Site,
   const word = parameters.target;
   const chosen = word === 'leader' || word === 'random' ? null : resolve(world, word, draw);
   if (chosen?.length === 0) return null;
+
   let victim: MemberView | null = null;
   const atSite = (): boolean => {
     for (const member of chosen ?? world.members) {
@@ -93,14 +94,16 @@ function crashAtSite(world: FaultWorld, parameters: FaultParameters, site: Site,
     }
     return false;
   };
+
   world.when(atSite, parameters.within, () => {
     if (victim === null) return;
-    lose(world, victim, parameters);
-    const sentence = `${victim.name} crashes while ${SITE_MESSAGES[site]}${aftermath(parameters)}`;
+    crashAndRestart(world, victim, parameters);
+    const sentence = `${victim.name} crashes while ${SITE_MESSAGES[site]}${describeRecovery(parameters)}`;
     world.report('crash', sentence, [...classesOf(parameters), `crash:${site}`]);
   });
+
   return {
-    sentence: `${chosen === null ? WHOEVER[word] : names(chosen)} will crash when ${SITE_MESSAGES[site]}`,
+    sentence: `${chosen === null ? TARGET_LABELS[word] : names(chosen)} will crash when ${SITE_MESSAGES[site]}`,
     heal: () => {
       if (victim !== null) restartIfDown(world, victim);
     },
@@ -116,9 +119,12 @@ function isLeading(world: FaultWorld, member: MemberView): boolean {
   return member.raft === null ? world.leader() === member : member.raft.role === 'leader';
 }
 
-const WHOEVER: Readonly<Record<string, string>> = { leader: 'the leader', random: 'one member' };
+const TARGET_LABELS: Readonly<Record<string, string>> = {
+  leader: 'the leader',
+  random: 'one member',
+};
 
-function lose(world: FaultWorld, victim: MemberView, parameters: FaultParameters): void {
+function crashAndRestart(world: FaultWorld, victim: MemberView, parameters: FaultParameters): void {
   world.crash(victim.id, parameters.disk);
   if (parameters.restart !== undefined) {
     world.after(parameters.restart, () => restartIfDown(world, victim));
@@ -130,12 +136,12 @@ export function isRunning(member: MemberView): boolean {
   return member.status === 'up' || member.status === 'paused';
 }
 
-/** Another fault may have restarted or wiped the member meanwhile. */
+/** Restarts a member, unless another fault has restarted or wiped it meanwhile. */
 export function restartIfDown(world: FaultWorld, member: MemberView): void {
   if (member.status === 'down') world.restart(member.id);
 }
 
-function aftermath(parameters: FaultParameters): string {
+function describeRecovery(parameters: FaultParameters): string {
   const disk = parameters.disk === 'drawn' ? '' : `, unsynced data ${parameters.disk}`;
   const back = parameters.restart;
   return `${disk}${back === undefined ? '' : `, and restarts after ${back / 1000} ms`}`;

@@ -20,7 +20,7 @@ interface MemberFault<Shape extends ZodRawShape, W extends FaultWorld>
   /** Parameters besides the target. */
   readonly parameters?: Shape;
   draw?(draw: Draw, variant?: string): z.output<z.ZodObject<Shape>>;
-  /** Null if the fault cannot be applied to this member now. */
+  /** Injects the fault. Returns null if it cannot be applied to this member now. */
   hit(
     world: W,
     member: MemberView,
@@ -31,9 +31,9 @@ interface MemberFault<Shape extends ZodRawShape, W extends FaultWorld>
 
 /** Defines a fault of one member. */
 export function memberFault<Shape extends ZodRawShape, W extends FaultWorld>(
-  of: MemberFault<Shape, W>,
+  definition: MemberFault<Shape, W>,
 ): Fault {
-  const { targets, parameters, draw, hit, ...fault } = of;
+  const { targets, parameters, draw, hit, ...fault } = definition;
   return defineFault({
     ...fault,
     schema: z.strictObject({ target: target().default('random'), ...parameters }),
@@ -47,8 +47,8 @@ export function memberFault<Shape extends ZodRawShape, W extends FaultWorld>(
 }
 
 /** Combines several undo functions. */
-export function together(undoings: readonly (() => void)[]): () => void {
+export function together(undos: readonly (() => void)[]): () => void {
   return () => {
-    for (const undo of undoings) undo();
+    for (const undo of undos) undo();
   };
 }

@@ -12,7 +12,7 @@ import { currentVoters, resolveOne, target } from './target.ts';
 export const demote = defineFault({
   name: 'demote',
   group: 'membership',
-  summary: 'a voter becomes a learner, the leader too',
+  summary: 'a voter becomes a learner, possibly the leader',
   schema: z.strictObject({ target: target().default('follower') }),
   subject: 'target',
   draw(draw) {

@@ -56,11 +56,12 @@ export function injectDamage(
   parameters: z.output<typeof damageSchema>,
   kind: keyof typeof DISK_FAULT_MESSAGES,
 ): Injected | null {
-  const victim = firstHit(world, draw, parameters.target, { kind });
+  const victim = injectIntoFirst(world, draw, parameters.target, { kind });
   if (victim === null) return null;
   const { restart, settle } = parameters;
   const damage = DISK_FAULT_MESSAGES[kind](victim.name);
   if (restart === undefined) return { sentence: damage };
+
   const crash = (): void => {
     if (isRunning(victim)) world.crash(victim.id, 'kept');
     world.after(restart, () => restartIfDown(world, victim));
@@ -74,17 +75,17 @@ export function injectDamage(
 }
 
 /**
- * Defines a fault that makes the member stop itself when it next uses its disk; it is then
- * restarted.
+ * Injects a fault that makes the member stop itself when it next uses its disk, and restarts it
+ * afterwards.
  */
 export function injectStop(
   world: FaultWorld,
   draw: Draw,
   parameters: { readonly target: string; readonly restart: number },
   fault: DiskFault,
-  tell: (victim: MemberView) => Injected,
+  describe: (victim: MemberView) => Injected,
 ): Injected | null {
-  const victim = firstHit(world, draw, parameters.target, fault);
+  const victim = injectIntoFirst(world, draw, parameters.target, fault);
   if (victim === null) return null;
   // A read error may wait long for a read, and a member that does not stop need not be restarted.
   world.when(
@@ -92,10 +93,10 @@ export function injectStop(
     10_000_000,
     () => world.after(parameters.restart, () => restartIfDown(world, victim)),
   );
-  return tell(victim);
+  return describe(victim);
 }
 
-function firstHit(
+function injectIntoFirst(
   world: FaultWorld,
   draw: Draw,
   word: string,

@@ -8,7 +8,7 @@ import { memberFault } from './define.ts';
 export const diskStall = memberFault({
   name: 'disk-stall',
   group: 'disk',
-  summary: 'a disk does nothing for a while (up to 30 s), then goes on',
+  summary: 'a disk stalls for up to 30 s, then continues',
   targets: ['leader', 'leader', 'follower', 'random'],
   parameters: { stall: duration() },
   draw: (draw) => ({

@@ -37,7 +37,7 @@ export const fsyncFailure = defineFault({
       world.after(power, () => {
         if (victim.status === 'up' && world.permits(victim.id)) world.crash(victim.id, 'drawn');
       });
-      return { sentence: `${sentence}; ${power / 1000} ms later its power goes if it is still up` };
+      return { sentence: `${sentence}; ${power / 1000} ms later it loses power if it is still up` };
     });
   },
 });

@@ -34,6 +34,7 @@ export const hold = defineFault({
       }
     }
     if (releases.length === 0) return null;
+
     const which = parameters.direction === 'symmetric' ? 'all' : parameters.direction;
     return {
       sentence: `${which} messages of ${names(held)} are held`,

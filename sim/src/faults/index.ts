@@ -102,7 +102,7 @@ export const FAULTS: readonly Fault[] = [
   clientStorm,
 ];
 
-/** Those that scenario files can name. Whether `own` can occur is up to a protocol. */
+/** The faults that scenario files can name. `own` can occur only if a protocol declares it. */
 export const NAMED_FAULTS: readonly Fault[] = [...FAULTS, own];
 
 const BY_NAME = new Map(NAMED_FAULTS.map((fault) => [fault.name, fault]));

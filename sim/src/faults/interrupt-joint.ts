@@ -23,8 +23,8 @@ export const interruptJoint = defineFault({
     demote: z.array(target()).default([]),
     leave: duration().optional(),
     /**
-     * After the joint configuration was committed, and before its end is. Default: as soon as the
-     * leader has it.
+     * `committed` crashes the leader after the joint configuration is committed, and before the entry
+     * that leaves it is. By default it crashes as soon as it has the joint configuration.
      */
     when: z.literal('committed').optional(),
     /** Time until the crashed leader restarts. */
@@ -44,6 +44,7 @@ export const interruptJoint = defineFault({
     if (parameters.leave !== undefined) {
       world.after(parameters.leave, () => world.changeMembership([], 'explicit'));
     }
+
     const moment =
       parameters.when === undefined
         ? 'while it leads in a joint configuration'
@@ -60,13 +61,15 @@ export const interruptJoint = defineFault({
       if (parameters.when === undefined) return isJoint;
       return joint > 0 && commitIndex >= joint && (isJoint || commitIndex < configurationIndex);
     };
+
     world.when(isDue, 5_000_000, () => {
       if (victim === null) return;
-      const fallen = victim;
-      world.crash(fallen.id, 'drawn');
-      world.after(parameters.restart, () => restartIfDown(world, fallen));
-      world.report('interrupt-joint', `${fallen.name} crashes ${moment}`, ['interrupt-joint']);
+      const crashed = victim;
+      world.crash(crashed.id, 'drawn');
+      world.after(parameters.restart, () => restartIfDown(world, crashed));
+      world.report('interrupt-joint', `${crashed.name} crashes ${moment}`, ['interrupt-joint']);
     });
+
     return { sentence: `joint change: ${planned.sentence}; its leader will crash`, classes: [] };
   },
 });

@@ -1,6 +1,6 @@
 /**
  * Several members change at once through a joint configuration, which is left automatically or by a
- * second order. Must stay recoverable: while joint, every decision needs both majorities, and any
+ * second request. Must stay recoverable: while joint, every decision needs both majorities, and any
  * next leader can leave it.
  */
 
@@ -17,7 +17,7 @@ const schema = z.strictObject({
   add: z.array(newcomer()).default([]),
   remove: z.array(target()).default([]),
   demote: z.array(target()).default([]),
-  /** Leaves the joint configuration by an order after this time. Default: automatically. */
+  /** Asks to leave the joint configuration after this time. By default it is left automatically. */
   leave: duration().optional(),
 });
 type FaultParameters = z.output<typeof schema>;
@@ -54,8 +54,8 @@ export function drawJointChange(draw: Draw): FaultParameters {
 }
 
 /**
- * The changes with resolved targets; null if they would change nothing, or remove more voters than
- * they add.
+ * Resolves the targets of a joint change. Returns null if there is no leader, nothing would change,
+ * or the new voters would lack a quorum of intact members.
  */
 export function planJointChange(
   world: RaftFaultWorld,
@@ -74,6 +74,7 @@ export function planJointChange(
     ...demoted.map((member) => ({ type: 'demote' as const, id: member.id })),
   ];
   if (changes.length === 0 || !keepsQuorum(world, changes)) return null;
+
   const parts: string[] = [];
   if (joining.length > 0) parts.push(`${names(joining)} in`);
   if (leaving.length > 0) parts.push(`${names(leaving)} out`);

@@ -26,7 +26,7 @@ export const lateMessages = defineFault({
   subject: 'target',
   variants: DIRECTIONS,
   draw: (draw, variant = draw.pick('variant', DIRECTIONS)) => ({
-    // While one follower waits, the others go on committing.
+    // While one follower waits, the others keep committing.
     target: draw.pick('target', ['leader', 'follower', 'follower', 'follower']),
     direction: variant === 'inbound' ? ('inbound' as const) : ('outbound' as const),
     length: draw.between('length', 0, 100) * 10_000,

@@ -1,6 +1,6 @@
 /**
- * An operator errs: a member is asked for a change of members that is impossible, or for what only
- * a leader can do. Must stay recoverable: the member refuses, and nothing changes.
+ * An operator asks a member for an impossible membership change, or for something that only a leader
+ * can do. Must stay recoverable: the member refuses, and nothing changes.
  */
 import type { Member, MemberChange, MemberId } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
@@ -11,7 +11,7 @@ import { currentMembers, resolveOne, target } from './target.ts';
 
 const OTHER_DIRECTORY = 'f'.repeat(32);
 
-const MISTAKES = {
+const INVALID_REQUESTS = {
   'add a member that is there': ([first]) => change([{ type: 'add', member: first }]),
   'promote a voter': ([first]) => change([{ type: 'promote', id: first.id }]),
   'remove an unknown member': (_, unknown) => change([{ type: 'remove', id: unknown }]),
@@ -59,8 +59,8 @@ const MISTAKES = {
   string,
   (voters: readonly [Member, ...Member[]], unknown: MemberId) => ClientRequest | undefined
 >;
-type Mistake = keyof typeof MISTAKES;
-const NAMES = Object.keys(MISTAKES) as [Mistake, ...Mistake[]];
+type RequestName = keyof typeof INVALID_REQUESTS;
+const NAMES = Object.keys(INVALID_REQUESTS) as [RequestName, ...RequestName[]];
 const MALFORMED = 'make malformed changes' as const;
 const ALL = 'do all that is impossible' as const;
 
@@ -71,7 +71,9 @@ function change(
   return { type: 'ChangeMembership', changes, mode };
 }
 
-/** Each has one wrong field. No frame can carry them, but a program can ask its own member. */
+/**
+ * Each has one invalid field. No frame can encode them, but an embedded member can receive them.
+ */
 function malformedChanges(known: Member, unknown: MemberId): ClientRequest[] {
   const fields = [
     { id: 0.5 },
@@ -103,7 +105,7 @@ function malformedChanges(known: Member, unknown: MemberId): ClientRequest[] {
 export const mistakenRequest = defineFault({
   name: 'mistaken-request',
   group: 'membership',
-  summary: 'an operator asks a member for what it must refuse',
+  summary: 'an operator sends a request that the member must refuse',
   schema: z.strictObject({
     target: target().default('leader'),
     request: z.enum([...NAMES, MALFORMED, ALL]).default(NAMES[0]),
@@ -120,12 +122,16 @@ export const mistakenRequest = defineFault({
     const voters = currentMembers(world).filter(({ role }) => role === 'voter');
     const [first, ...others] = draw.shuffle('voters', voters);
     if (member === null || first === undefined) return null;
+
     const unknown = Number.MAX_SAFE_INTEGER;
     const { request: asked } = parameters;
     const names = asked === ALL ? NAMES : asked === MALFORMED ? [] : [asked];
-    const requests = names.flatMap((name) => MISTAKES[name]([first, ...others], unknown) ?? []);
+    const requests = names.flatMap(
+      (name) => INVALID_REQUESTS[name]([first, ...others], unknown) ?? [],
+    );
     const malformed = asked === ALL || asked === MALFORMED ? malformedChanges(first, unknown) : [];
     if (requests.length + malformed.length === 0) return null;
+
     for (const request of requests) world.ask(member.id, request);
     for (const request of malformed) world.askMalformed(member.id, request);
     return { sentence: `${member.name} is asked by mistake to ${parameters.request}` };

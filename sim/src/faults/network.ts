@@ -72,6 +72,7 @@ export const network = defineFault({
     const knobs = definedKnobs(given);
     const changed = Object.keys(knobs);
     if (changed.length === 0) return null;
+
     let link: [number | null, number | null] = [null, null];
     let where = 'every link';
     if (from !== undefined && to !== undefined) {
@@ -81,9 +82,10 @@ export const network = defineFault({
       link = [source.id, sink.id];
       where = `the link ${source.name}->${sink.name}`;
     }
-    const told = changed.map((knob) => tell(knob, knobs)).join(', ');
+
+    const changes = changed.map((knob) => describeKnob(knob, knobs)).join(', ');
     return {
-      sentence: `the network changes on ${where}: ${told}`,
+      sentence: `the network changes on ${where}: ${changes}`,
       heal: world.tune(link[0], link[1], knobs),
       classes: changed.filter((knob) => knob !== 'reorderWindow').map((knob) => `network:${knob}`),
     };
@@ -127,7 +129,7 @@ function definedKnobs(given: Given): Partial<NetworkKnobs> {
   return knobs as Partial<NetworkKnobs>;
 }
 
-function tell(knob: string, knobs: Partial<NetworkKnobs>): string {
+function describeKnob(knob: string, knobs: Partial<NetworkKnobs>): string {
   const value = knobs[knob as keyof NetworkKnobs];
   if (typeof value === 'object') {
     return `${knob} ${value.distribution} mean ${value.mean / 1000} ms`;

@@ -1,8 +1,8 @@
 /**
- * A member's disk is set back to an older copy of itself: all that is on it is intact, and entries
- * that the member acknowledged are missing. Recovery it must leave possible: raft/old-copies.ts
- * sees to it that a leader which remembers them is the first that the member hears; the atlas
- * permits it only while the other voters hold a quorum of intact copies.
+ * A member's disk is rolled back to an older copy: everything on it is intact, but entries that the
+ * member acknowledged are missing. Must stay recoverable: raft/old-copies.ts ensures that the member
+ * first hears from a leader that remembers those entries, and the atlas permits the fault only while
+ * the other voters hold a quorum of intact copies.
  */
 import { z } from 'zod';
 import type { Fault, RaftFaultWorld } from '../engine/fault.ts';
@@ -11,7 +11,7 @@ import { resolve, target } from './target.ts';
 
 const schema = z.strictObject({
   target: target().default('follower'),
-  /** Of the copy. */
+  /** The age of the copy. */
   age: duration().default(500_000),
 });
 type Parameters = z.output<typeof schema>;
@@ -20,7 +20,7 @@ export const oldCopy: Fault<Parameters, RaftFaultWorld> = {
   name: 'old-copy',
   group: 'disk',
   summary:
-    'a member restarts from an older copy of its disk (it must not vote before it caught up)',
+    'a member restarts from an older copy of its disk (it must not vote until it has caught up)',
   schema,
   subject: 'target',
   draw(draw) {

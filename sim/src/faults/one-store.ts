@@ -13,23 +13,23 @@ import { memberFault } from './define.ts';
 
 /** Snapshots and the files of LevelDB are never changed in place, so they have no older version. */
 const AGING = ['log', 'witness', 'state', 'rows', 'contents'] as const;
-/** Longest wait until the member runs, and its disk may be damaged. */
+/** The longest wait for the member to run and for the atlas to permit damage to its disk. */
 const TIMEOUT: Micros = 5_000_000;
 const TARGETS = ['leader', 'follower', 'random'];
 
 export const oldStore = memberFault({
   name: 'old-store',
   group: 'disk',
-  summary: "one of a member's stores is set back to an older copy",
+  summary: "one of a member's stores is rolled back to an older copy",
   targets: TARGETS,
   parameters: {
     store: z.enum(AGING).default('log'),
-    /** Of the copy. */
+    /** The age of the copy. */
     age: duration().default(500_000),
     restart: duration().default(500_000),
     /** The member is asked for a snapshot in between, so that the other stores move on. */
     compact: z.boolean().default(false),
-    /** Each further copy is made as the member has restarted. */
+    /** The number of rollbacks. Each further copy is made once the member has restarted. */
     times: z.int().min(1).max(100).default(1),
   },
   variants: AGING,
@@ -42,8 +42,8 @@ export const oldStore = memberFault({
   }),
   hit(world: RaftFaultWorld, member, { store, age, restart, compact, times }) {
     const whenPossible = (action: () => void): void => {
-      if (canStrike(world, member)) action();
-      else world.when(() => canStrike(world, member), TIMEOUT, action);
+      if (canDamage(world, member)) action();
+      else world.when(() => canDamage(world, member), TIMEOUT, action);
     };
     const copy = (left: number): void => {
       if (!world.disk(member.id, { kind: 'copy-store', store })) return;
@@ -79,7 +79,7 @@ export const lostStore = memberFault({
   },
   draw: (draw) => ({ restart: draw.between('restart', 10_000, 1_000_000) }),
   hit(world, member, { store: named, restart }, draw) {
-    if (!canStrike(world, member)) return null;
+    if (!canDamage(world, member)) return null;
     interrupt(world, member, restart);
     const store = (named === undefined ? draw.shuffle('store', STORE_PARTS) : [named]).find(
       (part) => world.disk(member.id, { kind: 'lost-store', store: part }),
@@ -90,7 +90,7 @@ export const lostStore = memberFault({
   },
 });
 
-function canStrike(world: FaultWorld, member: MemberView): boolean {
+function canDamage(world: FaultWorld, member: MemberView): boolean {
   return isRunning(member) && world.permits(member.id);
 }
 

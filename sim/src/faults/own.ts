@@ -1,7 +1,7 @@
 /**
  * A fault of the user's own system, such as a mail provider that fails. A protocol declares it by
- * name, and its members learn from their ports whether it lasts. Which recovery must remain
- * possible is up to the protocol.
+ * name, and its members learn from their ports whether it is active. The protocol decides what must
+ * stay recoverable.
  */
 import { z } from 'zod';
 import type { FaultWorld } from '../engine/fault.ts';
@@ -16,11 +16,11 @@ export const own = defineFault({
   schema: z.strictObject({ name: z.string().min(1), target: target().default('all') }),
   subject: 'name',
   window: [200_000, 3_000_000],
-  /** The name is the protocol's (draw-plan.ts). */
+  /** draw-plan.ts fills in the name from the protocol. */
   draw: (draw) => ({ name: '', target: draw.pick('target', ['all', 'random']) }),
   inject(world: FaultWorld, { name, target: word }, draw) {
     if (world.strike === undefined) {
-      throw new OwnMistake(`own: ${name}: only a protocol of one's own has faults of its own`);
+      throw new OwnMistake(`own: ${name}: only a user-defined protocol can declare faults`);
     }
     const struck = resolve(world, word, draw);
     if (struck.length === 0) return null;

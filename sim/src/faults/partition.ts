@@ -90,6 +90,7 @@ export const partition = defineFault({
   inject(world, parameters, draw) {
     const cuts = cutsOf(world, parameters, draw);
     if (cuts.length === 0) return null;
+
     const heals: (() => void)[] = [];
     for (const { inner, outer, clients } of cuts) {
       const others = outer.map((member) => member.id);
@@ -106,8 +107,9 @@ export const partition = defineFault({
       }
     }
     if (heals.length === 0) return null;
+
     return {
-      sentence: tell(parameters, cuts),
+      sentence: describe(parameters, cuts),
       heal: together(heals),
       classes: classesOf(parameters),
     };
@@ -129,6 +131,7 @@ function cutsOf(world: FaultWorld, parameters: FaultParameters, draw: Draw): Cut
       ? []
       : [{ inner, outer, clients }];
   };
+
   switch (parameters.shape) {
     case 'groups':
       return cutGroups(world, parameters.groups ?? []);
@@ -225,7 +228,7 @@ function classesOf(parameters: FaultParameters): string[] {
   return classes;
 }
 
-function tell(parameters: FaultParameters, cuts: readonly Cut[]): string {
+function describe(parameters: FaultParameters, cuts: readonly Cut[]): string {
   const what = parameters.types === undefined ? 'messages' : parameters.types.join(' and ');
   const between = cuts.map(({ inner, outer, clients }) => {
     const far = [...(outer.length > 0 ? [names(outer)] : []), ...(clients ? ['all clients'] : [])];

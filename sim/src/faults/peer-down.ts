@@ -1,8 +1,8 @@
 /**
- * Members are told that the leader's process has ended, as in production when a connection breaks
- * and nothing listens any more. The news is true, shortly after a crash of the leader, or false, if
- * something else refused the connection. Must stay recoverable: the leader returns, and a false
- * alarm costs at most an election.
+ * Members are notified that the leader's process has ended, as in production when a connection
+ * breaks and nothing listens any more. The report is true, shortly after a crash of the leader, or
+ * false, if something else refused the connection. Must stay recoverable: the leader returns, and a
+ * false alarm costs at most an election.
  */
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
@@ -14,14 +14,14 @@ import { names, resolve, target } from './target.ts';
 export const peerDown = defineFault({
   name: 'peer-down',
   group: 'process',
-  summary: 'members are told that the process of the leader is gone: rightly or falsely',
+  summary: "members are notified, truly or falsely, that the leader's process has ended",
   schema: z.strictObject({
     /** The member whose process is reported. */
     target: target().default('leader'),
     alarm: z.enum(['right', 'wrong']).default('right'),
-    /** The members that are told. */
+    /** The members to notify. */
     to: target().default('all'),
-    /** Each is told after a random delay of up to this much. */
+    /** Each is notified after a random delay of up to this much. */
     within: duration().default(20_000),
     /** After a true report: time until the member restarts. */
     restart: duration().default(500_000),
@@ -40,21 +40,25 @@ export const peerDown = defineFault({
   inject(world: RaftFaultWorld, { target: about, alarm, to, within, restart }, draw) {
     const [subject] = resolve(world, about, draw, 'about').filter(isRunning);
     if (subject === undefined) return null;
-    const told = resolve(world, to, draw, 'to').filter((one) => one !== subject && isRunning(one));
-    if (told.length === 0) return null;
+    const notified = resolve(world, to, draw, 'to').filter(
+      (one) => one !== subject && isRunning(one),
+    );
+    if (notified.length === 0) return null;
+
     if (alarm === 'right') {
       world.crash(subject.id, 'drawn');
       world.after(restart, () => restartIfDown(world, subject));
     }
-    for (const one of told) {
+    for (const one of notified) {
       const late = draw.between(`late.${one.id}`, 0, within);
       world.after(late, () => {
         if (one.status === 'up') world.hears(one.id, subject.id);
       });
     }
+
     const truth = alarm === 'right' ? 'crashes' : 'lives';
     return {
-      sentence: `${names(told)} are told that ${subject.name} is gone, which ${truth}`,
+      sentence: `${names(notified)} are told that ${subject.name} is gone, which ${truth}`,
       heal: () => restartIfDown(world, subject),
       classes: [`peer-down:${alarm}`],
     };

@@ -23,6 +23,7 @@ export const promote = defineFault({
       world.changeMembership([{ type: 'promote', id: learner.id }], 'single');
       return { sentence: `the operator promotes ${learner.name}` };
     }
+
     if (parameters.target !== 'learner' || world.leader() === null) return null;
     const joining = newMember(world);
     world.changeMembership([{ type: 'add', member: memberOf(joining, 'learner') }], 'single');

@@ -12,7 +12,7 @@ import { currentVoters, resolveOne, target } from './target.ts';
 export const remove = defineFault({
   name: 'remove',
   group: 'membership',
-  summary: 'a member is removed, the leader too',
+  summary: 'a member is removed, possibly the leader',
   schema: z.strictObject({ target: target().default('follower') }),
   subject: 'target',
   variants: ['leader', 'follower'],

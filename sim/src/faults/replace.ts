@@ -12,7 +12,7 @@ import { newcomer, resolveOne, target } from './target.ts';
 export const replace = defineFault({
   name: 'replace',
   group: 'membership',
-  summary: "a new member takes another's place, the leader's too",
+  summary: 'a new member replaces another, possibly the leader',
   schema: z.strictObject({
     target: target().default('random'),
     with: newcomer().default('new'),

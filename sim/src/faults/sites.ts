@@ -6,7 +6,7 @@
 import type { FaultWorld } from '../engine/fault.ts';
 import { type MemberView, ROW_STEPS } from '../plan/observer.ts';
 
-/** Every cluster comes to these, so the swarm draws them. */
+/** Every cluster reaches these situations, so the swarm draws them. */
 export const DRAWN_SITES = [
   'persist-pending',
   'candidate',
@@ -19,9 +19,9 @@ export const DRAWN_SITES = [
 export const SITES = [...DRAWN_SITES, ...ROW_STEPS] as const;
 export type Site = (typeof SITES)[number];
 
-/** Describes the situation for people. */
+/** Describes each situation, for the report of a crash. */
 export const SITE_MESSAGES: Readonly<Record<Site, string>> = {
-  'persist-pending': 'a write of it is under way',
+  'persist-pending': 'one of its writes is in progress',
   candidate: 'it asks for votes',
   elected: 'it leads and nothing of its term is committed yet',
   uncommitted: 'it leads with entries not committed yet',

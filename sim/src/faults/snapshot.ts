@@ -13,7 +13,7 @@ export const snapshot = defineFault({
   summary: 'a member takes a snapshot now',
   schema: z.strictObject({
     target: target().default('random'),
-    /** Orders that arrive together. */
+    /** The number of requests that arrive together. */
     times: z.int().min(1).max(100).optional(),
   }),
   subject: 'target',

@@ -13,7 +13,7 @@ import { defineFault } from './define.ts';
 import { planJointChange } from './joint-change.ts';
 import { resolveOne } from './target.ts';
 
-const POSSESSIONS = ['change', 'entries', 'term'] as const;
+const VARIANTS = ['change', 'entries', 'term'] as const;
 
 interface Stranded {
   readonly sentence: string;
@@ -25,22 +25,22 @@ export const stranded = defineFault({
   group: 'membership',
   summary: 'a member is cut off with a change, entries or a term that nobody else has',
   schema: z.strictObject({
-    with: z.enum(POSSESSIONS).default('entries'),
+    with: z.enum(VARIANTS).default('entries'),
     /** Number of entries. */
     count: z.int().min(1).max(1_000).default(50),
     /**
-     * The leader's disk does nothing for so long, so that its entries may be overwritten while they
-     * are being written.
+     * Stalls the leader's disk for this long, so that its entries may be overwritten while they are
+     * being written.
      */
     stall: duration().default(0),
   }),
   subject: 'with',
-  variants: POSSESSIONS,
+  variants: VARIANTS,
   window: [400_000, 4_000_000],
-  draw(draw, variant = draw.pick('variant', POSSESSIONS)) {
-    const possession = POSSESSIONS.find((one) => one === variant)!;
-    const stall = possession === 'term' ? 0 : draw.pick('stall', [0, 0, 2_000_000, 4_500_000]);
-    return { with: possession, count: draw.pick('count', [5, 20, 100]), stall };
+  draw(draw, variant = draw.pick('variant', VARIANTS)) {
+    const kind = VARIANTS.find((one) => one === variant)!;
+    const stall = kind === 'term' ? 0 : draw.pick('stall', [0, 0, 2_000_000, 4_500_000]);
+    return { with: kind, count: draw.pick('count', [5, 20, 100]), stall };
   },
   inject(world: RaftFaultWorld, parameters, draw) {
     const leader = world.leader();
@@ -57,7 +57,7 @@ export const stranded = defineFault({
   },
 });
 
-/** Sessions are entries that any state machine can take. */
+/** Opens sessions, since these entries are valid for any state machine. */
 function strandWithEntries(world: RaftFaultWorld, leader: MemberView, count: number): Stranded {
   const heal = cutOff(world, leader);
   for (let left = count; left > 0; left -= 1) {
@@ -75,20 +75,22 @@ function strandWithChange(world: RaftFaultWorld, leader: MemberView, draw: Draw)
   return { sentence: `${leader.name} is cut off, and asked for: ${planned.sentence}`, heal };
 }
 
-/** A candidate sends nothing before its own vote is durable, so nobody hears of its term. */
+/** A candidate sends nothing before its own vote is durable, so no other member learns its term. */
 function strandWithTerm(world: RaftFaultWorld, leader: MemberView, draw: Draw): Stranded | null {
-  const heir = resolveOne(world, 'follower', draw);
-  if (heir === null) return null;
+  const successor = resolveOne(world, 'follower', draw);
+  if (successor === null) return null;
+
   let heal = (): void => {};
-  world.ask(leader.id, { type: 'TransferLeadership', target: heir.id });
+  world.ask(leader.id, { type: 'TransferLeadership', target: successor.id });
   world.when(
-    () => heir.raft?.role === 'candidate',
+    () => successor.raft?.role === 'candidate',
     400_000,
     () => {
-      heal = cutOff(world, heir);
+      heal = cutOff(world, successor);
     },
   );
-  const sentence = `${leader.name} hands over to ${heir.name}, which is cut off when it stands for election`;
+
+  const sentence = `${leader.name} hands over to ${successor.name}, which is cut off when it stands for election`;
   return { sentence, heal: () => heal() };
 }
 

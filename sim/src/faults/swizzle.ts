@@ -29,6 +29,7 @@ export const swizzle = defineFault({
     const count = Math.round((world.current.length * parameters.fraction) / 1_000_000);
     const chosen = draw.shuffle('members', world.current).slice(0, Math.max(1, count));
     if (world.current.length < 2) return null;
+
     const releases = new Map<number, (() => void)[]>();
     let healed = false;
     for (const member of chosen) {
@@ -42,6 +43,7 @@ export const swizzle = defineFault({
         releases.set(member.id, links);
       });
     }
+
     return {
       sentence: `${names(chosen)} are clogged one after another within ${parameters.spread / 1000} ms`,
       heal: () => {

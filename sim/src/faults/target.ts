@@ -78,7 +78,7 @@ export function currentVoters(world: FaultWorld): MemberView[] {
   return voters;
 }
 
-/** Machines with programs have names of their own, and scenarios count them: n1, n2, ... */
+/** Whether `word` names this member. Machines of programs also answer to n1, n2, ... by id. */
 export function isNamed({ name, id }: MemberView, word: string): boolean {
   return name === word || (word === `n${id}` && !/^n\d+$/.test(name));
 }
@@ -134,7 +134,7 @@ export function resolveOne(
   return resolve(world, word, draw, purpose)[0] ?? null;
 }
 
-/** "n1", "n1 and n4", "n1, n2 and n5"; "nobody" for none. */
+/** Formats a list of members: "n1", "n1 and n4", "n1, n2 and n5", or "nobody" if it is empty. */
 export function names(members: readonly MemberView[]): string {
   const all = members.map((member) => member.name);
   const last = all.pop();

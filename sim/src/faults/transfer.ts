@@ -16,9 +16,9 @@ export const transfer = defineFault({
   summary: 'leadership is handed over on request',
   schema: z.strictObject({
     to: target().default('follower'),
-    /** The request names nobody, and the leader chooses. */
+    /** The request names no successor, so the leader chooses one. */
     unnamed: z.boolean().optional(),
-    /** The operator thinks again at once, and names another successor. */
+    /** The operator immediately sends a second request with another successor. */
     again: z.boolean().optional(),
     /** Delay of the leader's messages to its successor. */
     late: duration().optional(),
@@ -36,17 +36,21 @@ export const transfer = defineFault({
   },
   inject(world: RaftFaultWorld, parameters, draw) {
     const leader = world.leader();
-    const heir = resolveOne(world, parameters.to, draw, 'to');
-    if (leader === null || heir === null || heir === leader) return null;
+    const successor = resolveOne(world, parameters.to, draw, 'to');
+    if (leader === null || successor === null || successor === leader) return null;
+
     const { unnamed = false, again = false } = parameters;
-    world.ask(leader.id, { type: 'TransferLeadership', target: unnamed ? 0 : heir.id });
+    world.ask(leader.id, { type: 'TransferLeadership', target: unnamed ? 0 : successor.id });
     const other = again ? resolveOne(world, 'random', draw, 'again') : null;
     if (other !== null) world.ask(leader.id, { type: 'TransferLeadership', target: other.id });
-    const to = unnamed ? 'the best successor' : heir.name;
+
+    const to = unnamed ? 'the best successor' : successor.name;
     const instead = other === null ? '' : `, then to ${other.name} instead`;
     const asked = `${leader.name} is asked to hand leadership to ${to}${instead}`;
     if (parameters.late === undefined) return { sentence: asked };
-    world.after(parameters.late, world.clog(leader.id, heir.id));
-    return { sentence: `${asked}; ${heir.name} hears from it ${parameters.late / 1000} ms late` };
+    world.after(parameters.late, world.clog(leader.id, successor.id));
+    return {
+      sentence: `${asked}; ${successor.name} hears from it ${parameters.late / 1000} ms late`,
+    };
   },
 });

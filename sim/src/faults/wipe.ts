@@ -14,7 +14,7 @@ import { resolve, target } from './target.ts';
 export const wipe = defineFault({
   name: 'wipe',
   group: 'process',
-  summary: 'a disk is lost for good; a new member takes the place of the lost one',
+  summary: 'a disk is lost for good, and a new member replaces the old one',
   schema: z.strictObject({
     target: target().default('random'),
     /** Time until the new member asks to join. */

@@ -22,31 +22,31 @@ export function planToBriefScenario(
   options: PlanOptions = {},
 ): ScenarioInput {
   const wanted = canonical({ ...plan, swarm: [] });
-  const whole = copied(planToScenario(plan, story)) as Branch;
-  const says = (): boolean => {
+  const whole = deepCopy(planToScenario(plan, story)) as Branch;
+  const producesPlan = (): boolean => {
     const read = readScenario(whole);
     if (!read.ok) return false;
     const own = plan.workload.kind === 'own';
     const again = scenarioToPlan(read.scenario, plan.seed, { own, ...options });
     return canonical({ ...again, swarm: [] }) === wanted;
   };
-  prune(whole, says, new Set(['name', 'story', 'schedule']));
+  prune(whole, producesPlan, new Set(['name', 'story', 'schedule']));
   return whole as unknown as ScenarioInput;
 }
 
 /** Removes unnecessary parts, whole branches first. */
-function prune(branch: Branch, says: () => boolean, kept: ReadonlySet<string>): void {
+function prune(branch: Branch, producesPlan: () => boolean, kept: ReadonlySet<string>): void {
   const all = Object.entries(branch);
   const gone = new Set<string>();
   for (const [key, value] of all) {
     if (kept.has(key)) continue;
     delete branch[key];
-    if (says()) {
+    if (producesPlan()) {
       gone.add(key);
       continue;
     }
     branch[key] = value;
-    for (const item of [value].flat()) if (isBranch(item)) prune(item, says, NONE);
+    for (const item of [value].flat()) if (isBranch(item)) prune(item, producesPlan, NONE);
   }
   // A key that was put back is now last, so the old order must be restored.
   for (const [key] of all) delete branch[key];
@@ -55,11 +55,12 @@ function prune(branch: Branch, says: () => boolean, kept: ReadonlySet<string>): 
 
 const NONE: ReadonlySet<string> = new Set();
 
-function copied(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(copied);
+function deepCopy(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(deepCopy);
   if (!isBranch(value)) return value;
   const branch: Branch = {};
-  for (const [key, one] of Object.entries(value)) if (one !== undefined) branch[key] = copied(one);
+  for (const [key, one] of Object.entries(value))
+    if (one !== undefined) branch[key] = deepCopy(one);
   return branch;
 }
 

@@ -2,7 +2,8 @@
  * Creates a plan from a scenario and a seed. Values of the scenario stay, those that it leaves to
  * the seed are drawn, and all others have calm defaults. The same scenario and seed give the same
  * plan, byte for byte. Draws depend on their purpose, so new settings and faults do not change old
- * ones.
+ * ones. New kinds of operations appear in a plan only where they were given or drawn, so that old
+ * plans keep their meaning.
  */
 
 import type { RaftConfig } from 'seedraft/core';
@@ -40,8 +41,8 @@ import {
   type Switches,
 } from './knobs.ts';
 import type { Scenario } from './schema.ts';
-import { drawFaults, drawMood, drawOwnFaults, drawSwitches, touchesDisk } from './swarm.ts';
-import { type FaultDealer, lineageOf, variedFaults } from './variation.ts';
+import { drawFaults, drawIntensity, drawOwnFaults, drawSwitches, touchesDisk } from './swarm.ts';
+import { type FaultDrawer, lineageOf, variedFaults } from './variation.ts';
 
 export interface PlanOptions {
   /** The plan is for a user's state machine, and all its operations come from there. */
@@ -71,72 +72,78 @@ export function scenarioToPlan(scenario: Scenario, seed: string, options: PlanOp
 }
 
 /**
- * What the plans of all systems begin with. `leaves`: whether the scenario leaves these settings to
- * the seed.
+ * Draws the parts that the plans of all systems share. `isDrawn` in the result tells whether the
+ * scenario leaves a group of settings to the seed.
  */
 function beginPlan(
   { name, swarm: groups, network, disk }: Scenario,
   seed: string,
-  sensible?: Parameters<typeof drawSwitches>[3],
+  supported?: Parameters<typeof drawSwitches>[3],
 ) {
   const [first, ...variations] = lineageOf(seed);
   const root = expandSeed(first!);
   const randomness = new Randomness(root);
   const draw = randomness.draw('plan', 0);
-  const mood = drawMood(draw);
-  const swarm = drawSwitches(draw, mood, groups, sensible);
+  const intensity = drawIntensity(draw);
+  const swarm = drawSwitches(draw, intensity, groups, supported);
   const switches = new Set(swarm);
-  const leaves = (group: Scenario['swarm'][number]): boolean => groups.includes(group);
+
+  const isDrawn = (group: Scenario['swarm'][number]): boolean => groups.includes(group);
   return {
     randomness,
     draw,
-    mood,
+    intensity,
     switches,
-    leaves,
+    isDrawn,
     variations,
     head: { version: 1, scenario: name, seed, root, swarm } as const,
     network: {
-      ...(leaves('network') ? drawNetwork(draw, switches) : CALM_NETWORK),
+      ...(isDrawn('network') ? drawNetwork(draw, switches) : CALM_NETWORK),
       ...given(network),
     },
-    disk: { ...(leaves('disk') ? drawDisk(draw, switches) : CALM_DISK), ...given(disk) },
+    disk: { ...(isDrawn('disk') ? drawDisk(draw, switches) : CALM_DISK), ...given(disk) },
   };
 }
 
 function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
-  const begun = beginPlan(scenario, seed);
-  const { head, draw, switches, leaves, network, disk } = begun;
-  const onDisk = !own && leaves('cluster') && switches.has('state-on-disk');
+  const base = beginPlan(scenario, seed);
+  const { head, draw, switches, isDrawn, network, disk } = base;
+
+  const onDisk = !own && isDrawn('cluster') && switches.has('state-on-disk');
   const state = scenario.cluster.state ?? (onDisk ? 'mixed' : 'memory');
-  const unbound = scenario.cluster.unbound ?? (leaves('cluster') && switches.has('unbound'));
-  const turn = scenario.cluster.turn ?? (leaves('raft') ? drawTurn(draw, switches) : 0);
+  const unbound = scenario.cluster.unbound ?? (isDrawn('cluster') && switches.has('unbound'));
+  const turn = scenario.cluster.turn ?? (isDrawn('raft') ? drawTurn(draw, switches) : 0);
   const raft = planRaft(
     scenario,
-    leaves('raft') ? drawRaft(draw, switches, { network, disk, turn }) : CALM_RAFT,
+    isDrawn('raft') ? drawRaft(draw, switches, { network, disk, turn }) : CALM_RAFT,
   );
-  const drawn = leaves('clients') ? drawWorkload(draw, switches, raft, network) : CALM_WORKLOAD;
+  const drawn = isDrawn('clients') ? drawWorkload(draw, switches, raft, network) : CALM_WORKLOAD;
+
   const workload = planWorkload(scenario, drawn, own);
-  const mixed = planMixed(scenario, leaves('raft') ? drawMixed(draw, switches, raft) : undefined);
+  const mixed = planMixed(scenario, isDrawn('raft') ? drawMixed(draw, switches, raft) : undefined);
   const members = planMembers(scenario, draw, switches, raft);
   const duration =
-    scenario.workload.for ?? (leaves('clients') ? drawClusterDuration(draw) : DEFAULTS.duration);
+    scenario.workload.for ?? (isDrawn('clients') ? drawClusterDuration(draw) : DEFAULTS.duration);
   const memberLimits = {
-    ...(leaves('cluster') && drawMemberLimits(draw, workload)),
+    ...(isDrawn('cluster') && drawMemberLimits(draw, workload)),
     ...given(scenario.cluster.limits ?? {}),
   };
-  const honest = draw.chance('honest clocks', 500_000);
+
+  const keepsDriftBound = draw.chance('honest clocks', 500_000);
   // Faults of the scenario are always kept, whatever they do to clocks.
-  const faults = planFaults(scenario, begun, duration).filter(
-    (planned, place) =>
-      place < scenario.faults.length || !(honest && isBeyondDriftBound([], [planned], raft)),
+  const faults = planFaults(scenario, base, duration).filter(
+    (planned, position) =>
+      position < scenario.faults.length ||
+      !(keepsDriftBound && isBeyondDriftBound([], [planned], raft)),
   );
+
   return {
     ...head,
     members,
     raft,
     ...(mixed !== undefined && { mixed }),
     snapshot: {
-      ...(leaves('raft') ? drawSnapshot(draw, switches) : CALM_SNAPSHOT),
+      ...(isDrawn('raft') ? drawSnapshot(draw, switches) : CALM_SNAPSHOT),
       ...given(scenario.cluster.snapshot ?? {}),
     },
     ...(Object.keys(memberLimits).length > 0 && { memberLimits }),
@@ -160,20 +167,22 @@ function planCluster(scenario: Scenario, seed: string, own: boolean): Plan {
   };
 }
 
-/** TCP makes no progress on a network that loses more, in ppm. */
+/** The highest drop rate, in ppm, at which TCP still makes progress. */
 const MAX_DROPPED = 30_000;
 /**
- * An operation of a program takes many more events than one of a state machine, so fewer clients
- * ask less often, for a shorter time.
+ * Divides the number of clients, their rate and the duration for programs, whose operations take
+ * many more events than those of a state machine.
  */
-const FEWER = 4;
+const PROGRAM_LOAD_DIVISOR = 4;
 
 function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms): Plan {
   const scenario = withNumbers(named, programs.machines);
-  const plan = planProtocol(scenario, seed, peersOf(programs), FEWER);
+  const plan = planProtocol(scenario, seed, peersOf(programs), PROGRAM_LOAD_DIVISOR);
   const { network, workload } = plan;
-  const told = scenario.faults.length;
-  const faults = plan.faults.map((fault, place) => (place < told ? fault : atOnce(fault)));
+  const explicitCount = scenario.faults.length;
+  const faults = plan.faults.map((fault, position) =>
+    position < explicitCount ? fault : withoutCrashSite(fault),
+  );
   const drop = scenario.network.drop ?? Math.min(network.drop, MAX_DROPPED);
   return {
     ...plan,
@@ -184,12 +193,12 @@ function planPrograms(named: Scenario, seed: string, programs: SimulatedPrograms
   };
 }
 
-/** Plans count machines, and scenarios may also name them. */
+/** Replaces the names of machines by n1, n2, ..., which plans use. */
 function withNumbers(scenario: Scenario, machines: readonly string[]): Scenario {
   const numbered = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(numbered);
-    const place = machines.indexOf(value as string);
-    return place < 0 ? value : `n${place + 1}`;
+    const position = machines.indexOf(value as string);
+    return position < 0 ? value : `n${position + 1}`;
   };
   const faults = scenario.faults.map(({ parameters, ...line }) => {
     const entries = Object.entries(parameters).map(([key, value]) => [key, numbered(value)]);
@@ -199,36 +208,43 @@ function withNumbers(scenario: Scenario, machines: readonly string[]): Scenario 
   return { ...scenario, faults, clocks: Object.fromEntries(clocks) as Scenario['clocks'] };
 }
 
-/** Nobody knows when a program writes to a disk, so a crash does not wait for that. */
-function atOnce(planned: FaultPlan): FaultPlan {
+/** Removes the `when` of a crash, since the simulator cannot tell when a program is writing. */
+function withoutCrashSite(planned: FaultPlan): FaultPlan {
   const { when: _, ...parameters } = planned.parameters;
   return { ...planned, parameters };
 }
 
 /**
- * Like a plan for a cluster, but without Raft: its settings, snapshots, turns and membership stay
- * at calm defaults, and its faults are never drawn. `fewer`: divides what is drawn for clients.
+ * Plans a run without Raft: its settings, snapshots, turns and membership stay at calm defaults, and
+ * its faults are never drawn. `divisor` scales down the drawn client load and duration.
  */
-function planProtocol(scenario: Scenario, seed: string, protocol: Peers, fewer = 1): Plan {
-  const begun = beginPlan(scenario, seed, classesFor(protocol));
-  const { head, randomness, draw, mood, switches, leaves, network, disk } = begun;
-  const drawn = leaves('clients')
+function planProtocol(scenario: Scenario, seed: string, protocol: Peers, divisor = 1): Plan {
+  const base = beginPlan(scenario, seed, classesFor(protocol));
+  const { head, randomness, draw, intensity, switches, isDrawn, network, disk } = base;
+
+  const drawn = isDrawn('clients')
     ? drawWorkload(draw, switches, CALM_RAFT, network)
     : CALM_WORKLOAD;
-  const workload = planWorkload(scenario, ofProtocol(drawn, fewer), false);
+  const workload = planWorkload(scenario, protocolWorkload(drawn, divisor), false);
   const duration =
     scenario.workload.for ??
-    Math.ceil((leaves('clients') ? drawDuration(draw) : DEFAULTS.duration) / fewer);
+    Math.ceil((isDrawn('clients') ? drawDuration(draw) : DEFAULTS.duration) / divisor);
+
   const members = planPeers(scenario, draw, switches, protocol);
-  const words = protocol.leads === undefined ? LEADERLESS : LEADING;
-  const told = scenario.faults.length;
-  const faults = planFaults(scenario, begun, duration).map((planned, place) =>
-    place < told ? planned : spokenOf(planned, words, protocol, randomness),
+  const replacements = protocol.leads === undefined ? LEADERLESS : LEADING;
+  const explicitCount = scenario.faults.length;
+  const faults = planFaults(scenario, base, duration).map((planned, position) =>
+    position < explicitCount
+      ? planned
+      : adaptToProtocol(planned, replacements, protocol, randomness),
   );
   if (scenario.swarm.length > 0) {
     const firstFree = faults.reduce((most, { id }) => Math.max(most, id + 1), 0);
-    faults.push(...drawOwnFaults(randomness, mood, protocol.faults ?? [], duration, firstFree));
+    faults.push(
+      ...drawOwnFaults(randomness, intensity, protocol.faults ?? [], duration, firstFree),
+    );
   }
+
   return {
     ...head,
     members,
@@ -250,9 +266,9 @@ function planProtocol(scenario: Scenario, seed: string, protocol: Peers, fewer =
 }
 
 /** The part of a drawn workload that clients of a protocol use: number, rate, keys and timeouts. */
-function ofProtocol(
+function protocolWorkload(
   { clients, rate, keys, skew, timeout, retries }: WorkloadPlan,
-  fewer: number,
+  divisor: number,
 ): WorkloadPlan {
   return {
     ...CALM_WORKLOAD,
@@ -261,8 +277,8 @@ function ofProtocol(
     skew,
     timeout,
     retries,
-    clients: Math.ceil(clients / fewer),
-    rate: Math.ceil(rate / fewer),
+    clients: Math.ceil(clients / divisor),
+    rate: Math.ceil(rate / divisor),
   };
 }
 
@@ -298,25 +314,25 @@ const LEADERLESS: Readonly<Record<string, string>> = {
 };
 
 /** Adapts a drawn fault to this protocol: its targets and message types. */
-function spokenOf(
+function adaptToProtocol(
   planned: FaultPlan,
-  words: Readonly<Record<string, string>>,
+  replacements: Readonly<Record<string, string>>,
   { messages }: Peers,
   randomness: Randomness,
 ): FaultPlan {
-  const parameters = reworded(planned.parameters, words);
+  const parameters = replaceTargets(planned.parameters, replacements);
   if (parameters.types === undefined) return { ...planned, parameters };
   const types = [randomness.draw('plan.types', planned.id).pick('type', messages)];
   return { ...planned, parameters: { ...parameters, types } };
 }
 
-function reworded(
+function replaceTargets(
   parameters: FaultPlan['parameters'],
-  words: Readonly<Record<string, string>>,
+  replacements: Readonly<Record<string, string>>,
 ): FaultPlan['parameters'] {
   const entries = Object.entries(parameters).map(([key, value]) => [
     key,
-    typeof value === 'string' ? (words[value] ?? value) : value,
+    typeof value === 'string' ? (replacements[value] ?? value) : value,
   ]);
   return Object.fromEntries(entries);
 }
@@ -408,23 +424,24 @@ function planMembers(
  */
 function planFaults(
   scenario: Scenario,
-  { randomness, mood, switches, variations }: ReturnType<typeof beginPlan>,
+  { randomness, intensity, switches, variations }: ReturnType<typeof beginPlan>,
   duration: number,
 ): FaultPlan[] {
-  const told = scenario.faults.map(
-    (line, place): FaultPlan => ({
-      id: line.id ?? place,
+  const explicit = scenario.faults.map(
+    (line, position): FaultPlan => ({
+      id: line.id ?? position,
       at: line.at,
       duration: line.duration,
       fault: line.fault,
       parameters: line.parameters,
     }),
   );
-  const firstFree = told.reduce((most, { id }) => Math.max(most, id + 1), told.length);
-  const deal: FaultDealer = (from, firstId) => drawFaults(from, mood, switches, duration, firstId);
-  let drawn = deal(randomness, firstFree);
-  for (const variation of variations) drawn = variedFaults(drawn, variation, { duration, deal });
-  return [...told, ...drawn];
+  const firstFree = explicit.reduce((most, { id }) => Math.max(most, id + 1), explicit.length);
+  const drawAll: FaultDrawer = (from, firstId) =>
+    drawFaults(from, intensity, switches, duration, firstId);
+  let drawn = drawAll(randomness, firstFree);
+  for (const variation of variations) drawn = variedFaults(drawn, variation, { duration, drawAll });
+  return [...explicit, ...drawn];
 }
 
 /** Whether a clock drifts further than leases assume. */

@@ -1,8 +1,8 @@
 /**
  * One line of `faults:` in a scenario: `{ at: 2s, partition: { into: leader }, for: 3s }`. Exactly
- * one key is the name of a fault. Its parameters stand beside it, below it, or directly (`crash:
- * leader`). Each line is checked by the schema of its fault, so that an error concerns only that
- * fault.
+ * one key is the name of a fault. Its parameters are siblings of that key, nested in it, or its
+ * direct value (`crash: leader`). Each line is checked by the schema of its fault, so that an error
+ * concerns only that fault.
  */
 import { z } from 'zod';
 import type { Fault } from '../engine/fault.ts';
@@ -13,15 +13,15 @@ import { keysOf } from './schema-walk.ts';
 
 export interface FaultLine {
   /**
-   * The id on which the random draws of this fault depend; null: its position in the file. A shrunk
-   * plan keeps its ids.
+   * The id on which the random draws of this fault depend. If null, its position in the file is used.
+   * A shrunk plan keeps its ids.
    */
   readonly id: number | null;
   readonly at: number;
-  /** 0: without a duration, or until the end. */
+  /** The value of `for`. It is 0 if the fault has no duration, or lasts until the end. */
   readonly duration: number;
   readonly fault: string;
-  /** In the plan's form. */
+  /** The parameters, in the plan's units. */
   readonly parameters: Readonly<Record<string, unknown>>;
 }
 
@@ -40,17 +40,19 @@ export function faultLine() {
     .transform((line, context): FaultLine => {
       const fault = namedFault(line, context);
       if (fault === null) return z.NEVER;
+
       const shared = common.safeParse(line);
-      const { parameters, place } = gather(line, fault.name, fault.subject);
+      const { parameters, pathOf } = gather(line, fault.name, fault.subject);
       const checked = fault.schema.safeParse(parameters, { reportInput: true });
       if (shared.success && checked.success) {
         const { at, for: span, id } = shared.data;
         return { id, at, duration: span, fault: fault.name, parameters: checked.data };
       }
+
       for (const issue of shared.error?.issues ?? []) report(context, issue, [...issue.path]);
       for (const issue of checked.error?.issues ?? []) {
-        if (issue.code !== 'unrecognized_keys') report(context, issue, place(issue.path));
-        else reportUnknownKeys(context, issue.keys, fault, place);
+        if (issue.code !== 'unrecognized_keys') report(context, issue, pathOf(issue.path));
+        else reportUnknownKeys(context, issue.keys, fault, pathOf);
       }
       return z.NEVER;
     })
@@ -65,10 +67,11 @@ function namedFault(line: Record<string, unknown>, context: Context) {
   if (named.length > 1) {
     context.addIssue({
       code: 'custom',
-      message: `one fault a line: this one names ${named.join(' and ')}`,
+      message: `a line takes one fault, but this one names ${named.join(' and ')}`,
     });
     return null;
   }
+
   const known = NAMED_FAULTS.map((fault) => fault.name);
   const keys = Object.keys(line).filter((key) => !COMMON_KEYS.has(key));
   for (const key of keys) {
@@ -82,10 +85,11 @@ function namedFault(line: Record<string, unknown>, context: Context) {
     });
     return null;
   }
+
   context.addIssue({
     code: 'custom',
     path: keys.slice(0, 1),
-    message: `expected a fault: ${known.join(', ')}. One that your protocol declares is written "own: NAME"`,
+    message: `expected a fault: ${known.join(', ')}. For a fault that your protocol declares, write "own: NAME"`,
   });
   return null;
 }
@@ -93,28 +97,30 @@ function namedFault(line: Record<string, unknown>, context: Context) {
 /** Combines the three ways to write parameters, and remembers the position of each in the file. */
 function gather(line: Record<string, unknown>, name: string, subject: string | undefined) {
   const parameters: Record<string, unknown> = {};
-  const places = new Map<string, PropertyKey[]>();
+  const paths = new Map<string, PropertyKey[]>();
   for (const key of Object.keys(line)) {
     if (COMMON_KEYS.has(key) || key === name) continue;
     parameters[key] = line[key];
-    places.set(key, [key]);
+    paths.set(key, [key]);
   }
+
   const value = line[name];
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
     for (const [key, given] of Object.entries(value)) {
       parameters[key] = given;
-      places.set(key, [name, key]);
+      paths.set(key, [name, key]);
     }
   } else if (value !== null && value !== true && value !== undefined) {
     parameters[subject ?? name] = value;
-    places.set(subject ?? name, [name]);
+    paths.set(subject ?? name, [name]);
   }
-  const place = (path: readonly PropertyKey[]): PropertyKey[] => {
+
+  const pathOf = (path: readonly PropertyKey[]): PropertyKey[] => {
     const [first, ...rest] = path;
     if (first === undefined) return [name];
-    return [...(places.get(String(first)) ?? [name]), ...rest];
+    return [...(paths.get(String(first)) ?? [name]), ...rest];
   };
-  return { parameters, place };
+  return { parameters, pathOf };
 }
 
 function report(context: Context, issue: z.core.$ZodIssue, path: PropertyKey[]): void {
@@ -126,13 +132,13 @@ function reportUnknownKeys(
   context: Context,
   keys: readonly string[],
   fault: Fault,
-  place: (path: readonly PropertyKey[]) => PropertyKey[],
+  pathOf: (path: readonly PropertyKey[]) => PropertyKey[],
 ): void {
   const known = keysOf(fault.schema);
   for (const key of keys) {
     context.addIssue({
       code: 'custom',
-      path: place([key]),
+      path: pathOf([key]),
       message: `${fault.name} has no parameter ${key}; it has ${known.join(', ')}`,
       params: { suggestion: nearest(key, [...known, ...COMMON_KEYS]) },
     });

@@ -150,7 +150,7 @@ export function drawRaft(draw: Draw, switches: Switches, pace: Pace): RaftConfig
 }
 
 /** Mean latency of the slowest link, in microseconds. */
-function meanWay(network: NetworkKnobs): number {
+function slowestLinkLatency(network: NetworkKnobs): number {
   return Math.ceil((network.latency.mean * network.asymmetry) / 1_000_000);
 }
 
@@ -160,7 +160,9 @@ function meanWay(network: NetworkKnobs): number {
  */
 function roundTrip({ network, disk, turn }: Pace): number {
   const waits = Math.ceil((3 * turn) / 2);
-  return Math.ceil((2 * meanWay(network) + disk.fsync.mean + disk.write.mean + waits) / 1_000);
+  return Math.ceil(
+    (2 * slowestLinkLatency(network) + disk.fsync.mean + disk.write.mean + waits) / 1_000,
+  );
 }
 
 function drawTimeouts(draw: Draw, tight: boolean, trip: number) {
@@ -228,7 +230,7 @@ export function drawSnapshot(draw: Draw, switches: Switches): Plan['snapshot'] {
   return { ...CALM_SNAPSHOT, ...stored, ...sizes, everyEntries, keep };
 }
 
-/** Only clients of the key-value store know how to go on with a full state. */
+/** Only clients of the key-value store can continue when the state is full. */
 export function drawMemberLimits(draw: Draw, { kind }: WorkloadPlan): Plan['memberLimits'] {
   const isStateSmall = kind === 'kv' && draw.chance('small state', 100_000);
   const areRequestsFew = kind !== 'own' && draw.chance('few requests', 120_000);
@@ -274,7 +276,9 @@ export function drawWorkload(
       stale: draw.chance('stale reads', 300_000) ? 1 : 0,
     },
     valueBytes: draw.pick('value bytes', [1, 8, 8, 64, on('tiny-entries') ? 1 : 512]),
-    timeout: draw.pick('timeout', [200_000, 500_000, 1_000_000, 2_000_000]) + 8 * meanWay(network),
+    timeout:
+      draw.pick('timeout', [200_000, 500_000, 1_000_000, 2_000_000]) +
+      8 * slowestLinkLatency(network),
     retries: draw.pick('retries', [0, 1, 5, 20]),
     duplicates: on('duplicate-submit') ? draw.between('duplicates', 10_000, 300_000) : 0,
     sessionless: on('sessionless') ? draw.between('sessionless share', 100_000, 500_000) : 0,
@@ -282,7 +286,7 @@ export function drawWorkload(
     visitors: draw.pick('visitors', [0, 150_000, 300_000]),
     strangers: draw.pick('strangers', [0, 0, 50_000]),
     newcomers: draw.pick('newcomers', [0, 0, 300_000]),
-    // A follower that forwards nothing only serves their reads.
+    // If followers do not forward writes, these clients only get reads served.
     sticky: draw.pick(
       'sticky',
       raft.forwardProposals ? [0, 400_000, 800_000] : [0, 300_000, 500_000],

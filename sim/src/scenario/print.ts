@@ -29,6 +29,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
   );
   const clocks = plan.members.map(({ name, clock }) => [name, clock] as const);
   const { clients, rate, ...workload } = plan.workload;
+
   const plain = {
     name: plan.scenario,
     ...(story === undefined ? {} : { story }),
@@ -60,6 +61,7 @@ export function planToScenario(plan: Plan, story?: string): ScenarioInput {
     liveness: plan.liveness,
     expect: plan.expect === 'pass' ? 'pass' : `violation ${plan.expect.violation}`,
   };
+
   const printed = printWith(scenarioSchema, plain) as Omit<ScenarioInput, 'faults'>;
   const { schedule } = plan;
   if (schedule !== undefined) return { ...printed, faults: [], schedule: [...schedule] };
@@ -75,7 +77,9 @@ function assertPrintable(plan: Plan): void {
   let learnersBegan = false;
   plan.members.forEach(({ name, learner }, position) => {
     if (name !== `n${position + 1}` || (learnersBegan && !learner)) {
-      throw new UnprintablePlan(`${name} at place ${position + 1}: a scenario counts n1, n2, ...`);
+      throw new UnprintablePlan(
+        `${name} at position ${position + 1}: a scenario needs the members n1, n2, ... with learners last`,
+      );
     }
     learnersBegan = learner;
   });

@@ -1,5 +1,5 @@
 /**
- * Describes the errors in a scenario, each with its path. Converts zod's issues to sentences: one
+ * Describes the errors in a scenario, each with its path. Converts zod's issues to messages: one
  * problem for each unknown key, and for a union the error of the most likely alternative.
  */
 import type { z } from 'zod';
@@ -33,8 +33,8 @@ export function problemsOf(error: z.ZodError): Problem[] {
 function fromIssue(issue: z.core.$ZodIssue, prefix: readonly (string | number)[]): Problem[] {
   const path = [...prefix, ...issue.path.map((part) => (typeof part === 'symbol' ? '' : part))];
   if (issue.code === 'unrecognized_keys') {
-    const place = schemaAt(scenarioSchema, path);
-    const known = place === null ? [] : keysOf(place);
+    const schema = schemaAt(scenarioSchema, path);
+    const known = schema === null ? [] : keysOf(schema);
     return issue.keys.map((key) => ({
       path: [...path, key],
       message: `unknown key ${key}${known.length > 0 ? `; known here: ${known.join(', ')}` : ''}`,
@@ -55,7 +55,7 @@ function fromIssue(issue: z.core.$ZodIssue, prefix: readonly (string | number)[]
     return [{ path, message: issue.issues[0]?.message ?? issue.message, suggestion: null }];
   }
   const suggestion = issue.code === 'custom' ? issue.params?.suggestion : null;
-  return [{ path, message: plainly(issue.message), suggestion: String(suggestion ?? '') || null }];
+  return [{ path, message: simplify(issue.message), suggestion: String(suggestion ?? '') || null }];
 }
 
 /**
@@ -75,12 +75,12 @@ function isShape(issue: z.core.$ZodIssue): boolean {
 
 function alternatives(issue: z.core.$ZodIssueInvalidUnion): string {
   if (issue.message !== 'Invalid input') return issue.message;
-  const said = issue.errors.flatMap((issues) => issues.map((inner) => plainly(inner.message)));
-  return [...new Set(said)].join('; or ');
+  const messages = issue.errors.flatMap((issues) => issues.map((inner) => simplify(inner.message)));
+  return [...new Set(messages)].join('; or ');
 }
 
-/** `Invalid input: expected string, received undefined` says that something is missing. */
-function plainly(message: string): string {
+/** Simplifies zod's wording, such as `Invalid input: expected string, received undefined`. */
+function simplify(message: string): string {
   return message
     .replace(/^Invalid input: /, '')
     .replace(/, received undefined$/, ', but it is missing');

@@ -86,7 +86,7 @@ const clusterSchema = z.strictObject({
    * handled together.
    */
   turn: duration().optional(),
-  /** Where members have their state; `mixed`: each start of a member decides anew. */
+  /** Where members keep their state. With `mixed`, each start of a member chooses again. */
   state: z.enum(['memory', 'disk', 'mixed']).optional(),
   /**
    * No id is bound to a disk yet, as when a cluster is created from a list of addresses; the leader
@@ -231,8 +231,8 @@ export type ScenarioInput = Omit<z.input<typeof scenarioSchema>, 'faults'> & {
   readonly faults?: readonly FaultLineInput[];
 };
 /**
- * One fault: its time, its duration, and one key with its name; the parameters stand beside or
- * below that key.
+ * One fault: its time, its duration, and one key with its name. Its parameters are siblings of that
+ * key, or nested in it.
  */
 export type FaultLineInput = {
   readonly at?: string | 0;

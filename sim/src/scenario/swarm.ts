@@ -18,9 +18,10 @@ const HALF = 500_000;
 
 const ENTERING_JOINT: ReadonlySet<string> = new Set(['joint-change', 'interrupt-joint']);
 
-export type Mood = 'calm' | 'swarm' | 'everything';
+/** Whether a seed enables no fault classes, a random half of them, or all. */
+export type Intensity = 'calm' | 'swarm' | 'everything';
 
-export function drawMood(draw: Draw): Mood {
+export function drawIntensity(draw: Draw): Intensity {
   const dice = draw.between('mood', 0, 99);
   return dice < 10 ? 'calm' : dice < 15 ? 'everything' : 'swarm';
 }
@@ -32,28 +33,30 @@ const ALL = { has: () => true };
  */
 export function drawSwitches(
   draw: Draw,
-  mood: Mood,
+  intensity: Intensity,
   groups: readonly SwarmGroup[],
-  sensible: { has(name: string): boolean } = ALL,
+  supported: { has(name: string): boolean } = ALL,
 ): string[] {
-  if (mood === 'calm') return [];
+  if (intensity === 'calm') return [];
   // Faults that damage bytes make runs slower, and most other faults rarer. So half of the seeds
   // leave out the whole group.
   const disks = draw.chance('disk faults', HALF);
-  const on = (name: string): boolean => mood === 'everything' || draw.chance(`class.${name}`, HALF);
+  const on = (name: string): boolean =>
+    intensity === 'everything' || draw.chance(`class.${name}`, HALF);
+
   const classes: string[] = [];
   for (const knob of KNOB_CLASSES) {
-    if (groups.includes(KNOB_GROUPS[knob]) && sensible.has(knob) && on(knob)) classes.push(knob);
+    if (groups.includes(KNOB_GROUPS[knob]) && supported.has(knob) && on(knob)) classes.push(knob);
   }
   for (const fault of FAULTS) {
     if (!(groups as readonly FaultGroup[]).includes(fault.group)) continue;
-    if (fault.group === 'disk' && mood === 'swarm' && !disks) continue;
-    for (const name of classesOf(fault)) if (sensible.has(name) && on(name)) classes.push(name);
+    if (fault.group === 'disk' && intensity === 'swarm' && !disks) continue;
+    for (const name of classesOf(fault)) if (supported.has(name) && on(name)) classes.push(name);
   }
   return classes;
 }
 
-interface Card {
+interface FaultClass {
   readonly fault: Fault;
   readonly variant: string | undefined;
   readonly order: number;
@@ -63,15 +66,15 @@ interface Card {
  * All enabled classes in random order. The position of a class does not depend on which others
  * exist.
  */
-function deckOf(draw: Draw, switches: ReadonlySet<string>): Card[] {
-  const deck: Card[] = [];
+function shuffledClasses(draw: Draw, switches: ReadonlySet<string>): FaultClass[] {
+  const classes: FaultClass[] = [];
   for (const fault of FAULTS) {
     for (const variant of fault.variants ?? [undefined]) {
       const name = variant === undefined ? fault.name : `${fault.name}:${variant}`;
-      if (switches.has(name)) deck.push({ fault, variant, order: draw.uint32(`order.${name}`) });
+      if (switches.has(name)) classes.push({ fault, variant, order: draw.uint32(`order.${name}`) });
     }
   }
-  return deck.sort((left, right) => left.order - right.order);
+  return classes.sort((left, right) => left.order - right.order);
 }
 
 /** Earliest time of the first fault, when a leader is elected and clients have begun. */
@@ -80,53 +83,59 @@ const WARM_UP = 600_000;
 /** Draws faults for the whole run, with ids from `firstId` on. */
 export function drawFaults(
   randomness: Randomness,
-  mood: Mood,
+  intensity: Intensity,
   switches: ReadonlySet<string>,
   duration: number,
   firstId: number,
 ): FaultPlan[] {
   const draw = randomness.draw('plan.faults', 0);
-  const deck = deckOf(draw, switches);
+  const classes = shuffledClasses(draw, switches);
   const faults: FaultPlan[] = [];
-  if (deck.length === 0) return faults;
+  if (classes.length === 0) return faults;
+
   let at = WARM_UP + draw.between('warm-up', 0, 1_500_000);
   while (at < duration - 1_000_000) {
     const length = draw.between('episode', 600_000, 2_600_000);
-    const strikes = mood === 'everything' ? draw.between('many', 3, 6) : draw.between('few', 2, 4);
-    for (let strike = 0; strike < strikes; strike += 1) {
-      const card = deck[faults.length % deck.length]!;
+    const count =
+      intensity === 'everything' ? draw.between('many', 3, 6) : draw.between('few', 2, 4);
+    for (let n = 0; n < count; n += 1) {
+      const faultClass = classes[faults.length % classes.length]!;
       const id = firstId + faults.length;
       const start = at + draw.between('start', 0, Math.floor(length / 2));
-      faults.push(planStrike(randomness, card, id, start, { end: at + length, duration }));
+      faults.push(planFault(randomness, faultClass, id, start, { end: at + length, duration }));
     }
     at += length + draw.between('healthy', 400_000, 1_600_000);
   }
-  const last = lastStrike(draw, deck);
+
+  const last = drawFinalFault(draw, classes);
   if (last !== null) {
     const start = duration - draw.between('before the end', 1_000, 200_000);
     const id = firstId + faults.length;
-    faults.push(planStrike(randomness, last, id, start, { end: duration, duration }));
+    faults.push(planFault(randomness, last, id, start, { end: duration, duration }));
   }
   return faults;
 }
 
-/** Of the faults that a protocol declares, half in each seed, each of them several times. */
+/**
+ * Draws the faults that a protocol declares. A seed enables half of them, each up to four times.
+ */
 export function drawOwnFaults(
   randomness: Randomness,
-  mood: Mood,
+  intensity: Intensity,
   names: readonly string[],
   duration: number,
   firstId: number,
 ): FaultPlan[] {
   const draw = randomness.draw('plan.own', 0);
-  const card: Card = { fault: own, variant: undefined, order: 0 };
+  const faultClass: FaultClass = { fault: own, variant: undefined, order: 0 };
   const faults: FaultPlan[] = [];
   for (const name of names) {
-    if (mood === 'calm' || (mood === 'swarm' && !draw.chance(`class.${name}`, HALF))) continue;
+    if (intensity === 'calm' || (intensity === 'swarm' && !draw.chance(`class.${name}`, HALF)))
+      continue;
     for (let left = draw.between(`times.${name}`, 1, 4); left > 0; left -= 1) {
       const id = firstId + faults.length;
       const start = draw.between(`start.${name}`, WARM_UP, Math.max(WARM_UP, duration - 1));
-      const planned = planStrike(randomness, card, id, start, { end: duration, duration });
+      const planned = planFault(randomness, faultClass, id, start, { end: duration, duration });
       faults.push({ ...planned, parameters: { ...planned.parameters, name } });
     }
   }
@@ -137,22 +146,22 @@ export function drawOwnFaults(
  * Ends some runs in the middle of a change of several members, which would otherwise be rare,
  * because it takes only a moment. The healed members must then complete it.
  */
-function lastStrike(draw: Draw, deck: readonly Card[]): Card | null {
-  const joint = deck.filter(({ fault }) => ENTERING_JOINT.has(fault.name));
+function drawFinalFault(draw: Draw, classes: readonly FaultClass[]): FaultClass | null {
+  const joint = classes.filter(({ fault }) => ENTERING_JOINT.has(fault.name));
   if (joint.length === 0 || !draw.chance('ends in a change', HALF)) return null;
   return draw.pick('last change', joint);
 }
 
-function planStrike(
+function planFault(
   randomness: Randomness,
-  card: Card,
+  faultClass: FaultClass,
   id: number,
   start: number,
   until: { readonly end: number; readonly duration: number },
 ): FaultPlan {
   const draw = randomness.draw('plan.fault', id);
   const at = Math.min(start, until.duration - 1);
-  const { fault, variant } = card;
+  const { fault, variant } = faultClass;
   // One in four lasts longer than its episode, so that faults of different episodes overlap, and
   // some last longer than the timeouts of clients.
   const end = draw.chance('long', 250_000) ? until.duration : Math.min(until.end, until.duration);

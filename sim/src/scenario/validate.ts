@@ -1,5 +1,5 @@
 /**
- * Checks that a schema cannot express: members that do not exist, faults after the end,
+ * Checks what a schema cannot express: members that do not exist, faults after the end,
  * contradictory settings, new members out of order. Reports all problems, each with its path.
  */
 
@@ -14,8 +14,8 @@ import type { Scenario } from './schema.ts';
 import { fieldOf, metaOf, unwrap } from './schema-walk.ts';
 
 /**
- * All problems of a scenario that has the right form; empty if it can run. `own`: the members, if
- * the user's system decides that.
+ * Returns all problems of a scenario that matches the schema, or none if it can run. `own` names the
+ * members if the user's system decides them.
  */
 export function validate(scenario: Scenario, own?: readonly string[]): Problem[] {
   const members = membersOf(scenario, own);
@@ -26,7 +26,7 @@ export function validate(scenario: Scenario, own?: readonly string[]): Problem[]
     ...checkWorkload(scenario),
     ...checkFaults(scenario, members),
     ...checkSchedule(scenario),
-    ...checkWords(scenario),
+    ...checkRuleAndMessageNames(scenario),
   ];
 }
 
@@ -39,42 +39,42 @@ function problem(
 }
 
 interface Members {
-  /** All at the beginning; null if the seed decides. */
+  /** The initial members, or null if the seed decides. */
   readonly first: readonly string[] | null;
-  /** With those that may join later, in order of joining. */
+  /** The initial members and those that may join later, in order of joining. */
   readonly all: readonly string[] | null;
-  /** Further names for them: faults may count the machines of programs. */
-  readonly counted: readonly string[];
+  /** The aliases n1, n2, ... by which faults may name the machines of programs. */
+  readonly aliases: readonly string[];
 }
 
 function membersOf(scenario: Scenario, own: readonly string[] | undefined): Members {
   if (own !== undefined) {
-    return { first: own, all: own, counted: memberNames(own.length) };
+    return { first: own, all: own, aliases: memberNames(own.length) };
   }
   const { cluster, swarm, faults } = scenario;
   const isDrawn = swarm.includes('cluster');
   if (isDrawn && (cluster.voters === undefined || cluster.learners === undefined)) {
-    return { first: null, all: null, counted: [] };
+    return { first: null, all: null, aliases: [] };
   }
   const count = (cluster.voters ?? DEFAULTS.voters) + (cluster.learners ?? 0);
   const newcomers = faults.reduce((sum, line) => sum + countNewcomers(line), 0);
   const isOpen = swarm.includes('membership') || swarm.includes('process');
   const all = isOpen ? null : memberNames(count + newcomers);
-  return { first: memberNames(count), all, counted: [] };
+  return { first: memberNames(count), all, aliases: [] };
 }
 
 function memberNames(count: number): string[] {
   return Array.from({ length: count }, (_, index) => `n${index + 1}`);
 }
 
-/** `known`: null if the seed decides. */
-function strangerAt(
+/** Reports `name` unless it is a member. `known` is null if the seed decides the members. */
+function checkMemberExists(
   path: readonly (string | number)[],
   name: string,
   known: readonly string[] | null,
-  { counted }: Members,
+  { aliases }: Members,
 ): Problem[] {
-  const mayExist = known === null ? /^n[0-9]+$/.test(name) : [...known, ...counted].includes(name);
+  const mayExist = known === null ? /^n[0-9]+$/.test(name) : [...known, ...aliases].includes(name);
   if (mayExist) return [];
   const shown = (known ?? ['n1', 'n2', '...']).join(', ');
   return [problem(path, `there is no member ${name}; this run has ${shown}`)];
@@ -87,6 +87,7 @@ function checkTimeouts({ cluster, swarm }: Scenario): Problem[] {
   const problems: Problem[] = [];
   const timeout = raft.electionTimeout ?? (drawn ? undefined : DEFAULTS.electionTimeout);
   const heartbeat = raft.heartbeatInterval ?? (drawn ? undefined : DEFAULTS.heartbeatInterval);
+
   if (timeout !== undefined && timeout[0] > timeout[1]) {
     const message = `the shortest election timeout (${timeout[0]} ms) is longer than the longest (${timeout[1]} ms)`;
     problems.push(problem([...path, 'electionTimeout'], message, `[${timeout[1]}, ${timeout[0]}]`));
@@ -95,14 +96,16 @@ function checkTimeouts({ cluster, swarm }: Scenario): Problem[] {
     const key = raft.heartbeatInterval === undefined ? 'electionTimeout' : 'heartbeatInterval';
     problems.push(problem([...path, key], tooSlow(heartbeat, timeout[0])));
   }
+
   const shortest = Math.min(
     ...(cluster.mixed ?? []).map((own) => own.electionTimeout?.[0] ?? Infinity),
   );
   if (heartbeat !== undefined && heartbeat >= shortest) {
     problems.push(problem(['cluster', 'mixed'], tooSlow(heartbeat, shortest)));
   }
+
   if (raft.leaseReads === true && raft.checkQuorum === false) {
-    const message = 'leases stand on checkQuorum: without it voters do not refuse other candidates';
+    const message = 'leases need checkQuorum: without it voters do not refuse other candidates';
     problems.push(problem([...path, 'leaseReads'], message));
   }
   return problems;
@@ -115,20 +118,24 @@ function checkLogs({ cluster }: Scenario, members: Members): Problem[] {
   const { logs = {}, terms = {}, priorities = {} } = cluster;
   const problems: Problem[] = [];
   for (const [member, log] of Object.entries(logs)) {
-    problems.push(...strangerAt(['cluster', 'logs', member], member, members.first, members));
+    problems.push(
+      ...checkMemberExists(['cluster', 'logs', member], member, members.first, members),
+    );
     const last = log.at(-1) ?? 0;
     if (log.some((term, index) => term < (log[index - 1] ?? 0))) {
       problems.push(
         problem(['cluster', 'logs', member], 'terms never decrease along a log (section 5.3)'),
       );
     } else if ((terms[member] ?? last) < last) {
-      const message = `the current term of ${member} is at least the term of its last entry, ${last}`;
+      const message = `the current term of ${member} must be at least the term of its last entry, ${last}`;
       problems.push(problem(['cluster', 'terms', member], message));
     }
   }
   for (const [field, values] of Object.entries({ terms, priorities })) {
     for (const member of Object.keys(values)) {
-      problems.push(...strangerAt(['cluster', field, member], member, members.first, members));
+      problems.push(
+        ...checkMemberExists(['cluster', field, member], member, members.first, members),
+      );
     }
   }
   return problems;
@@ -136,13 +143,14 @@ function checkLogs({ cluster }: Scenario, members: Members): Problem[] {
 
 function checkClocks({ clocks }: Scenario, members: Members): Problem[] {
   return Object.keys(clocks).flatMap((member) =>
-    strangerAt(['clocks', member], member, members.first, members),
+    checkMemberExists(['clocks', member], member, members.first, members),
   );
 }
 
 function checkWorkload({ workload, swarm, cluster }: Scenario): Problem[] {
   const problems: Problem[] = [];
-  if (workload.for === 0) problems.push(problem(['workload', 'for'], 'the run has no length'));
+  if (workload.for === 0)
+    problems.push(problem(['workload', 'for'], 'the duration must be above 0'));
   const { mix, reads, kind } = workload;
   if (mix !== undefined && Object.values(mix).every((share) => share === 0) && kind !== 'none') {
     const message = 'every weight is 0; a run without operations is kind: none';
@@ -165,6 +173,7 @@ function checkFaults(scenario: Scenario, members: Members): Problem[] {
     const id = line.id ?? index;
     if (ids.has(id)) problems.push(problem([...path, 'id'], `another fault has the id ${id}`));
     ids.add(id);
+
     if (line.at >= length) {
       const message = `it begins at ${line.at / 1e6} s, and the run ends at ${length / 1e6} s`;
       problems.push(problem([...path, 'at'], message));
@@ -172,9 +181,13 @@ function checkFaults(scenario: Scenario, members: Members): Problem[] {
       const message = `it ends at ${(line.at + line.duration) / 1e6} s, and the run ends at ${length / 1e6} s`;
       problems.push(problem([...path, 'for'], message));
     }
-    if (line.duration > 0 && !isHealed(line)) {
+
+    if (line.duration > 0 && !takesDuration(line)) {
       problems.push(
-        problem([...path, 'for'], `${line.fault} has nothing to heal: it takes no window`),
+        problem(
+          [...path, 'for'],
+          `${line.fault} has nothing to heal, so it takes no duration; remove "for"`,
+        ),
       );
     }
     problems.push(...checkNames(line, path, members));
@@ -185,16 +198,22 @@ function checkFaults(scenario: Scenario, members: Members): Problem[] {
 /** A schedule defines everything that happens, and only to existing members. */
 function checkSchedule({ schedule, faults, swarm, cluster }: Scenario): Problem[] {
   if (schedule === undefined) return [];
-  if (faults.length > 0) return [problem(['faults'], 'a schedule leaves nothing to faults')];
-  if (swarm.length > 0) return [problem(['swarm'], 'a schedule leaves nothing to the seed')];
+  if (faults.length > 0)
+    return [
+      problem(['faults'], 'a scenario with a schedule cannot have faults; write them as steps'),
+    ];
+  if (swarm.length > 0)
+    return [
+      problem(['swarm'], 'a scenario with a schedule draws nothing from the seed; remove swarm'),
+    ];
   let count = (cluster.voters ?? DEFAULTS.voters) + (cluster.learners ?? 0);
-  return schedule.flatMap((step, place) => {
+  return schedule.flatMap((step, index) => {
     if (step === `spawn n${count + 1}`) count += 1;
     const known = memberNames(count);
-    const stranger = (step.match(/\bn[0-9]+\b/g) ?? []).find((name) => !known.includes(name));
-    if (stranger === undefined) return [];
-    const message = `there is no member ${stranger}; this cluster has ${known.join(', ')}`;
-    return [problem(['schedule', place], message)];
+    const unknown = (step.match(/\bn[0-9]+\b/g) ?? []).find((name) => !known.includes(name));
+    if (unknown === undefined) return [];
+    const message = `there is no member ${unknown}; this cluster has ${known.join(', ')}`;
+    return [problem(['schedule', index], message)];
   });
 }
 
@@ -202,7 +221,7 @@ function checkSchedule({ schedule, faults, swarm, cluster }: Scenario): Problem[
  * Checks the names of rules and messages. Those of a user's protocol or programs are known only to
  * them.
  */
-function checkWords({ workload, expect, faults }: Scenario): Problem[] {
+function checkRuleAndMessageNames({ workload, expect, faults }: Scenario): Problem[] {
   if (workload.kind === 'protocol' || workload.kind === 'programs') return [];
   const problems: Problem[] = [];
   if (expect !== 'pass' && !/^[SL][0-9]+$/.test(expect.violation)) {
@@ -220,7 +239,7 @@ function checkWords({ workload, expect, faults }: Scenario): Problem[] {
 }
 
 /** Whether the fault has a duration, or can be healed. */
-function isHealed(line: FaultLine): boolean {
+function takesDuration(line: FaultLine): boolean {
   const fault = faultNamed(line.fault);
   return fault?.window !== undefined || line.fault === 'crash' || line.fault === 'crash-all';
 }
@@ -245,17 +264,17 @@ function checkNames(
   const problems: Problem[] = [];
   for (const [key, value] of Object.entries(line.parameters)) {
     const field = fieldOf(fault.schema, key);
-    if (field === null || !speaksOfMembers(field)) continue;
+    if (field === null || !namesMembers(field)) continue;
     for (const name of [value].flat(2)) {
       if (typeof name !== 'string' || !MEMBER_NAME.test(name)) continue;
-      problems.push(...strangerAt([...path, key], name, members.all, members));
+      problems.push(...checkMemberExists([...path, key], name, members.all, members));
     }
   }
   return problems;
 }
 
-function speaksOfMembers(field: NonNullable<ReturnType<typeof fieldOf>>): boolean {
+function namesMembers(field: NonNullable<ReturnType<typeof fieldOf>>): boolean {
   if (metaOf(field, 'target') === true || metaOf(field, 'newcomer') === true) return true;
   const element = fieldOf(unwrap(field), '0');
-  return element !== null && speaksOfMembers(element);
+  return element !== null && namesMembers(element);
 }

@@ -6,7 +6,9 @@
 /** Thrown when a trapped function is called. */
 export class AmbientAccess extends Error {
   constructor(name: string) {
-    super(`${name} was called during a simulated run: take time and chance from the run instead`);
+    super(
+      `${name} was called during a simulated run: take time and random values from the run instead`,
+    );
     this.name = 'AmbientAccess';
   }
 }
@@ -50,8 +52,8 @@ let isSet = false;
 let isRunning = false;
 
 /**
- * Runs `action` with the traps active, and returns its result. May be nested. `hasOwnCode`: also
- * traps functions that user code imports from Node by name.
+ * Runs `action` with the traps active, and returns its result. May be nested. With `hasOwnCode` it
+ * also traps functions that user code imports from Node by name.
  */
 export function withoutAmbient<T>(action: () => T, hasOwnCode = false): T {
   const removeTraps = setTraps(hasOwnCode);
@@ -76,15 +78,15 @@ export function setTraps(hasOwnCode = true): () => void {
     const holder = objectAt(owner);
     return holder === undefined ? [] : names.map((name) => setTrap(owner, holder, name));
   });
-  if (hasOwnCode) renewImports();
+  if (hasOwnCode) syncImports();
   return () => {
     for (const restore of undo.reverse()) restore();
-    if (hasOwnCode) renewImports();
+    if (hasOwnCode) syncImports();
     isSet = false;
   };
 }
 
-/** Undefined if the host does not have it: browsers have no Node modules. */
+/** Finds the owner of trapped functions. Returns undefined if the host lacks it, as browsers do. */
 function objectAt(owner: string): Bag | undefined {
   const host = globalThis as unknown as Bag;
   if (owner.startsWith('node:')) return builtinModule(owner);
@@ -98,7 +100,7 @@ function builtinModule(name: string): Bag | undefined {
 }
 
 /** Needed because `import { randomUUID } from 'node:crypto'` copies the property of the module. */
-function renewImports(): void {
+function syncImports(): void {
   (builtinModule('node:module')?.syncBuiltinESMExports as (() => void) | undefined)?.();
 }
 

@@ -122,7 +122,7 @@ export class ChoiceLog {
   }
 
   /**
-   * Adds an event. True if a checkpoint is due: the caller then adds its state with `mix`, and
+   * Adds an event. Returns true if a checkpoint is due: the caller then adds its state with `mix`, and
    * calls `checkpoint`.
    */
   add(kind: number, time: number, a: number, b: number, ordinal: number): boolean {

@@ -41,7 +41,7 @@ const EXPONENTIAL: readonly number[] = [
  * A latency in whole microseconds, at least `minimum`, with mean `mean` for uniform `uint32`s.
  * - uniform: from [minimum, 2 mean - minimum];
  * - exponential: minimum plus an exponential tail (up to 22 times the distance of the mean);
- * - bimodal: 15 of 16 lie around a third of the distance to the mean, 1 of 16 around eleven times
+ * - bimodal: 15 of 16 are around a third of the distance to the mean, 1 of 16 around eleven times
  *   that distance.
  */
 export function sampleLatency(knobs: LatencyKnobs, uint32: number): Micros {
@@ -84,10 +84,10 @@ function exponential(uint32: number): number {
 }
 
 function bimodal(uint32: number, spread: number): number {
-  const place = (uint32 >>> 4) & 0xff_ffff;
+  const fraction = (uint32 >>> 4) & 0xff_ffff;
   const isSlow = uint32 >>> 28 === 0;
-  if (isSlow) return 10 * spread + scaleDown(place, 2 * spread + 1);
-  return scaleDown(place, Math.floor((2 * spread) / 3) + 1);
+  if (isSlow) return 10 * spread + scaleDown(fraction, 2 * spread + 1);
+  return scaleDown(fraction, Math.floor((2 * spread) / 3) + 1);
 }
 
 export interface LatencyKnobs {

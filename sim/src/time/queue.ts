@@ -1,7 +1,7 @@
 /**
  * The event queue: a binary heap on (time, sequence). Events with equal times run in the order in
  * which they were scheduled, so that a run does not depend on the heap. Slots are reused and fields
- * lie in typed arrays, so scheduling allocates nothing.
+ * are kept in typed arrays, so scheduling allocates nothing.
  */
 
 /** To clear it, create a new one. `pop` provides the fields of an event until the next `pop`. */
@@ -56,6 +56,7 @@ export class EventQueue {
   push(time: number, kind: number, a: number, b: number, item: unknown): void {
     // NaN has no defined order, and an event at Infinity would never run.
     if (!(time < Infinity)) throw new Error(`an event of kind ${kind} was scheduled at ${time}`);
+
     if (this.#freeCount === 0) this.#grow();
     this.#freeCount -= 1;
     const slot = this.#free[this.#freeCount]!;
@@ -63,6 +64,7 @@ export class EventQueue {
     this.#as[slot] = a;
     this.#bs[slot] = b;
     this.#items[slot] = item;
+
     this.#siftUp(this.#size, time, this.#sequence, slot);
     this.#size += 1;
     this.#sequence += 1;
@@ -77,6 +79,7 @@ export class EventQueue {
     this.a = this.#as[slot]!;
     this.b = this.#bs[slot]!;
     this.item = this.#items[slot];
+
     this.#items[slot] = null;
     this.#free[this.#freeCount] = slot;
     this.#freeCount += 1;
@@ -126,6 +129,7 @@ export class EventQueue {
     const time = times[size]!;
     const sequence = sequences[size]!;
     const slot = slots[size]!;
+
     let hole = 0;
     for (;;) {
       let child = 2 * hole + 1;

@@ -13,8 +13,8 @@ import alea from 'seedrandom/lib/alea.js';
 export type Root = readonly [number, number, number, number];
 
 /**
- * Part of every key, and raised when the hash changes, so that recorded runs state which version
- * they need.
+ * Part of every key. Raise it when the hash or the keys change, so that recorded runs state which
+ * version they need.
  */
 export const STREAM_VERSION = 1;
 
@@ -142,7 +142,7 @@ export class Randomness {
     return [stream.at(0), stream.at(1), stream.at(2), stream.at(3)];
   }
 
-  /** The draws for one planned fault, or anything else with a name of its own. */
+  /** The draws for one planned fault, or for any other named scope. */
   draw(scope: string, id: number): Draw {
     return new KeyedDraw(this, scope, id);
   }
@@ -162,16 +162,20 @@ class KeyedDraw implements Draw {
   uint32(purpose: string): number {
     return this.#randomness.stream(`${this.#scope}.${purpose}`, this.#id).uint32();
   }
+
   between(purpose: string, low: number, high: number): number {
     return low + scale(this.uint32(purpose), high - low + 1);
   }
+
   chance(purpose: string, ppm: number): boolean {
     return scale(this.uint32(purpose), 1_000_000) < ppm;
   }
+
   pick<T>(purpose: string, from: readonly T[]): T {
     if (from.length === 0) throw new Error(`nothing to pick for ${purpose}`);
     return from[scale(this.uint32(purpose), from.length)] as T;
   }
+
   shuffle<T>(purpose: string, from: readonly T[]): T[] {
     const shuffled = from.slice();
     for (let last = shuffled.length - 1; last > 0; last -= 1) {

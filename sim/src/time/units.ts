@@ -1,7 +1,8 @@
 /**
  * Durations and ratios as people write them (`900ms`, `2s`, `5%`, `200ppm`), as schemas that yield
  * the plan's integers: microseconds and parts per million. A bare number is refused where its unit
- * could be mistaken. `format*` are the exact inverses, used when a plan is printed as a scenario.
+ * could be mistaken: most people read `restart: 500` as milliseconds, but plans count microseconds.
+ * `format*` are the exact inverses, used when a plan is printed as a scenario.
  */
 import { MICROS, microsOf, TIME_FORM } from 'seedraft/codec';
 import { z } from 'zod';

@@ -156,7 +156,8 @@ async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number>
   const shortest = flags.shrink ? shortestFailure(report) : undefined;
   if (shortest === undefined) return await publish(report, flags, lost);
   const shrink = (): Promise<string | null> => tryShrink(shortest, request);
-  // JSON is one object that includes the shrunk run. Text shows the failure before shrinking starts.
+  // JSON is one object that includes the shrunk run. Text shows the failure before shrinking
+  // starts.
   if (flags.json) return await publish(withShrunk(report, shortest, await shrink()), flags, lost);
   const code = await publish(report, flags, lost);
   await shrink();

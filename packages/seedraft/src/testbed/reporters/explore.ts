@@ -19,7 +19,9 @@ export interface Explored {
   readonly status: ExplorationStatus;
   readonly seconds: number;
   readonly rss: number;
-  /** Why it stopped. `complete` means that all states were visited or a counterexample was found. */
+  /**
+   * Why it stopped. `complete` means that all states were visited or a counterexample was found.
+   */
   readonly ended: 'complete' | 'time' | 'memory' | 'interrupted';
 }
 
