@@ -161,7 +161,7 @@ test('a member in the hands of its program: reserved, joined and led from here',
     const flawed = one.requestId('127.0.0.1:1', { name });
     await expect(flawed).rejects.toMatchObject({
       code: 'INVALID_CHANGE',
-      message: expect.stringMatching(/is no name/),
+      message: expect.stringMatching(/is not a valid name/),
     });
   }
   await expect(one.requestId('there')).rejects.toMatchObject({ code: 'INVALID_CHANGE' });

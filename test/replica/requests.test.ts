@@ -385,7 +385,7 @@ describe('a member that must stop', () => {
     const leader = cluster.leader();
     cluster.ask(leader, { ...command(session, 1, 0), command: { fail: 'function' } });
     cluster.run(100);
-    expect(String(cluster.member(leader).death)).toMatch(/result cannot be carried/);
+    expect(String(cluster.member(leader).death)).toMatch(/result cannot be encoded/);
   });
 
   test('after a failed fsync it stops at once, and every later call says so', () => {

@@ -30,9 +30,9 @@ const DEFAULT_TTL = 15_000;
 const SHORTEST_TTL = 1000;
 /** A shorter timeout, such as 0, still allows one attempt with the timeout of a call. */
 const SHORTEST_WAIT = 1000;
-/** A wait that fails is reported once its place in the queue is free, or after this time, ms. */
+/** A failed wait is reported once it has left the queue, or after this many ms. */
 const LEAVE_WITHIN = 250;
-/** The outcome of a write is unknown, and another one may succeed. */
+/** Codes with which a write's outcome is unknown, and another attempt may succeed. */
 const RETRIED: readonly unknown[] = ['SESSION_EXPIRED', 'CONNECTION_LOST', 'UNKNOWN_OUTCOME'];
 
 const DESCRIBED = unlessMissing('described');
@@ -53,7 +53,7 @@ class Waiter {
   readonly #signal: AbortSignal | undefined;
   readonly #place: QueuePlace;
   readonly #began = performance.now();
-  /** Another process was seen to hold the lock, or to wait for it. */
+  /** True once another process was seen to hold the lock or wait for it. */
   #isContended = false;
 
   constructor(driver: Driver, name: string, ttl: number, options: LockOptions) {
@@ -84,7 +84,7 @@ class Waiter {
     }
   }
 
-  /** Milliseconds. */
+  /** The time left, in ms. */
   get #remaining(): number {
     const isOnlyAttempt = this.#timeout < SHORTEST_WAIT && !this.#isContended;
     const limit = isOnlyAttempt ? Math.max(this.#timeout, this.#driver.timeout) : this.#timeout;
@@ -117,7 +117,7 @@ class Waiter {
     return null;
   }
 
-  /** Also returns when it is time to renew the place, or to give up. */
+  /** Waits until the key is deleted, or until it is time to renew the queue entry or to give up. */
   async #untilGone(namespace: string, key: string): Promise<void> {
     const stop = new AbortController();
     const abort = (): void => stop.abort();
@@ -136,14 +136,16 @@ class Waiter {
   }
 
   /**
-   * One entry takes the lock and leaves the queue, or else enters it. Each attempt has a new
-   * identity, so that a late copy of an earlier one cannot pass for it.
+   * Tries to take the lock. One log entry either takes it and leaves the queue, or enters the
+   * queue. Each attempt has a new holder id, so that a late copy of an earlier one cannot be
+   * mistaken for it.
    */
   async #take(): Promise<Lock | null> {
     const place = this.#place;
     const claim: LockClaim = { ...this.#lock, holder: randomUUID() };
     const commands = [place.enter(), takeLock(claim, this.#ttl), whileHeld(claim, [place.removal])];
     const askedAt = performance.now();
+
     try {
       const token = await this.#driver.ask({ type: 'batch', commands }, this.#options, (answer) =>
         tokenOf(claim, TAKEN({ ...answer, value: resultsOf(answer)[1] })),
@@ -152,17 +154,21 @@ class Waiter {
         this.#isContended = true;
         return null;
       }
+
       place.isQueued = false;
       place.forget();
       return await this.#confirmed(claim, token, askedAt);
     } catch (error) {
-      // The lock may have been taken anyway: releases it, so that no one waits for it.
+      // The lock may have been taken anyway. Release it, so that nobody waits for it to expire.
       transact(this.#driver, releaseLock(claim)).catch(() => {});
       throw error;
     }
   }
 
-  /** An answer can be so late that the lock has expired, or is about to. Null: it has. */
+  /**
+   * Renews the lock until a reply is recent enough to rely on. Returns null if the lock has
+   * expired.
+   */
   async #confirmed(claim: LockClaim, token: number, takenAt: number): Promise<Lock | null> {
     let askedAt = takenAt;
     while (!isFresh(askedAt, this.#ttl)) {
@@ -183,7 +189,7 @@ class Waiter {
     const { name } = this.#lock;
     if (this.#isContended) {
       const why = `others have held ${name}, or waited for it, for ${this.#timeout} ms`;
-      return failure('LOCK_HELD', `${why}; wait longer, or look who it is`);
+      return failure('LOCK_HELD', `${why}; wait longer, or check who holds it`);
     }
     return failure(
       'TIMEOUT',

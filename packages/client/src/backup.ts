@@ -1,8 +1,8 @@
 /**
- * Backups. Each uses its own connection, since its bytes would delay the answers to all other
- * calls. It does not use the engine, since nothing of it is repeated, ordered or kept: either the
- * backup of one member arrives completely, or a new one is started. The reader sets the pace: while
- * it stores a chunk nothing more is read from the socket, and the member waits.
+ * Downloads a backup. Each uses its own connection, since its bytes would delay the replies to all
+ * other calls. It does not use the engine, since nothing is repeated, ordered or kept: either one
+ * member's backup arrives completely, or a new one is started. The reader sets the pace: while it
+ * stores a chunk, nothing more is read from the socket, and the member waits.
  */
 import type { Socket } from 'node:net';
 import { crc32c } from 'seedraft/codec';
@@ -34,7 +34,7 @@ export interface BackupOptions {
    * member, even without a leader.
    */
   readonly mode?: ReadMode;
-  /** '': any cluster. */
+  /** The expected cluster. Default: any. */
   readonly clusterId?: string;
   /** A token with the admin role, if members require one. */
   readonly token?: string;
@@ -62,7 +62,7 @@ export interface Backup {
   close(): void;
 }
 
-/** An error that may not occur with another member, or later. */
+/** An error that another member, or a later attempt, may not have. */
 class Elsewhere extends Error {}
 
 const PAUSE_MS = 200;
@@ -80,7 +80,7 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
     for (const address of options.endpoints) {
       const left = until - performance.now();
       if (left <= 0)
-        throw failure('TIMEOUT', `no member gave a backup in time; the last: ${reason}`);
+        throw failure('TIMEOUT', `no member sent a backup in time; last error: ${reason}`);
       try {
         return await begin(address, options, left);
       } catch (error) {
@@ -92,7 +92,7 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
   }
 }
 
-/** Throws Elsewhere if another member may succeed. */
+/** Requests a backup from one member. Throws RetryElsewhere if another member may succeed. */
 async function begin(address: string, options: BackupOptions, within: number): Promise<Backup> {
   const { clusterId = '', token = '', mode = 'linearizable', silence = 10_000, signal } = options;
   const socket = openSocket(address, options.tls ?? null);
@@ -118,10 +118,12 @@ async function begin(address: string, options: BackupOptions, within: number): P
     socket.write(encodeClient({ type: 'hello', version: WIRE_VERSION, clusterId, client, token }));
     const welcome = await next(Math.min(within, DIAL_MS));
     if (welcome.type !== 'welcome') throw outOfTurn(welcome);
+
     const request = { type: 'Backup', mode } as const;
     socket.write(encodeClient({ type: 'request', requestId: 1, request }));
     const first = await next(within);
     if (first.type !== 'event') throw outOfTurn(first);
+
     const header = readBackupHeader(first.value);
     if (!header.ok) throw failure('BAD_REPLY', header.reason);
     const chunks = chunksFrom(address, () => next(silence), close);
@@ -166,8 +168,8 @@ async function* chunksFrom(
 }
 
 /**
- * Only reads from the socket while a caller waits for the next frame. Without credits, and without
- * the news that members send at any time.
+ * Yields the member's frames, except credits and cluster updates. Reads from the socket only while
+ * a caller waits for the next frame.
  */
 async function* framesFrom(socket: Socket, address: string): AsyncGenerator<ClientFrame, never> {
   const decoder = new FrameDecoder();
@@ -175,6 +177,7 @@ async function* framesFrom(socket: Socket, address: string): AsyncGenerator<Clie
     const rejection = wrongPort(address, came);
     return failure(rejection?.code ?? 'BAD_REPLY', rejection?.reason ?? reason);
   };
+
   for await (const bytes of socket as AsyncIterable<Uint8Array>) {
     const { frames, flaw } = decoder.push(bytes);
     for (const frame of frames) {
@@ -205,13 +208,13 @@ function assertWhole(value: unknown, size: number, checksum: number): void {
   const end = readBackupEnd(value);
   if (!end.ok) throw failure('BAD_REPLY', end.reason);
   if (end.message.size === size && end.message.checksum === checksum) return;
-  throw failure('BAD_REPLY', 'the bytes that came are not those that were sent. Try again.');
+  throw failure('BAD_REPLY', 'the received bytes differ from those that were sent. Try again.');
 }
 
 /** The error for an unexpected frame: a refusal, or an invalid reply. */
 function outOfTurn(frame: ClientFrame): Error {
   if (frame.type !== 'reply' || frame.reply.type !== 'Refused') {
-    return failure('BAD_REPLY', `a ${frame.type} came out of turn`);
+    return failure('BAD_REPLY', `received an unexpected ${frame.type} frame`);
   }
   const { code } = frame.reply;
   const verdict = verdictOn(code);

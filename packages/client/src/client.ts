@@ -27,7 +27,9 @@ import {
 } from './tickets.ts';
 import { Watcher } from './watch.ts';
 
-/** `host:port` of the member to ask; default: the one that the client is connected to. */
+/**
+ * `address` is the `host:port` of the member to ask. Default: the one the client is connected to.
+ */
 export interface AddressOptions extends CallOptions {
   readonly address?: string;
 }
@@ -43,18 +45,18 @@ export class Client {
   }
 
   /**
-   * The built-in key-value store, in a separate namespace. The default is also used by `seedraft
-   * kv` and by the protocols of other systems.
+   * The built-in key-value store, within one namespace. `seedraft kv` and the Redis-compatible and
+   * other ports use the default namespace too.
    */
   kv(namespace = 'default'): Kv {
     return new Kv(this.#driver, namespace);
   }
 
   /**
-   * Replicates a command and returns the state machine's answer. It is applied exactly once, in
-   * spite of lost messages. Calls that are open at the same time take effect in any order. `apart`:
-   * see Ask; only for state machines that never return an index, or commands that do not touch the
-   * same data.
+   * Replicates a command and returns the state machine's result. It is applied exactly once, even
+   * if messages are lost. Concurrent calls take effect in any order. For `apart`, see `Ask`; use it
+   * only for state machines that never return an index, or commands that do not touch the same
+   * data.
    */
   command(value: unknown, options?: CallOptions & { readonly apart?: string }): Promise<unknown> {
     const apart = options?.apart ?? null;
@@ -97,7 +99,9 @@ export class Client {
     return acquire(this.#driver, name, { ...options, value });
   }
 
-  /** The holder of a lock, or the elected process: the current one, and each change; null: none. */
+  /**
+   * Yields the current holder of a lock or winner of an election, then each change; null for none.
+   */
   holders(name: string, options: HolderOptions = {}): AsyncGenerator<Holder | null, undefined> {
     return holders(this.#driver, name, options);
   }
@@ -240,7 +244,10 @@ export class Members {
     return this.change([{ type: 'update', member }], 'single', options);
   }
 
-  /** `explicit`: the joint configuration stays until an empty explicit change leaves it. */
+  /**
+   * Applies membership changes. With `explicit`, the joint configuration stays until an empty
+   * explicit change leaves it.
+   */
   change(
     changes: readonly MemberChange[],
     mode: 'single' | 'joint' | 'explicit',

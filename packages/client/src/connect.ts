@@ -1,28 +1,25 @@
-/**
- * Creates a client from options, once a member has accepted it. Only this file defines the default
- * values.
- */
+/** Creates a client from its options. All default values are defined here. */
 import { Client } from './client.ts';
 import { Driver } from './driver.ts';
 import { assertAddress } from './engine/index.ts';
 import { Sockets, type TlsOptions } from './socket.ts';
 
 export interface Timeouts {
-  /** Of a call, unless it sets its own. Default 10 000. */
+  /** The timeout of a call that does not set its own. Default 10 000. */
   readonly call?: number;
-  /** Of `connect` as a whole. Default 5000. */
+  /** The timeout of `connect` as a whole. Default 5000. */
   readonly connect?: number;
-  /** Of one connection, until the member's welcome. Default 2000. */
+  /** The timeout of one connection attempt, until the member's welcome. Default 2000. */
   readonly dial?: number;
   /**
-   * Default 1000. A member that sends nothing for half of this time while requests are open is
-   * silent: requests that can be repeated are also sent to another one. After three times this
-   * value its connection is closed.
+   * A member that sends nothing for half this time while requests are open counts as silent, and
+   * repeatable requests are also sent to another member. After three times this value its
+   * connection is closed. Default 1000.
    */
   readonly silence?: number;
   /**
-   * Of the session for writes, in cluster time: how long a client can be disconnected and still
-   * learn the result of an open write. Default 60 000.
+   * The session timeout, in cluster time: how long a client can be disconnected and still learn the
+   * result of an open write. Default 60 000.
    */
   readonly session?: number;
 }
@@ -36,7 +33,7 @@ export interface ConnectOptions {
   readonly tls?: TlsOptions;
   /** Name of the client in the members' logs. */
   readonly name?: string;
-  /** In ms. */
+  /** Timeouts in ms. */
   readonly timeouts?: Timeouts;
   /**
    * Delay between attempts to reach the leader after the first few have failed, ms: doubled from
@@ -44,15 +41,15 @@ export interface ConnectOptions {
    */
   readonly backoff?: { readonly initial?: number; readonly max?: number };
   /**
-   * Default true. False: writes are sent once, and if the answer is lost the result remains
-   * unknown.
+   * If false, writes are sent once, and their outcome stays unknown if the reply is lost. Default
+   * true.
    */
   readonly exactlyOnce?: boolean;
   /** Maximum number of open calls. Default 16 384. */
   readonly maxCalls?: number;
   /**
-   * Maximum number of waiting commands with different keys that may share one entry; 1: no sharing.
-   * Default 64.
+   * How many waiting commands with different keys may share one entry; 1 disables sharing. Default
+   * 64.
    */
   readonly maxBatch?: number;
   /**
@@ -73,6 +70,7 @@ export async function connect(options: ConnectOptions): Promise<Client> {
   const { endpoints, tls, timeouts = {}, backoff = {} } = options;
   if (endpoints.length === 0) throw new TypeError('endpoints: name at least one member');
   endpoints.forEach(assertAddress);
+
   const { call = 10_000, connect: within = 5000, dial = 2000, silence = 1000 } = timeouts;
   const { maxRequestBytes = 8 * 1024 * 1024 } = options;
   const driver = new Driver(
@@ -91,6 +89,7 @@ export async function connect(options: ConnectOptions): Promise<Client> {
     call,
     (events) => new Sockets(tls ?? null, maxRequestBytes, events),
   );
+
   try {
     await driver.ask({ type: 'greeting' }, { timeout: within }, () => {});
   } catch (error) {

@@ -17,23 +17,23 @@ import {
 } from './engine/index.ts';
 import { errorOf } from './error.ts';
 
-/** Events of connections. They must not occur during a call of the port. */
+/** Connection events. They must not be reported from within a call to the port. */
 export interface PortEvents {
   opened(connection: number): void;
   /** Bytes arrived, perhaps not a complete frame yet. */
   heard(connection: number): void;
   received(connection: number, frame: ClientFrame): void;
-  /** `rejection`: waiting does not help. */
+  /** The connection has ended. With a `rejection`, retrying does not help. */
   closed(connection: number, reason: string, rejection: Rejection | null): void;
 }
 
 export interface DrivenPort extends Port {
-  /** The turn is over: sends everything that was written in it. */
+  /** Sends everything that was written in this turn. */
   drain(): void;
 }
 
 export interface CallOptions {
-  /** ms; Infinity: no limit. Default: the client's. */
+  /** The timeout in ms, or Infinity for none. Default: the client's. */
   readonly timeout?: number;
   readonly signal?: AbortSignal;
 }
@@ -92,7 +92,10 @@ export class Driver {
     return () => this.#abort(call);
   }
 
-  /** `action` may begin last calls when the client is closed. The returned function cancels it. */
+  /**
+   * Runs `action`, which may begin final calls, when the client is closed. Returns a function that
+   * cancels this.
+   */
   beforeClose(action: () => void): () => void {
     this.#beforeClose.add(action);
     return () => this.#beforeClose.delete(action);
@@ -173,8 +176,8 @@ export class Driver {
   }
 
   /**
-   * A timer that fires too early costs one idle turn; setting it again for each call would cost
-   * more.
+   * Sets the timer, unless it is already set to fire earlier. Firing early costs one idle turn,
+   * which is cheaper than resetting the timer for each call.
    */
   #arm(at: number): void {
     const deadline = this.#engine.deadline(at);

@@ -18,7 +18,9 @@ export interface HolderOptions {
 export const LOCKS = 'locks';
 const FOUND = unlessMissing('found');
 
-/** The current holder of a lock, and each change; null: none. Ends as `followKey` does. */
+/**
+ * Yields the current holder of a lock, then each change; null for none. Ends as `followKey` does.
+ */
 export async function* holders(
   driver: Driver,
   name: string,
@@ -34,8 +36,8 @@ export async function* holders(
 }
 
 /**
- * The item of a key now, after each change, and after changes were missed; null: there is none.
- * Ends when the client is closed or the signal aborted.
+ * Yields a key's item now, after each change, and after changes were missed; null if it does not
+ * exist. Ends when the client is closed or the signal aborted.
  */
 export function followKey(
   driver: Driver,

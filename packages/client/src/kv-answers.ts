@@ -1,6 +1,6 @@
 /**
- * Converts the answers of the built-in state machine to the results of the methods of `Kv`.
- * Refusals and unexpected answers are thrown.
+ * Converts the built-in state machine's results to the return values of `Kv` methods. Refusals and
+ * unexpected results are thrown.
  */
 import type { KvCommand, KvResult, KvTransact } from 'seedraft/kv';
 import type { Answered } from './engine/index.ts';
@@ -11,7 +11,7 @@ type ResultOf<S extends Status> = Extract<KvResult, { readonly status: S }>;
 
 export type KvStored = ResultOf<'stored'>;
 export type KvConflict = ResultOf<'conflict'>;
-/** The time to live from now on; null: no expiry. */
+/** The remaining time to live, or null if the key does not expire. */
 export type KvLives = ResultOf<'lives'>;
 /** The current ring, and the vnodes that moved from one node to another. */
 export type KvRinged = ResultOf<'ring'>;
@@ -34,7 +34,7 @@ type WithoutNamespace<Command> = Command extends readonly [
  */
 export type KvStep = WithoutNamespace<Exclude<KvCommand, KvTransact>>;
 
-/** Returns the state machine's answer if it has one of these statuses. */
+/** Returns a reader that accepts results with one of these statuses. */
 export function answeredAs<S extends Status>(...wanted: readonly S[]) {
   return (answer: Answered): ResultOf<S> => {
     const result = resultOf(answer);
@@ -43,7 +43,7 @@ export function answeredAs<S extends Status>(...wanted: readonly S[]) {
   };
 }
 
-/** Null: the key does not exist. */
+/** Like `answeredAs`, but the reader returns null if the key does not exist. */
 export function unlessMissing<S extends Status>(...wanted: readonly S[]) {
   const read = answeredAs<S | 'missing'>(...wanted, 'missing');
   return (answer: Answered): Exclude<ResultOf<S>, ResultOf<'missing'>> | null => {

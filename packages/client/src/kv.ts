@@ -112,7 +112,7 @@ export class Kv {
     return this.#write(key, command, options, STORED);
   }
 
-  /** Deletes a key. Returns the deleted item; null: there was none. */
+  /** Deletes a key. Returns the deleted item, or null if there was none. */
   delete(key: string, options?: CallOptions): Promise<KvItem | null> {
     return this.#write(key, ['delete', this.namespace, key], options, deletedOf);
   }
@@ -147,8 +147,8 @@ export class Kv {
   }
 
   /**
-   * Everything about a key except its value; null: it does not exist. The remaining time to live
-   * does not decrease while there are no writes.
+   * Returns everything about a key except its value, or null if it does not exist. The remaining
+   * time to live does not decrease while there are no writes.
    */
   describe(key: string, options?: ReadOptions): Promise<KvDescribed | null> {
     return this.#read(['describe', this.namespace, key], options, DESCRIBED);
@@ -170,8 +170,9 @@ export class Kv {
   // --- counters and deadlines
 
   /**
-   * Adds to a 64-bit integer and returns the result; an absent key counts as 0, the expiry does not
-   * change. NOT_AN_INTEGER: the value is not an integer. OVERFLOW: the result would exceed 64 bits.
+   * Adds to a 64-bit integer and returns the result. An absent key counts as 0, and the expiry does
+   * not change. Fails with NOT_AN_INTEGER if the value is not one, and with OVERFLOW beyond 64
+   * bits.
    */
   increment(key: string, by: number | bigint = 1, options?: CallOptions): Promise<bigint> {
     const amount = typeof by === 'bigint' ? `${by}` : by;
@@ -186,9 +187,9 @@ export class Kv {
   }
 
   /**
-   * Expires the key after `ttl` ms of cluster time from now. Null: it does not exist. `when`: only
-   * if it has no expiry (`unset`) or one (`set`), or if the new expiry is `later` or `earlier`;
-   * otherwise a conflict.
+   * Expires the key after `ttl` ms of cluster time from now. Returns null if it does not exist.
+   * With `when`, returns a conflict unless the key has no expiry (`unset`), has one (`set`), or the
+   * new expiry is `later` or `earlier`.
    */
   expire(
     key: string,
@@ -210,7 +211,7 @@ export class Kv {
     return this.#write(key, command, options, LIVES_OR_NOT);
   }
 
-  /** Removes the expiry of a key. Null: it does not exist. */
+  /** Removes the expiry of a key. Returns null if the key does not exist. */
   persist(key: string, options?: CallOptions): Promise<KvLives | null> {
     return this.#write(key, ['persist', this.namespace, key], options, LIVES);
   }
@@ -237,8 +238,8 @@ export class Kv {
   }
 
   /**
-   * Creates a Bloom filter; conflict: the key exists. Without this, the first `bloomAdd` creates
-   * one for 100 elements at 1 % that can grow.
+   * Creates a Bloom filter, or returns a conflict if the key exists. Without this, the first
+   * `bloomAdd` creates a growing filter for 100 elements at 1 %.
    */
   bloomReserve(
     key: string,
@@ -249,8 +250,8 @@ export class Kv {
   }
 
   /**
-   * Returns for each element whether it was certainly new. FULL: a filter of fixed size has no more
-   * room.
+   * Returns for each element whether it was certainly new. Fails with FULL if a filter of fixed
+   * size is at its capacity.
    */
   bloomAdd(
     key: string,
@@ -260,7 +261,9 @@ export class Kv {
     return this.#write(key, ['bloomAdd', this.namespace, key, elements], options, addedOf);
   }
 
-  /** Returns for each element whether it may have been added; false: it certainly was not. */
+  /**
+   * Returns for each element whether it may have been added. False means that it certainly was not.
+   */
   bloomHas(
     key: string,
     elements: readonly KvElement[],
@@ -270,29 +273,29 @@ export class Kv {
   }
 
   /**
-   * Merges the sources into `key`. MISMATCH: they were reserved with different options, or can
-   * grow.
+   * Merges the sources into `key`. Fails with MISMATCH if they were reserved with different
+   * options, or can grow.
    */
   bloomMerge(key: string, sources: readonly string[], options?: CallOptions): Promise<KvStored> {
     const command = ['bloomMerge', this.namespace, key, sources];
     return this.#write(null, command, options, STORED_ONLY);
   }
 
-  /** Null: it does not exist. */
+  /** Describes a Bloom filter. Returns null if it does not exist. */
   bloomInfo(key: string, options?: ReadOptions): Promise<KvBloomFacts | null> {
     return this.#read(['bloomInfo', this.namespace, key], options, BLOOM);
   }
 
   // --- rings
 
-  /** The assignment of vnodes to nodes. Null: there is no such ring. */
+  /** Returns the assignment of vnodes to nodes, or null if there is no such ring. */
   ring(name: string, options?: ReadOptions): Promise<KvRing | null> {
     return this.#read(['ring', this.namespace, name], options, ringOf);
   }
 
   /**
-   * Creates a ring with `size` vnodes (1 to 16,384), without nodes. Conflict: it exists with
-   * another size or strategy.
+   * Creates a ring with `size` vnodes (1 to 16,384) and no nodes. Returns a conflict if it exists
+   * with another size or strategy.
    */
   ringSize(
     name: string,
@@ -305,16 +308,16 @@ export class Kv {
   }
 
   /**
-   * Returns the vnodes that move to the new node; none if it was already in the ring. Null: the
-   * ring has no size yet.
+   * Adds a node and returns the vnodes that move to it, which are none if it was already in the
+   * ring. Returns null if the ring has no size yet.
    */
   ringAdd(name: string, node: string, options?: CallOptions): Promise<KvRinged | null> {
     return this.#write(name, ['ringAdd', this.namespace, name, node], options, RING);
   }
 
   /**
-   * Returns the vnodes that move to the other nodes; none if it was not in the ring. Null: the ring
-   * has no size yet.
+   * Removes a node and returns the vnodes that move to the others, which are none if it was not in
+   * the ring. Returns null if the ring has no size yet.
    */
   ringRemove(name: string, node: string, options?: CallOptions): Promise<KvRinged | null> {
     return this.#write(name, ['ringRemove', this.namespace, name, node], options, RING);
@@ -395,7 +398,7 @@ export class Kv {
     }
   }
 
-  /** `key`: the only key that the command touches; null: there are several. */
+  /** Sends a command. `key` is the only key that it touches, or null if there are several. */
   #write<T>(
     key: string | null,
     command: readonly unknown[],
@@ -422,7 +425,7 @@ export class Kv {
 
 const PUT_OPTIONS = ['ttl', 'keepTtl', 'ifAbsent', 'ifPresent', 'previous', 'anyType'] as const;
 
-/** The options that the state machine needs; null: none. */
+/** Picks the options that the state machine needs. Returns null if there are none. */
 function putOptionsOf(options: PutOptions): PutOptions | null {
   const given = PUT_OPTIONS.filter((name) => options[name] !== undefined);
   if (given.length === 0) return null;

@@ -12,7 +12,7 @@ const UNTRUSTED: ReadonlySet<string> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
-/** Null: the error may be temporary. */
+/** Returns the rejection for a permanent error, or null if the error may be temporary. */
 export function lastingFailure(address: string, error: NodeJS.ErrnoException): Rejection | null {
   const { code = '', message } = error;
   if (/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/.test(code) || /wrong version/.test(message)) {
@@ -29,7 +29,7 @@ function describeCertificateError(code: string, message: string): string | null 
   }
   switch (code) {
     case 'ERR_TLS_CERT_ALTNAME_INVALID':
-      return `its certificate is for another name; connect by one that is in it. ${message}`;
+      return `its certificate is for another name; connect by a name that it lists. ${message}`;
     case 'CERT_HAS_EXPIRED':
       return 'its certificate has expired; renew it, and send the member SIGHUP';
     case 'CERT_NOT_YET_VALID':

@@ -1,7 +1,8 @@
 /**
- * One waiter's place in the queue of a lock: a key with a ttl in the namespace `$waiters`. Each
- * waiter watches only the one before it, so a release wakes one. The queue decides only the order;
- * the lock's own key decides who holds it, also for clients that know no queue.
+ * One waiter's entry in the queue of a lock: a key with a ttl in the namespace `$waiters`. Each
+ * waiter watches only its predecessor, so a release wakes one waiter. The queue decides only the
+ * order. The lock's own key decides who holds it, so a bug here cannot give it two holders, and
+ * clients that ignore the queue are excluded too.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import type { KvDelete, KvPut } from 'seedraft/kv';
@@ -9,10 +10,10 @@ import type { CallOptions, Driver } from './driver.ts';
 import { answeredAs } from './kv-answers.ts';
 
 export const WAITERS = '$waiters';
-/** A waiter that has died holds up the queue for the ttl of its lock, but at most this long, ms. */
+/** A dead waiter blocks the queue for the ttl of its lock, but at most this many ms. */
 const MAX_TTL = 15_000;
 
-/** Closing a client waits for this call, ms. */
+/** The timeout for leaving the queue, in ms. Closing a client waits for that call. */
 const LEAVE_TIMEOUT = 2000;
 
 const SCANNED = answeredAs('scanned');
@@ -25,12 +26,17 @@ export class QueuePlace {
   readonly #driver: Driver;
   readonly #name: string;
   readonly #ttl: number;
-  /** A hash, since a name may be as long as a key, and may begin with another name. */
+  /**
+   * The key prefix. It is a hash, since a name may be as long as a key or begin with another name.
+   */
   readonly #prefix: string;
   readonly #arrival: number;
-  /** Null before the first look at the queue. It stays the same if it expires and is put again. */
+  /**
+   * The waiter's key, chosen when the queue is first read. It is reused if it expires and is put
+   * again.
+   */
   #key: string | null = null;
-  /** When to put the key again, on the own clock. */
+  /** When to put the key again, on the local clock. */
   renewAt = -Infinity;
   /** Whether the key may exist. */
   isQueued = false;
@@ -46,8 +52,8 @@ export class QueuePlace {
   }
 
   /**
-   * The key of the waiter before this one; null: none. The index of the first answer is the time of
-   * arrival. Keys sort from the last waiter to the first, since scans only go forward.
+   * Returns the key of the preceding waiter, or null. The index of the first reply serves as the
+   * arrival time. Keys sort from the last waiter to the first, since scans only go forward.
    */
   predecessor(options: CallOptions): Promise<string | null> {
     const query = ['scan', WAITERS, this.#prefix, 1, this.#key];
@@ -69,7 +75,7 @@ export class QueuePlace {
     return ['delete', WAITERS, this.#key!];
   }
 
-  /** The key was removed, or it is not known whether it was put. */
+  /** Makes a renewal due, because the key was removed or may never have been put. */
   forget(): void {
     this.renewAt = -Infinity;
   }
@@ -79,7 +85,7 @@ export class QueuePlace {
     await this.#driver.ask({ type: 'command', command, apart: this.#key }, options, STORED);
   }
 
-  /** Never rejects: a key that cannot be deleted expires. */
+  /** Leaves the queue. Never rejects, since a key that cannot be deleted expires. */
   async leave(): Promise<void> {
     if (!this.isQueued) return;
     this.isQueued = false;

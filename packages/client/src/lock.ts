@@ -35,7 +35,7 @@ export class Lock {
   #renewAt = -Infinity;
   #timer: NodeJS.Timeout | undefined;
 
-  /** Created by `client.lock`. `takenAt`: the time of the request. */
+  /** Created by `client.lock`. `takenAt` is when the request was sent. */
   constructor(driver: Driver, claim: LockClaim, token: number, ttl: number, takenAt: number) {
     this.name = claim.name;
     this.token = token;
@@ -46,7 +46,7 @@ export class Lock {
     this.#confirm(takenAt);
   }
 
-  /** As far as this process can tell. */
+  /** Whether the lock is held, as far as this process can tell. */
   get isHeld(): boolean {
     return !this.signal.aborted && performance.now() < this.#heldUntil;
   }
@@ -74,7 +74,7 @@ export class Lock {
     await transact(this.#driver, releaseLock(this.#claim), options);
   }
 
-  /** The cluster has carried out a request that was sent at `askedAt`. */
+  /** Extends the lock, after the cluster has confirmed a request that was sent at `askedAt`. */
   #confirm(askedAt: number): void {
     const heldUntil = askedAt + this.#ttl * (1 - CLOCK_MARGIN);
     if (this.signal.aborted || heldUntil <= this.#heldUntil) return;
@@ -103,7 +103,10 @@ export class Lock {
     this.#schedule();
   }
 
-  /** Earlier attempts stay open: each may wait at another member, and any answer helps. */
+  /**
+   * Renews the lock. Earlier attempts stay open: each may be waiting at another member, and any
+   * reply helps.
+   */
   async #renew(askedAt: number): Promise<void> {
     const command = keepLock(this.#claim, this.#ttl);
     try {

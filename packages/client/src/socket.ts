@@ -35,12 +35,12 @@ interface Link {
   readonly address: string;
   readonly socket: net.Socket;
   readonly decoder: FrameDecoder;
-  /** A member has answered, so the port does not belong to another protocol. */
+  /** True once a member has answered, so the port does not serve another protocol. */
   isMembers: boolean;
   unsent: Uint8Array[];
 }
 
-/** Older members close a connection without TLS in this way if they require it. */
+/** Older members that require TLS close a plain connection without an answer. */
 const SILENT_END =
   'the connection was closed without an answer; if the member speaks TLS, give its CA (--tls-ca)';
 
@@ -66,12 +66,14 @@ export class Sockets implements DrivenPort {
     this.#links.set(connection, link);
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
+
     let reason = SILENT_END;
     let rejection: Rejection | null = null;
     socket.on('error', (error: NodeJS.ErrnoException) => {
       reason = error.message === '' ? (error.code ?? 'the connection failed') : error.message;
       rejection = lastingFailure(address, error);
     });
+
     socket.on(this.#tls === null ? 'connect' : 'secureConnect', () => {
       if (this.#links.has(connection)) this.#events.opened(connection);
     });
@@ -107,7 +109,7 @@ export class Sockets implements DrivenPort {
     else link.socket.destroySoon();
   }
 
-  /** The turn is over: writes everything that was sent in it. */
+  /** Writes everything that was sent in this turn. */
   drain(): void {
     for (const link of this.#dirty) this.#write(link);
     this.#dirty.clear();

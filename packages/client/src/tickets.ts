@@ -1,10 +1,12 @@
 /**
- * Joining with tickets, as an operator does it (dissertation 4.2.1, section 6): an id is reserved
+ * Joining with tickets, as an operator does it (dissertation 4.2.1, section 6). An id is reserved
  * for an address, its member starts as a learner and catches up, and all that have caught up become
- * voters by one joint change. A reservation is a learner without a data directory yet, so the log
- * ensures unique ids: an id is assigned when the entry that contains it is committed, and the core
- * accepts none twice. Every step checks the state before it requests a change, so each can be
- * repeated after a lost answer, and by several callers at once.
+ * voters in one joint change.
+ *
+ * A reservation is a learner without a data directory, so the log keeps ids unique: an id is
+ * assigned when its entry is committed, and the core accepts none twice. An unused ticket leaves
+ * that learner behind until it is removed. Every step checks the state before it requests a change,
+ * so each can be repeated after a lost reply, and by several callers at once.
  */
 import type { Configuration, Member, MemberChange, MemberId } from 'seedraft/core';
 import { isConfigurationCommitted, type MemberStatus } from 'seedraft/wire';
@@ -44,7 +46,7 @@ export interface JoinOptions extends CallOptions {
 
 /** The calls that tickets need. The status of the members may be outdated. */
 export interface TicketDesk {
-  /** `address`: the member to ask; default: any. */
+  /** Returns the status of the member at `address`, or by default of any member. */
   status(within: number, address?: string): Promise<MemberStatus>;
   change(
     changes: readonly MemberChange[],
@@ -54,8 +56,8 @@ export interface TicketDesk {
 }
 
 /**
- * An address that is known keeps its id, unless its disk was lost. ADDRESS_IN_USE if a voter is
- * running there, which needs no ticket.
+ * Reserves an id. A known address keeps its id, unless its disk was lost. Fails with ADDRESS_IN_USE
+ * if a voter is running there, which needs no ticket.
  */
 export async function requestId(
   desk: TicketDesk,
@@ -67,6 +69,7 @@ export async function requestId(
   return await patience.until(async (within) => {
     const status = await desk.status(within);
     if (!isConfigurationCommitted(status)) return undefined;
+
     const { members, highestId } = status.configuration;
     const known = members.findLast((member) => isAt(member, peerAddress));
     // A member of the first configuration votes before its directory is recorded.
@@ -75,6 +78,7 @@ export async function requestId(
     if (known !== undefined && !(isTaken && lostDisk)) {
       return ticketOf(status, known.id, peerAddress);
     }
+
     const id = highestId + 1;
     const member = newcomer(id, name ?? `n${id}`, peerAddress);
     await desk.change([{ type: 'add', member }], 'single', patience.left());
@@ -96,8 +100,8 @@ export interface NewMember {
 }
 
 /**
- * Resolves with the id. It protects the addresses as well: any member added since they were checked
- * has taken the next id, so of two concurrent calls for one address one is refused.
+ * Adds a member and resolves with its id. The id also guards the address check: any member added
+ * since has taken the next id, so of two concurrent calls for one address one is refused.
  */
 export async function addMember(
   desk: TicketDesk,
@@ -131,6 +135,7 @@ export async function join(
   await patience.until(async (within): Promise<true | undefined> => {
     const status = await desk.status(within);
     if (!isConfigurationCommitted(status)) return undefined;
+
     const { configuration } = status;
     refuseRemoved(configuration, ids);
     const places = configuration.members.filter(({ id }) => ids.includes(id));
@@ -138,6 +143,7 @@ export async function join(
       await refuseUnknown(desk, status, ids, within);
       return undefined;
     }
+
     const learners = places.filter(({ role }) => role === 'learner');
     if (learners.length === 0) return stayJoint || isLeft(configuration) ? true : undefined;
     const promotions = learners.map(({ id }) => ({ type: 'promote', id }) as const);
@@ -169,10 +175,12 @@ function ticketOf(
   return { clusterId, reservedId, raftAddr, leaderAddr: leaderAddress, peers };
 }
 
-/** ms; a running member answers sooner. */
+/** How long to wait for a member's status, in ms. A running member answers sooner. */
 const LONGEST_LOOK = 1000;
 
-/** A running member has its id and its disk. One that cannot be asked may have lost them. */
+/**
+ * Throws if the member is running, and so still has its disk. An unreachable one may have lost it.
+ */
 async function refuseRunning(desk: TicketDesk, member: Member, within: number): Promise<void> {
   const { id, name, peerAddress, clientAddress, incarnation } = member;
   if (clientAddress === '') return;
@@ -182,7 +190,9 @@ async function refuseRunning(desk: TicketDesk, member: Member, within: number): 
   throw failure('ADDRESS_IN_USE', reason);
 }
 
-/** Refuses a second member at the same address: connections to it would reach the other one. */
+/**
+ * Throws if a member already has one of these addresses, since connections would reach that one.
+ */
 function refuseTaken(
   { members }: Configuration,
   wanted: Pick<Member, 'peerAddress' | 'clientAddress'>,
@@ -202,17 +212,17 @@ function refuseTaken(
 
 const LONGEST_NAME = 256;
 
-/** Refuses values that would remain in the log and can never work. */
+/** Throws for values that would stay in the log and can never work. */
 function refuseFlawed(member: Partial<Pick<Member, 'name' | 'peerAddress'>>): void {
   const { name, peerAddress } = member;
-  const flaw =
-    peerAddress !== undefined && parseAddress(peerAddress) === null
-      ? `${JSON.stringify(peerAddress)} is no address: write host:port, where members will reach it.`
-      : name !== undefined && !isName(name)
-        ? `${JSON.stringify(name)} is no name: give 1 to ${LONGEST_NAME} characters that show, without spaces around them.`
-        : null;
-  if (flaw === null) return;
-  throw failure('INVALID_CHANGE', flaw);
+  if (peerAddress !== undefined && parseAddress(peerAddress) === null) {
+    const reason = `${JSON.stringify(peerAddress)} is not an address: write host:port, where members will reach it.`;
+    throw failure('INVALID_CHANGE', reason);
+  }
+  if (name !== undefined && !isName(name)) {
+    const reason = `${JSON.stringify(name)} is not a valid name: give 1 to ${LONGEST_NAME} printable characters, without spaces around them.`;
+    throw failure('INVALID_CHANGE', reason);
+  }
 }
 
 function isName(text: string): boolean {
@@ -220,8 +230,8 @@ function isName(text: string): boolean {
 }
 
 /**
- * An id is assigned by the same entry that adds its member, so a member that is missing was
- * removed.
+ * Throws if a ticket's member was removed. An id is assigned by the entry that adds its member, so
+ * a missing member with an assigned id must have been.
  */
 function refuseRemoved({ members, highestId }: Configuration, ids: readonly MemberId[]): void {
   const gone = ids.find((id) => id <= highestId && !members.some((member) => member.id === id));
@@ -231,7 +241,8 @@ function refuseRemoved({ members, highestId }: Configuration, ids: readonly Memb
 }
 
 /**
- * The leader's log contains every assigned id; other members, and older views, may not have it yet.
+ * Throws if the leader does not know one of the ids. Its log contains every assigned id, whereas
+ * other members may lag.
  */
 async function refuseUnknown(
   desk: TicketDesk,
@@ -250,8 +261,8 @@ async function refuseUnknown(
 }
 
 /**
- * The entries to remove: where two members have the same address, the earlier one has lost its
- * disk.
+ * Returns the removals of replaced members. Where two have the same address, the earlier one has
+ * lost its disk.
  */
 function oldPlaces(
   { members }: Configuration,
@@ -262,11 +273,11 @@ function oldPlaces(
     .map(({ id }) => ({ type: 'remove', id }));
 }
 
-// --- patience
+// --- retries
 
 /**
- * The leader's answer about the request itself, which does not depend on an outdated view. Another
- * attempt would have the same result.
+ * The leader's own verdict that an id is unknown. It does not come from an outdated view, so it is
+ * not retried.
  */
 class NoSuchMember extends SeedraftError {
   constructor(reason: string) {
@@ -279,8 +290,12 @@ class NoSuchMember extends SeedraftError {
  * answer, an outdated view of the members.
  */
 const PASSING: ReadonlySet<SeedraftErrorCode> = new Set<SeedraftErrorCode>([
-  ...(['CHANGE_IN_FLIGHT', 'LAGGING', 'INVALID_CHANGE', 'UNKNOWN_MEMBER'] as const),
-  ...(['CONNECTION_LOST', 'UNKNOWN_OUTCOME'] as const),
+  'CHANGE_IN_FLIGHT',
+  'LAGGING',
+  'INVALID_CHANGE',
+  'UNKNOWN_MEMBER',
+  'CONNECTION_LOST',
+  'UNKNOWN_OUTCOME',
 ]);
 
 const PAUSE_MS = 50;
@@ -297,19 +312,23 @@ export class Deadline {
   }
 
   /**
-   * The time limit for one call. Learning the result of a change is worth a second more than
-   * allowed.
+   * The timeout for one call. It is at least a second, since learning the result of a change is
+   * worth overrunning the deadline.
    */
   left(): number {
     return Math.max(LAST_CALL_MS, this.#until - performance.now());
   }
 
   /**
-   * Repeats `step` until it returns a value; `undefined`: try again. After the time limit, throws
-   * the last error.
+   * Repeats `step` until it returns something other than undefined. Throws the last error after the
+   * deadline.
    */
   async until<T>(step: (within: number) => Promise<T | undefined>): Promise<T> {
-    let last = new SeedraftError('TIMEOUT', 'TIMEOUT: the members were not there yet.', 'unknown');
+    let last = new SeedraftError(
+      'TIMEOUT',
+      'TIMEOUT: the membership change did not complete in time.',
+      'unknown',
+    );
     for (;;) {
       try {
         const found = await step(this.left());
@@ -320,7 +339,7 @@ export class Deadline {
         last = error;
       }
       if (this.#signal?.aborted === true)
-        throw new SeedraftError('ABORTED', 'ABORTED: it was called off.', 'unknown');
+        throw new SeedraftError('ABORTED', 'ABORTED: the caller aborted the call.', 'unknown');
       if (performance.now() + PAUSE_MS >= this.#until) throw last;
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS * (0.5 + Math.random())));
     }

@@ -8,7 +8,7 @@ import type { Outcome } from './engine/index.ts';
 import { errorOf, failure, SeedraftError } from './error.ts';
 
 export interface WatchEvent {
-  /** Of the entry that caused the event. */
+  /** The index of the entry that caused the event. */
   readonly index: number;
   readonly value: unknown;
 }
@@ -22,7 +22,7 @@ export class Watcher implements AsyncIterableIterator<WatchEvent> {
   #end: SeedraftError | 'done' | null = null;
   #waiting: (() => void) | null = null;
 
-  /** Waits for a member without a time limit. `needsLeader`: see `Ask`. */
+  /** Starts the watch, waiting for a member without a time limit. For `needsLeader`, see `Ask`. */
   constructor(driver: Driver, query: unknown, needsLeader = false) {
     const onEvent = (index: number, value: unknown) => {
       if (this.#kept.length - this.#taken >= MAX_KEPT) this.#overrun();
@@ -68,7 +68,7 @@ export class Watcher implements AsyncIterableIterator<WatchEvent> {
   }
 
   #overrun(): void {
-    const reason = 'More changes came than were taken. Read what is watched anew.';
+    const reason = 'Changes arrived faster than they were read. Read the watched data again.';
     this.#finish(failure('WATCH_LOST', reason));
     this.#stop();
   }
@@ -86,8 +86,9 @@ export class Watcher implements AsyncIterableIterator<WatchEvent> {
 }
 
 /**
- * Yields what `follow` makes of a watch that has begun, and begins anew whenever the watch is lost.
- * `follow` reads the present state first. Ends when the client is closed or the signal aborted.
+ * Runs `follow` on a started watch and yields its output, restarting both whenever the watch is
+ * lost. `follow` must read the current state first. Ends when the client is closed or the signal
+ * aborted.
  */
 export async function* keepWatching<T>(
   driver: Driver,
@@ -115,7 +116,7 @@ export async function* keepWatching<T>(
   return undefined;
 }
 
-/** `done` if the reader or the client ended it. */
+/** Returns the error that ended a watch, or `done` if the reader or the client ended it. */
 function endOf(outcome: Outcome): SeedraftError | 'done' {
   if (outcome.ok || outcome.code === 'ABORTED' || outcome.code === 'CLOSED') return 'done';
   return errorOf(outcome);

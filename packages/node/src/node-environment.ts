@@ -1,7 +1,6 @@
 /**
- * The environment of a node, which exists before it is a member and until it has stopped: clock and
- * turns, ports, storage, log and problems. A joiner needs it to ask for an id, and the member is
- * built on it.
+ * What a node has before it is a member and until it has stopped: clock, turns, listeners, storage,
+ * log and problems. A joining node needs these to request an id; the member is then built on them.
  */
 import type { Socket } from 'node:net';
 import type { StateMachine } from 'seedraft/replica';
@@ -93,6 +92,7 @@ export class NodeEnvironment {
     const { options, settings } = this;
     const { limits, credentials } = settings;
     const { peerTls, clientTls } = credentials;
+
     if (options.peerListen !== null) {
       const tls = peerTls && { material: peerTls, ...this.#refusals('peer') };
       const onPeer = (socket: Socket): void => this.onPeer(socket);
@@ -100,6 +100,7 @@ export class NodeEnvironment {
       if (!peers.ok) return { ...peers, outcome: 'refused' };
       this.peerListener = peers.listener;
     }
+
     if (options.clientListen === null) return null;
     const tls = clientTls && { material: clientTls, ...this.#refusals('client') };
     const most = Math.min(
@@ -116,8 +117,8 @@ export class NodeEnvironment {
   }
 
   /**
-   * Handles connections to a TLS port that fail before the first frame: tells the other side why,
-   * and logs it.
+   * Handles connections to a TLS port that fail before the first frame: logs the reason and sends
+   * it to the other side.
    */
   #refusals(from: 'peer' | 'client'): Omit<TlsAcceptorOptions, 'material' | 'onSecure'> {
     const refused = ({ remoteAddress = '?', remotePort = 0 }: Socket, reason: string): void =>
@@ -131,6 +132,7 @@ export class NodeEnvironment {
       refused(socket, reason);
       turnAway(socket, last);
     };
+
     const isPeer = from === 'peer';
     return {
       onFailed: refused,
@@ -169,6 +171,7 @@ export function joiningOf(environment: NodeEnvironment): Joining {
   const requested: Partial<JoinRequest> = joinRequestOf(start) ?? {};
   const { credentials } = settings;
   const socketContext = environment.socketContext(emptyMetrics());
+
   return {
     storage,
     endpoints: requested.endpoints ?? [],

@@ -318,6 +318,10 @@ export class Member implements RunningNode {
     });
   }
 
+  setIsolated(isolated: boolean): void {
+    this.#takesPart = !isolated;
+  }
+
   takePart(isPart: boolean): void {
     this.#takesPart = isPart;
   }

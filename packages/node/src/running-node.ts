@@ -17,8 +17,8 @@ export interface RunningNode {
   readonly clientAddress: string;
   status(): MemberStatus;
   /**
-   * Sends a request to this member as a client would. The answer is Unknown if the member stops
-   * before it has another one.
+   * Sends a request to this member as a client would. The reply is Unknown if the member stops
+   * first.
    */
   request(request: ClientRequest): Promise<ClientReply>;
   /**
@@ -27,8 +27,9 @@ export interface RunningNode {
    */
   backup(): Promise<LocalBackup>;
   /**
-   * Watches changes. `onLost`: changes were missed or the member stopped, and no more follow. Null
-   * if the state machine does not know this watch.
+   * Watches changes, and returns a function that cancels the watch, or null if the state machine
+   * does not know the query. `onLost` is called if changes were missed or the member stopped; no
+   * more follow.
    */
   watch(query: unknown, notify: Notify, onLost: () => void): (() => void) | null;
   /**
@@ -39,9 +40,11 @@ export interface RunningNode {
   onChange(notify: (role: MemberStatus['role']) => void): () => void;
   metrics(): Promise<NodeMetrics>;
   /**
-   * False: disconnects this member from the others until it is called with true; clients are still
-   * answered. For tests and demonstrations.
+   * Cuts this member off from the others, or reconnects it. Clients are still answered. For tests
+   * and demonstrations.
    */
+  setIsolated(isolated: boolean): void;
+  /** @deprecated Use `setIsolated`, with the opposite value. */
   takePart(isPart: boolean): void;
   /**
    * Takes over a plain TCP connection that was accepted elsewhere, and whose first bytes are those
@@ -49,7 +52,7 @@ export interface RunningNode {
    */
   accept(from: 'peer' | 'client', socket: Socket): void;
   /**
-   * Replaces certificates for new connections: all of them, or none if one cannot be used (throws).
+   * Replaces the certificates for new connections. If one cannot be used, throws and replaces none.
    */
   reloadTls(material: { readonly peers?: TlsMaterial; readonly clients?: TlsMaterial }): void;
   /** Transfers leadership, waits for open requests, and closes; takes at most `limits.stop`. */

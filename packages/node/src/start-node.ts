@@ -22,6 +22,7 @@ export async function startNode(options: NodeOptions): Promise<Starting> {
   if (Array.isArray(settings)) {
     return { ok: false, code: 'INVALID_OPTIONS', sentence: settings.join(' ') };
   }
+
   try {
     const starting = new StartingNode(options, settings as Settings);
     const failure = await starting.run();
@@ -45,7 +46,10 @@ class StartingNode {
     this.#environment = new NodeEnvironment(options, settings);
   }
 
-  /** Null if the start succeeded; `node` then runs. */
+  /**
+   * Starts the member, which is then in `node`. Returns the refusal if that fails, and otherwise
+   * null.
+   */
   async run(): Promise<StorageRefusal | null> {
     try {
       return await this.#start();
@@ -78,7 +82,7 @@ class StartingNode {
     this.node = node;
     if (state === 'disk' || opened.recovered.rows === undefined) return null;
 
-    // The state was on disk, and whether it fits into memory shows while it is read.
+    // The state was on disk. Whether it fits into memory becomes known only while it is read.
     const ending = await Promise.race([node.loaded, node.stopped]);
     if (ending?.code !== 'STATE_TOO_LARGE') return null;
     return { outcome: 'refused', code: ending.code, sentence: ending.sentence };

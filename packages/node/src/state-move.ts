@@ -1,13 +1,13 @@
 /**
- * A start that moves the state between disk and memory: logs it, and completes a move into memory,
- * after which the directory holds nothing that 0.1.0 cannot read.
+ * Handles a start that moves the state between disk and memory. It logs the move, and completes a
+ * move into memory, after which the directory holds nothing that 0.1.0 cannot read.
  */
 import type { Replica } from 'seedraft/replica';
 import type { NodeEnvironment } from './node-environment.ts';
 import type { Cancel } from './runtime/clock.ts';
 import type { OpenedStorage } from './storage/storage.ts';
 
-/** Milliseconds between two looks at a move into memory. */
+/** How often a move into memory is checked for progress, in ms. */
 const POLL_INTERVAL = 100;
 
 const MESSAGES = {
@@ -21,9 +21,9 @@ export class StateMove {
   readonly #environment: NodeEnvironment;
   readonly #replica: Replica;
   readonly #takeSnapshot: () => Promise<unknown>;
-  /** The end of the log at the start. Records of the state on disk may lie anywhere before it. */
+  /** The end of the log at the start. The saved rows may be at any index up to this one. */
   readonly #lastIndex: number;
-  /** Null: no move into memory is under way. */
+  /** Resolves when the move into memory is complete. Null if none is in progress. */
   #finished: Promise<void> | null = null;
   #finish: () => void = () => {};
   #areRowsForgotten: boolean;
@@ -59,7 +59,10 @@ export class StateMove {
     this.#poll();
   }
 
-  /** What a graceful stop waits for; null: nothing, or the move needs the other members first. */
+  /**
+   * The promise that a graceful stop waits for. Null if there is no move, or it needs other
+   * members.
+   */
   get finishing(): Promise<void> | null {
     return this.#replica.appliedIndex >= this.#neededIndex ? this.#finished : null;
   }

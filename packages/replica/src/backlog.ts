@@ -1,20 +1,22 @@
 /**
- * Committed entries that wait for the state: a snapshot is being read into it, or it waits for
- * rows. They stay in the log. If they take too much memory there, the core gives them up, and they
- * are read back from the disk, a part at a time.
+ * Committed entries that cannot be applied yet, because a snapshot is being loaded or rows are
+ * being read. They stay in the log. If they take too much memory there, the core unloads them, and
+ * they are read back from disk in parts.
  */
 import type { Entry, Index } from 'seedraft/core';
 import { logUnreadable } from './contract/stopped.ts';
 import type { Member } from './member.ts';
 
-/** Entries read at once. Their size is limited like that of messages in flight. */
+/**
+ * How many entries are read at once. Their total size is limited like that of messages in flight.
+ */
 const MAX_ENTRIES = 4096;
 
 export class Backlog {
   readonly #member: Member;
   /** The last committed entry. */
   #end: Index = 0;
-  /** Entries from here on are being read; 0: none are. */
+  /** The first index of the read in progress, or 0 if there is none. */
   #asked: Index = 0;
   /** Entries that were read, and the index of the first. */
   #read: readonly Entry[] = [];
@@ -24,7 +26,7 @@ export class Backlog {
     this.#member = member;
   }
 
-  /** These entries follow those that wait. */
+  /** Appends newly committed entries. */
   add(entries: readonly Entry[]): void {
     this.#end = entries[entries.length - 1]!.index;
   }
@@ -34,8 +36,8 @@ export class Backlog {
   }
 
   /**
-   * The entries to apply next, each once the one before it is applied. Those that must be read
-   * first follow after `arrived`.
+   * Yields the entries to apply, each after the previous one was applied. Stops at an entry that
+   * must be read from disk; iterate again after `arrived`.
    */
   *[Symbol.iterator](): Generator<Entry, undefined> {
     for (let next = this.#next(); next !== undefined; next = this.#next()) yield next;
@@ -53,7 +55,7 @@ export class Backlog {
     return entry;
   }
 
-  /** Takes entries that were read from the disk. False: they are for somebody else. */
+  /** Takes entries that were read from disk. Returns false if the backlog did not request them. */
   arrived(from: Index, entries: readonly Entry[]): boolean {
     if (from !== this.#asked) return false;
     this.#asked = 0;

@@ -8,7 +8,9 @@ import type { Replica } from './replica.ts';
 import type { Watch } from './state/watches.ts';
 
 export interface WatchConnection {
-  /** Sends an event. A code: it could not be sent, which ends the watch. Must not throw. */
+  /**
+   * Sends an event. Returns a code if it could not be sent, which ends the watch. Must not throw.
+   */
   event(requestId: number, index: Index, value: unknown): ClientRefusalCode | null;
   /** Sends the reply that ends a watch. */
   reply(requestId: number, reply: ClientReply): void;
@@ -50,13 +52,15 @@ export class ClientWatches {
     this.#send(requestId, watch.index, null);
   }
 
-  /** The client's wish. A watch that has ended already has had its reply. */
+  /**
+   * Cancels a watch at the client's request. A watch that has already ended gets no second reply.
+   */
   cancel(requestId: number): void {
     if (!this.#open.has(requestId)) return;
     this.#end(requestId, { type: 'Ok', index: this.#replica.appliedIndex, value: null });
   }
 
-  /** The connection has ended, so nothing is sent. */
+  /** Cancels all watches without replies, because the connection has ended. */
   close(): void {
     for (const watch of this.#open.values()) watch.cancel();
     this.#open.clear();

@@ -1,7 +1,7 @@
 /**
- * The parts that the components of one member share: its core, its replicated state, its ports, and
- * the inbox of the main loop. A component that wants to tell the core something puts it into the
- * inbox. Only the loop (replica.ts) executes steps, one after the other.
+ * What the components of one member share: its core, its replicated state, its ports, and the inbox
+ * of the main loop. Components never call the core directly; they put inputs into the inbox, and
+ * only the loop (replica.ts) executes steps, one at a time.
  */
 import type { Entry, Index, MemberId, Message, Raft, RaftConfig } from 'seedraft/core';
 import type { Meet } from './contract/messages.ts';
@@ -19,7 +19,7 @@ interface RequestInput {
   readonly asked: readonly AskedRequest[];
 }
 
-/** Inputs of the founding, before the core may hear anything. */
+/** Bootstrap inputs, which are handled before the core receives any message. */
 export type BootstrapInput =
   | {
       readonly type: 'Met';
@@ -30,7 +30,7 @@ export type BootstrapInput =
   | { readonly type: 'BootstrapWritten'; readonly at: number }
   | { readonly type: 'BootstrapFailed'; readonly at: number; readonly code: string };
 
-/** Answers of the database of a state on disk. */
+/** Completions of the row store of a state on disk. */
 export type RowsInput =
   | {
       readonly type: 'RowsRead';
@@ -88,7 +88,7 @@ export class Member {
   readonly store: Store;
   readonly tracer: Tracer | undefined;
   readonly inbox: Input[] = [];
-  /** Reading of the own clock when the current input arrived. */
+  /** The local clock reading when the current input arrived. */
   now: number;
   #lastId = 0;
 
@@ -115,7 +115,7 @@ export class Member {
     return this.raft.role === 'leader';
   }
 
-  /** The state has jumped, and the log has not followed yet (index-jump.ts). */
+  /** Whether the state has jumped and the log has not followed yet (membership/index-jump.ts). */
   get isAheadOfLog(): boolean {
     return this.state.index > this.raft.log.lastIndex;
   }

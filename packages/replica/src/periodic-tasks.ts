@@ -22,7 +22,7 @@ export class PeriodicTasks {
   readonly #jump: IndexJump;
 
   /**
-   * `spacing` limits each task to once per heartbeat, so that none can flood the log or the disk.
+   * Each task runs at most once per heartbeat interval, so that none can flood the log or the disk.
    */
   constructor(
     member: Member,
@@ -44,7 +44,7 @@ export class PeriodicTasks {
     this.#tickEntries = new TickEntries(state.time, config.heartbeatInterval);
   }
 
-  /** When the next task is due, on the member's own clock in ms; Infinity: none. */
+  /** When the next task is due, on the local clock in ms; Infinity if there is none. */
   get dueAt(): number {
     const rows = this.#member.state.disk?.dueAt ?? Infinity;
     const dueAt = Math.min(this.writes.dueAt, this.#snapshots.dueAt, rows);
@@ -56,6 +56,7 @@ export class PeriodicTasks {
   doDue(at: number): void {
     if (this.writes.dueAt <= at) this.writes.retry();
     if (this.#snapshots.dueAt <= at) this.#snapshots.retry();
+
     const member = this.#member;
     if (!member.isLeader) return;
     if (this.#jump.isPending) {
@@ -72,7 +73,7 @@ export class PeriodicTasks {
     if (this.raiseLevel.dueAt <= at) member.put(this.raiseLevel.propose(at, member.nextId()));
   }
 
-  /** Entries were applied, so deadlines may have changed. */
+  /** Updates the deadlines after entries were applied. */
   onStateChanged(): void {
     const { state, now } = this.#member;
     this.#tickEntries.expect(state.sessions.nextDeadline, state.machineDeadline);
@@ -80,7 +81,7 @@ export class PeriodicTasks {
   }
 
   /**
-   * The core finished a proposal. True if it came from one of these tasks; a failed one is proposed
+   * Ends a proposal and returns whether it came from one of these tasks. A failed one is proposed
    * again when due.
    */
   ended(id: number): boolean {

@@ -217,12 +217,12 @@ export class Replica {
     return this.#chores.incarnations.refused;
   }
 
-  /** Not null while this first member must not make any promise (founding.ts). */
+  /** Not null while this initial member must not make any promise (founding.ts). */
   get founding(): BootstrapStatus | null {
     return this.#founding.status;
   }
 
-  /** When to call `tick` next, on the own clock in ms; Infinity: never. */
+  /** When to call `tick` next, on the local clock in ms; Infinity: never. */
   get deadline(): number {
     if (this.#founding.isUnderWay) return this.#founding.dueAt;
     return Math.min(this.raft.deadline, this.#chores.dueAt);

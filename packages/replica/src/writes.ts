@@ -13,7 +13,7 @@ export class Writes {
   readonly #spacing: number;
   /** Unfinished writes, by seq. */
   readonly #outstanding: Persist[] = [];
-  /** When to try again, on the own clock; Infinity: the disk is not known to be full. */
+  /** When to retry, on the local clock; Infinity unless the disk is known to be full. */
   #retryAt = Infinity;
 
   constructor(store: Store, spacing: number) {
@@ -37,7 +37,8 @@ export class Writes {
   }
 
   /**
-   * The disk is full. Writes that were issued together may each report it; the first report counts.
+   * Notes that the disk is full. Writes issued together may each report it; the first report
+   * counts.
    */
   failed(at: number): void {
     if (this.#retryAt === Infinity) this.#retryAt = at + this.#spacing;

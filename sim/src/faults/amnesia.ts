@@ -4,8 +4,8 @@
  * it can vote or acknowledge anything a second time. The atlas permits this fault only where the
  * complete loss of the disk would be survivable.
  *
- * The only initial voter is excluded. Its old flags bootstrap a cluster of one, which needs no other
- * votes, so no other member could refuse it. That is a known limit, not a safe case.
+ * The only initial voter is excluded. Its old flags bootstrap a cluster of one, which needs no
+ * other votes, so no other member could refuse it. That is a known limit, not a safe case.
  */
 import { z } from 'zod';
 import { defineFault } from './define.ts';

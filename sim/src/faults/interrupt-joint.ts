@@ -23,8 +23,8 @@ export const interruptJoint = defineFault({
     demote: z.array(target()).default([]),
     leave: duration().optional(),
     /**
-     * `committed` crashes the leader after the joint configuration is committed, and before the entry
-     * that leaves it is. By default it crashes as soon as it has the joint configuration.
+     * `committed` crashes the leader after the joint configuration is committed, and before the
+     * entry that leaves it is. By default it crashes as soon as it has the joint configuration.
      */
     when: z.literal('committed').optional(),
     /** Time until the crashed leader restarts. */

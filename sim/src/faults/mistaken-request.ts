@@ -1,6 +1,6 @@
 /**
- * An operator asks a member for an impossible membership change, or for something that only a leader
- * can do. Must stay recoverable: the member refuses, and nothing changes.
+ * An operator asks a member for an impossible membership change, or for something that only a
+ * leader can do. Must stay recoverable: the member refuses, and nothing changes.
  */
 import type { Member, MemberChange, MemberId } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';

@@ -1,8 +1,8 @@
 /**
  * A member's disk is rolled back to an older copy: everything on it is intact, but entries that the
- * member acknowledged are missing. Must stay recoverable: raft/old-copies.ts ensures that the member
- * first hears from a leader that remembers those entries, and the atlas permits the fault only while
- * the other voters hold a quorum of intact copies.
+ * member acknowledged are missing. Must stay recoverable: raft/old-copies.ts ensures that the
+ * member first hears from a leader that remembers those entries, and the atlas permits the fault
+ * only while the other voters hold a quorum of intact copies.
  */
 import { z } from 'zod';
 import type { Fault, RaftFaultWorld } from '../engine/fault.ts';

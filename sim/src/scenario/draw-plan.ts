@@ -215,8 +215,8 @@ function withoutCrashSite(planned: FaultPlan): FaultPlan {
 }
 
 /**
- * Plans a run without Raft: its settings, snapshots, turns and membership stay at calm defaults, and
- * its faults are never drawn. `divisor` scales down the drawn client load and duration.
+ * Plans a run without Raft: its settings, snapshots, turns and membership stay at calm defaults,
+ * and its faults are never drawn. `divisor` scales down the drawn client load and duration.
  */
 function planProtocol(scenario: Scenario, seed: string, protocol: Peers, divisor = 1): Plan {
   const base = beginPlan(scenario, seed, classesFor(protocol));

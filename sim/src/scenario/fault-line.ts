@@ -13,8 +13,8 @@ import { keysOf } from './schema-walk.ts';
 
 export interface FaultLine {
   /**
-   * The id on which the random draws of this fault depend. If null, its position in the file is used.
-   * A shrunk plan keeps its ids.
+   * The id on which the random draws of this fault depend. If null, its position in the file is
+   * used. A shrunk plan keeps its ids.
    */
   readonly id: number | null;
   readonly at: number;

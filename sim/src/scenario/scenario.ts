@@ -11,8 +11,9 @@ export type ScenarioResult =
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
 /**
- * Checks a scenario against the schema, and then for consistency. Never throws: returns all problems
- * of the first check that finds any. Pass `members` if the user's system decides their names.
+ * Checks a scenario against the schema, and then for consistency. Never throws: returns all
+ * problems of the first check that finds any. Pass `members` if the user's system decides their
+ * names.
  */
 export function readScenario(value: unknown, members?: readonly string[]): ScenarioResult {
   const parsed = scenarioSchema.safeParse(value, { reportInput: true });

@@ -14,8 +14,8 @@ import type { Scenario } from './schema.ts';
 import { fieldOf, metaOf, unwrap } from './schema-walk.ts';
 
 /**
- * Returns all problems of a scenario that matches the schema, or none if it can run. `own` names the
- * members if the user's system decides them.
+ * Returns all problems of a scenario that matches the schema, or none if it can run. `own` names
+ * the members if the user's system decides them.
  */
 export function validate(scenario: Scenario, own?: readonly string[]): Problem[] {
   const members = membersOf(scenario, own);

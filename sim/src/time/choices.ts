@@ -122,8 +122,8 @@ export class ChoiceLog {
   }
 
   /**
-   * Adds an event. Returns true if a checkpoint is due: the caller then adds its state with `mix`, and
-   * calls `checkpoint`.
+   * Adds an event. Returns true if a checkpoint is due: the caller then adds its state with `mix`,
+   * and calls `checkpoint`.
    */
   add(kind: number, time: number, a: number, b: number, ordinal: number): boolean {
     const first = (kind | (a << 8)) ^ Math.imul(b, 0x100_0000);

@@ -25,8 +25,8 @@ export class AddressBook {
   #isKnown = false;
 
   /**
-   * `turn`: the position of the first address to try, so that clients that start at the same time
-   * do not all connect to the same member.
+   * `start` is the position of the first address to try, so that clients that start together do not
+   * all connect to the same member.
    */
   constructor(given: readonly string[], turn: number) {
     this.#given = given;
@@ -39,8 +39,8 @@ export class AddressBook {
   }
 
   /**
-   * Client addresses of the members in the configuration. A member configured to listen on any free
-   * port may report port 0.
+   * Replaces the learned addresses with those of the configuration. Port 0, which a member that
+   * listens on any free port may report, is skipped.
    */
   learn(told: readonly string[]): void {
     const dialable = told.filter((address) => parseAddress(address) !== null);
@@ -52,7 +52,7 @@ export class AddressBook {
     }
   }
 
-  /** A member reports this leader address. False: it is ignored for now. */
+  /** Takes the leader's address as reported by a member. Returns false if it is ignored for now. */
   suggest(at: number, address: string): boolean {
     if (parseAddress(address) === null) return false;
     const failedAt = this.#failedAt.get(address);
@@ -88,14 +88,14 @@ export class AddressBook {
     this.#rejections.delete(address);
   }
 
-  /** The member at this address rejects the client. */
+  /** Records that the member at this address rejects the client. */
   rejected(address: string, rejection: Rejection): void {
     this.#rejections.set(address, rejection);
   }
 
   /**
-   * The reason why no remaining member can answer; null: one may. Until a member has accepted this
-   * client, a rejection counts more than members that cannot be reached. The next attempt tries all
+   * Returns why no member can serve this client, or null if one still may. Until some member has
+   * accepted the client, a rejection outweighs unreachable members. The next attempt tries all
    * again.
    */
   verdict(): Rejection | null {

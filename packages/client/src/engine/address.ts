@@ -1,11 +1,11 @@
 /** Throws a TypeError that shows how an address is written. */
 export function assertAddress(address: string): void {
   if (parseAddress(address) === null) {
-    throw new TypeError(`${address} is no address: write host:port`);
+    throw new TypeError(`${address} is not an address: write host:port`);
   }
 }
 
-/** Parses `host:port` or `[v6]:port`; null: neither. */
+/** Parses `host:port` or `[v6]:port` as an address to dial. Returns null if it is neither. */
 export function parseAddress(address: string): { host: string; port: number } | null {
   const match = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})$/.exec(address);
   if (match === null) return null;

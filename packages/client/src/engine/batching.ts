@@ -1,32 +1,34 @@
 /**
  * Selects the waiting commands that share one entry, since an entry with twenty commands costs a
- * cluster little more than an entry with one. No command waits for others. Invariants: commands of
- * one group touch different data (`apart`), so that each has the same answer and effect as alone,
- * and no two versions of the same data have the same index; commands are sent in the order of their
- * calls.
+ * cluster little more than an entry with one. No command waits for others to arrive.
+ *
+ * Invariants: commands are sent in the order of their calls. The commands of a group touch
+ * different data (`apart`), so each has the same result as it would alone, and no two versions of
+ * the same data get the same index.
  */
 import { MAX_DEPTH } from 'seedraft/codec';
 import type { Call } from './call.ts';
 import type { Fifo } from './fifo.ts';
 
 export interface Batching {
-  /** 1: every command is sent alone. */
+  /** With 1, every command is sent alone. */
   readonly maxCommands: number;
   /** Approximate limit. A larger command is sent alone. */
   readonly maxBytes: number;
 }
 
 /**
- * The calls whose commands go into the next request; empty: none is waiting. Settled calls are
- * dropped.
+ * Takes the calls whose commands go into the next request, if any are waiting. Drops settled calls.
  */
 export function nextGroup(waiting: Fifo<Call>, { maxCommands, maxBytes }: Batching): Call[] {
   dropSettled(waiting);
   const first = waiting.shift();
   if (first === undefined) return [];
+
   const group = [first];
   const apart = apartOf(first);
   if (apart === null || maxCommands <= 1) return group;
+
   const met = new Set([apart]);
   let bytes = sizeOf(first);
   for (dropSettled(waiting); group.length < maxCommands; dropSettled(waiting)) {
@@ -52,8 +54,8 @@ function apartOf({ ask }: Call): string | null {
 }
 
 /**
- * Infinity: the command has a cycle or a getter that throws. It is sent alone, and the codec says
- * why it refuses it.
+ * Estimates a command's size. Returns Infinity if it has a cycle or a getter that throws, so that
+ * it is sent alone and the codec reports the error.
  */
 function sizeOf({ ask }: Call): number {
   try {

@@ -9,9 +9,9 @@ import type { Unit } from './unit.ts';
 
 export type Ask =
   /**
-   * `apart`: commands with different texts here do not touch the same data, and may share a batch;
-   * null: never shared. Commands on the same data must not share one, since all commands of a batch
-   * have the same index, and a state machine may use the index as a version.
+   * A command. Commands with different `apart` keys touch different data and may share a batch;
+   * with null, it is always sent alone. Commands on the same data must not share one, since all
+   * commands of a batch have the same index, and a state machine may use the index as a version.
    */
   | {
       readonly type: 'command';
@@ -20,7 +20,7 @@ export type Ask =
       /** True for a result that had no effect, and may differ if the command is sent alone. */
       readonly retryAlone?: (result: unknown) => boolean;
     }
-  /** One entry. */
+  /** Several commands in one entry. */
   | { readonly type: 'batch'; readonly commands: readonly unknown[] }
   | { readonly type: 'query'; readonly mode: ReadMode; readonly query: unknown }
   | {
@@ -29,10 +29,10 @@ export type Ask =
         ClientRequest | NodeRequest,
         { type: 'ChangeMembership' | 'TransferLeadership' | 'Snapshot' | 'Entries' | 'RaiseLevel' }
       >;
-      /** The only member to ask; null: the leader. */
+      /** The only member to ask, or null for the leader. */
       readonly address: string | null;
     }
-  /** Null: any member. */
+  /** The status of the member at `address`, or of any member if that is null. */
   | { readonly type: 'status'; readonly address: string | null }
   /** Settled when the watch ends. `onEvent` gets the first event with value null. */
   | {
@@ -40,7 +40,8 @@ export type Ask =
       readonly query: unknown;
       readonly onEvent: (index: number, value: unknown) => void;
       /**
-       * Fails with WATCH_LOST if its member knows no leader: it may be cut off, and hear nothing.
+       * If true, fails with WATCH_LOST when its member knows no leader: that member may be cut off,
+       * and never see another change.
        */
       readonly needsLeader?: boolean;
     }
@@ -57,13 +58,13 @@ export type LocalCode =
   | 'QUEUE_FULL'
   /** The connection ended while a request was open that must not be repeated. */
   | 'CONNECTION_LOST'
-  /** The leader lost its office while a request was open that must not be repeated. */
+  /** The leader lost its leadership while a request was open that must not be repeated. */
   | 'UNKNOWN_OUTCOME'
   /** The member's answer does not fit the request. */
   | 'BAD_REPLY'
   | FinalCode;
 
-/** A member rejects this client, and waiting does not help. */
+/** Codes with which a member rejects this client, and retrying does not help. */
 const FINAL_CODES = [
   'UNAUTHORIZED',
   'WRONG_CLUSTER',
@@ -92,7 +93,7 @@ export interface Answered {
 export interface Failure {
   readonly ok: false;
   readonly code: FailureCode;
-  /** A sentence that names the remedy. */
+  /** A message that names the cause and the remedy. */
   readonly reason: string;
   /**
    * `not applied`: the call had no effect and never will have one, which is always true of a read.
@@ -104,7 +105,7 @@ export type Outcome = Answered | Failure;
 
 export class Call {
   readonly ask: Ask;
-  /** On the engine's clock, ms; Infinity: none. Set to Infinity once a watch has started. */
+  /** The deadline on the engine's clock in ms, or Infinity, as it is once a watch has started. */
   deadline: number;
   readonly #onSettled: (outcome: Outcome) => void;
   /** False once settled. */

@@ -1,9 +1,11 @@
 /**
  * One connection: its open requests, its credits, and whether the member still responds. It makes
- * no decisions about calls. Every member answers a Status request by itself, so one is sent after a
- * short silence (a probe). A member that does not answer it soon is silent: it may be slow or gone,
- * so the connection stays open while other members are asked. If it remains silent, the connection
- * is closed.
+ * no decisions about calls.
+ *
+ * After a short silence the client sends a probe: a Status request, which every member answers
+ * locally. A member that does not answer it soon is *silent*. It may be slow or gone, so the
+ * connection stays open, and late replies count, while other members are asked. If it remains
+ * silent, the connection is closed.
  */
 import type { Unit } from './unit.ts';
 
@@ -11,8 +13,8 @@ export interface ConnectionTimeouts {
   /** Time until the welcome, ms. */
   readonly dial: number;
   /**
-   * ms. A member that sends nothing for half of this time is silent, and after three times this
-   * value its connection is closed.
+   * A member that sends nothing for half this time (ms) is silent. After three times this value its
+   * connection is closed.
    */
   readonly silence: number;
 }
@@ -44,14 +46,14 @@ export class Connection {
    */
   unfitUntil = 0;
   /**
-   * The time when the member was last heard while requests were open, or when the connection was
-   * last idle.
+   * When the member last sent something while requests were open, or when the connection was last
+   * idle.
    */
   quietSince: number;
-  /** Not heard for too long, but not closed yet. */
+  /** True if the member has been unresponsive for too long, but the connection is still open. */
   isSilent = false;
   #probedAt = -1;
-  /** Bytes sent since the member was last heard. */
+  /** Bytes sent since the member last sent something. */
   #unheardBytes = 0;
   #nextRequestId = 1;
   #watches = 0;
@@ -67,7 +69,7 @@ export class Connection {
     return this.used < this.credits;
   }
 
-  /** 0: silent; 1: it may answer; 2: it is connected. */
+  /** Ranks the connection: 0 if silent, 1 if still connecting, 2 if ready. */
   get fitness(): 0 | 1 | 2 {
     if (this.isSilent) return 0;
     return this.state === 'ready' ? 2 : 1;
@@ -99,14 +101,14 @@ export class Connection {
     return requestId;
   }
 
-  /** The first event of a watch arrived, which returns its credit. */
+  /** Marks a watch as started. Its first event returns its credit. */
   watching(unit: Unit): void {
     unit.isWatching = true;
     this.used -= 1;
     this.#watches += 1;
   }
 
-  /** Undefined: no such request is open here. */
+  /** Ends a request and returns its unit, or undefined if it is not open here. */
   end(requestId: number): Unit | undefined {
     const unit = this.open.get(requestId);
     if (unit === undefined) return undefined;
@@ -126,13 +128,13 @@ export class Connection {
     return units;
   }
 
-  /** 0: it is not open here. */
+  /** Returns the unit's request id, or 0 if it is not open here. */
   idOf(unit: Unit): number {
     for (const [requestId, open] of this.open) if (open === unit) return requestId;
     return 0;
   }
 
-  /** The time of the next `check`, ms; Infinity: never. */
+  /** When to call `check` next, in ms; Infinity if never. */
   deadline({ dial, silence }: ConnectionTimeouts): number {
     const short = Math.ceil(silence / 4);
     if (this.state !== 'ready') return this.startedAt + (this.isSilent ? dial : 2 * short);
@@ -147,8 +149,8 @@ export class Connection {
   }
 
   /**
-   * `probe`: send a Status request. `silent`: ask other members too. `dead`: close it. Each is
-   * returned once.
+   * Returns what to do now, each verdict once: on `probe` send a Status request, on `silent` ask
+   * other members too, and on `dead` close the connection.
    */
   check(at: number, patience: ConnectionTimeouts): 'fine' | 'probe' | 'silent' | 'dead' {
     if (at < this.deadline(patience)) return 'fine';

@@ -3,7 +3,9 @@ import { CodecError } from 'seedraft/codec';
 import { type ClientFrame, encodeClient, HEADER_BYTES } from 'seedraft/wire';
 import type { Unsendable } from './port.ts';
 
-/** `maxRequestBytes`: payload limit of one request; members close the connection on larger ones. */
+/**
+ * `maxRequestBytes` is the payload limit of a request. Members close the connection on larger ones.
+ */
 export function encodeWithin(frame: ClientFrame, maxRequestBytes: number): Uint8Array | Unsendable {
   let bytes: Uint8Array;
   try {

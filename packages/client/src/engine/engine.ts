@@ -1,10 +1,13 @@
 /**
- * The client without sockets, timers or promises: calls and frames are inputs, frames and outcomes
- * are outputs, and the same inputs give the same outputs. Every input has `at`, a monotonic clock
- * in whole milliseconds. Inputs only record work; `flush` does it, once for many inputs, so that
- * commands of one turn of the driver can share a request. Invariants: each call is settled exactly
- * once, by its deadline at the latest; a failure with `not applied` remains true; a write is
- * applied at most once, and exactly once if it is answered.
+ * The client without sockets, timers or promises. Calls and frames are inputs, frames and outcomes
+ * are outputs, and the same inputs give the same outputs. `at` is a monotonic clock in whole
+ * milliseconds. Inputs only record work and `flush` does it, so that the commands of one turn of
+ * the driver can share a request.
+ *
+ * Invariants:
+ * - Each call is settled exactly once, by its deadline at the latest.
+ * - A failure that says `not applied` remains true.
+ * - A write is applied at most once, and exactly once if it is answered.
  */
 import type {
   ClientFrame,
@@ -30,11 +33,12 @@ import { verdictOn } from './verdict.ts';
 export interface EngineOptions extends LinkOptions {
   /** At least one, `host:port`. */
   readonly endpoints: readonly string[];
-  /** Of sessions, ms of cluster time; null: writes are sent once, without a session. */
+  /**
+   * The session timeout in ms of cluster time. If null, writes are sent once, without a session.
+   */
   readonly sessionTimeout: number | null;
   /**
-   * Most requests of a session that are open at a time. Default: half of the results that members
-   * store.
+   * The maximum number of open requests in a session. Default: half the results that members store.
    */
   readonly window?: number;
   readonly maxCalls: number;
@@ -78,7 +82,7 @@ export class Engine {
     return this.#isEnded;
   }
 
-  /** The time of the next `tick` and `flush` if nothing else happens, ms; Infinity: never. */
+  /** When to call `tick` and `flush` next if nothing else happens, in ms; Infinity if never. */
   deadline(at: number): number {
     if (this.#isEnded) return Infinity;
     const first = Math.min(
@@ -99,7 +103,7 @@ export class Engine {
     else this.#outbox.put(at, call);
   }
 
-  /** The caller no longer waits for the call. */
+  /** Aborts a call that its caller no longer waits for. */
   abort(call: Call): void {
     this.#giveUp(call, 'ABORTED');
     if (++this.#aborted < SWEEP_AT) return;
@@ -107,13 +111,13 @@ export class Engine {
     this.#outbox.sweep();
   }
 
-  /** The connection can send frames now. */
+  /** Reports that a connection can send frames. */
   opened(id: number): void {
     const connection = this.#links.get(id);
     if (connection?.state === 'dialing') this.#links.opened(connection);
   }
 
-  /** Bytes arrived, perhaps not a complete frame yet. */
+  /** Reports that bytes arrived, even if not a complete frame. */
   heard(at: number, id: number): void {
     this.#links.get(id)?.heard(at);
   }
@@ -126,8 +130,8 @@ export class Engine {
   }
 
   /**
-   * The connection has ended, or could not be established; `reason` is for people. `rejection`: the
-   * member will never accept this client.
+   * Reports that a connection has ended or could not be established. `reason` is for display. A
+   * `rejection` means that the member will never accept this client.
    */
   closed(at: number, id: number, reason: string, rejection: Rejection | null = null): void {
     const connection = this.#links.get(id);
@@ -180,7 +184,7 @@ export class Engine {
     else if (frame.type === 'event' && isGreeted) this.#onEvent(connection, frame);
     else if (frame.type === 'credit' && isGreeted) connection.credits += frame.change;
     else if (frame.type === 'cluster' && isGreeted) this.#onNews(at, frame);
-    else this.#hangUp(at, connection, `a ${frame.type} came out of turn`);
+    else this.#hangUp(at, connection, `received an unexpected ${frame.type} frame`);
   }
 
   #onGoodbye(at: number, connection: Connection, goodbye: Goodbye): void {
@@ -202,6 +206,7 @@ export class Engine {
       const never = `${connection.address} could not be asked (${reason}). Check that this member runs, and that this is its address.`;
       this.#outbox.fail(unit, 'CONNECTION_LOST', unit.doubt ? '' : never);
     }
+
     if (rejection !== null) this.#book.rejected(connection.address, rejection);
     const verdict = this.#book.verdict();
     if (verdict === null) return;
@@ -210,8 +215,8 @@ export class Engine {
   }
 
   /**
-   * Requests a sign of life and the members' addresses. Without a credit nothing can be sent, and
-   * only the silence counts.
+   * Sends a Status request, which shows that the member is alive and lists the members' addresses.
+   * Without a credit nothing can be sent, and only the silence counts.
    */
   #probe(at: number, connection: Connection): void {
     if (connection.hasCredit) this.#outbox.submit(at, connection, new Unit('probe', []));
@@ -230,7 +235,7 @@ export class Engine {
     }
   }
 
-  /** Ends the watches that need a leader, and lets their successors begin at another member. */
+  /** Ends the watches that need a leader, so that they are restarted at another member. */
   #onLeaderless(at: number, connection: Connection): void {
     for (const { isWatching, calls } of connection.open.values()) {
       const [call] = calls;
@@ -242,8 +247,8 @@ export class Engine {
   }
 
   /**
-   * The member responds but opens no session, which every write needs, so another one is asked. A
-   * late answer is ignored.
+   * Moves on from a member that responds but opens no session, which every write needs. A late
+   * reply is ignored.
    */
   #onNoSession(at: number, opening: Unit): void {
     const { connection } = opening;
@@ -259,7 +264,7 @@ export class Engine {
     const isLatest = connection.open.get(frame.requestId)?.connection === connection;
     const unit = connection.end(frame.requestId);
     const { reply } = frame;
-    if (unit === undefined) this.#hangUp(at, connection, 'a reply came that nobody waits for');
+    if (unit === undefined) this.#hangUp(at, connection, 'received a reply to an unknown request');
     else if (reply.type === 'Ok') {
       const isLeaders = !unit.isLocal && unit.kind !== 'probe' && unit.address === null;
       if (isLatest && isLeaders) this.#links.progress();
@@ -338,8 +343,8 @@ export class Engine {
   }
 
   /**
-   * Refused permanently: this submission had no effect. `doubt` records whether earlier ones may
-   * have had one.
+   * Handles a permanent refusal. This submission had no effect; `doubt` records whether earlier
+   * ones may have had one.
    */
   #onFinal(at: number, unit: Unit, code: Refusal['code'], reason: string): void {
     if (unit.kind === 'open session') this.#outbox.failWrites(code, reason);
@@ -354,8 +359,8 @@ export class Engine {
   }
 
   /**
-   * The submission certainly had no effect. The unit waits for another one; the client's own
-   * requests are repeated when they are next due.
+   * Queues a unit for another submission. The client's own requests are instead repeated when they
+   * are next due.
    */
   #again(at: number, unit: Unit): void {
     if (unit.kind === 'open session') this.#sessions.notOpened(unit);
@@ -364,8 +369,8 @@ export class Engine {
   }
 
   /**
-   * The submission may have had an effect. It may only be repeated if members can recognise the
-   * repetition.
+   * Handles a submission that may have had an effect. It is repeated only if members can recognise
+   * the repetition.
    */
   #inDoubt(at: number, unit: Unit, code: LocalCode): void {
     unit.doubt = true;
@@ -388,8 +393,8 @@ export class Engine {
   }
 
   /**
-   * The address of a leader that cannot be reached is soon ignored, so outdated news from an
-   * isolated member does little harm.
+   * Takes a member's update about leader and addresses. An unreachable leader's address is soon
+   * ignored, so a stale update from an isolated member does little harm.
    */
   #onNews(at: number, { leaderAddress, addresses }: ClusterNews): void {
     if (addresses.length > 0) this.#book.learn(addresses);
@@ -403,9 +408,9 @@ export class Engine {
     this.#book.learn(members.map((member) => String(member?.clientAddress ?? '')));
   }
 
-  // --- ends
+  // --- ending calls
 
-  /** The caller gets the failure now; requests in flight are left to end by themselves. */
+  /** Fails a call now. Its requests in flight are left to end by themselves. */
   #giveUp(call: Call, code: LocalCode | 'WATCH_LOST'): void {
     if (!call.open) return;
     this.#ledger.fail(call, code);

@@ -3,10 +3,7 @@
  */
 import type { Call, FailureCode, LocalCode } from './call.ts';
 
-/**
- * Members send a sentence with their refusals. These are for errors on the client's side, and for
- * members that give no reason.
- */
+/** Messages for errors on the client's side, and for refusals that come without a reason. */
 const MESSAGES: Readonly<
   Record<
     Exclude<LocalCode, 'UNAUTHORIZED'> | 'SESSION_EXPIRED' | 'ENTRY_TOO_LARGE' | 'WATCH_LOST',
@@ -15,18 +12,17 @@ const MESSAGES: Readonly<
 > = {
   TIMEOUT:
     'No answer came in time; `npx seedraft status` shows whether there is a leader, and what helps if not. Or allow more time.',
-  ABORTED: 'The caller gave it up.',
-  CLOSED: 'This client was closed; connect anew.',
+  ABORTED: 'The caller aborted the call.',
+  CLOSED: 'This client was closed; connect again.',
   QUEUE_FULL: 'Too many calls are open; wait for some to end, or raise maxCalls.',
   CONNECTION_LOST:
     'The connection ended before the answer; find out by reading whether it took effect.',
   UNKNOWN_OUTCOME:
-    'The leader lost its place before the answer; find out by reading whether it took effect.',
-  BAD_REPLY:
-    'The member answered what nobody asked; check its version, and what state machine it runs.',
+    'The leader lost its leadership before it answered; find out by reading whether it took effect.',
+  BAD_REPLY: "The reply does not fit the request; check the member's version and state machine.",
   WRONG_CLUSTER: 'The member belongs to another cluster; check the endpoints and the cluster id.',
   WRONG_PORT:
-    'Another protocol is spoken there; give the address where clients reach a member (--client-listen).',
+    'That port serves another protocol; give the client address of a member (--client-listen).',
   TLS_REQUIRED: 'The member speaks TLS; give the CA that signed its certificate (--tls-ca).',
   TLS_UNSUPPORTED: 'The member does not speak TLS; leave the CA out (--tls-ca).',
   CERTIFICATE_REFUSED: "The member's certificate is not accepted; check the CA (--tls-ca).",
@@ -35,14 +31,14 @@ const MESSAGES: Readonly<
   SESSION_EXPIRED:
     'The session expired with this write in doubt, so it cannot be sent again; find out by reading whether it took effect.',
   ENTRY_TOO_LARGE:
-    'The command is larger than the members take; split the value over several keys.',
+    'The command is larger than the members accept; split the value over several keys.',
   WATCH_LOST:
-    'The connection that watched ended, and changes may have been missed. Read what is watched anew, and watch again.',
+    'The connection of the watch ended, and changes may have been missed. Read the watched data again, then start a new watch.',
 };
 
 export class Ledger {
   readonly #open = new Set<Call>();
-  /** At most the earliest deadline of all open calls. */
+  /** A lower bound on the earliest deadline of the open calls. */
   #nextDeadline = Infinity;
   /**
    * The last error at each address since the last answer, for the message of calls that time out.
@@ -71,7 +67,7 @@ export class Ledger {
     this.#troubles.set(address, trouble);
   }
 
-  /** Does not replace an earlier error, which is more specific. */
+  /** Notes that a member is silent, unless an earlier and more specific error is recorded. */
   noteSilence(address: string): void {
     if (!this.#troubles.has(address)) this.#troubles.set(address, 'the member is silent');
   }
@@ -83,7 +79,7 @@ export class Ledger {
     call.settle({ ok: true, index, value });
   }
 
-  /** `reason` empty: uses the sentence of this file. */
+  /** Fails a call. An empty `reason` selects the code's default message. */
   fail(call: Call, code: FailureCode, reason = ''): void {
     if (!call.open) return;
     this.#open.delete(call);
@@ -100,15 +96,15 @@ export class Ledger {
     if (code === 'TIMEOUT' && 'address' in ask && ask.address !== null) {
       return `${ask.address} gave no answer in time; check that this member runs and is reachable, or allow more time.`;
     }
-    const own = MESSAGES[code as keyof typeof MESSAGES] ?? `The member said ${code}.`;
+    const own = MESSAGES[code as keyof typeof MESSAGES] ?? `The member replied ${code}.`;
     if (code !== 'TIMEOUT' || this.#troubles.size === 0) return own;
     const met = [...this.#troubles].map(([address, trouble]) => `${address}: ${trouble}`);
-    return `${own} Last met: ${met.join('; ')}`;
+    return `${own} Last errors: ${met.join('; ')}`;
   }
 
   /**
-   * Fails every call whose deadline has passed. Checks all open calls, but only when one may be
-   * due. True: there were some.
+   * Gives up every call whose deadline has passed, and returns whether there were any. Scans all
+   * open calls, but only when one may be due.
    */
   expire(at: number, giveUp: (call: Call) => void): boolean {
     if (at < this.#nextDeadline) return false;

@@ -1,11 +1,12 @@
 /**
- * The connections, and the search for the leader. The current connection is the one that is assumed
- * to lead to the leader, and gets all requests that only a leader can answer. Others remain for
- * their open requests, and as alternatives when the leader is lost. The search: if the current
- * member names another address, refuses, or disconnects, the client turns to the named address, or
- * else to the next one. The first few turns are immediate (enough to try three members at once),
- * later ones wait, longer each time and with jitter. Failures of several requests in the same
- * attempt count once (`epoch`).
+ * The connections, and the search for the leader.
+ *
+ * The current connection is the one assumed to reach the leader, and gets all requests that only a
+ * leader can answer. Others stay open for their pending requests, and as alternatives. If the
+ * current member redirects, refuses or disconnects, the client switches to the named address, or
+ * else to the next one. The first few switches are immediate (enough to try three members); later
+ * ones back off exponentially, with jitter. Failures of several requests in the same attempt count
+ * once (`epoch`).
  */
 import { type Welcome, WIRE_VERSION } from 'seedraft/wire';
 import type { AddressBook } from './address-book.ts';
@@ -14,25 +15,29 @@ import type { Port } from './port.ts';
 import type { Unit } from './unit.ts';
 
 export interface Backoff {
-  /** ms; doubled each time, up to `max`, then multiplied by a random factor in [0.5, 1]. */
+  /**
+   * The first delay in ms. It doubles up to `max`, and is multiplied by a random factor in [0.5,
+   * 1].
+   */
   readonly initial: number;
   readonly max: number;
 }
 
 export interface LinkOptions {
-  /** Empty: the first cluster that answers, and no other from then on. */
+  /** The expected cluster. If empty, the first cluster that answers, and no other from then on. */
   readonly clusterId: string;
   readonly name: string;
   readonly token: string;
-  /** In [0, 1): used for jitter, and to choose the first member. */
+  /** Returns a number in [0, 1), for jitter and to choose the initial member. */
   readonly random: () => number;
+  /** The connection timeouts. */
   readonly patience: ConnectionTimeouts;
   readonly backoff: Backoff;
   /** An unused connection is closed after this time, ms. Default: 30 s. */
   readonly idle?: number;
 }
 
-/** Number of turns without a delay. */
+/** The number of switches without a delay. */
 const IMMEDIATE = 3;
 const IDLE_MS = 30_000;
 
@@ -58,7 +63,7 @@ export class Links {
     this.#clusterId = options.clusterId;
   }
 
-  /** In order of dialing. */
+  /** All connections, in the order in which they were dialed. */
   get all(): Iterable<Connection> {
     return this.#connections.values();
   }
@@ -82,8 +87,8 @@ export class Links {
   }
 
   /**
-   * The connection for requests that only a leader can answer, dialed if necessary; null during a
-   * delay.
+   * Returns the connection for requests that only a leader can answer, dialing it if necessary.
+   * Returns null during a backoff.
    */
   steer(at: number): Connection | null {
     if (this.current === null && !this.isBlocked(at)) {
@@ -93,8 +98,8 @@ export class Links {
   }
 
   /**
-   * The next member in turn. If one is silent, more may be unreachable, and each would cost half a
-   * second: then all are dialed at once, up to one that is connected already.
+   * Picks the next member to try. If one is silent, more may be unreachable, and each would cost
+   * half a second. So all are then dialed at once, stopping at one that is already connected.
    */
   #next(at: number): Connection {
     let next = this.to(at, this.#book.take());
@@ -115,9 +120,7 @@ export class Links {
     return null;
   }
 
-  /**
-   * The earliest time at which a member that refused may be asked again; Infinity: none refused.
-   */
+  /** The earliest time at which a member that refused may be asked again, or Infinity. */
   fitAt(at: number): number {
     let first = Infinity;
     for (const { unfitUntil } of this.#connections.values()) {
@@ -146,8 +149,8 @@ export class Links {
   }
 
   /**
-   * False: the member belongs to another cluster, whose sessions could be confused with the current
-   * ones.
+   * Handles a welcome. Returns false if the member belongs to another cluster, whose sessions could
+   * be confused with the current ones.
    */
   welcomed(at: number, connection: Connection, welcome: Welcome): boolean {
     if (this.#clusterId !== '' && welcome.clusterId !== this.#clusterId) return false;
@@ -166,8 +169,8 @@ export class Links {
   }
 
   /**
-   * A member reports the current leader by itself, which ends a search and its delay. A client
-   * whose leader answers ignores it.
+   * Takes a member's unsolicited report of the leader, which ends a search and its backoff. It is
+   * ignored while the client's leader answers, so an isolated member cannot draw clients away.
    */
   heard(at: number, leaderAddress: string): void {
     if (!this.isSearching || !this.#suggest(at, leaderAddress)) return;
@@ -177,14 +180,14 @@ export class Links {
     this.epoch += 1;
   }
 
-  /** The leader answered, which ends the search. */
+  /** Ends the search, because the leader has answered. */
   progress(): void {
     this.#failures = 0;
   }
 
   /**
-   * The member is not the leader, or cannot lead now. `leaderAddress` is the address that it named,
-   * or empty. Counts once per attempt.
+   * Moves on from a member that is not the leader or cannot lead now. `leaderAddress` is the
+   * address that it named, or empty. Counts once per attempt.
    */
   leave(at: number, connection: Connection, unit: Unit, leaderAddress: string): void {
     if (unit.isLocal) connection.unfitUntil = at + this.#options.backoff.initial;
@@ -196,13 +199,13 @@ export class Links {
     if (connection === this.current) this.#turn(at);
   }
 
-  /** Other members are asked until this one is heard again. */
+  /** Moves on from a silent member until it responds again. */
   silent(at: number, connection: Connection): void {
     this.#book.forget(connection.address);
     if (connection === this.current) this.#turn(at);
   }
 
-  /** The member is the right one, but must be asked later. */
+  /** Backs off from a member that is the right one but must be asked later. */
   pause(at: number, connection: Connection, unit: Unit): void {
     if (unit.isLocal) connection.unfitUntil = at + this.#options.backoff.initial;
     if (unit.epoch !== this.epoch) return;
@@ -211,7 +214,9 @@ export class Links {
     this.#block(at);
   }
 
-  /** The connection has ended. Returns its open requests, and those that waited for it. */
+  /**
+   * Removes a connection that has ended. Returns its open requests, and those that waited for it.
+   */
   gone(at: number, connection: Connection): { open: readonly Unit[]; pinned: readonly Unit[] } {
     this.#remove(connection);
     this.#book.failed(at, connection.address);

@@ -1,7 +1,7 @@
 /**
- * Requests to be sent, and sending them: within the credits of a connection, to the leader or to
- * any member that can answer, repetitions first. A write gets its session and sequence number here,
- * and keeps them as long as its outcome is in doubt.
+ * Queues and sends requests: within a connection's credits, to the leader or to any member that can
+ * answer, repetitions first. A write gets its session and sequence number here, and keeps them as
+ * long as its outcome is in doubt.
  */
 import { type Batching, nextGroup } from './batching.ts';
 import type { Call, FailureCode } from './call.ts';
@@ -14,7 +14,7 @@ import type { Session } from './session.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 import { Unit } from './unit.ts';
 
-/** Refusals of a whole request that one of its commands can cause. */
+/** Refusals of a whole request that a single one of its commands can cause. */
 const OF_ONE_COMMAND: ReadonlySet<FailureCode> = new Set([
   'BAD_REQUEST',
   'ENTRY_TOO_LARGE',
@@ -54,7 +54,7 @@ export class Outbox {
     this.#batching = batching;
   }
 
-  /** The time at which it can continue if nothing else happens; Infinity: never. */
+  /** When sending can continue if nothing else happens; Infinity if never. */
   deadline(at: number): number {
     const { dueAt } = this.#sessions;
     let first = dueAt > at ? dueAt : Infinity;
@@ -92,12 +92,12 @@ export class Outbox {
     else this.#units.push(unit);
   }
 
-  /** The unit will not be sent again. */
+  /** Releases the sequence number of a unit that will not be sent again. */
   retire(unit: Unit): void {
     if (unit.kind === 'write' && unit.session !== null) unit.session.complete(unit.sequence);
   }
 
-  /** Many calls were settled: removes them from the queues. */
+  /** Removes settled calls from the queues. */
   sweep(): void {
     this.#writes.sweep((call) => call.open);
     this.#greetings = this.#greetings.filter((call) => call.open);
@@ -109,14 +109,14 @@ export class Outbox {
     }
   }
 
-  /** The answer to this unit is no longer awaited, and holds nothing back. */
+  /** Stops waiting for this unit's reply, so that it holds nothing back. */
   abandon(unit: Unit): void {
     if (this.#scout === unit) this.#scout = null;
   }
 
   /**
-   * The unit was refused permanently, or could not be sent. If another command in the same request
-   * may be the cause, each is sent alone.
+   * Handles a unit that was refused permanently or could not be sent. If one of several commands
+   * may be the cause, each is retried alone.
    */
   refuse(at: number, unit: Unit, code: FailureCode, reason: string): void {
     const isCompany = unit.kind === 'write' && unit.calls.length > 1 && !unit.doubt;
@@ -133,7 +133,7 @@ export class Outbox {
     this.retire(unit);
   }
 
-  /** No session can be opened, so no command can be written. */
+  /** Fails all waiting writes, because no session can be opened. */
   failWrites(code: FailureCode, reason: string): void {
     for (let call = this.#writes.shift(); call !== undefined; call = this.#writes.shift()) {
       this.#ledger.fail(call, code, reason);
@@ -153,7 +153,7 @@ export class Outbox {
     if (this.#hasWork(at)) this.#pumpLeader(at);
   }
 
-  /** The caller has checked that the connection has a credit. */
+  /** Sends a unit. The caller has checked that the connection has a credit. */
   submit(at: number, connection: Connection, unit: Unit): void {
     unit.epoch = this.#links.epoch;
     if (unit.doubt && connection.idOf(unit) !== 0) {
@@ -161,6 +161,7 @@ export class Outbox {
       unit.connection = connection;
       return;
     }
+
     const requestId = connection.begin(at, unit);
     const request = unit.request();
     const sent = this.#port.send(connection.id, { type: 'request', requestId, request });
@@ -195,10 +196,12 @@ export class Outbox {
   #pumpLeader(at: number): void {
     const connection = this.#links.steer(at);
     if (connection === null || connection.state !== 'ready') return;
+
     const greetings = this.#greetings;
     this.#greetings = [];
     for (const call of greetings) this.#ledger.answer(call, 0, null);
     if (this.#links.isBlocked(at)) return;
+
     this.#resumeAll(at, connection);
     while (this.#writes.length > 0 && this.#mayAsk(connection)) {
       if (!this.#begin(at, connection)) break;
@@ -219,7 +222,7 @@ export class Outbox {
     this.submit(at, connection, unit);
   }
 
-  /** Submits the next commands that were never sent. False: they have to wait. */
+  /** Submits the next commands that were never sent. Returns false if they have to wait. */
   #begin(at: number, connection: Connection): boolean {
     const session = this.#sessionFor(at, connection);
     if (session === undefined) return false;
@@ -246,14 +249,14 @@ export class Outbox {
       this.retire(unit);
       return;
     }
+
     const isUnbound = unit.kind === 'write' && (unit.session === null || unit.session.isExpired);
     if (isUnbound && unit.doubt) {
       this.fail(unit, 'SESSION_EXPIRED', '');
       return;
     }
     if (isUnbound) {
-      // Without doubt no earlier submission has or will have an effect, so it can start again with
-      // a new session.
+      // No earlier submission is in doubt, so the write can start again in a new session.
       const session = this.#sessionFor(at, connection);
       if (session === undefined) {
         this.#units.push(unit);
@@ -261,12 +264,13 @@ export class Outbox {
       }
       bind(at, unit, session);
     }
+
     this.#askLeader(at, connection, unit);
   }
 
   /**
-   * The session for the next write. Undefined: none is available now; one is requested if there is
-   * none.
+   * Returns the session for the next write, or null if sessions are off. Returns undefined if none
+   * is available now, and requests one if there is none at all.
    */
   #sessionFor(at: number, connection: Connection): Session | null | undefined {
     if (this.#sessions.timeout === null) return null;

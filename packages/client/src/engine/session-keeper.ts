@@ -1,7 +1,8 @@
 /**
- * The client's current session for writes: opened when first needed, kept alive while in use,
- * closed after a long time without writes, replaced when it has expired. The engine decides which
- * write uses which session.
+ * The client's current session for writes. It is opened when first needed, kept alive while in use,
+ * and replaced when it has expired. An idle one is closed, since thousands of idle clients would
+ * otherwise write keep-alives to the log all day. The engine decides which write uses which
+ * session.
  */
 import { Session } from './session.ts';
 import { Unit } from './unit.ts';
@@ -10,7 +11,10 @@ import { Unit } from './unit.ts';
 const IDLE_TIMEOUTS = 5;
 
 export class SessionKeeper {
-  /** Of cluster time, ms; null: no sessions, and an unknown outcome remains unknown. */
+  /**
+   * The session timeout in ms of cluster time. If null, there are no sessions, and unknown outcomes
+   * stay unknown.
+   */
   readonly timeout: number | null;
   /** Time limit for the answer to OpenSession, ms. */
   readonly #patience: number;
@@ -18,7 +22,7 @@ export class SessionKeeper {
   /** The open session, according to the last answers. */
   session: Session | null = null;
   #opening: Unit | null = null;
-  /** Time limit of the current OpenSession request; Infinity: there is none. */
+  /** The deadline of the current OpenSession request, or Infinity. */
   #overdueAt = Infinity;
   #keepingAlive: Unit | null = null;
   /** After a failed keep-alive, the next one is not sent before this time. */
@@ -30,7 +34,7 @@ export class SessionKeeper {
     this.#window = window;
   }
 
-  /** Creates the request that opens a session; null: it is in progress already. */
+  /** Creates the request that opens a session. Returns null if one is already in progress. */
   open(at: number): Unit | null {
     if (this.#opening !== null) return null;
     this.#overdueAt = at + this.#patience;
@@ -48,14 +52,14 @@ export class SessionKeeper {
     this.session!.usedAt = at;
   }
 
-  /** The request failed. If a session was opened anyway, it expires by itself. */
+  /** Ends the attempt to open a session. If one was opened anyway, it expires by itself. */
   notOpened(unit: Unit): void {
     if (unit !== this.#opening) return;
     this.#opening = null;
     this.#overdueAt = Infinity;
   }
 
-  /** The time for the next call of `overdue`; Infinity: never. */
+  /** When to call `overdue` next; Infinity if never. */
   get overdueAt(): number {
     return this.#overdueAt;
   }
@@ -76,7 +80,7 @@ export class SessionKeeper {
     if (session === this.session) this.session = null;
   }
 
-  /** The time of the next request that keeps the session alive; Infinity: none. */
+  /** When the next keep-alive is due; Infinity if none is. */
   get dueAt(): number {
     if (this.session === null || this.#keepingAlive !== null) return Infinity;
     const { touchedAt, timeout } = this.session;
@@ -101,8 +105,8 @@ export class SessionKeeper {
   }
 
   /**
-   * The keep-alive was answered, refused, or lost. It is not repeated; the next one is sent when it
-   * is due.
+   * Ends a keep-alive that was answered, refused or lost. It is not repeated; the next one is sent
+   * when it is due.
    */
   keptAlive(at: number, unit: Unit, isTouched: boolean): void {
     const session = unit.session!;
@@ -112,7 +116,7 @@ export class SessionKeeper {
     else this.#notBefore = at + Math.ceil(session.timeout / 30);
   }
 
-  /** Creates the request that closes the session; null: there is none. */
+  /** Creates the request that closes the session. Returns null if there is none. */
   end(): Unit | null {
     if (this.session === null) return null;
     const unit = new Unit('close session', []);

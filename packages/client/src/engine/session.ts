@@ -9,11 +9,11 @@
 const WINDOW = 2048;
 
 export class Session {
-  /** Of cluster time, ms. */
+  /** The timeout in ms of cluster time. */
   readonly timeout: number;
   /** The maximum distance from the lowest incomplete sequence. */
   readonly #window: number;
-  /** 0: not open yet. */
+  /** The session id, or 0 until it is open. */
   id = 0;
   /** Whether it has ended, so that no command can be executed in it any more. */
   isExpired = false;
@@ -46,7 +46,10 @@ export class Session {
     return this.#next++;
   }
 
-  /** The sequence will not be sent again: it was answered, or no caller waits for it. */
+  /**
+   * Completes a sequence number that will not be sent again: it was answered, or no caller waits
+   * for it.
+   */
   complete(sequence: number): void {
     if (sequence !== this.#first) {
       if (sequence > this.#first) this.#complete.add(sequence);

@@ -1,10 +1,11 @@
 /**
- * A unit: one request and all its submissions. Usually it belongs to one call; several small
- * commands may share one, and some are the client's own. Invariants, on which exactly-once
- * semantics depend: while an earlier submission of a write may still take effect (`doubt`), the
- * unit keeps its session, its sequence number and exactly the same commands. Without doubt, nothing
- * sent so far will ever take effect. Only then are commands whose calls were settled meanwhile left
- * out, since their callers were told that they had no effect.
+ * A unit is one request with all its submissions. It usually belongs to one call; several small
+ * commands may share one, and some are the client's own.
+ *
+ * Exactly-once semantics depend on two invariants. While an earlier submission of a write may still
+ * take effect (`doubt`), the unit keeps its session, its sequence number and exactly the same
+ * commands. Without `doubt`, nothing sent so far will ever take effect; only then are the commands
+ * of settled calls left out, since their callers were told that they had no effect.
  */
 import type { ClientRequest } from 'seedraft/replica';
 import type { NodeRequest } from 'seedraft/wire';
@@ -31,8 +32,8 @@ export class Unit {
   session: Session | null = null;
   sequence = 0;
   /**
-   * An earlier submission may still take effect. Never cleared, since only an Ok for the same
-   * sequence number resolves it.
+   * True if an earlier submission may still take effect. Never cleared, since only an Ok for the
+   * same sequence number resolves it.
    */
   doubt = false;
   /**
@@ -45,9 +46,9 @@ export class Unit {
    * attempt count once.
    */
   epoch = 0;
-  /** A watch has started: its first event arrived, and returned the credit. */
+  /** True once a watch has started: its first event has arrived and returned the credit. */
   isWatching = false;
-  /** A lease read was refused for lack of a lease, and uses a read index from now on. */
+  /** True if a lease read was refused for lack of a lease, and uses a read index from now on. */
   isDowngraded = false;
   /** The commands of the last submission. */
   #commands: readonly unknown[] | null = null;
@@ -75,7 +76,7 @@ export class Unit {
     );
   }
 
-  /** The specific member that must answer it; null: any member, or the leader. */
+  /** The specific member that must answer it, or null if any member or the leader may. */
   get address(): string | null {
     const ask = this.calls[0]?.ask;
     return ask?.type === 'status' || ask?.type === 'admin' ? ask.address : null;

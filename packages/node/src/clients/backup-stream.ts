@@ -1,9 +1,8 @@
 /**
- * Sends a backup to a client: the state is frozen at an index, then its bytes are sent chunk by
- * chunk, each when the system has taken the one before (docs/wire-protocol.md). So a large state
- * takes one chunk of work per turn and one chunk of memory, plus the changes that the state machine
- * records while it is read. These changes accumulate, so a client that stops reading is
- * disconnected.
+ * Streams a backup to a client (docs/wire-protocol.md). The state is frozen at an index and sent in
+ * chunks, each once the kernel has accepted the previous one. A large state therefore costs one
+ * chunk of work per turn and one chunk of memory, plus the changes that the state machine records
+ * meanwhile. Those changes accumulate, so a client that stops reading is disconnected.
  */
 import type { BackupHeader, Capture, CapturedState, ClientReply } from 'seedraft/replica';
 import { backupHeaderTuple, type ClientFrame } from 'seedraft/wire';
@@ -15,7 +14,7 @@ export interface BackupTarget {
   readonly from: Omit<BackupHeader, keyof CapturedState>;
   readonly requestId: number;
   readonly clock: HostClock;
-  /** Longest time for which a chunk may wait, ms. */
+  /** How long a chunk may wait for the client to read it, in ms. */
   readonly stall: number;
   send(frame: ClientFrame): void;
   reply(reply: ClientReply): void;
@@ -46,10 +45,11 @@ export class BackupStream implements Asker {
     }
   }
 
-  /** Everything sent so far is with the system. */
+  /** Sends the next chunk. Called when the kernel has accepted everything sent so far. */
   proceed(): void {
     const capture = this.#capture;
     if (capture === null) return;
+
     const chunk = pulled(capture);
     if (chunk === undefined) {
       capture.more(() => this.proceed());
@@ -59,12 +59,13 @@ export class BackupStream implements Asker {
       this.#send(chunk);
       return;
     }
+
     const { index } = capture.about;
     const { size, checksum } = capture;
     this.#finish(chunk ?? { type: 'Ok', index, value: [size, checksum] });
   }
 
-  /** The connection is closed. */
+  /** Releases the frozen state. Also called when the connection closes. */
   end(): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
@@ -89,8 +90,9 @@ export class BackupStream implements Asker {
 }
 
 /**
- * The next chunk; null at the end; undefined while it is being read; a refusal if the state machine
- * threw or returned a value that cannot be encoded, which changes nothing.
+ * Returns the next chunk, null at the end, or undefined while the chunk is being read. Returns a
+ * refusal if the state machine threw or produced a value that cannot be encoded; the state is
+ * unaffected.
  */
 function pulled(capture: Capture): Uint8Array | null | undefined | ClientReply {
   try {

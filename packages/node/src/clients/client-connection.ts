@@ -1,8 +1,8 @@
 /**
- * One client's connection (docs/wire-protocol.md): hello, then pipelined requests within its
- * credits, each ended by one reply, in any order, and watches. The resources that a client can use
- * are limited (open requests, watches, bytes that it does not read). A slow or faulty client is
- * disconnected without effect on others.
+ * One client connection (docs/wire-protocol.md): a hello, then watches and pipelined requests
+ * within the client's credits. Each request gets one reply, in any order. Open requests, watches
+ * and unread bytes are limited, so a slow or faulty client is disconnected without affecting
+ * others.
  */
 import type { Socket } from 'node:net';
 import { CodecError } from 'seedraft/codec';
@@ -81,7 +81,7 @@ export class ClientConnection implements SocketOwner, Asker {
     this.#endIfDrained();
   }
 
-  /** Tokens were replaced, so the client's role may have changed or ended. */
+  /** Looks up the client's role again after the tokens were replaced. */
   checkAgain(): void {
     this.#role = this.#context.credentials.roleOf(this.#token);
     if (this.#role === 'none') this.goodbye('UNAUTHORIZED', refusalMessage('UNAUTHORIZED'));
@@ -93,7 +93,7 @@ export class ClientConnection implements SocketOwner, Asker {
     this.#socket.close(encodeClient({ type: 'goodbye', code, reason }));
   }
 
-  /** Sends a frame that is the same for all clients. */
+  /** Sends an encoded frame that goes to all clients. */
   tell(frame: Uint8Array): void {
     if (!this.#socket.isClosing) this.#deliver(frame);
   }
@@ -107,7 +107,7 @@ export class ClientConnection implements SocketOwner, Asker {
     if (this.#isDraining) this.#endIfDrained();
   }
 
-  // --- events of the socket
+  // --- socket events
 
   onFrame(frame: Frame): void {
     if (!this.#isWelcome && frame.kind !== FRAME_KIND.hello && frame.kind !== FRAME_KIND.goodbye) {
@@ -178,6 +178,7 @@ export class ClientConnection implements SocketOwner, Asker {
       this.#refuse('UNAUTHORIZED', refusalMessage('UNAUTHORIZED'));
       return;
     }
+
     this.#role = role;
     this.#token = hello.token;
     this.#name = start(hello.client, 128);
@@ -185,6 +186,7 @@ export class ClientConnection implements SocketOwner, Asker {
     this.#socket.trust(limits.maxClientFrame);
     this.#cancelHello();
     this.#context.welcomed(this);
+
     const leader = this.#context.leader();
     const leaderAddress = this.#context.clientAddressOf(leader);
     const { credits } = limits;
@@ -205,6 +207,7 @@ export class ClientConnection implements SocketOwner, Asker {
       this.#reply(requestId, this.#refused(refusal));
       return;
     }
+
     if (request.type === 'Status') this.#tellOf(requestId, this.#context.status());
     else if (request.type === 'Entries') this.#tellOf(requestId, this.#context.entries(request));
     else if (request.type === 'Watch') this.#watches.begin(requestId, request.query);
@@ -217,7 +220,7 @@ export class ClientConnection implements SocketOwner, Asker {
     }
   }
 
-  /** A write that the client can probably send to the leader itself. */
+  /** Whether to redirect a write to the leader instead of forwarding it. */
   #isForLeader(type: RequestFrame['request']['type']): boolean {
     const { id, clock } = this.#context;
     const leader = this.#context.leader();
@@ -231,7 +234,7 @@ export class ClientConnection implements SocketOwner, Asker {
     return this.#open.size >= this.#context.limits.credits ? 'OVERLOADED' : null;
   }
 
-  /** Answers with data of this member alone. */
+  /** Replies with this member's local data, without going through the replica. */
   #tellOf(requestId: number, value: unknown): void {
     this.#reply(requestId, { type: 'Ok', index: this.#context.replica().appliedIndex, value });
   }
@@ -242,6 +245,7 @@ export class ClientConnection implements SocketOwner, Asker {
       this.#reply(requestId, this.#refused('OVERLOADED'));
       return;
     }
+
     this.#open.set(requestId, 'Backup');
     this.#backup = new BackupStream({
       from: { clusterId, member: id, version: VERSION },
@@ -259,7 +263,10 @@ export class ClientConnection implements SocketOwner, Asker {
     this.#context.ask({ type: 'Capture', mode }, this.#backup, requestId);
   }
 
-  /** Called while an entry is applied, so it must not throw. */
+  /**
+   * Sends a watch event, or returns why it cannot be sent. Runs while an entry is applied, so it
+   * must not throw.
+   */
   #sendEvent(requestId: number, index: number, value: unknown): ClientRefusalCode | null {
     if (this.#socket.isClosing) return null;
     if (this.#socket.backlog > this.#context.limits.clientQueueBytes / 2) return 'WATCH_LOST';
@@ -278,9 +285,9 @@ export class ClientConnection implements SocketOwner, Asker {
     return { type: 'Refused', code, leader: this.#context.leader() };
   }
 
-  // --- answers
+  // --- replies
 
-  /** `instead`: sent if the result cannot be encoded, or is too large for a frame. */
+  /** Sends a reply, or `fallback` if the result cannot be encoded or is too large for a frame. */
   #reply(
     requestId: number,
     reply: ClientReply,
@@ -294,9 +301,10 @@ export class ClientConnection implements SocketOwner, Asker {
     if (reply.type !== 'Refused') {
       return { type: 'reply', requestId, reply, reason: '', leaderAddress: '' };
     }
+
     const leaderAddress = this.#context.clientAddressOf(reply.leader);
     const { code } = reply;
-    // In that case, trying again would not help.
+    // If something prevents an election, retrying does not help, so the reason names it.
     const isLeaderless = code === 'NO_LEADER' || code === 'NOT_LEADER';
     const obstacle = isLeaderless ? this.#context.whyNoLeader() : null;
     const reason = obstacle ?? reply.reason ?? refusalMessage(code);
@@ -315,7 +323,7 @@ export class ClientConnection implements SocketOwner, Asker {
 
   #cutOff(): void {
     this.#context.figures.slowClients += 1;
-    this.#reason = 'the client does not read its answers';
+    this.#reason = 'the client does not read its replies';
     this.#socket.destroy();
   }
 
@@ -337,14 +345,14 @@ function start(text: string, length: number): string {
 }
 
 /**
- * The answer for a command that was applied, but whose result cannot be sent. It must not be a
- * refusal, which would mean that the command did nothing.
+ * The reply to a command that was applied but whose result cannot be sent. It must not be a
+ * refusal, which would mean that the command had no effect.
  */
 function unsaid(reply: ClientReply): ClientReply {
   return { type: 'Unknown', index: reply.type === 'Refused' ? 0 : reply.index, term: 0 };
 }
 
-/** Null if the state machine returned a value that cannot be encoded. */
+/** Encodes a frame. Returns null if it is too large or holds a value that cannot be encoded. */
 function encodeOrNull(frame: ClientFrame): Uint8Array | null {
   try {
     const bytes = encodeClient(frame);

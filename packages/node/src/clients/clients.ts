@@ -1,6 +1,5 @@
 /**
- * All client connections of a member. Their number is limited, separately for those before and
- * after the hello.
+ * All client connections of a member. Connections before and after the hello have separate limits.
  */
 import type { Socket } from 'node:net';
 import type { Entry, MemberId } from 'seedraft/core';
@@ -16,7 +15,7 @@ import { ClientConnection } from './client-connection.ts';
 
 export type Notify = (index: number, change: unknown) => void;
 
-/** The functions of the member that connections need. */
+/** What a client connection needs from its member. */
 export interface ClientContext {
   readonly clusterId: string;
   readonly id: MemberId;
@@ -27,15 +26,15 @@ export interface ClientContext {
   readonly figures: ClientMetrics;
   readonly log: EventLog;
   leader(): MemberId;
-  /** Whether the leader was heard a moment ago. */
+  /** Whether the leader sent a message within the last two heartbeat intervals. */
   hearsLeader(): boolean;
   clientAddressOf(id: MemberId): string;
   clientAddresses(): readonly string[];
   replica(): Replica;
   status(): unknown;
-  /** Explains why no leader can be elected yet; null: nothing prevents it. */
+  /** Explains why no leader can be elected yet. Returns null if nothing prevents an election. */
   whyNoLeader(): string | null;
-  /** Entries of the log, as many as fit into one answer. */
+  /** Returns as many log entries of the range as fit into one reply. */
   entries(range: { readonly from: number; readonly to: number }): readonly Entry[];
   ask(request: AskedRequest['request'], asker: Asker, tag: number): void;
   beginBackup(): boolean;
@@ -89,7 +88,10 @@ export class ClientConnections {
     });
   }
 
-  /** False if another backup is in progress. If true, the caller must end it with `endBackup`. */
+  /**
+   * Takes the backup slot, which the caller releases with `endBackup`. Returns false if it is
+   * taken.
+   */
   beginBackup(): boolean {
     const isFree = !this.#isBackingUp;
     this.#isBackingUp = true;
@@ -113,14 +115,15 @@ export class ClientConnections {
       turnAway(socket, encodeClient({ type: 'goodbye', code: 'OVERLOADED', reason }));
       return;
     }
+
     this.figures.accepted += 1;
     this.figures.connections += 1;
     this.#strangers.add(new ClientConnection(socket, this.#context));
   }
 
   /**
-   * Tells all clients who leads and where members serve clients, so that they need not search for
-   * the leader.
+   * Sends all clients the current leader and the members' client addresses, so that they need not
+   * search for the leader.
    */
   tellNews(): void {
     if (this.#welcome.size === 0) return;
@@ -131,7 +134,7 @@ export class ClientConnections {
     for (const connection of this.#welcome) connection.tell(frame);
   }
 
-  /** Resolves when the last connection is closed. */
+  /** Stops taking requests, and resolves when the last connection has closed. */
   drain(): Promise<void> {
     this.#isDraining = true;
     for (const connection of this.#strangers)

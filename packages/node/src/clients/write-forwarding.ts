@@ -1,18 +1,18 @@
 /**
- * Decides whether a follower forwards a client's writes to the leader. At first the client is told
- * to contact the leader itself. If it returns again and again, it cannot reach the leader, for
- * instance behind a forwarded port or a load balancer.
+ * Decides whether a follower forwards a client's writes to the leader. The client is redirected
+ * first. If it keeps coming back, it evidently cannot reach the leader (it may be behind a
+ * forwarded port or a load balancer), and its writes are forwarded.
  */
 import type { MemberId } from 'seedraft/core';
 
 /**
- * Time after which a returning client's writes are forwarded, ms: a client turns away from an
- * address that has not answered for so long.
+ * A client's writes are forwarded once it has kept coming back for this long, in ms. A client gives
+ * up on an unresponsive address after the same time.
  */
 const IN_VAIN_MS = 500;
 /**
- * A client needs up to two seconds to notice that an address does not answer. After a longer gap,
- * it was served elsewhere.
+ * A client needs up to two seconds to notice that an address is unresponsive. A longer gap between
+ * its writes means that it was served elsewhere.
  */
 const LONGEST_GAP_MS = 5000;
 
@@ -22,10 +22,7 @@ export class WriteForwarding {
   #last = 0;
   #isOn = false;
 
-  /**
-   * Call it for each write, with the time in ms. False: the client should contact the leader
-   * itself.
-   */
+  /** Records a write at `now` (ms), and returns whether to forward it instead of redirecting. */
   isDue(now: number, leader: MemberId): boolean {
     const isNew = leader !== this.#leader;
     if (isNew || (!this.#isOn && now - this.#last > LONGEST_GAP_MS)) this.#since = now;

@@ -1,20 +1,22 @@
 /**
- * Describes the progress of a founding (replica's founding.ts): which members have not answered
- * yet, and which ones never confirm this member.
+ * Describes the progress of a bootstrap (replica's membership/bootstrap.ts): which members have not
+ * answered yet, and which will never confirm this member.
  */
 import type { Configuration, MemberId } from 'seedraft/core';
 import type { BootstrapStatus } from 'seedraft/replica';
 
-/** Null: founded, or not a first member. */
+/** Returns null if this member has finished bootstrapping or is not an initial member. */
 export function describeBootstrap(
   founding: BootstrapStatus | null,
   { members }: Configuration,
 ): string | null {
   if (founding === null) return null;
+
   const nameOf = (id: MemberId): string => {
     const member = members.find((one) => one.id === id);
     return `${member?.name || `member ${id}`} at ${member?.peerAddress ?? 'an unknown address'}`;
   };
+
   const { waitingFor, refusedBy } = founding;
   if (refusedBy.length > 0) {
     return (

@@ -1,6 +1,6 @@
 /**
- * Records the last messages that entered the core, to find out later why a member stopped. Its size
- * is fixed, and it holds no references to entries, so recording costs little time and memory.
+ * A ring buffer of the last messages that entered the core, for diagnosing why a member stopped. It
+ * has a fixed size and holds no references to entries, so recording is cheap.
  */
 import type { Effects, Message, PeerMessage } from 'seedraft/core';
 
@@ -19,11 +19,13 @@ export class FlightRecorder {
   note(message: Message, effects: Effects): void {
     const slot = this.#count % CAPACITY;
     this.#count += 1;
+
     const n = this.#numbers;
     const base = slot * FIELDS;
     n[base] = message.at;
     n[base + 6] = effects.messages.length;
     n[base + 7] = effects.persist?.seq ?? 0;
+
     if (message.type === 'Receive') {
       const { rpc } = message;
       this.#types[slot] = rpc.type;
@@ -32,6 +34,7 @@ export class FlightRecorder {
       this.#notePeer(base + 3, rpc);
       return;
     }
+
     this.#types[slot] = message.type;
     n[base + 1] = 0;
     n[base + 2] = 0;
@@ -40,7 +43,7 @@ export class FlightRecorder {
     n[base + 5] = message.type === 'Applied' ? message.index : 0;
   }
 
-  /** Oldest first. */
+  /** Formats the recorded messages, oldest first. */
   lines(): string[] {
     const lines: string[] = [];
     const kept = Math.min(this.#count, CAPACITY);
@@ -53,6 +56,7 @@ export class FlightRecorder {
     n[at] = 0;
     n[at + 1] = 0;
     n[at + 2] = 0;
+
     if (rpc.type === 'AppendEntries') {
       n[at] = rpc.prevLogIndex;
       n[at + 1] = rpc.entries.length;
@@ -79,6 +83,7 @@ export class FlightRecorder {
     const type = this.#types[slot]!;
     const after = `-> messages=${sent} persist=${seq}`;
     if (from === 0) return `${at} ${type} seq=${x} proposals=${y} applied=${z} ${after}`;
+
     const what: Readonly<Record<string, string>> = {
       AppendEntries: `prev=${x} entries=${y} commit=${z}`,
       AppendEntriesReply: `${y === 1 ? 'match' : 'rejected'}=${x} last=${z}`,

@@ -1,10 +1,10 @@
 /**
- * Holds back the disk operations of a leader until the end of the turn, after its messages were
- * sent. A leader may write to its own log while its followers write to theirs (dissertation,
- * 10.2.1), so its messages must not wait until a group is built and another thread uses the CPU. A
- * follower's answer waits for its write, so that begins at once, and the disk works while earlier
- * entries are applied. The order of calls is kept, each is passed on exactly once, and nothing is
- * passed on after a turn has thrown.
+ * Holds back a leader's disk operations until the end of the turn, after its messages were sent.
+ *
+ * A leader may write its log while its followers write theirs (dissertation, 10.2.1), so its
+ * messages should not wait while a write is prepared and LevelDB's thread takes the CPU. A
+ * follower's reply waits for its write, so that write starts at once and runs while earlier entries
+ * are applied. Calls are passed on in order, exactly once, and never after a turn has thrown.
  */
 import type { Store } from 'seedraft/replica';
 import { relay } from 'seedraft/store';

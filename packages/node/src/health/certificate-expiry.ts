@@ -1,9 +1,9 @@
-/** Warns of certificates that expire soon or have expired, before other members refuse them. */
+/** Warns about certificates that expire soon or have expired, before other members refuse them. */
 
 import { expiryOf, type TlsMaterial } from '../net/secure-context.ts';
 import type { Credentials } from '../settings/credentials.ts';
 
-/** Null if there are none, or they are valid for long enough. */
+/** Returns the warning, or null if there are no certificates or they are valid for long enough. */
 export function expiringCertificate(
   { peerTls, clientTls }: Pick<Credentials, 'peerTls' | 'clientTls'>,
   now = Date.now(),

@@ -1,14 +1,14 @@
-/** Explains why no leader is known, once that has lasted for longer than an election takes. */
+/** Explains why no leader is known, once that has lasted longer than an election should take. */
 import { type Configuration, type MemberId, quorumSize } from 'seedraft/core';
 
-/** Election timeouts without a leader after which this counts as a problem. */
+/** Having no leader becomes a problem after this many election timeouts. */
 const TIMEOUT = 5;
 
 export interface Seen {
-  /** ms of a monotonic clock. */
+  /** Monotonic time in ms. */
   readonly now: number;
   readonly id: MemberId;
-  /** 0: none is known. */
+  /** The known leader, or 0. */
   readonly leader: MemberId;
   readonly configuration: Configuration;
   /** The other members that are connected. */
@@ -19,12 +19,12 @@ export class Leaderless {
   readonly #patience: number;
   #since: number | null = null;
 
-  /** The longest election timeout, ms. */
+  /** `electionTimeout` is the longest election timeout, in ms. */
   constructor(electionTimeout: number) {
     this.#patience = TIMEOUT * electionTimeout;
   }
 
-  /** Null: there is a leader, or may be one soon. */
+  /** Returns the problem's message, or null if there is a leader or may soon be one. */
   look(seen: Seen): string | null {
     if (seen.leader !== 0) {
       this.#since = null;
@@ -45,6 +45,7 @@ function sentence({ id, configuration, connected }: Seen): string {
   if (!lacks) {
     return 'no leader is known, though a majority of the voters is connected: run `npx seedraft status` to see the state of each';
   }
+
   const missing = members.filter((member) => !isHere(member.id) && member.role !== 'learner');
   const names = missing.map(({ name, peerAddress }) => `${name} at ${peerAddress}`).join(', ');
   const places = missing.map((member) => `${member.id}=HOST:PORT`).join();

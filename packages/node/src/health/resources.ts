@@ -19,39 +19,34 @@ export interface DiskSpace {
 
 export interface Resources {
   readonly clock: HostClock;
-  /** Null if the storage is not on a volume. */
+  /** Returns the free space, or null if the storage is not on a volume. */
   space(): DiskSpace | null;
-  /**
-   * How long entries have been waiting for the disk, without any progress, ms; 0: none are waiting.
-   */
+  /** How long entries have waited for the disk without progress, in ms; 0 if none are waiting. */
   writeAge(): number;
   stateBytes(): number;
   /** The part of the state on the JavaScript heap. */
   heapBytes(): number;
   readonly maxStateBytes: number;
   readonly maxHeapBytes: number;
-  /** Null if no client was refused for lack of file descriptors. */
+  /** Describes recent refusals of clients for lack of file descriptors, or returns null. */
   refusesClients(): string | null;
 }
 
 const MIB = 1024 * 1024;
-/**
- * Free space above the reserve, in addition to the size of a snapshot, below which a warning is
- * given.
- */
+/** DISK_LOW is raised when less than this is free beyond the reserve and the size of a snapshot. */
 const FORESEEN = 192 * MIB;
 /** Time after which a write counts as slow, ms. */
 const SLOW_WRITE = 5000;
 /**
- * A problem is over when it has not occurred for this long, ms, so that one that comes and goes is
- * reported once.
+ * A problem is cleared only after it has been absent for this long, in ms, so that a flapping one
+ * is reported once.
  */
 const CALM = 10_000;
 const NEAR = 0.85;
 
 /** Current use and limits. */
 export interface ResourceMetrics {
-  /** Null if the storage is not on a volume. */
+  /** Free space on the data volume, or null if the storage is not on a volume. */
   readonly diskFreeBytes: number | null;
   readonly maxStateBytes: number;
   readonly stateHeapBytes: number;
@@ -60,7 +55,7 @@ export interface ResourceMetrics {
 }
 
 export interface ResourceWatch {
-  /** Why writes are refused; null: the disk has enough space. */
+  /** Explains why writes are refused. Returns null if the disk has enough space. */
   whyFull(): string | null;
   figures(): ResourceMetrics;
 }
@@ -80,6 +75,7 @@ export function watchResources(
     heapBytes: () => machine.heapBytes?.() ?? 0,
     refusesClients: () => connectionLimit().problem(),
   });
+
   return {
     whyFull: () => diskFull(space()),
     figures: () => ({
@@ -102,6 +98,7 @@ export function watchAll(problems: Problems, resources: Resources): void {
     STATE_NEAR_LIMIT: () => stateNearLimit(resources),
     CLIENTS_REFUSED: () => resources.refusesClients(),
   };
+
   for (const [code, look] of Object.entries(looks)) {
     problems.watch(code as keyof typeof looks, calmed(clock, look));
   }
@@ -118,7 +115,9 @@ function writeAge(clock: HostClock, raft: () => Raft): () => number {
   };
 }
 
-/** Null if unknown; the store then reports errors when it writes. */
+/**
+ * Returns the free space, or null if it is unknown. The store then reports errors when it writes.
+ */
 function spaceOf(directory: string): DiskSpace | null {
   try {
     return { directory, freeBytes: freeBytesOf(directory) };
@@ -140,7 +139,7 @@ function diskLow(space: DiskSpace | null, stateBytes: number): string | null {
   if (space.freeBytes >= RESERVE_BYTES + FORESEEN + stateBytes) return null;
   return (
     `The disk is nearly full: the volume of ${space.directory} has ${mebibytes(space.freeBytes)} free. Below ${mebibytes(RESERVE_BYTES)} this member accepts no ` +
-    'writes, and a snapshot needs room for the whole state. Free space or enlarge the volume.'
+    'writes, and a snapshot needs space for the whole state. Free space or enlarge the volume.'
   );
 }
 
@@ -170,7 +169,7 @@ function stateNearLimit(resources: Resources): string | null {
   );
 }
 
-/** The limit of which the state uses more than this share. */
+/** Returns the limit that the state has used more than `share` of, if any. */
 function limitBeyond(
   { maxStateBytes, maxHeapBytes, ...state }: Resources,
   share: number,
@@ -187,8 +186,8 @@ function limitBeyond(
 }
 
 /**
- * Keeps the first sentence, because free space changes all the time, and each new sentence would be
- * logged.
+ * Keeps a problem's first message while it lasts. Free space changes constantly, and each new
+ * message would be logged.
  */
 function withFirstFigures(look: () => string | null): () => string | null {
   let said: string | null = null;
@@ -199,7 +198,7 @@ function withFirstFigures(look: () => string | null): () => string | null {
   };
 }
 
-/** Reports a problem as solved only after it has not occurred for a while. */
+/** Debounces a check: the problem is cleared only after it has been absent for a while. */
 function calmed(clock: HostClock, look: () => string | null): () => string | null {
   let said: string | null = null;
   let seenAt = 0;

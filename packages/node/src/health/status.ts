@@ -26,6 +26,7 @@ export function statusOf(
   const { members } = raft.configuration;
   const leader = members.find((member) => member.id === raft.leader);
   const { hi, lo } = replica.digest();
+
   return {
     clusterId,
     id,
@@ -69,7 +70,7 @@ export function statusOf(
 const MAX_ENTRIES = 1000;
 const MAX_ENTRY_BYTES = 1 << 20;
 
-/** Entries of the log in a range, as many as fit into one answer, but at least one. */
+/** Returns as many log entries of a range as fit into one reply, but at least one. */
 export function entriesOf(
   log: Replica['raft']['log'],
   { from, to }: { readonly from: number; readonly to: number },
@@ -107,6 +108,7 @@ export function metricsOf(measured: Measured) {
   const { driver, peers, damaged, problems, resources, diskBytes } = measured;
   const { rss, heapUsed, external } = process.memoryUsage();
   const { user, system } = process.cpuUsage();
+
   return {
     problems,
     resources,
@@ -145,6 +147,7 @@ function raftMetrics({ driver, machine }: Measured) {
   const raft = replica.raft.status();
   const roles = raft.configuration.members.map(({ role }) => role);
   const lags = raft.followers.map(({ matchIndex }) => raft.lastIndex - matchIndex);
+
   return {
     id: raft.id,
     term: raft.term,

@@ -2,7 +2,7 @@
 import { type MemberId, memberOf } from 'seedraft/core';
 import type { Replica } from 'seedraft/replica';
 
-/** Names the members that prevent a higher feature level; null: none. */
+/** Names the members that hold back the feature level. Returns null if there are none. */
 export function describeUpgrade({ levelHeldBackBy, peers, raft }: Replica): string | null {
   const reasons = levelHeldBackBy.map((id) => {
     const name = nameOf(raft, id);
@@ -14,8 +14,8 @@ export function describeUpgrade({ levelHeldBackBy, peers, raft }: Replica): stri
 }
 
 /**
- * Names the members that are too old for the cluster's feature level, and have stopped or will
- * stop; null: none.
+ * Names the members that are too old for the cluster's feature level, and so have stopped or will
+ * stop. Returns null if there are none.
  */
 export function describeTooOld({ level, peers, raft }: Replica): string | null {
   const old = raft.configuration.members.flatMap(({ id }) => {

@@ -1,6 +1,6 @@
 /**
- * Checks and compares the addresses of members in settings and log. Some addresses, such as 0.0.0.0
- * and 127.0.0.1, mean another machine to each reader.
+ * Checks and compares members' addresses in the settings and in the log. Some addresses, such as
+ * 0.0.0.0 and 127.0.0.1, refer to a different machine depending on who dials them.
  */
 import type { Configuration, Member, MemberId } from 'seedraft/core';
 import { formatAddress, isLoopback, isWildcard, parseAddress } from '../net/address.ts';
@@ -9,7 +9,9 @@ import type { Facts } from './moved-members.ts';
 
 type Reached = Pick<NodeOptions, 'advertise' | 'peerListen' | 'clientListen' | 'start'>;
 
-/** Null if other members can use the addresses of this new member. */
+/**
+ * Checks that other members can use a new member's addresses. Returns an error message, or null.
+ */
 export function validateNewMember({ advertise, ...options }: Reached): string | null {
   const members = options.start.how === 'bootstrap' ? options.start.members : [];
   for (const { id, peerAddress, clientAddress } of members) {
@@ -25,7 +27,7 @@ export function validateNewMember({ advertise, ...options }: Reached): string | 
   const wildcard = [peer, client].find(isWildcard);
   if (wildcard === undefined) return null;
   return (
-    `Other members and clients could not reach this member at ${wildcard}: on every machine that address means the machine itself. ` +
+    `Other members and clients could not reach this member at ${wildcard}: that is a wildcard address. ` +
     'Give an address that they can use: --peer-advertise HOST:PORT for members, --client-advertise HOST:PORT for clients.'
   );
 }
@@ -35,7 +37,7 @@ function firstMemberOf({ start }: Pick<NodeOptions, 'start'>): FirstMember | und
 }
 
 /**
- * Addresses of other members from the settings; the log may be outdated if all of them have moved.
+ * The peer addresses given in the settings. The log's may be outdated if all members have moved.
  */
 export function addressesOf({ start, peers = [] }: NodeOptions): ReadonlyMap<MemberId, string> {
   const first = start.how === 'bootstrap' ? start.members : [];
@@ -46,9 +48,9 @@ export function addressesOf({ start, peers = [] }: NodeOptions): ReadonlyMap<Mem
 }
 
 /**
- * The facts that a member announces to others. A client address from the settings is certain. An
- * address on which the member merely listens may be hidden behind another one that clients use,
- * unless only the port differs.
+ * Computes what a member announces to the others. An explicitly configured client address is
+ * trusted. A mere listen address is not, since clients may reach it through another address, unless
+ * it differs from the logged one only in its port.
  */
 export function factsOf(
   options: Pick<NodeOptions, 'advertise' | 'start' | 'name'>,
@@ -69,8 +71,8 @@ export function factsOf(
 }
 
 /**
- * The new address of the only member of a cluster, if its settings differ from the log; '' if they
- * do not, or there are other members.
+ * Returns the new address of a cluster's only member if its settings differ from the log, and ''
+ * otherwise.
  */
 export function newPlaceOf(
   options: Pick<NodeOptions, 'start'>,
@@ -83,21 +85,22 @@ export function newPlaceOf(
   return others.length > 0 || place === only?.peerAddress || !isOne ? '' : place;
 }
 
-/** Null if the addresses of all members look right. */
+/** Describes the initial member address that looks wrong. Returns null if all look right. */
 export function doubtfulAddresses({ members }: Configuration): string | null {
   const isSpread = members.some(({ peerAddress }) => !isLoopback(peerAddress));
   for (const { id, peerAddress, clientAddress } of members) {
     const wildcard = [peerAddress, clientAddress].find(isWildcard);
-    if (wildcard !== undefined)
-      return doubt(id, wildcard, 'on every machine means the machine itself');
+    if (wildcard !== undefined) return doubt(id, wildcard, 'is a wildcard that others cannot dial');
     if (isSpread && isLoopback(peerAddress)) return doubt(id, peerAddress, LOCAL);
+
     const later = members.filter((other) => other.id > id);
     const heir = later.find((other) => other.peerAddress === peerAddress);
     if (heir !== undefined) {
       return `members ${id} and ${heir.id} have the same address, ${peerAddress}: if the disk of member ${id} is lost, remove it: \`npx seedraft member remove ${id}\``;
     }
-    // Members on one host have different ports. Equal ones are possible if several hosts forward
-    // the port to a container.
+
+    // Members on one host have different ports. Equal loopback addresses occur when several hosts
+    // forward the same port to a container.
     const isShared = later.some((other) => other.clientAddress === clientAddress);
     if (isSpread && isShared && isLoopback(clientAddress)) return doubt(id, clientAddress, LOCAL);
   }

@@ -1,27 +1,27 @@
 /**
- * Corrects addresses and names of members in the log. A member that starts with another address
- * tells its peers, and the leader records it, so that clients, new members and later starts find it
- * there.
+ * Corrects members' addresses and names in the log. A member that starts with a new address
+ * announces it to its peers, and the leader records it, so that clients, new members and later
+ * starts find it.
  */
 import type { Configuration, Member, MemberChange, MemberId } from 'seedraft/core';
 import type { ProcessFacts } from 'seedraft/replica';
 import { isWildcard } from '../net/address.ts';
 import type { Cancel, HostClock } from '../runtime/clock.ts';
 
-/** Facts about one member that the log may lack. */
+/** What is known about one member that the log may lack. */
 export interface Seen {
-  /** Its current address, if the one in the log no longer leads to it; otherwise ''. */
+  /** The member's current address if the logged one no longer reaches it, and '' otherwise. */
   readonly movedTo: string;
   readonly facts: Facts;
 }
 
 /**
- * Settings of a member that differ from the log at its start; '' if they do not. If `peerAddress`
- * is given, the client address counts only after the member has moved.
+ * The settings of a member that differed from the log when it started; unchanged ones are ''. If
+ * `peerAddress` is set, the client address counts only once the member is known to have moved.
  */
 export type Facts = Pick<ProcessFacts, 'name' | 'peerAddress' | 'clientAddress'>;
 
-/** The changes that correct the log; none while members are being changed. */
+/** Returns the changes that correct the log. There are none during a joint configuration. */
 export function corrections(
   { members, outgoing }: Configuration,
   seen: (id: MemberId) => Seen | undefined,
@@ -49,17 +49,14 @@ function differences(member: Member, { movedTo, facts }: Seen): Partial<Member> 
 const LOOK_EVERY_MS = 500;
 
 export interface Corrected {
-  /** Null if this member is not the leader. */
+  /** Returns the configuration while this member leads, and null otherwise. */
   configuration(): Configuration | null;
   seen(id: MemberId): Seen | undefined;
   /** Resolves when the change was committed or refused. */
   change(changes: readonly MemberChange[]): Promise<unknown>;
 }
 
-/**
- * While this member leads, checks at intervals whether something must be corrected. Returns a
- * function that ends this.
- */
+/** Periodically corrects the log while this member leads. Returns a function that stops this. */
 export function keepCorrect(clock: HostClock, { configuration, seen, change }: Corrected): Cancel {
   let isOver = false;
   let cancel: Cancel = () => {};

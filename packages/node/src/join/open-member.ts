@@ -17,7 +17,7 @@ import { type ClusterThere, type Joining, join } from './join.ts';
 
 export interface OpeningContext {
   readonly directory: string;
-  /** Why no member can be created here; null if it can. */
+  /** Why no new member can be created with these options, or null if one can. */
   readonly flaw: string | null;
   readonly start: Start;
   readonly storage: Storage;
@@ -25,7 +25,7 @@ export interface OpeningContext {
   readonly onFailure: Parameters<Storage['open']>[1];
   /** Listens first, since a joiner must announce its address. */
   joining(): Promise<Joining | StorageRefusal>;
-  /** The cluster to join; null if nobody answers. */
+  /** Looks for the cluster to join. Resolves to null if no endpoint answers. */
   clusterThere(): Promise<ClusterThere | null>;
 }
 
@@ -52,8 +52,8 @@ function open({ storage, inbox, onFailure }: OpeningContext): Promise<Opening> {
 }
 
 /**
- * If the directory holds a member, `bootstrap` and `join` start that member, provided that it
- * belongs to the given cluster.
+ * Checks that the member found in the directory belongs to the cluster that the options name. If
+ * so, `bootstrap` and `join` simply start it.
  */
 async function isMeant(
   context: OpeningContext,
@@ -62,7 +62,8 @@ async function isMeant(
   const { start, directory } = context;
   const { clusterId, id, incarnation } = opened.identity;
   const mayJoin = joinRequestOf(start) !== null;
-  // If it was allowed to join, it may have received another id than the one it had as a first
+
+  // A member that was allowed to join may have received a different id than it had as an initial
   // member.
   const isIt =
     start.how !== 'bootstrap' || (clusterId === start.clusterId && (id === start.id || mayJoin));
@@ -73,12 +74,14 @@ async function isMeant(
       `${directory} belongs to member ${id} of cluster "${clusterId}", not to member ${start.id} of "${start.clusterId}". Give this member its own directory, or start it with the id and cluster that the directory belongs to.`,
     );
   }
+
   const asking = mayJoin ? context.clusterThere() : Promise.resolve(null);
   const there = await asking.catch(async (thrown: unknown) => {
     await opened.close();
     throw thrown;
   });
   if (there === null) return opened;
+
   if (there.clusterId !== clusterId) {
     await opened.close();
     return refused(
@@ -87,6 +90,7 @@ async function isMeant(
         `Leave out --join to start that member, or give --data an empty directory to join "${there.clusterId}".`,
     );
   }
+
   const isMember = there.members.some((member) => member.incarnation === incarnation);
   if (isMember || !there.hasBegun || !needsBootstrap(opened)) return opened;
   await opened.close();
@@ -94,8 +98,8 @@ async function isMeant(
 }
 
 /**
- * Whether this is a first member that never voted and was not counted by any cluster, so that it
- * can be given up.
+ * Whether this is an initial member that never voted and that no cluster has counted, so that it
+ * can be discarded.
  */
 function needsBootstrap({ identity, recovered }: OpenedStorage): boolean {
   const { configuration, hardState, entries, snapshot } = recovered.core;
@@ -104,7 +108,7 @@ function needsBootstrap({ identity, recovered }: OpenedStorage): boolean {
   return isPristine && own?.incarnation === '';
 }
 
-/** `over`: see `join`. */
+/** Joins the cluster and opens the new member. See `join` for the parameters. */
 async function joinAndOpen(
   context: OpeningContext,
   request: {
@@ -120,6 +124,7 @@ async function joinAndOpen(
       `${context.directory} belongs to a member that has not finished joining its cluster. Start it with --join and the client address of a member.`,
     );
   }
+
   const joining = await context.joining();
   if ('outcome' in joining) return joining;
   const joined = await join(joining, request, over);
@@ -138,11 +143,11 @@ async function makeAndOpen(context: OpeningContext): Promise<OpenedStorage | Sto
   if (joinRequestOf(start) !== null && (await context.clusterThere())?.hasBegun) {
     return joinAndOpen(context, null);
   }
+
   const incarnation = randomBytes(16).toString('hex');
   const members = start.members.map(({ id, name, peerAddress, clientAddress }) => ({
     id,
-    // The incarnations are recorded when the cluster is founded. A cluster of one has no other
-    // members to ask.
+    // Incarnations are recorded during the bootstrap. A cluster of one has no other members to ask.
     incarnation: start.members.length === 1 ? incarnation : '',
     name,
     peerAddress,
@@ -150,6 +155,7 @@ async function makeAndOpen(context: OpeningContext): Promise<OpenedStorage | Sto
     role: 'voter' as const,
     priority: 0,
   }));
+
   const name = members.find(({ id }) => id === start.id)?.name ?? '';
   const identity = { clusterId: start.clusterId, id: start.id, incarnation, name };
   const made = await storage.create(identity, firstConfiguration(members));

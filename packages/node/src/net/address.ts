@@ -1,11 +1,11 @@
 /** Parses and classifies addresses: `host:port`, `[::1]:port`. */
 export interface Address {
   readonly host: string;
-  /** 0 when listening: any free port. */
+  /** The port. When listening, 0 picks any free port. */
   readonly port: number;
 }
 
-/** Null if the text is not an address. */
+/** Parses `host:port` or `[v6]:port`. Returns null if the text is neither. */
 export function parseAddress(text: string): Address | null {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:\s[\]]+)):(\d{1,5})$/.exec(text);
   if (match === null) return null;
@@ -19,8 +19,8 @@ export function formatAddress({ host, port }: Address): string {
 }
 
 /**
- * 0.0.0.0 and ::, which listen on all interfaces. As a destination they mean the connecting machine
- * itself.
+ * Whether the host is 0.0.0.0 or ::, which listen on all interfaces. As a destination they mean the
+ * connecting machine itself.
  */
 export function isWildcard(address: string): boolean {
   const host = parseAddress(address)?.host;
@@ -31,7 +31,10 @@ export function isLoopback(address: string): boolean {
   return isLoopbackHost(parseAddress(address)?.host ?? '');
 }
 
-/** A name that only begins like an address, such as `127.example.test`, may lead anywhere. */
+/**
+ * Whether the host is this machine. A name like `127.example.test` is not: it may resolve to
+ * anything.
+ */
 export function isLoopbackHost(host: string): boolean {
   return /^(localhost|::1|\[::1\]|(::ffff:)?127(\.(25[0-5]|2[0-4]\d|[01]?\d?\d)){1,3})$/i.test(
     host,
@@ -39,8 +42,7 @@ export function isLoopbackHost(host: string): boolean {
 }
 
 /**
- * Whether `address`, as announced by a peer that connected from `host`, leads to the same machine
- * from here.
+ * Whether `address`, announced by a peer that connected from `host`, reaches that peer from here.
  */
 export function isTrueFrom(address: string, host: string): boolean {
   return !isWildcard(address) && (!isLoopback(address) || isLoopbackHost(host));

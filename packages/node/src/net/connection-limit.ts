@@ -1,7 +1,7 @@
 /**
- * Limits the number of client connections, over all protocols. They share the file descriptors of
- * the process with parts that must not fail: the store's next log file, the peers, and /metrics. So
- * clients may use the descriptors that are free when the member starts, minus a reserve.
+ * Limits the number of client connections across all protocols. Clients share the process's file
+ * descriptors with things that must not fail: the store's next log file, the peers and /metrics. So
+ * they may use the descriptors that are free when the member starts, minus a reserve.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -31,14 +31,14 @@ export class ConnectionLimit {
   #refused = 0;
   #refusedAt = -Infinity;
 
-  /** Null if the system does not provide the numbers; then only the settings limit connections. */
+  /** Without `files` (the system does not report them), only the settings limit connections. */
   constructor(files: OpenFiles | null) {
     this.#limit = files?.limit ?? Infinity;
     const left = this.#limit - (files?.open ?? 0);
     this.#most = Math.max(1, Math.floor(left - Math.min(left * RESERVED_SHARE, MAX_RESERVED)));
   }
 
-  /** False: the limit is reached, and the connection was closed. */
+  /** Counts a new connection. If the limit is reached, closes it and returns false. */
   admit(socket: Socket): boolean {
     if (this.#taken >= this.#most) {
       this.#refused += 1;
@@ -54,7 +54,12 @@ export class ConnectionLimit {
     return true;
   }
 
+  /** @deprecated Use `metrics`. */
   get figures(): ConnectionMetrics {
+    return this.metrics;
+  }
+
+  get metrics(): ConnectionMetrics {
     return {
       openFilesLimit: this.#limit,
       connections: this.#taken,
@@ -63,7 +68,7 @@ export class ConnectionLimit {
     };
   }
 
-  /** Describes recent refusals for an operator; null: there were none. */
+  /** Describes recent refusals for an operator. Returns null if there were none. */
   problem(): string | null {
     if (performance.now() - this.#refusedAt > NEWS) return null;
     return (
@@ -73,17 +78,17 @@ export class ConnectionLimit {
   }
 }
 
-/** By process, of which simulated machines have several. */
+/** Keyed by `process`, because each simulated machine has its own. */
 const limits = new WeakMap<object, ConnectionLimit>();
 
-/** Shared by all members in this process, like the file descriptors. */
+/** Returns the limit that all members in this process share, as they share its file descriptors. */
 export function connectionLimit(): ConnectionLimit {
   const limit = limits.get(process) ?? new ConnectionLimit(openFiles());
   limits.set(process, limit);
   return limit;
 }
 
-/** Null on systems without /proc. */
+/** Reads the descriptor limit and usage. Returns null on systems without /proc. */
 function openFiles(): OpenFiles | null {
   try {
     const limits = readFileSync('/proc/self/limits', 'utf8');

@@ -1,9 +1,9 @@
-/** Describes failed connections between members: from an error code to cause and remedy. */
-/** Failures that have no error code of the system. */
+/** Describes a failed connection between members: maps an error code to its cause and remedy. */
+/** Failures for which the system has no error code. */
 export const NO_ANSWER = 'no answer in time';
 export const CLOSED = 'it closed the connection';
 
-/** `code`: an error code of Node or OpenSSL, or any sentence. `host`: the host of the address. */
+/** `code` is an error code of Node or OpenSSL. Any other text is returned unchanged. */
 export function describeFailure(code: string, host: string): string {
   switch (code) {
     case 'ECONNREFUSED':
@@ -42,8 +42,8 @@ export function describeFailure(code: string, host: string): string {
 }
 
 /**
- * Describes the TLS alerts of the other side, such as ERR_SSL_TLSV1_ALERT_UNKNOWN_CA. Null for
- * other codes.
+ * Describes a TLS alert from the other side, such as ERR_SSL_TLSV1_ALERT_UNKNOWN_CA. Returns null
+ * for other codes.
  */
 function describeAlert(code: string): string | null {
   const [, alert] = /^ERR_SSL_.*?_ALERT_(\w+)$/.exec(code) ?? [];

@@ -18,18 +18,17 @@ export interface SocketOwner {
   onFrame(frame: Frame): void;
   /** Invalid bytes were received; the connection is closed after this call. */
   onFrameError(flaw: FrameError): void;
-  /** Everything sent so far is with the kernel. */
+  /** The kernel has accepted everything sent so far. */
   onDrained(): void;
-  /** Called once, whichever side closed the connection. `error`: the error code, or ''. */
+  /** Called once, whichever side closed the connection. `error` is the error code, or ''. */
   onClosed(error: string): void;
 }
 
 /** How long a closed connection may take to send its last bytes, ms. */
 const LINGER_MS = 1000;
 /**
- * Limit for payloads before authentication. A handshake has a few hundred bytes. Unknown peers can
- * make this member hold at most this much, times the number of connections allowed before
- * authentication.
+ * The payload limit before authentication; a handshake needs a few hundred bytes. Unauthenticated
+ * peers can make this member buffer at most this much per connection, and their number is limited.
  */
 const STRANGER_BYTES = 64 * 1024;
 /**
@@ -58,7 +57,7 @@ export class FrameSocket implements Flushable {
   #isFlushing = false;
   #isClosing = false;
   #error = '';
-  /** When the kernel last took bytes, or had taken all of them; on the own clock. */
+  /** When the kernel last accepted bytes or had nothing left to send, on the local clock. */
   #progressAt: number;
 
   /** Until `trust` is called, payloads are limited to the size of a handshake. */
@@ -70,6 +69,7 @@ export class FrameSocket implements Flushable {
     this.#owner = owner;
     this.#decoder = new FrameDecoder(STRANGER_BYTES);
     this.#progressAt = clock.now();
+
     socket.setNoDelay(true);
     socket.setKeepAlive(true, 10_000);
     socket.on('data', (chunk: Uint8Array) => this.#read(chunk));
@@ -105,7 +105,7 @@ export class FrameSocket implements Flushable {
     this.#decoder.limit(maxPayload);
   }
 
-  /** Sends at the end of the turn. */
+  /** Queues a frame until the end of the turn. */
   send(frame: Uint8Array): void {
     if (this.#isClosing) return;
     this.#frames.push(frame);
@@ -118,14 +118,17 @@ export class FrameSocket implements Flushable {
   flush(): void {
     this.#isFlushing = false;
     if (this.#frames.length === 0 || this.#socket.destroyed) return;
+
     const frames = this.#frames;
     const bytes = this.#frameBytes;
     this.#frames = [];
     this.#frameBytes = 0;
+
     this.#figures.writes += 1;
     this.#figures.framesSent += frames.length;
     this.#figures.bytesSent += bytes;
     if (this.#socket.writableLength === 0) this.#progressAt = this.#clock.now();
+
     if (frames.length === 1) {
       this.#socket.write(frames[0]!, this.#onProgress);
     } else if (bytes <= COPY_BYTES) {
@@ -165,10 +168,12 @@ export class FrameSocket implements Flushable {
     this.#figures.bytesReceived += chunk.length;
     const { frames, flaw } = this.#decoder.push(chunk);
     this.#figures.framesReceived += frames.length;
+
     for (const frame of frames) {
       this.#owner.onFrame(frame);
       if (this.#isClosing) return;
     }
+
     if (flaw === null) return;
     this.#owner.onFrameError(flaw);
     if (!this.#isClosing) this.destroy();
@@ -233,6 +238,7 @@ export function listen(
     else acceptor.accept(socket);
   });
   server.maxConnections = maxConnections;
+
   return new Promise((resolve) => {
     server.on('error', (error: NodeJS.ErrnoException) => {
       resolve(listeningFailed(address, error));

@@ -1,6 +1,4 @@
-/**
- * Certificates: the checks before they are used, and the TLS settings for ports and connections.
- */
+/** Validation of certificates, and the TLS settings for listeners and connections. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 
@@ -11,10 +9,10 @@ export interface TlsMaterial {
   readonly ca: string | Uint8Array;
 }
 
-/** Why certificates cannot be used. `part`: the file with the error. */
+/** Why certificates cannot be used. `part` names the faulty file. */
 export interface TlsError {
   readonly part: keyof TlsMaterial;
-  /** Continues a sentence that begins with the name of the file. */
+  /** The error message, worded to follow the file's name. */
   readonly sentence: string;
 }
 
@@ -22,10 +20,11 @@ export function secureContext({ cert, key, ca }: TlsMaterial): SecureContextOpti
   return { cert: pem(cert), key: pem(key), ca: pem(ca), minVersion: 'TLSv1.3' };
 }
 
-/** Null if they can be used. Expired certificates are accepted here; see `expiryOf`. */
+/** Returns why the material cannot be used, or null. Expired certificates pass; see `expiryOf`. */
 export function validateTls(material: TlsMaterial): TlsError | null {
   const own = certificatesIn(material.cert);
   if (own === null) return { part: 'cert', sentence: NO_CERTIFICATE };
+
   let key: KeyObject;
   try {
     key = createPrivateKey(pem(material.key));
@@ -38,6 +37,7 @@ export function validateTls(material: TlsMaterial): TlsError | null {
   if (!own[0]!.checkPrivateKey(key)) {
     return { part: 'key', sentence: 'does not belong to the certificate' };
   }
+
   if (certificatesIn(material.ca) === null) return { part: 'ca', sentence: NO_CERTIFICATE };
   try {
     createSecureContext(secureContext(material));
@@ -56,13 +56,13 @@ export interface Expiry {
 
 const LONGEST_NOTICE_MS = 14 * 86_400_000;
 
-/** Null if the certificate cannot be read. */
+/** Returns when the certificate expires, or null if it cannot be read. */
 export function expiryOf({ cert, ca }: TlsMaterial): Expiry | null {
   const own = certificatesIn(cert)?.[0];
   if (own === undefined) return null;
   const issuers = (certificatesIn(ca) ?? []).filter((one) => own.checkIssued(one)).map(endOf);
   const end = Math.min(endOf(own), issuers.length === 0 ? endOf(own) : Math.max(...issuers));
-  // Certificates that are valid for a day are renewed every few hours.
+  // Short-lived certificates are renewed every few hours, so the notice scales with the lifetime.
   const notice = Math.min(LONGEST_NOTICE_MS, (end - Date.parse(own.validFrom)) / 5);
   return { end: new Date(end), soon: new Date(end - notice) };
 }
@@ -72,7 +72,7 @@ const BLOCK = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*(-----END [A-Z
 
 const endOf = (certificate: X509Certificate): number => Date.parse(certificate.validTo);
 
-/** Null if there is none, or one of them is damaged. */
+/** Parses all certificates in a PEM text. Returns null if there are none or one is damaged. */
 function certificatesIn(text: string | Uint8Array): readonly X509Certificate[] | null {
   const blocks = Buffer.from(pem(text)).toString('latin1').match(BLOCK) ?? [];
   try {

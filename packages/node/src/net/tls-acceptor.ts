@@ -1,6 +1,6 @@
 /**
- * Serves TLS and plain text at one port, distinguished by the first byte. TLS clients speak first
- * and at once, so a connection that stays silent for a while counts as plain text.
+ * Serves TLS and plain text on one port, told apart by the first byte. TLS clients send first and
+ * at once, so a connection that stays silent for a while counts as plain text.
  */
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
@@ -39,6 +39,7 @@ export class TlsAcceptor {
       rejectUnauthorized: false,
       handshakeTimeout: TIMEOUT_MS,
     });
+
     this.#server.on('secureConnection', (socket) => {
       if (onUntrusted === undefined || isAuthenticated(socket)) onSecure(socket);
       else onUntrusted(socket, String(socket.authorizationError ?? 'it presented no certificate'));
@@ -59,6 +60,7 @@ export class TlsAcceptor {
   accept(socket: Socket): void {
     this.#undecided.add(socket);
     const end = (): void => void socket.destroy();
+
     const settle = (): void => {
       this.#undecided.delete(socket);
       socket.off('close', settle).off('readable', read).off('timeout', silent).off('error', end);
@@ -80,6 +82,7 @@ export class TlsAcceptor {
       settle();
       this.#onPlain(socket);
     };
+
     socket.on('close', settle).on('readable', read).on('timeout', silent).on('error', end);
     socket.setTimeout(TIMEOUT_MS);
   }

@@ -1,4 +1,4 @@
-/** A connection that another member has opened, from its handshake on. */
+/** A connection that another member has opened, starting with its handshake. */
 import type { Socket } from 'node:net';
 import type { MemberId } from 'seedraft/core';
 import { aboutOldMember } from 'seedraft/replica';
@@ -27,13 +27,13 @@ export class IncomingPeer implements SocketOwner {
   readonly #cancel: Cancel;
   #introduction: Accepting | null;
   peer: Handshake | null = null;
-  /** Random id of the process at the other end; '': unknown yet, or a member of version 0.1.0. */
+  /** The random id of the peer's process. It is '' until announced, and for members of 0.1.0. */
   process = '';
-  /** Whether its version takes an About with a limit. 0.2.0 would close the connection. */
+  /** Whether the peer's version accepts an About with a limit. 0.2.0 would close the connection. */
   readsLimit = false;
-  /** True once messages of this connection are accepted. */
+  /** True once messages from this connection are accepted. */
   #isSettled = false;
-  /** Called when the peer answers a request for a sign of life. */
+  /** Called when the peer answers a liveness probe. */
   onSign: () => void = () => {};
 
   constructor(socket: Socket, context: PeerContext, peers: Peers) {
@@ -63,7 +63,7 @@ export class IncomingPeer implements SocketOwner {
     this.#socket.close();
   }
 
-  /** The configuration changed, and the peer may have been removed. */
+  /** Checks the peer against a changed configuration, from which it may have been removed. */
   checkAgain(): void {
     const refusal = this.peer === null ? null : this.#context.judge(this.peer);
     if (refusal !== null) this.refuse(refusal);
@@ -88,12 +88,14 @@ export class IncomingPeer implements SocketOwner {
       this.#onAddressUpdate(frame);
       return;
     }
+
     const read = readPeerFrame(frame, this.peer?.version);
     if (!read.ok) {
       this.onFrameError(read);
       this.#socket.destroy();
       return;
     }
+
     const peer = this.peer!;
     // A peer may send only in its own name.
     if (read.message.from === peer.id && read.message.to === this.#context.own.id) {
@@ -174,10 +176,7 @@ export class IncomingPeer implements SocketOwner {
     if (this.#isSettled) this.#peers.heardOf(this, read.message);
   }
 
-  /**
-   * The peer connected, authenticated itself, and found that this is not the member that it
-   * expected.
-   */
+  /** Handles a refusal from an authenticated peer: this is not the member that it expected. */
   #onRefused(frame: Frame): void {
     const read = readRefusalFrame(frame);
     const { id } = this.peer!;

@@ -1,4 +1,4 @@
-/** The identity of a member for its peers, and the proof that it knows the cluster secret. */
+/** A member's identity towards its peers, and the proof that it knows the cluster secret. */
 import { createHmac, scryptSync } from 'node:crypto';
 import type { MemberId } from 'seedraft/core';
 import { type Authentication, proofInput } from 'seedraft/wire';
@@ -12,7 +12,10 @@ export interface Introduced {
   readonly address: string;
 }
 
-/** Derives a key from the cluster secret, with the cluster id as salt. */
+/**
+ * Proves knowledge of the cluster secret, with a key derived from it and salted with the cluster
+ * id. The proof covers only the handshake: later frames need TLS against tampering.
+ */
 export class Prover {
   readonly authentication: Authentication;
   readonly #key: Uint8Array | null;

@@ -23,13 +23,13 @@ import {
 } from 'seedraft/wire';
 import type { Introduced, Prover } from './peer-handshake.ts';
 
-/** The result of a frame. */
+/** What to do after a handshake frame. */
 export type Step =
   /** Send this, if anything, and wait for the next frame. */
   | { readonly to: 'wait'; readonly send: Uint8Array | null }
   /** The other side is authenticated; send `send` first. */
   | { readonly to: 'accept'; readonly peer: Handshake; readonly send: Uint8Array | null }
-  /** This member refuses the other one, and must tell it. */
+  /** This member refuses the peer, and must send it the refusal. */
   | { readonly to: 'refuse'; readonly refusal: PeerRefusal; readonly id: MemberId }
   /** The other member refuses this one. */
   | { readonly to: 'refused'; readonly refusal: PeerRefusal; readonly id: MemberId }
@@ -59,7 +59,7 @@ abstract class Introduction {
     return encodeHandshake({ version, ...own, authentication, nonce });
   }
 
-  /** 0: unknown yet. */
+  /** The peer's id, or 0 before its handshake has arrived. */
   get peerId(): MemberId {
     return this.peer?.id ?? 0;
   }
@@ -118,7 +118,8 @@ abstract class Introduction {
   }
 
   /**
-   * The connecting member chooses the version of the connection, and the answer must have the same.
+   * Whether to accept this protocol version. The dialling side chooses it, and the reply must
+   * match.
    */
   protected abstract speaks(version: number): boolean;
   protected abstract onIntroduced(peer: Handshake): Step;
@@ -126,10 +127,7 @@ abstract class Introduction {
   protected abstract theirProof(): Uint8Array;
 }
 
-/**
- * The side that opened the connection: it speaks first, proves its identity first, and then sends
- * messages.
- */
+/** The side that opened the connection. It sends its handshake and its proof first. */
 export class Dialling extends Introduction {
   readonly #expected: MemberId;
   readonly #version: number;
@@ -175,8 +173,8 @@ export class Dialling extends Introduction {
 }
 
 /**
- * The side that accepted the connection: it answers, verifies the proof, and proves its own
- * identity only then.
+ * The side that accepted the connection. It proves its own identity only after verifying the
+ * peer's.
  */
 export class Accepting extends Introduction {
   protected speaks(version: number): boolean {

@@ -1,9 +1,10 @@
 /**
- * The outgoing connection to one peer. After a refusal, it connects again with growing pauses;
- * after a timeout without a pause, so that it is back within two seconds after a network failure,
- * however long that was. Messages for a peer that cannot be reached are dropped, since Raft repeats
- * the important ones. A few wait while the connection is being opened, so that the first election
- * needs no second attempt.
+ * The outgoing connection to one peer.
+ *
+ * After a refusal it reconnects with exponential backoff. After a timeout it reconnects at once, so
+ * that it recovers within two seconds of a network failure, however long that lasted. Messages for
+ * an unreachable peer are dropped, since Raft repeats the important ones. A few are queued while
+ * the connection opens, so that the first election needs no second attempt.
  */
 import type { MemberId } from 'seedraft/core';
 import type { MemberMessage } from 'seedraft/replica';
@@ -31,22 +32,23 @@ import type { PeerContext } from './peers.ts';
 import { SILENCE_MS, Silence } from './silence.ts';
 
 const FIRST_PAUSE_MS = 20;
-/** Pause after a broken connection. The next attempt shows whether the process has ended. */
+/**
+ * The delay after a broken connection. The next attempt shows whether the peer's process has ended.
+ */
 const AT_ONCE_MS = 1;
 /**
- * A connection that broke sooner counts as a failed attempt: two members that end each other's
- * connections must not do so a hundred times a second.
+ * A connection that breaks sooner than this counts as a failed attempt. Otherwise two members that
+ * close each other's connections would do so a hundred times a second.
  */
 const SHORTEST_MS = 1000;
 const NOBODY_LISTENS = 'ECONNREFUSED';
 const SUPERSEDED = 'it has connected again, so this connection may be dead';
 const UPGRADED = 'it now speaks a newer version of the peer protocol';
 const LONGEST_PAUSE_MS = 1000;
-/** Most messages that wait while the connection is being opened. */
+/** How many messages may be queued while the connection opens. */
 const WAITING_MESSAGES = 64;
 /**
- * If more bytes are waiting in the socket, messages stay in the queue, where urgent ones can
- * overtake.
+ * Beyond this socket backlog, messages stay in the queue, where urgent ones can overtake others.
  */
 const SOCKET_BYTES = 1024 * 1024;
 
@@ -59,24 +61,23 @@ export class PeerLink implements SocketOwner, Flushable {
   #address = '';
   /** Addresses that failed since the peer was last reached; the others are tried first. */
   readonly #failed = new Set<string>();
-  /**
-   * The address in the log, after the peer was not found there; '': it is connected there, or not
-   * at all.
-   */
+  /** The logged address, if the peer was found at a different one, and '' otherwise. */
   #left = '';
-  /** Version of the peer protocol: the newest, until the peer refuses it. */
+  /** The peer protocol version to use: the newest, until the peer refuses it. */
   #version = NEWEST_PEER_VERSION;
-  /** The peer refused a version: the previous one is tried at once. */
+  /** True if the peer refused the version, so the previous one is tried at once. */
   #triesOlder = false;
   #isOpen = false;
   readonly #silence: Silence;
   #dialledAt = 0;
-  /** The peer's operating system accepted the connection. */
+  /** True once the peer's operating system has accepted the connection. */
   #isReached = false;
   #isFlushing = false;
   #isStopped = false;
   #pause = FIRST_PAUSE_MS;
-  /** The connection has just broken, and the next attempt shows whether the process has ended. */
+  /**
+   * True if the connection has just broken. The next attempt shows whether the process has ended.
+   */
   #isSuspect = false;
   #cancel: Cancel | null = null;
   #reason = '';
@@ -111,34 +112,38 @@ export class PeerLink implements SocketOwner, Flushable {
   }
 
   /**
-   * The peer's current address, if the one in the log no longer leads to it; '': it does, or the
-   * peer is not connected.
+   * The peer's current address if it is connected somewhere other than at its logged one, and ''
+   * otherwise.
    */
   get movedTo(): string {
     return this.#isOpen && this.#left !== '' && this.#left === this.#known[0] ? this.#address : '';
   }
 
-  /** A message of the peer arrived on any connection. */
+  /** Notes that a message from the peer arrived, on any connection. */
   heard(): void {
     this.#silence.heard();
   }
 
   /**
-   * The peer has opened a connection and authenticated itself, so it can be reached. It may have
-   * found its own connection dead, in which case this one is dead too. If the address in the log
-   * had failed, it is tried once more: a further failure means that the peer has moved. `version`:
-   * the version that the peer uses, so that an upgraded one is soon addressed in the new version.
+   * Called when the peer has connected and authenticated, which shows that it is reachable.
+   *
+   * The peer may have found its old connection dead, in which case this one is dead too. If the
+   * logged address had failed, it is tried once more: another failure means that the peer has
+   * moved. `version` is the peer's protocol version, so that an upgraded peer is soon addressed in
+   * the new one.
    */
   returned(version: number): void {
     // This does not count as an answer: if one of two members could not answer, they would
     // otherwise reconnect for ever.
     this.#silence.reset();
     this.#failed.clear();
+
     if (version > this.#version) {
       this.#version = version;
       this.#pause = AT_ONCE_MS;
       if (this.#socket !== null) this.#fail(UPGRADED);
     }
+
     const isElsewhere = this.#left === '' && this.#address !== this.#known[0];
     const isDoubtful = this.#isOpen ? isElsewhere || this.#age >= SILENCE_MS : !this.#isReached;
     if (this.#socket !== null && isDoubtful && this.#age >= FIRST_PAUSE_MS) {
@@ -155,6 +160,7 @@ export class PeerLink implements SocketOwner, Flushable {
   /** Connects, unless a connection exists or is planned. */
   connect(): void {
     if (this.#isStopped || this.#socket !== null || this.#cancel !== null) return;
+
     const untried = this.#known.find((one) => !this.#failed.has(one));
     if (untried === undefined) this.#failed.clear();
     const text = untried ?? this.#known[0] ?? '';
@@ -164,6 +170,7 @@ export class PeerLink implements SocketOwner, Flushable {
       this.#retryLater();
       return;
     }
+
     const { tls, socketContext, limits, own, prover, clock } = this.#context;
     const introduction = new Dialling(own, prover, this.id, this.#version);
     const stream = dial(address, tls(), () => socket.send(introduction.first));
@@ -172,6 +179,7 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#socket = socket;
     this.#dialledAt = clock.now();
     this.#isReached = false;
+
     // The operating system repeats an unanswered attempt after 1, 3 and 7 s. A new attempt notices
     // sooner that the network is back.
     this.#cancel = clock.after(SILENCE_MS, () => {
@@ -212,12 +220,14 @@ export class PeerLink implements SocketOwner, Flushable {
     const socket = this.#socket;
     if (!this.#isOpen || socket === null) return;
     if (socket.backlog >= SOCKET_BYTES) return;
+
     for (const message of this.#queue.takeUrgent()) {
       if (message.type === 'About' && this.#version === 1) continue;
       socket.send(this.#context.encoder.encode(message, this.#version));
       this.#silence.sent(message);
       this.#context.figures.messagesSent += 1;
     }
+
     if (socket.backlog === 0) {
       const chunk = this.#queue.takeChunk();
       if (chunk !== null) {
@@ -227,7 +237,7 @@ export class PeerLink implements SocketOwner, Flushable {
     }
   }
 
-  /** Sent only from version 2 on. */
+  /** Sends an address update, if the connection's protocol version has them (2 or later). */
   tell(whereabouts: AddressUpdate): void {
     if (this.#isOpen && this.#version > 1) this.#socket?.send(encodeAddressUpdate(whereabouts));
   }
@@ -241,7 +251,7 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#complain(null);
   }
 
-  // --- events of the socket
+  // --- socket events
 
   onFrame(frame: Frame): void {
     const socket = this.#socket!;
@@ -252,6 +262,7 @@ export class PeerLink implements SocketOwner, Flushable {
       socket.close();
       return;
     }
+
     const step = this.#introduction.receive(frame);
     switch (step.to) {
       case 'wait':
@@ -294,16 +305,21 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#silence.reset();
     this.#cancel?.();
     this.#cancel = null;
+
     if (this.#triesOlder) {
       this.#triesOlder = false;
       this.#version -= 1;
       this.connect();
       return;
     }
+
     this.#queue.clear();
     const reason = this.#reason || error || CLOSED;
     this.#reason = '';
     if (this.#isStopped) return;
+
+    // A refused reconnection means that the process has ended, so an election can start early. A
+    // host that vanishes refuses nothing, and the election timeout applies.
     if (this.#isSuspect && error === NOBODY_LISTENS) this.#context.down(this.id);
     this.#isSuspect = wasOpen;
     if (wasOpen) {
@@ -315,10 +331,7 @@ export class PeerLink implements SocketOwner, Flushable {
     else this.#retryLater();
   }
 
-  /**
-   * Tries the next address at once. If all have failed, the attempt has failed, and a pause
-   * follows.
-   */
+  /** Tries the next address at once. When all have failed, reports the problem and backs off. */
   #onFailed(reason: string): void {
     this.#failed.add(this.#address);
     const known = this.#known;
@@ -333,7 +346,7 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#retryLater();
   }
 
-  /** Null: the peer can be reached, or is not needed. */
+  /** Raises the problem for this peer, or clears it if `message` is null. */
   #complain(sentence: string | null): void {
     const { problems } = this.#context;
     const subject = String(this.id);
@@ -352,6 +365,7 @@ export class PeerLink implements SocketOwner, Flushable {
       this.#refuse(socket, refusal);
       return;
     }
+
     const logged = this.#known[0] ?? '';
     if (this.#address !== logged && !this.#failed.has(logged)) {
       // The peer has returned during this attempt. Only another failure at the address in the log
@@ -360,12 +374,14 @@ export class PeerLink implements SocketOwner, Flushable {
       this.#fail(SUPERSEDED);
       return;
     }
+
     this.#cancel?.();
     this.#cancel = null;
     this.#introduction = null;
     this.#isOpen = true;
     this.refusal = null;
     this.#left = this.#failed.has(logged) ? logged : '';
+
     this.#complain(null);
     this.#context.log({ type: 'PeerConnected', id: this.id, address: this.#address });
     if (this.#version > 1) socket.send(encodePeer(this.#context.about(this.id), this.#version));
@@ -386,7 +402,7 @@ export class PeerLink implements SocketOwner, Flushable {
     socket.close(encodeRefusal(refusal));
   }
 
-  /** `proven`: the sender is authenticated as this peer. */
+  /** `proven` is true if the sender is authenticated as this peer. */
   #onRefused(refusal: PeerRefusal, proven: boolean): void {
     this.refusal = refusal;
     this.#reason = refusal.sentence;
@@ -404,8 +420,8 @@ export class PeerLink implements SocketOwner, Flushable {
   }
 
   /**
-   * Doubles the pause after each failure, with random variation, so that members that lost the same
-   * peer do not reconnect simultaneously.
+   * Schedules the next attempt. The delay doubles after each failure and has jitter, so that
+   * members that lost the same peer do not reconnect simultaneously.
    */
   #retryLater(shortly = 0): void {
     if (this.#isStopped) return;

@@ -1,6 +1,6 @@
 /**
- * Messages that wait for one peer: first Raft's own, then chunks of snapshots. Both are limited. So
- * a large snapshot does not delay heartbeats, and a peer that does not read does not fill this
+ * The bounded queue of messages for one peer, in which snapshot chunks wait behind all others. A
+ * heartbeat thus waits for at most one chunk, and a peer that does not read cannot fill this
  * member's memory.
  */
 import type { MemberMessage } from 'seedraft/replica';
@@ -28,7 +28,7 @@ export class PeerQueue {
     return this.#urgent.length + this.#chunks.length;
   }
 
-  /** False if the queue is full; the message was not added. */
+  /** Adds a message. Returns false, without adding it, if the queue is full. */
   push(message: MemberMessage): boolean {
     const bytes = sizeOf(message);
     if (this.length >= this.#maxMessages) return false;
@@ -48,7 +48,7 @@ export class PeerQueue {
     return taken;
   }
 
-  /** Takes the oldest chunk, unless other messages are waiting; null: none. */
+  /** Takes the oldest chunk. Returns null if there is none or other messages are waiting. */
   takeChunk(): MemberMessage | null {
     if (this.#urgent.length > 0) return null;
     const chunk = this.#chunks.shift();

@@ -1,8 +1,10 @@
 /**
- * All peers of a member: one outgoing and one incoming connection each, and the rules for whom to
- * accept. A message reaches the member only with the incarnation that its connection proved. Only
- * the newest incoming connection of a peer counts. The number of connections that are not
- * authenticated yet is limited.
+ * All peers of a member, and the rules for whom to accept.
+ *
+ * Each pair of members has two connections, one per direction, so nothing needs deciding when both
+ * dial at once. A message reaches the member together with the incarnation that its connection
+ * proved. Only a peer's newest incoming connection counts. The number of unauthenticated
+ * connections is limited.
  */
 import type { Socket } from 'node:net';
 import type { Configuration, MemberId } from 'seedraft/core';
@@ -31,14 +33,14 @@ export interface PeerContext {
   readonly log: EventLog;
   tls(): TlsMaterial | null;
   readonly problems: Problems;
-  /** The facts that this member announces to another one. */
+  /** What this member announces to another one. */
   about(to: MemberId): About;
-  /** An outgoing connection is open. */
+  /** Called when an outgoing connection has opened. */
   opened(): void;
   /** Possible addresses of a member, beginning with the one in the log. */
   addressesOf(id: MemberId): readonly string[];
   down(id: MemberId): void;
-  /** Null if the peer is accepted. */
+  /** Returns why the peer is refused, or null if it is accepted. */
   judge(peer: Handshake): PeerRefusal | null;
   refused(
     id: MemberId,
@@ -60,12 +62,12 @@ export interface PeerMetrics {
   refusals: number;
 }
 
-/** The functions of the member that connections to peers need. */
+/** What the peer connections need from their member. */
 export interface PeerHost {
   /** The newest configuration in the log, and the newest committed one. */
   configuration(): { readonly latest: Configuration; readonly committed: Configuration };
   receive(incarnation: string, message: MemberMessage): void;
-  /** The facts that this member announces to another one. */
+  /** What this member announces to another one. */
   about(to: MemberId): About;
   /** The connection to a peer broke, and nothing listens at its address any more. */
   onDown(id: MemberId): void;
@@ -75,7 +77,7 @@ export interface PeerHost {
 
 /** How long a process has to answer when another one claims its identity. */
 const SIGN_OF_LIFE_MS = 1000;
-/** The same refusal of the same peer is logged again after this time. */
+/** An identical refusal of the same peer is logged again after this time. */
 const TOLD_AGAIN_MS = 60_000;
 
 export class Peers {
@@ -89,9 +91,7 @@ export class Peers {
   /** Addresses from other members, or from the settings of this one. */
   readonly #toldAddresses: Map<MemberId, string>;
   readonly #told = new Map<string, number>();
-  /**
-   * The address at which others reached this member, and the address that the log had for it then.
-   */
+  /** The address at which others reached this member, and its logged address at that time. */
   #ownMove = { from: '', to: '' };
   readonly #limits: NodeLimits;
   readonly figures: PeerMetrics = {
@@ -134,7 +134,7 @@ export class Peers {
     };
   }
 
-  /** Connects to all members in the configuration. Removed ones are told so and disconnected. */
+  /** Connects to all members of the configuration. Removed members are refused and disconnected. */
   reconfigure(): void {
     const { latest, committed } = this.#host.configuration();
     const named = new Set([...latest.members, ...committed.members].map(({ id }) => id));
@@ -142,6 +142,7 @@ export class Peers {
     for (const { id, peerAddress } of latest.members) {
       if (this.#isTaken(id, peerAddress)) named.delete(id);
     }
+
     for (const id of named) this.#linkTo(id).connect();
     for (const [id, link] of this.#links) {
       if (named.has(id) || named.size === 0) continue;
@@ -156,7 +157,7 @@ export class Peers {
   }
 
   send(message: MemberMessage): void {
-    // About is repeated only for the sake of its limit.
+    // An About is sent again only to update its limit.
     if (message.type === 'About' && !this.#readsLimit(message.to)) return;
     // The message is for a temporary peer that has disconnected, and whose address is unknown.
     if (!this.#links.has(message.to) && this.#addressesOf(message.to).length === 0) {
@@ -190,14 +191,14 @@ export class Peers {
     }));
   }
 
-  /** See PeerLink. For this member itself: the address at which others reached it. */
+  /** See `PeerLink.movedTo`. For this member's own id, the address at which others reached it. */
   movedTo(id: MemberId): string {
     if (id !== this.#context.own.id) return this.#links.get(id)?.movedTo ?? '';
     const { from, to } = this.#ownMove;
     return from === this.#loggedAddressOf(id) ? to : '';
   }
 
-  /** Whether member `id` is connected to this one, and so is alive. */
+  /** Whether member `id` has an open connection to this one, and so is alive. */
   isHeard(id: MemberId): boolean {
     return this.#incoming.has(id);
   }
@@ -210,7 +211,9 @@ export class Peers {
 
   // --- incoming connections
 
-  /** The peer is authenticated and has sent its facts; null: they have not arrived yet. */
+  /**
+   * Handles an authenticated peer. `about` is its announcement, or null if that is still to come.
+   */
   introduced(incoming: IncomingPeer, peer: Handshake, about: About | null): void {
     incoming.process = about?.process ?? '';
     const before = this.#incoming.get(peer.id);
@@ -218,6 +221,7 @@ export class Peers {
       if (!before?.process) this.#settle(incoming, peer, null);
       return;
     }
+
     const isOther = before !== undefined && before !== incoming && before.process !== about.process;
     if (isOther && before.process !== '' && about.process !== '') {
       this.#decide(before, incoming, () => this.#settle(incoming, peer, about));
@@ -225,9 +229,9 @@ export class Peers {
   }
 
   /**
-   * Two processes have the same identity: either the data directory was copied, or the earlier
-   * process ended with its host, which closes no connection. If the earlier one still answers, the
-   * later one is refused.
+   * Handles two processes with the same identity. Either the data directory was copied, or the
+   * earlier process died with its host, which closes no connections. If the earlier one still
+   * answers, the later one is refused.
    */
   #decide(before: IncomingPeer, later: IncomingPeer, accept: () => void): void {
     const id = later.peer?.id ?? 0;
@@ -236,7 +240,8 @@ export class Peers {
       hasAnswered = true;
     };
     this.#links.get(id)?.tell({ asks: true, moved: [] });
-    // The host of a killed process still sends its last words, but then closes the connection.
+
+    // A killed process's host still delivers its buffered data, but then closes the connection.
     this.#context.clock.after(SIGN_OF_LIFE_MS, () => {
       before.onSign = () => {};
       if (later.isClosed) return;
@@ -253,16 +258,18 @@ export class Peers {
     if (about !== null) this.#host.receive(peer.incarnation, about);
     if (about !== null && !incoming.readsLimit && hasLimits(about.version)) {
       incoming.readsLimit = true;
-      // A connection that opens later begins with it.
+      // A link that opens later sends it as its first message.
       const link = this.#links.get(peer.id);
       if (link?.isOpen) link.send(this.#host.about(peer.id));
     }
+
     this.#strangers.delete(incoming);
     const before = this.#incoming.get(peer.id);
     if (before === incoming) return;
     before?.close();
     this.#incoming.set(peer.id, incoming);
     incoming.settle();
+
     if (isTrueFrom(peer.address, incoming.from)) this.#heardAddresses.set(peer.id, peer.address);
     this.#linkTo(peer.id).returned(peer.version);
   }
@@ -277,7 +284,9 @@ export class Peers {
     this.#host.receive(peer.incarnation, message);
   }
 
-  /** Whether the sender was added to the list of first members after the cluster had begun. */
+  /**
+   * Whether the sender was added to the list of initial members after the cluster had bootstrapped.
+   */
   #beganWithout(id: MemberId): boolean {
     const { latest, committed } = this.#host.configuration();
     const isFounded = (find(latest, this.#context.own.id)?.incarnation ?? '') !== '';
@@ -300,7 +309,7 @@ export class Peers {
     if (asks) this.#links.get(incoming.peer?.id ?? 0)?.tell({ asks: false, moved: [] });
   }
 
-  /** After all members have moved, each one knows only the address of those that reached it. */
+  /** Shares new addresses. After all members have moved, each knows only those that reached it. */
   #tellMoved(): void {
     const links = [...this.#links.values()];
     const moved = links.flatMap(({ id, movedTo }) =>
@@ -319,8 +328,8 @@ export class Peers {
   }
 
   /**
-   * A peer that is in no configuration is forgotten when it disconnects. Otherwise this member
-   * would try to reach every such peer for ever.
+   * Forgets a disconnected peer that is in no configuration, which would otherwise be dialled for
+   * ever.
    */
   #forgetStranger(id: MemberId): void {
     const { latest, committed } = this.#host.configuration();
@@ -353,8 +362,8 @@ export class Peers {
   }
 
   /**
-   * Whether a newer member has this address. It does not count if another member answers there,
-   * since the newer one then announced a wrong address.
+   * Whether a newer member has taken over this address. It has not if a different member answers
+   * there: then the newer one announced a wrong address.
    */
   #isTaken(id: MemberId, address: string): boolean {
     const { latest } = this.#host.configuration();
@@ -364,17 +373,20 @@ export class Peers {
   }
 
   /**
-   * An id that was assigned and is in no configuration that may be in force was removed. An id
-   * above all known ones may belong to a member that is newer than this log.
+   * Returns why a peer is refused, or null. An assigned id that is in neither the latest nor the
+   * committed configuration was removed. An id above all known ones may belong to a member that is
+   * newer than this log.
    */
   #judge(peer: Handshake): PeerRefusal | null {
     const { latest, committed } = this.#host.configuration();
     const member = find(latest, peer.id) ?? find(committed, peer.id);
     const { own } = this.#context;
+
     if (peer.id === own.id) {
       const sentence = `id ${own.id} is the id of the member that was dialled: two data directories must not share an id. Give each member its own, and check the addresses`;
       return { code: 'MEMBER_WIPED', sentence };
     }
+
     if (member !== undefined && member.incarnation !== '') {
       if (member.incarnation === peer.incarnation) return null;
       return {
@@ -384,6 +396,7 @@ export class Peers {
           'entries that this member had acknowledged are lost, so it must not vote under the old id. Remove the member from the cluster and let an empty directory join it',
       };
     }
+
     if (member === undefined && peer.id <= committed.highestId) {
       return {
         code: 'UNKNOWN_MEMBER',
@@ -417,7 +430,7 @@ function find(configuration: Configuration, id: MemberId) {
   return configuration.members.find((member) => member.id === id);
 }
 
-/** Members announce the limits of their state from 0.3.0 on. */
+/** Whether members of this version announce their state limits, as they do from 0.3.0 on. */
 function hasLimits(version: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   return major > 0 || minor >= 3;

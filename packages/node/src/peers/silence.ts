@@ -1,23 +1,23 @@
 /**
- * Detects that a peer is silent: it received a message that every live member answers, and sent
- * nothing since. TCP alone would continue to send into a connection that a network failure has cut,
- * for about as long as the failure lasted.
+ * Detects an unresponsive peer: one that was sent a message that every live member answers, and has
+ * sent nothing since. TCP alone would keep retransmitting on a connection cut by a network failure,
+ * for about as long again as the failure lasted.
  */
 import type { MemberMessage } from 'seedraft/replica';
 import type { Cancel, HostClock } from '../runtime/clock.ts';
 
-/** Time without an answer after which a connection, or an attempt to connect, is given up, ms. */
+/** A connection or a connection attempt is given up after this long without an answer, in ms. */
 export const SILENCE_MS = 2000;
 /**
- * If a peer accepts connections but never answers, the time limit grows up to this factor, so that
- * it is not reconnected ever faster.
+ * If a peer accepts connections but never answers, the timeout grows up to this factor, so that it
+ * is not reconnected constantly.
  */
 const MAX_TIMEOUT = 8;
 
 export class Silence {
   readonly #clock: HostClock;
   readonly #onSilent: () => void;
-  /** Time of the first unanswered message; Infinity: none. */
+  /** When the first unanswered message was sent, or Infinity if there is none. */
   #askedAt = Infinity;
   #patience = 1;
   #cancel: Cancel | null = null;
@@ -37,12 +37,12 @@ export class Silence {
     this.#askedAt = Infinity;
     if (this.#patience === 1) return;
     this.#patience = 1;
-    // The timer was set with more patience, and would notice the next silence too late.
+    // The timer was set with the longer timeout, and would notice the next silence too late.
     this.#cancel?.();
     this.#cancel = null;
   }
 
-  /** The connection on which the message was sent is closed. */
+  /** Forgets the unanswered message, because its connection has closed. */
   reset(): void {
     this.#askedAt = Infinity;
     this.#cancel?.();

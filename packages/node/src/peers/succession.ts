@@ -1,11 +1,11 @@
 /**
- * Succession: a member that joined at the address of another one replaces it, because two processes
- * cannot listen there. This counts only when the new member is bound to its directory: before that,
- * first members with the same address are an error in the settings.
+ * A member that joins at another member's address replaces it, since two processes cannot listen
+ * there. This holds only once the new member is bound to its data directory: initial members that
+ * share an address are a configuration error.
  */
 import type { Configuration, Member, MemberId } from 'seedraft/core';
 
-/** Members newer than `id` that have this address. */
+/** Returns the members newer than `id` that have this address. */
 export function heirsAt(
   { members }: Configuration,
   id: MemberId,
@@ -14,7 +14,7 @@ export function heirsAt(
   return members.filter((other) => other.id > id && isBoundAt(other, address));
 }
 
-/** The voter that member `id` replaces; null: none. */
+/** Returns the voter that member `id` replaces, or null. */
 export function predecessorOf({ members }: Configuration, id: MemberId): Member | null {
   const own = members.find((member) => member.id === id);
   if (own === undefined || own.incarnation === '') return null;

@@ -1,7 +1,6 @@
 /**
- * The only access to real time, and the only timers: the member's monotonic clock in whole
- * milliseconds, the tick at the replica's deadline, and delays for sockets. Timers may be late, but
- * are never early.
+ * The member's access to real time: a monotonic clock in whole milliseconds, the tick at the
+ * replica's deadline, and timers for sockets. Timers may fire late, but never early.
  */
 import { timerDelay } from 'seedraft/wire';
 

@@ -1,6 +1,6 @@
 /**
- * Events of a node as typed data. The command `serve` writes them to its log, and tests wait for
- * them. `level` is a suggestion: `error` needs attention soon, `warn` at some time.
+ * A node's events as typed data. The `serve` command logs them, and tests wait for them. `level` is
+ * a suggestion: `error` needs attention soon, `warn` eventually.
  */
 import type { Event, MemberId } from 'seedraft/core';
 import type { PeerRefusalCode } from 'seedraft/wire';
@@ -22,7 +22,7 @@ type Happening =
       readonly seed: readonly [number, number, number, number];
     }
   /**
-   * The data directory was damaged; the sentence says whether the other members repair it, or an
+   * The data directory was damaged. The message says whether the other members repair it or an
    * operator must.
    */
   | { readonly type: 'StorageWarning'; readonly sentence: string }
@@ -33,7 +33,7 @@ type Happening =
       readonly sentence: string;
     }
   /**
-   * A lasting state that an operator should know about; `ProblemCleared` follows when it is over.
+   * A lasting condition that an operator should know about. `ProblemCleared` follows when it ends.
    */
   | {
       readonly type: 'ProblemRaised' | 'ProblemCleared';
@@ -53,7 +53,7 @@ type Happening =
   /** The other member refused this one (`by` them), or this one refused it (`by` us). */
   | {
       readonly type: 'PeerRefused';
-      /** 0: unknown. */
+      /** The other member's id, or 0 if it is unknown. */
       readonly id: MemberId;
       readonly address: string;
       readonly by: 'us' | 'them';
@@ -83,9 +83,9 @@ type Happening =
       readonly address: string;
       readonly reason: string;
     }
-  /** This first member waits for others before it may vote. */
+  /** Bootstrap is in progress: this initial member waits for the others before it may vote. */
   | { readonly type: 'Founding'; readonly sentence: string }
-  /** This first member may vote from now on. */
+  /** Bootstrap is complete: this initial member may vote from now on. */
   | { readonly type: 'Founded' }
   | { readonly type: 'Joining'; readonly step: string }
   | { readonly type: 'Stopping'; readonly step: string }

@@ -1,5 +1,5 @@
 /**
- * Reports a fatal error of a member: a code, a sentence, and a file that helps to find the cause.
+ * Reports a member's fatal error with a code, a message, and a file that helps to find the cause.
  * Never touches the data.
  */
 import { renameSync, writeFileSync } from 'node:fs';
@@ -38,8 +38,8 @@ export const REPORT_FILE = 'last-stop.json';
 const EARLIER_REPORT_FILE = 'last-stop-before.json';
 
 /**
- * Keeps at most two reports, so that a member that restarts again and again does not fill its disk.
- * Returns the path, or '' if nothing could be written.
+ * Writes the report and returns its path, or '' if it could not be written. At most two reports are
+ * kept, so that a member in a restart loop does not fill its disk.
  */
 export function writeReport(directory: string, report: Record<string, unknown>): string {
   const file = path.join(directory, REPORT_FILE);

@@ -1,13 +1,13 @@
-/** Counts durations in fixed classes, since a mean would hide outliers: for writes and turns. */
+/** Counts the durations of writes and turns in fixed buckets, since a mean would hide outliers. */
 
-/** Upper bounds in milliseconds; one more class holds longer durations. */
+/** The buckets' upper bounds in milliseconds. One more bucket holds longer durations. */
 export const BOUNDS_MS = [
   0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000,
 ] as const;
 
 export interface HistogramSnapshot {
   readonly boundsMilliseconds: readonly number[];
-  /** One more than bounds; not cumulative. */
+  /** The count in each bucket, not cumulative. There is one more count than bounds. */
   readonly counts: readonly number[];
   readonly count: number;
   readonly sumMilliseconds: number;

@@ -1,7 +1,7 @@
 /**
- * The problems of a member: lasting states that an operator should know about. The log, `status`,
+ * A member's problems: lasting conditions that an operator should know about. The log, `status`,
  * `/readyz`, `/metrics` and the alerts all read this list. A problem is either raised and cleared
- * explicitly, or watched by a function that tells whether it exists.
+ * explicitly, or polled by a function.
  */
 import type { Problem } from 'seedraft/wire';
 import type { Cancel, HostClock } from './clock.ts';
@@ -10,17 +10,19 @@ import type { EventLog, NodeEvent } from './events.ts';
 interface Kind {
   /** Level of its line in the log. */
   readonly level: NodeEvent['level'];
-  /** Describes the code in general; the sentence of a problem is more specific. */
+  /** What the code means in general. Each problem's own message is more specific. */
   readonly meaning: string;
   /** It is logged only once it has lasted for this many ms. */
   readonly patience?: number;
-  /** The code of the problem that it turns into. While that lasts, this one is not resolved. */
+  /**
+   * The code that this problem escalates to. While that lasts, this one is not logged as cleared.
+   */
   readonly worse?: string;
 }
 
 interface Raised extends Problem {
   readonly code: ProblemCode;
-  /** Null: it has been logged. */
+  /** When to log it, or null once it has been logged. */
   readonly logAt: number | null;
 }
 
@@ -32,7 +34,7 @@ export const PROBLEMS = {
     level: 'error',
     meaning: 'committed entries are lost, because disks were restored from old copies',
   },
-  // Members that start or stop together do not all listen yet, or still.
+  // Members that start or stop together are briefly unreachable.
   PEER_UNREACHABLE: {
     level: 'warn',
     meaning: 'another member cannot be reached',
@@ -97,7 +99,7 @@ export class Problems {
   readonly #clock: HostClock;
   readonly #log: EventLog;
   readonly #all = new Map<string, Raised>();
-  /** No longer listed, and not logged as resolved while a worse one lasts. */
+  /** Problems that have ended, but are not logged as cleared while a worse one lasts. */
   readonly #ended = new Map<string, Raised>();
   readonly #watched: Watched[] = [];
   #cancel: Cancel = () => {};
@@ -109,9 +111,9 @@ export class Problems {
   }
 
   /**
-   * `subject` distinguishes problems with the same code: the id of a member, a file; '' if there is
-   * only one. `sentence` names the cause, then the remedy. A problem is logged again only if its
-   * sentence changes.
+   * Raises a problem. `subject` distinguishes problems with the same code (a member's id, a file),
+   * and is '' if there can be only one. `message` names the cause, then the remedy. A problem is
+   * logged again only if its message changes.
    */
   raise(code: ProblemCode, subject: string, sentence: string): void {
     const key = `${code} ${subject}`;
@@ -144,15 +146,15 @@ export class Problems {
   }
 
   /**
-   * `look` is called about once a second, and whenever the list is read; it returns null if the
-   * problem does not exist.
+   * Polls `check` about once a second and whenever the list is read. It returns the problem's
+   * message, or null if there is no problem.
    */
   watch(code: ProblemCode, look: () => string | null): void {
     this.#watched.push({ code, look });
     if (this.#watched.length === 1) this.#lookLater();
   }
 
-  /** The oldest first. */
+  /** Returns the current problems, oldest first. */
   list(): readonly Problem[] {
     this.#look();
     return [...this.#all.values()].map(({ logAt: _, ...problem }) => problem);

@@ -1,7 +1,7 @@
 /**
  * One turn of the event loop: handles everything that arrived while sockets and disk were polled,
- * then flushes every socket once, then starts disk operations. So batches grow by themselves with
- * the load.
+ * flushes every socket once, then starts disk operations. Batches thus grow with the load, without
+ * a timer.
  */
 
 export interface Flushable {
@@ -25,7 +25,7 @@ export class Turn {
     this.#isRunning = false;
   };
 
-  /** `afterwards` is called when everything that the turn sends is with the kernel. */
+  /** `afterwards` is called once the kernel has been given everything that the turn sends. */
   constructor(work: () => void, afterwards: () => void) {
     this.#work = work;
     this.#afterwards = afterwards;

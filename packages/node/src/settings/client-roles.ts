@@ -1,6 +1,6 @@
 /**
- * Authorisation of clients: from tokens to roles, and from roles to requests. Tokens are compared
- * by their hashes, in constant time.
+ * Client authorisation: maps tokens to roles, and roles to requests. Tokens are compared by their
+ * hashes, in constant time.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { RequestFrame } from 'seedraft/wire';
@@ -43,7 +43,7 @@ export class Tokens {
     this.#anonymous = anonymous ?? (tokens.length === 0 ? 'admin' : 'none');
   }
 
-  /** 'none': the token is unknown, or a token is required and missing. */
+  /** Returns the token's role, or 'none' if the token is unknown, or is required and missing. */
   roleOf(token: string): ClientRole | 'none' {
     if (token === '') return this.#anonymous;
     const hash = hashOf(token);

@@ -1,7 +1,6 @@
 /**
- * The current certificates and tokens of a member, shared by all its ports and connections from
- * before its start until it has stopped. A replacement is first checked completely, and then
- * applied as a whole or not at all.
+ * A member's current certificates and tokens, shared by all its listeners and connections. A
+ * replacement is validated first, and then applied entirely or not at all.
  */
 
 import { type TlsMaterial, validateTls } from '../net/secure-context.ts';
@@ -41,12 +40,12 @@ export class Credentials {
     return this.#clients;
   }
 
-  /** For connections between members; null: without TLS. */
+  /** The TLS material for connections between members, or null without TLS. */
   get peerTls(): TlsMaterial | null {
     return this.#peers.kind === 'tls' ? this.#peers : null;
   }
 
-  /** For connections of clients; null: without TLS. */
+  /** The TLS material for client connections, or null without TLS. */
   get clientTls(): TlsMaterial | null {
     return this.#clients.tls ?? null;
   }
@@ -81,6 +80,7 @@ export class Credentials {
       const flaw = material === undefined ? null : validateTls(material);
       if (flaw !== null) throw new TypeError(`${name}.${flaw.part} ${flaw.sentence}`);
     }
+
     if (peers !== undefined && this.#peers.kind === 'tls') this.#peers = { kind: 'tls', ...peers };
     if (clients !== undefined && this.#clients.tls !== undefined) {
       this.#clients = { ...this.#clients, tls: clients };
@@ -89,6 +89,7 @@ export class Credentials {
       this.#clients = { ...this.#clients, tokens };
       this.#tokens = new Tokens(this.#clients);
     }
+
     this.#refusal = null;
     for (const listener of this.#listeners) listener();
   }

@@ -1,8 +1,8 @@
 /**
- * Computes size limits from the memory of this process. V8's heap has its own limit, far below the
- * memory of the host, and the process ends when it is full. So the state gets a share of the heap,
- * and the rest is for the log in memory, messages and garbage. Large values lie outside the heap,
- * where the memory of the host or container is the limit.
+ * Derives size limits from this process's memory. V8's heap limit is far below the host's memory,
+ * and the process dies when the heap is full. So the state gets a share of the heap, and the rest
+ * is left for the in-memory log, messages and garbage. Large values live outside the heap, where
+ * the memory of the host or container is the limit.
  */
 import { constants } from 'node:buffer';
 import { totalmem } from 'node:os';
@@ -12,13 +12,14 @@ const MIB = 1024 * 1024;
 const BESIDE_STATE = 128 * MIB;
 const SHARE = 0.6;
 /**
- * A member needs most memory while it starts: for its snapshot, the state read from it, and itself.
- * Measured with values of 1 kB and 100 kB.
+ * A member's memory peaks during its start, when it holds both the snapshot and the state read from
+ * it. This is the peak as a multiple of the state's size, measured with values of 1 kB and 100 kB.
  */
 const STATES_AT_START = 2.5;
 const MEMBER_ITSELF = 200 * MIB;
 /**
- * A start reads the log, which takes up to three times its size in memory, and 10 s for a gigabyte.
+ * A start reads the whole log, which takes up to three times its size in memory, and about 10 s per
+ * gigabyte.
  */
 const MIN_STORED = 256 * MIB;
 const STORED_SHARE = 1 / 16;
@@ -28,8 +29,8 @@ export interface StateLimits {
   readonly maxStateBytes: number;
   readonly maxHeapBytes: number;
   /**
-   * Default for the log on the disk: a follower with a large state needs minutes for a snapshot,
-   * and then all entries since.
+   * The default limit for the log on disk. A follower with a large state needs minutes to receive a
+   * snapshot, and then needs all entries written since.
    */
   readonly storedBytes: number;
 }
@@ -48,8 +49,8 @@ export function stateLimits(
 }
 
 /**
- * The largest state that this process can load at all. It lies well above the limits for writes: a
- * member that is beyond those must start, so that data can be deleted.
+ * The largest state that this process can load at all. It is well above the limits for writes,
+ * because a member that exceeds those must still start, so that data can be deleted.
  */
 export function stateCapacity(): { readonly bytes: number; readonly heapBytes: number } {
   const heapLimit = getHeapStatistics().heap_size_limit;

@@ -1,4 +1,4 @@
-/** Options of a node, their defaults and their checks. */
+/** A node's options, their defaults and their validation. */
 import { defaultConfig, type MemberId, type RaftConfig, validateConfig } from 'seedraft/core';
 import type { ReplicaOptions, StateMachine } from 'seedraft/replica';
 import type { Address } from '../net/address.ts';
@@ -8,7 +8,9 @@ import type { Storage } from '../storage/storage.ts';
 import { Credentials, type Security } from './credentials.ts';
 import { stateLimits } from './memory-limits.ts';
 
-/** A member of a new cluster. Addresses are `host:port`, as the other members reach them. */
+/**
+ * An initial member of a new cluster. Addresses are `host:port`, as the other members reach them.
+ */
 export interface FirstMember {
   readonly id: MemberId;
   readonly name: string;
@@ -17,9 +19,12 @@ export interface FirstMember {
 }
 
 /**
- * `existing`: the directory holds a member. `bootstrap`: creates a cluster, with the same list on
- * every first member. `join`: asks the cluster at `endpoints` (client addresses) for an id;
- * `promote` (default true): becomes a voter once it has caught up.
+ * How a node starts.
+ *
+ * - `existing`: the directory holds a member.
+ * - `bootstrap`: creates a cluster. Every initial member must get the same list.
+ * - `join`: asks the cluster at `endpoints` (client addresses) for an id, and becomes a voter once
+ *   it has caught up, unless `promote` is false.
  */
 export type Start =
   | { readonly how: 'existing' }
@@ -29,8 +34,8 @@ export type Start =
       readonly id: MemberId;
       readonly members: readonly FirstMember[];
       /**
-       * Client addresses of the cluster. If it was already founded, an empty directory joins it
-       * instead.
+       * Where to look for the cluster first. If it has already bootstrapped, an empty directory
+       * joins it instead.
        */
       readonly unlessBegun?: JoinRequest;
     }
@@ -48,7 +53,7 @@ export interface JoinRequest {
   readonly within?: number;
 }
 
-/** Null if the member does not join a cluster. */
+/** Returns the join options, or null if the member does not join a cluster. */
 export function joinRequestOf(start: Start): JoinRequest | null {
   if (start.how === 'join') return start;
   return (start.how === 'bootstrap' && start.unlessBegun) || null;
@@ -82,8 +87,8 @@ export interface ClientSecurity {
 
 export interface NodeLimits {
   /**
-   * Most bytes and messages that may wait for one peer; beyond them it is disconnected, and must
-   * reconnect.
+   * How many bytes and messages may be queued for one peer. Beyond that it is disconnected, and
+   * must reconnect.
    */
   readonly peerQueueBytes: number;
   readonly peerQueueMessages: number;
@@ -93,11 +98,11 @@ export interface NodeLimits {
   readonly handshake: number;
   readonly maxHandshakes: number;
   readonly maxClientConnections: number;
-  /** Most open requests of one client connection. */
+  /** The maximum number of open requests per client connection. */
   readonly credits: number;
-  /** Most bytes of replies that may wait for one client; beyond them it is disconnected. */
+  /** How many bytes of replies may be queued for one client. Beyond that it is disconnected. */
   readonly clientQueueBytes: number;
-  /** Most watches of one client connection. */
+  /** The maximum number of watches per client connection. */
   readonly maxWatches: number;
   /** Largest payload of a frame from a client, and from a peer, in bytes. */
   readonly maxClientFrame: number;
@@ -135,21 +140,20 @@ export interface NodeOptions {
    * `memory`.
    */
   readonly state?: 'memory' | 'disk';
-  /**
-   * State on disk: memory for the parts of it that were read or written last, in bytes. Default 128
-   * MiB.
-   */
+  /** The cache size for a state on disk, in bytes. Default 128 MiB. */
   readonly stateCacheBytes?: number;
   /**
-   * Address for other members. Null: the caller listens, passes connections to `accept`, and sets
-   * `advertise.peer`.
+   * The address to listen on for other members. If null, the caller listens, passes connections to
+   * `accept`, and sets `advertise.peer`.
    */
   readonly peerListen: Address | null;
-  /** Address for clients. Null: only connections passed to `accept`. */
+  /**
+   * The address to listen on for clients. If null, only connections passed to `accept` are served.
+   */
   readonly clientListen: Address | null;
   /** Addresses that are announced to others, `host:port`, if they differ from those listened on. */
   readonly advertise?: { readonly peer?: string; readonly client?: string; readonly http?: string };
-  /** Name for people. Default: unchanged. */
+  /** The display name. Default: unchanged. */
   readonly name?: string;
   /**
    * Current addresses of other members, `host:port`, if all of them have changed. One member with
@@ -160,9 +164,9 @@ export interface NodeOptions {
   readonly raft?: Partial<RaftConfig>;
   readonly snapshot?: Partial<ReplicaOptions['snapshot']>;
   /**
-   * Size of the state above which only commands are accepted that cannot make it larger, in bytes.
-   * Default: from the memory of this process (heap.ts); on disk, no limit. The lowest limit of all
-   * voters holds for the cluster.
+   * Above this state size, in bytes, only commands that cannot grow the state are accepted. The
+   * default is derived from this process's memory; a state on disk has no limit. The lowest limit
+   * among the voters applies to the cluster.
    */
   readonly maxStateBytes?: number;
   readonly maxOpenRequests?: number;
@@ -180,8 +184,8 @@ export interface NodeOptions {
   /** Default: LevelDB in `directory`. */
   readonly storage?: Storage;
   /**
-   * Ends the start, which may take long for a joiner, with the code INTERRUPTED. A running member
-   * is ended with `stop`.
+   * Aborts the start, which can take long for a joining node, with the code INTERRUPTED. Use `stop`
+   * for a running member.
    */
   readonly signal?: AbortSignal;
 }
@@ -201,7 +205,7 @@ export interface Settings {
 
 const SHORTEST_SECRET = 16;
 
-/** @returns the settings, or a sentence for each error. */
+/** Applies the defaults. Returns the settings, or one message for each invalid option. */
 export function settle(options: NodeOptions): Settings | readonly string[] {
   const raft = { ...defaultConfig, ...options.raft };
   const fallback = stateLimits();
@@ -216,6 +220,7 @@ export function settle(options: NodeOptions): Settings | readonly string[] {
   };
   const limits = { ...defaultLimits, ...options.limits };
   const credentials = options.credentials ?? new Credentials(options.security);
+
   const wrong = [...validateConfig(raft), ...flawsOf(options, credentials, limits)];
   if (raft.snapshotChunkBytes > limits.maxPeerFrame / 2) {
     wrong.push('snapshotChunkBytes must be at most half of maxPeerFrame.');
@@ -224,6 +229,7 @@ export function settle(options: NodeOptions): Settings | readonly string[] {
     wrong.push('maxEntryBytes and maxAppendBytes together must fit into maxPeerFrame.');
   }
   if (wrong.length > 0) return wrong;
+
   const { state, stateCacheBytes = 128 * 1024 * 1024 } = options;
   const most = state === 'disk' ? Number.MAX_SAFE_INTEGER : fallback.maxStateBytes;
   const maxStateBytes = options.maxStateBytes ?? most;
@@ -249,6 +255,7 @@ function flawsOf(options: NodeOptions, credentials: Credentials, limits: NodeLim
       wrong.push(`limits.${limit} must be an integer of at least 1, not ${value}.`);
     }
   }
+
   const { peers, peerTls, clientTls } = credentials;
   for (const [whose, material] of Object.entries({ peers: peerTls, 'clients.tls': clientTls })) {
     const flaw = material === null ? null : validateTls(material);
@@ -257,6 +264,7 @@ function flawsOf(options: NodeOptions, credentials: Credentials, limits: NodeLim
       wrong.push(`security.${whose}.${flaw.part} ${flaw.sentence}.`);
     }
   }
+
   if (peers.kind === 'secret' && peers.secret.length < SHORTEST_SECRET) {
     wrong.push(
       `The cluster secret must have at least ${SHORTEST_SECRET} characters: a short one can be guessed from one connection.`,
@@ -267,6 +275,7 @@ function flawsOf(options: NodeOptions, credentials: Credentials, limits: NodeLim
       'Without a port for members (peerListen is null), advertise.peer must name the address that they dial.',
     );
   }
+
   const { start } = options;
   if (start.how === 'bootstrap') {
     const ids = start.members.map(({ id }) => id);

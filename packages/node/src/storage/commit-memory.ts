@@ -1,8 +1,7 @@
 /**
- * Remembers over restarts up to which index entries were committed. The core does not need this,
- * since it never drops committed entries. But members whose disks were restored from old copies can
- * elect a leader that lacks acknowledged entries. A member that still has them must not drop them
- * silently.
+ * Remembers the commit index across restarts. The core does not need this, since it never drops
+ * committed entries. But members whose disks were restored from old copies can elect a leader that
+ * lacks acknowledged entries, and a member that still has them must not drop them silently.
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -16,8 +15,8 @@ export class CommitMemory {
   #known: Index;
 
   /**
-   * `incarnation`: of this member; files of another one are ignored. `lastIndex`: the end of its
-   * log, since only existing entries can be dropped.
+   * Reads the saved index, ignoring a file written by another incarnation. The index is capped at
+   * `lastIndex`, the end of the log, since only existing entries can be dropped.
    */
   constructor(directory: string, incarnation: string, lastIndex: Index) {
     this.#file = path.join(directory, FILE);
@@ -25,14 +24,16 @@ export class CommitMemory {
     this.#known = Math.min(this.#read(), lastIndex);
   }
 
-  /** Writes a hint without a sync. Call it from time to time, and at the end. */
+  /** Saves the commit index as a hint, without a sync. Call it periodically and when stopping. */
   note(commitIndex: Index): void {
     if (commitIndex <= this.#known) return;
     this.#known = commitIndex;
     this.#write();
   }
 
-  /** Entries from `from` on are dropped. Returns the last committed one among them; 0: none. */
+  /**
+   * Notes that entries from `from` on are dropped. Returns the last committed one among them, or 0.
+   */
   drop(from: Index): Index {
     const last = this.#known;
     if (from > last) return 0;

@@ -1,7 +1,7 @@
 /**
- * Remembers a member's lease promises over restarts with other settings. An empty file
- * `promised-<ms>` in the data directory says for how long this member may have promised its leader
- * not to vote for others. The name holds all the information, so the file is never incomplete.
+ * Remembers a member's lease promises across restarts with different settings. An empty file
+ * `promised-<ms>` in the data directory says how long this member may have promised its leader not
+ * to vote for others. The name holds all the information, so the file is never incomplete.
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -15,15 +15,13 @@ const NAME = /^promised-(\d+)$/;
 export class LeasePromise {
   /** The given configuration, without leases if the promise could not be recorded. */
   readonly raft: RaftConfig;
-  /** Promise of earlier starts, ms; undefined: there is no record. */
+  /** The longest promise of earlier starts in ms, or undefined if there is no record. */
   readonly #earlier: number | undefined;
   readonly #directory: string;
   readonly #files = new DurableFiles();
   #cancel: Cancel = () => {};
 
-  /**
-   * Reads the promises of earlier starts, and records that of this one before any message is sent.
-   */
+  /** Reads the promises of earlier starts, and records this start's before any message is sent. */
   constructor(directory: string, raft: RaftConfig, clock: HostClock) {
     this.#directory = directory;
     const own = raft.leaseReads ? raft.electionTimeoutMin : 0;
@@ -48,7 +46,7 @@ export class LeasePromise {
     return { ...recovered, core: { ...recovered.core, promised: this.#earlier } };
   }
 
-  /** The member stopped; the next start handles the files. */
+  /** Cancels the removal of old files, which the next start takes care of. */
   stop(): void {
     this.#cancel();
   }

@@ -1,7 +1,7 @@
 /**
- * A backup for the program that runs this member; backup-stream.ts sends one to a client. The state
- * is frozen at an index, then read chunk by chunk, at the pace of the reader. However reading ends,
- * the state machine is told to stop recording changes.
+ * A backup for the program that runs this member (clients/backup-stream.ts sends one to a client).
+ * The state is frozen at an index, then read in chunks at the reader's pace. The frozen state is
+ * released however reading ends.
  */
 import { setImmediate as aTurn } from 'node:timers/promises';
 import type { BackupHeader, Capture } from 'seedraft/replica';
@@ -32,6 +32,7 @@ export function localBackup(
     capture.release();
     onEnd();
   };
+
   async function* chunks(): AsyncGenerator<Uint8Array, void> {
     try {
       while (isOpen) {
@@ -42,7 +43,7 @@ export function localBackup(
           continue;
         }
         yield chunk;
-        // Other work of the member comes first, however fast the reader is.
+        // Yields to the member's other work, however fast the reader is.
         await aTurn();
       }
       throw new Error('the backup was closed before it was complete');
@@ -50,5 +51,6 @@ export function localBackup(
       close();
     }
   }
+
   return { ok: true, about: { ...from, ...capture.about }, chunks: chunks(), close };
 }

@@ -17,7 +17,7 @@ export interface OpenedStorage {
   /** The rows of a state on disk, if there are any. */
   readonly rows?: RowStore | null;
   readonly recovered: RecoveredMember;
-  /** Describes damage that the other members repair; null: none. */
+  /** Describes damage that the other members will repair, or is null. */
   readonly warning: string | null;
   /** See `OpenDirectory`. */
   readonly rowsForgotten?: Promise<void>;
@@ -58,13 +58,13 @@ export type Made = { readonly outcome: 'ok' } | StorageRefusal;
 
 export interface Storage {
   /**
-   * `events` are reported on later turns. `onFailure`: the engine failed, and the member must stop,
-   * with `code` (default STORE_FAILED).
+   * Opens the directory. `events` are reported on later turns. `onFailure` is called if the engine
+   * fails; the member must then stop with `code` (default STORE_FAILED).
    */
   open(events: StoreEvents, onFailure: (sentence: string, code?: string) => void): Promise<Opening>;
   /**
-   * `over`: the incarnation of a member that is given up for the new one; '': the directory must be
-   * empty.
+   * Records that a join has begun. `over` is the incarnation of a member that is discarded for the
+   * new one, or '' if the directory must be empty.
    */
   beginJoin(identity: Omit<Identity, 'id'>, over: string): Promise<Made>;
   create(identity: Identity, configuration: Configuration): Promise<Made>;

@@ -1,7 +1,6 @@
 /**
- * Handles a client's request until its one answer: refuses it, proposes it as an entry, or passes
- * it to the core, and remembers who waits for which result. Every accepted request is answered
- * exactly once.
+ * Takes each client request to its reply: refuses it, proposes it as an entry or passes it to the
+ * core, and tracks which request waits for which result. Every request gets exactly one reply.
  */
 import { crc32c } from 'seedraft/codec';
 import type {
@@ -51,7 +50,7 @@ export interface ClientLimits {
   readonly maxOpenRequests: number;
 }
 
-/** Stands for an answer while the rows of a read are there. */
+/** A placeholder reply, meaning that the rows for a read are loaded. */
 const READY: ClientReply = { type: 'Ok', index: 0, value: null };
 
 const DISK_FULL =
@@ -66,16 +65,16 @@ export class Clients {
   readonly #stateLimits: StateLimits;
   readonly #jump: IndexJump;
   readonly #proposals = new Requests();
-  /** Forwarded proposals that the leader may refuse for the sake of this voter, by their id. */
+  /** Maps the id of a forwarded proposal to the voter whose limit may make the leader refuse it. */
   readonly #beyondLimitOf = new Map<number, MemberId>();
   readonly #reads = new Reads();
-  /** What members are asked to become, by the id of the proposal. */
+  /** Requested membership changes, by proposal id. */
   readonly #changes = new Map<number, readonly MemberChange[]>();
   /** Requests to transfer leadership, by their id in the core. */
   readonly #transfers = new Map<number, number>();
-  /** State on disk: the read whose rows are being loaded. */
+  /** The read whose rows are being loaded (state on disk only). */
   #held: OpenRead | null = null;
-  /** State on disk: requests for the whole of it, which wait until it is saved. */
+  /** Requests for the whole state, which wait until it is saved (state on disk only). */
   #captures: OpenRead[] = [];
   /** Requests that wait for the snapshot being taken. */
   #snapshotRequests: number[] = [];
@@ -113,21 +112,22 @@ export class Clients {
     if (proposals.length > 0) this.#member.put({ type: 'Propose', at, proposals });
   }
 
-  /** The final outcome of a request to the core. */
+  /** Handles the core's final outcome of a request. */
   onReply(reply: Reply): void {
     if (reply.type === 'ProposalReply') this.#onProposalReply(reply.id, reply.result);
     else if (reply.type === 'ReadReply') this.#onReadReply(reply.id, reply.result);
     else this.#onTransferReply(reply.id, reply.result);
   }
 
-  /** An entry was applied: answers the request that waited for it. */
+  /** Answers the request that waited for this entry to be applied. */
   onApplied(entry: Entry, outcome: Outcome): void {
     const answer = this.#proposals.applied(entry, outcome, this.#member.raft.leader);
     if (answer !== null) this.#answer(answer.requestId, answer.reply);
   }
 
   /**
-   * A snapshot replaced the state: the results of the entries that it contains are unknown here.
+   * Called when a snapshot has replaced the state. The results of the entries in it are unknown
+   * here.
    */
   onRestored(): void {
     const skipped = this.#proposals.skipped(this.#member.state.index);
@@ -135,13 +135,14 @@ export class Clients {
   }
 
   /**
-   * Answers the reads whose index has been applied, in order. With the state on disk, one that
-   * needs rows stops the others until they are loaded.
+   * Answers the reads whose index has been applied, in order. With the state on disk, a read that
+   * needs rows blocks the others until they are loaded.
    */
   serveReads(): void {
     const { state } = this.#member;
     if (state.disk !== null) this.serveHeld();
     if (this.#held !== null || state.isHeld) return;
+
     for (let read = this.#reads.next(state.index); read; read = this.#reads.next(state.index)) {
       if (read.query === WHOLE_STATE && state.disk !== null && state.isComplete) {
         this.#captures.push(read);
@@ -155,7 +156,7 @@ export class Clients {
     }
   }
 
-  /** State on disk: answers the read whose rows are loaded. */
+  /** Answers the held read if its rows are loaded. */
   serveHeld(): void {
     const held = this.#held;
     if (held === null || this.#member.state.isHeld) return;
@@ -165,7 +166,7 @@ export class Clients {
     this.#answer(held.requestId, reply);
   }
 
-  /** The state on disk was saved up to `index`: answers requests for the whole of it. */
+  /** Answers requests for the whole state, which has now been saved up to `index`. */
   serveCaptures(index: Index): void {
     const captures = this.#captures;
     if (captures.length === 0) return;
@@ -177,9 +178,9 @@ export class Clients {
   }
 
   /**
-   * No leader is known, and only a leader brings entries beyond commitIndex. That may never happen
-   * (this member may have been removed, or cut off for good), so requests that wait for such
-   * entries are answered now.
+   * Answers requests that wait for entries beyond commitIndex. Called when no leader is known: only
+   * a leader can commit them, and none may ever come (this member may be removed or cut off for
+   * good).
    */
   failUncommittedRequests(): void {
     if (this.#open === 0) return;
@@ -193,8 +194,7 @@ export class Clients {
   }
 
   /**
-   * The disk is full: committed entries that are not applied yet wait for free space, so requests
-   * that wait for them are answered now.
+   * Answers requests that wait for unapplied entries, since a full disk delays those indefinitely.
    */
   onFullDisk(): void {
     const { state, raft } = this.#member;
@@ -204,7 +204,7 @@ export class Clients {
     this.#refuseForFullDisk(this.#reads.beyond(Math.max(state.index, raft.durableIndex)));
   }
 
-  /** A full disk has refused rows: answers what would wait for them. */
+  /** Answers requests that depend on rows which a full disk has refused. */
   onRowsRefused(): void {
     const { state } = this.#member;
     if (!this.#snapshots.isReady) {
@@ -215,7 +215,8 @@ export class Clients {
       this.onFullDisk();
       this.#refuseForFullDisk(this.#reads.beyond(state.index));
     }
-    // Otherwise the next attempt to write them comes between two entries.
+    // If the state is in the middle of an entry, captures wait for the next attempt to write the
+    // rows.
     if (state.isHeld) return;
     for (const read of this.#captures.splice(0)) this.#answer(read.requestId, this.#serve(read)!);
   }
@@ -233,14 +234,14 @@ export class Clients {
     for (const requestId of requests) this.#answer(requestId, takenReply(snapshot));
   }
 
-  /** The snapshot being taken failed. */
+  /** Refuses the requests that waited for a snapshot that has failed. */
   onSnapshotFailed(code: RefusalCode): void {
     const requests = this.#snapshotRequests;
     this.#snapshotRequests = [];
     for (const requestId of requests) this.#answer(requestId, this.#refusal(code));
   }
 
-  /** Returns an immediate answer; null: the request was stored, and is answered later. */
+  /** Starts a request. Returns its reply if that is immediate, and null if it is answered later. */
   #begin(
     at: number,
     requestId: number,
@@ -250,6 +251,7 @@ export class Clients {
     if (this.#open > this.#limits.maxOpenRequests) return this.#refusal('OVERLOADED');
     const isRead = request.type === 'Query' || request.type === 'Capture';
     if (!isRead && this.#jump.isPending) return this.#refusal('NOT_READY');
+
     switch (request.type) {
       case 'Query':
         return this.#query(at, requestId, request.mode, request.query);
@@ -295,10 +297,12 @@ export class Clients {
     const data = encodeRequest(request, time ?? 0);
     if (data === null) return this.#refusal('BAD_REQUEST');
     if (data.length > config.maxEntryBytes) return this.#tooLarge(data.length);
+
     const limits = this.#stateLimits;
     const full = limits.fullMember;
     if (full !== 0 && limits.mayGrow(commandsOf(request))) return this.#atLimit(full);
     if (time === null) return this.#refusal('NOT_READY');
+
     const id = this.#member.nextId();
     this.#proposals.open(id, requestId, config.forwardProposals && !isLeader ? state.index : -1);
     proposals.push({ id, data, checksum: crc32c(data) });
@@ -350,7 +354,7 @@ export class Clients {
     return null;
   }
 
-  /** Null: the rows that it reads are being loaded. */
+  /** Computes the reply to a read. Returns null while its rows are being loaded. */
   #serve({ requestId, mode, readIndex, query }: OpenRead): ClientReply | null {
     const { state, tracer, config } = this.#member;
     const isWhole = query === WHOLE_STATE;
@@ -360,6 +364,7 @@ export class Clients {
       const waits = this.#tried(() => (state.hasRowsFor(query) ? READY : null));
       if (waits !== READY) return waits;
     }
+
     tracer?.onRead?.(requestId, mode, readIndex, state.index);
     return this.#tried(() => {
       const value = isWhole ? new Capture(state, config.snapshotChunkBytes) : state.query(query);
@@ -394,17 +399,20 @@ export class Clients {
     const { raft, state } = this.#member;
     const { commitIndex, leader } = raft;
     const answer = this.#proposals.decided(id, result, state.index, commitIndex, leader);
+
     const changes = this.#changes.get(id);
     this.#changes.delete(id);
     const full = this.#beyondLimitOf.get(id);
     this.#beyondLimitOf.delete(id);
     if (answer === null) return;
     const { requestId, reply } = answer;
-    // Between members there is no code STATE_LIMIT.
+
+    // The peer protocol has no STATE_LIMIT, so the leader sends LOG_LIMIT instead.
     if (full !== undefined && reply.type === 'Refused' && reply.code === 'LOG_LIMIT') {
       this.#answer(requestId, this.#atLimit(full));
       return;
     }
+
     const isInvalid = reply.type === 'Refused' && reply.code === 'INVALID_CHANGE';
     const why = isInvalid ? whyInvalid(raft.configuration, changes!) : {};
     this.#answer(requestId, { ...reply, ...why });

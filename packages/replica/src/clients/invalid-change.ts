@@ -3,7 +3,8 @@ import { type Configuration, type MemberChange, memberOf } from 'seedraft/core';
 const SEE = '`npx seedraft member list` shows all members.';
 
 /**
- * Names the cause of an INVALID_CHANGE, and the remedy; empty if only the general sentence fits.
+ * Explains the cause and remedy of an INVALID_CHANGE. The result is empty if only the general
+ * message applies.
  */
 export function whyInvalid(
   configuration: Configuration,
@@ -33,6 +34,7 @@ function reasonOf(configuration: Configuration, changes: readonly MemberChange[]
     }
     if (type !== 'promote') leaving.add(id);
   }
+
   const isLast = members.every(({ id, role }) => role !== 'voter' || leaving.has(id));
   const isReplaced = changes.some(
     (one) => one.type === 'promote' || (one.type === 'add' && one.member.role === 'voter'),

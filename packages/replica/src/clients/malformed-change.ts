@@ -1,6 +1,6 @@
 /**
- * Checks the form of a change of members. A program can ask its own member without a frame in
- * between, and a configuration that no member can decode must never reach the log.
+ * Validates the shape of a membership change. A program can call its own member directly, bypassing
+ * the wire decoder, and a configuration that no member can decode must never reach the log.
  */
 import { isWellFormed } from 'seedraft/codec';
 import type { Member } from 'seedraft/core';
@@ -25,7 +25,7 @@ const FIELDS: Readonly<Record<Exclude<keyof Member, 'demoted'>, Check>> = {
   priority: INTEGER,
 };
 
-/** Names the wrong field, and what belongs there; null: the request is well-formed. */
+/** Names the invalid field and what it must be. Returns null if the request is well-formed. */
 export function whyMalformed(changes: unknown, mode: unknown): string | null {
   if (!MODES.includes(mode)) return "The mode must be 'single', 'joint' or 'explicit'.";
   if (!Array.isArray(changes)) return 'The changes must be an array.';

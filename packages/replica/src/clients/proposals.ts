@@ -1,11 +1,15 @@
 /**
- * Open proposals. The core reports the outcome of each. A committed one is answered only after it
- * was applied, because its result is the answer.
+ * Open proposals. A committed proposal is answered only once it is applied, because the reply is
+ * its result. The core's outcomes map to replies as follows:
  *
- * The outcomes of the core become these answers: committed -> Ok with the result, or the refusal of
- * the session table; rejected -> Refused; unknown -> Unknown; superseded -> Refused NOT_LEADER, but
- * only if another entry is *committed* at that index. An entry that was merely overwritten here may
- * survive on another member and still be committed by a later leader, so its outcome is Unknown.
+ * - committed: Ok with the result, or the session table's refusal
+ * - rejected: Refused
+ * - unknown: Unknown
+ * - superseded: Refused with NOT_LEADER, but only if another entry is *committed* at that index.
+ *
+ * An entry that was merely overwritten here may survive on another member and be committed by a
+ * later leader, so its reply is Unknown. The core guarantees this too; it is checked again because
+ * a wrong refusal would lose an update.
  */
 import {
   type Entry,
@@ -20,7 +24,7 @@ import type { Outcome } from '../state/state.ts';
 
 interface OpenProposal {
   readonly requestId: number;
-  /** The applied index when it was forwarded to another leader; -1: it was not. */
+  /** The applied index when the proposal was forwarded to the leader, or -1 if it was not. */
   readonly forwardedAt: Index;
 }
 
@@ -35,7 +39,7 @@ export interface Answer {
   readonly reply: ClientReply;
 }
 
-/** Outcomes that are kept before old ones are looked for. */
+/** The number of kept outcomes at which pruning starts. */
 const MIN_PRUNED = 256;
 const NONE: readonly Answer[] = Object.freeze([]);
 
@@ -45,22 +49,22 @@ export class Requests {
   /** Committed proposals that are not applied here yet. */
   readonly #committed = new Map<Index, Committed>();
   /**
-   * The leader's answer to a forwarded proposal may arrive after its entry was applied here, and
-   * names only the index. So outcomes are kept since the oldest open proposal was forwarded.
+   * Outcomes of entries applied since the oldest open proposal was forwarded. The leader's reply to
+   * a forwarded proposal names only the index, and may arrive after the entry was applied here.
    */
   readonly #early = new Map<Index, Outcome>();
   #forwarded = 0;
   #pruneAt = MIN_PRUNED;
 
-  /** `forwardedAt`: the applied index if another member leads, or -1. */
+  /** Registers a proposal. `forwardedAt` is the applied index if another member leads, or -1. */
   open(id: number, requestId: number, forwardedAt: Index): void {
     this.#proposed.set(id, { requestId, forwardedAt });
     if (forwardedAt >= 0) this.#forwarded += 1;
   }
 
   /**
-   * The core reports the outcome of a proposal. Null: it must first be applied, and `applied`
-   * returns the answer.
+   * Takes the core's outcome of a proposal and returns the answer. Returns null if the entry must
+   * be applied first; `applied` then returns the answer.
    */
   decided(
     id: number,
@@ -73,6 +77,7 @@ export class Requests {
     if (proposal === undefined) {
       throw new InvariantError('S22', `the core answered proposal ${id}, which is not open`);
     }
+
     this.#proposed.delete(id);
     const { requestId, forwardedAt } = proposal;
     const reply = this.#replyTo(requestId, result, applied, commitIndex, leader);
@@ -87,6 +92,7 @@ export class Requests {
     const committed = this.#committed.get(entry.index);
     if (committed === undefined) return null;
     this.#committed.delete(entry.index);
+
     if (committed.term !== entry.term) {
       throw new InvariantError(
         'S5',
@@ -97,16 +103,16 @@ export class Requests {
   }
 
   /**
-   * A snapshot replaced the state up to `index`: these commands took effect, but their results are
-   * unknown here.
+   * Ends the proposals up to `index`, which a snapshot has skipped. They took effect, but their
+   * results are unknown here.
    */
   skipped(index: Index): readonly Answer[] {
     return this.#endUnseen((at) => at <= index);
   }
 
   /**
-   * Gives up proposals committed at more than `index`: they took effect, but this member may never
-   * know their results.
+   * Ends the proposals committed beyond `index`. They took effect, but this member may never learn
+   * their results.
    */
   beyond(index: Index): readonly Answer[] {
     return this.#endUnseen((at) => at > index);

@@ -6,7 +6,7 @@
 import type { Index } from 'seedraft/core';
 import type { ReadMode } from '../contract/ports.ts';
 
-/** Takes the place of a query that asks for the whole state. */
+/** The query that requests the whole state. */
 export const WHOLE_STATE: unique symbol = Symbol('the whole state');
 
 export interface OpenRead {

@@ -1,6 +1,7 @@
 /**
- * The limits of the state. Every member holds all of it, so it may grow only while all voters have
- * room, whatever their kinds and sizes. Members announce limits, which the leader enforces.
+ * Enforces the size limits of the state. Every member holds the whole state, so it may grow only
+ * while it is within the limit of every voter. Members announce their limits and the leader
+ * enforces them; a mere "full" flag would arrive too late from a slow follower.
  */
 import { type ForwardProposal, isVoterIn, type MemberId } from 'seedraft/core';
 import { commandsIn } from '../contract/envelope.ts';
@@ -8,7 +9,10 @@ import type { StateLimit } from '../contract/messages.ts';
 import type { Member } from '../member.ts';
 import type { KnownPeers } from '../membership/known-peers.ts';
 
-/** The limit of a silent voter holds this long, ms: through a restart, and not for a dead one. */
+/**
+ * How long a silent voter's limit stays in force, in ms: across a restart, but not for a dead
+ * voter.
+ */
 const SILENCE = 5000;
 
 export class StateLimits {
@@ -32,20 +36,20 @@ export class StateLimits {
     this.#heardAt.set(id, at);
   }
 
-  /** A member has announced its limit, for the first time or again. */
+  /** Handles a member's first or repeated announcement of its limit. */
   announced(id: MemberId): void {
     if (this.#peers.get(id)?.limit?.isFull !== true) this.#fullAt.delete(id);
     else if (!this.#fullAt.has(id)) this.#fullAt.set(id, this.#member.state.size);
   }
 
-  /** The member for whose sake the state must not grow; 0: none. Only a leader hears all voters. */
+  /** The member whose limit forbids growth, or 0. Only a leader hears from all voters. */
   get fullMember(): MemberId {
     const { id, isLeader, now, config } = this.#member;
     if (this.#exceeds(this.#own)) return id;
     return isLeader ? this.fullVoter(now - Math.max(SILENCE, config.electionTimeoutMax)) : 0;
   }
 
-  /** Another voter that is at its limit, and was heard since this time; 0: none. */
+  /** Returns another voter that is at its limit and has sent a message since `since`, or 0. */
   fullVoter(since = -Infinity): MemberId {
     const { raft, state } = this.#member;
     const { configuration } = raft;
@@ -69,9 +73,10 @@ export class StateLimits {
   }
 
   /**
-   * The same state has other sizes on disk and in memory, so only a member itself knows that it is
-   * full, and announces it. The others note their own size then: below it they accept writes, so
-   * the one that follows a deletion need not wait for the next announcement.
+   * Announces when this member becomes full or stops being so. The same state has different sizes
+   * on disk and in memory, so only the member itself can tell. The others record their own size at
+   * that moment and accept writes below it, so a write after a deletion need not wait for the next
+   * announcement.
    */
   onStateChanged(): void {
     const announced = this.#announced;

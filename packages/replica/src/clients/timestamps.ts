@@ -19,7 +19,7 @@ interface Probe {
   readonly id: number;
   readonly term: Term;
   readonly sentAt: number;
-  /** Of its entry, which is also the id of its session; 0 until it is committed. */
+  /** The index of its entry, which is also its session id. It is 0 until the entry is committed. */
   index: Index;
 }
 
@@ -29,7 +29,7 @@ export class Timestamps {
   #probe: Probe | null = null;
   /** Ids of probes that the core has not answered. */
   readonly #unanswered = new Set<number>();
-  /** The leader of `term` had reached `time` when the own clock read `at`. */
+  /** The leader of `term` had reached `time` when the local clock read `at`. */
   #learned = { term: 0, time: 0, at: 0 };
 
   constructor(member: Member, peers: KnownPeers) {
@@ -37,7 +37,9 @@ export class Timestamps {
     this.#peers = peers;
   }
 
-  /** The timestamp for a client's command. Null: it is not known yet, and is being probed. */
+  /**
+   * Returns the timestamp for a client's command, or null while the leader's time is being probed.
+   */
   forRequest(at: number): number | null {
     const { raft, config, state, isLeader } = this.#member;
     if (isLeader || !config.forwardProposals) return state.time.stamp(at);
@@ -51,7 +53,7 @@ export class Timestamps {
     return null;
   }
 
-  /** Gives a forwarded command this member's timestamp. A damaged one stays as it is. */
+  /** Restamps a forwarded command with this member's time. A damaged command is left unchanged. */
   onReceive(input: Receive): Receive {
     const { rpc, at } = input;
     if (rpc.type !== 'ForwardProposal' || crc32c(rpc.data) !== rpc.checksum) return input;
@@ -59,7 +61,7 @@ export class Timestamps {
     return { ...input, rpc: { ...rpc, data, checksum: crc32c(data) } };
   }
 
-  /** The log has taken entries or a snapshot from another member. */
+  /** Follows the leader's time when the log has taken entries or a snapshot from it. */
   onReplicated({ entries, snapshot }: Persist, at: number): void {
     const last = entries.findLast(isCommand);
     const { time } = this.#member.state;
@@ -67,7 +69,7 @@ export class Timestamps {
     else if (snapshot !== null) time.follow(0, at);
   }
 
-  /** True if the reply is to a probe. */
+  /** Consumes the reply to a probe. Returns false for any other reply. */
   onReply(reply: Reply): boolean {
     if (reply.type !== 'ProposalReply' || !this.#unanswered.delete(reply.id)) return false;
     if (reply.id !== this.#probe?.id) return true;
@@ -77,7 +79,10 @@ export class Timestamps {
     return true;
   }
 
-  /** The entry that ends the probe's session was stamped after the probe was sent. */
+  /**
+   * Completes the probe when its session has expired: that entry was stamped after the probe was
+   * sent.
+   */
   onStateChanged(): void {
     const probe = this.#probe;
     if (probe === null || probe.index === 0) return;
@@ -87,7 +92,9 @@ export class Timestamps {
     this.#probe = null;
   }
 
-  /** A late result is not used, since its time would be behind by that much. */
+  /**
+   * Whether a probe is still current. A late result would be behind by its delay, and is not used.
+   */
   #isProbing(at: number): boolean {
     const { raft, config } = this.#member;
     const probe = this.#probe;

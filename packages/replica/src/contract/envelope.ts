@@ -25,7 +25,9 @@ import { MemberStopped } from './stopped.ts';
  */
 const VERSION = 1;
 
-/** Kinds, with their `body`: the timeout, null, the command, the list of commands, null. */
+/**
+ * The kinds of entries. Their `body` is the timeout, null, the command and the list of commands.
+ */
 export const OPEN_SESSION = 1;
 export const CLOSE_SESSION = 2;
 export const COMMAND = 3;
@@ -49,7 +51,7 @@ export interface Envelope {
   readonly kind: EnvelopeKind;
   /** The leader's estimate of the cluster time, ms. */
   readonly time: number;
-  /** 0: without a session. */
+  /** The session, or 0 for none. */
   readonly sessionId: number;
   readonly sequence: number;
   readonly firstIncomplete: number;
@@ -63,8 +65,8 @@ export type CommandRequest = Extract<
 >;
 
 /**
- * Encodes a request as an entry. Null: BAD_REQUEST (a number out of range, or a value that cannot
- * be encoded).
+ * Encodes a request as an entry. Returns null (BAD_REQUEST) if a number is out of range or a value
+ * cannot be encoded.
  */
 export function encodeRequest(request: CommandRequest, time: number): Uint8Array | null {
   switch (request.type) {
@@ -124,7 +126,7 @@ export function encodeRaise(level: number, time: number): Uint8Array {
   return encode([level, RAISE_LEVEL, time, 0, 0, 0, level]);
 }
 
-/** The head of the tuple, the version and the kind take one byte each. */
+/** The offset of the time. The tuple's head, the version and the kind take one byte each. */
 const TIME_AT = 3;
 
 /** The end of the encoded time. CBOR gives a number's length in the low five bits of its head. */
@@ -150,14 +152,14 @@ export function restamp(data: Uint8Array, time: number): Uint8Array {
   return copy;
 }
 
-/** Above the highest level of 0.2.0, which would not jump and so must stop at this entry. */
+/** Higher than any level of 0.2.0, which would not jump and so must stop at this entry. */
 const JUMP_VERSION = 3;
 
 export function encodeJump(index: number, time: number): Uint8Array {
   return encode([JUMP_VERSION, JUMP, time, 0, 0, 0, index]);
 }
 
-/** Reads only the first bytes: the head of the tuple, the version and the kind take one each. */
+/** Whether the entry is a jump. Reads only the version and kind bytes. */
 export function isJump({ kind, data }: Entry): boolean {
   return kind === 'command' && data[1] === JUMP_VERSION && data[2] === JUMP;
 }
@@ -174,6 +176,7 @@ export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope 
         `the proposer's was ${hexOf(entry.checksum)}`,
     );
   }
+
   const tuple = decodeOrThrow(entry.data) as unknown[];
   if ((tuple[0] as number) > highest && tuple[1] !== JUMP) {
     throw new MemberStopped(
@@ -181,6 +184,7 @@ export function decodeEnvelope(entry: Entry, highest = HIGHEST_LEVEL): Envelope 
       `entry ${entry.index}@${entry.term} has format ${String(tuple[0])}; this version reads ${highest}: upgrade this member`,
     );
   }
+
   return {
     kind: tuple[1] as EnvelopeKind,
     time: tuple[2] as number,

@@ -1,7 +1,7 @@
-/** Messages between members that are no part of Raft. */
+/** Messages between members that are not part of Raft. */
 import type { MemberId } from 'seedraft/core';
 
-/** A message between first members. It has no term, since Raft does not use it. */
+/** A bootstrap message between initial members. Its term is 0, since Raft does not use it. */
 export interface Meet {
   readonly type: 'Meet';
   readonly from: MemberId;
@@ -9,7 +9,7 @@ export interface Meet {
   readonly term: 0;
   /** The incarnation that the sender has recorded for the receiver; '' if none. */
   readonly held: string;
-  /** The sender wants to know which incarnation is recorded for it. */
+  /** Whether the sender wants to know which incarnation is recorded for it. */
   readonly asks: boolean;
 }
 
@@ -24,7 +24,7 @@ export interface ProcessFacts {
   readonly name: string;
   readonly peerAddress: string;
   readonly clientAddress: string;
-  /** Absent: unknown, as for members before 0.3.0. It is announced again when it changes. */
+  /** The state limit, announced again when it changes. Members before 0.3.0 omit it. */
   readonly limit?: StateLimit;
 }
 
@@ -32,7 +32,7 @@ export interface ProcessFacts {
 export interface StateLimit {
   readonly bytes: number;
   readonly heapBytes: number;
-  /** The member is at its limit now. Absent: it is not. */
+  /** Present while the member is at its limit. */
   readonly isFull?: true;
 }
 

@@ -18,9 +18,7 @@ import type { About, Meet } from './messages.ts';
 import type { ClientReply } from './request.ts';
 import type { MachineOnDisk, Row } from './rows.ts';
 
-/**
- * All messages between members: those of Raft, of the founding, and the announcements of members.
- */
+/** All messages between members: those of Raft, of the bootstrap, and announcements. */
 export type MemberMessage = PeerMessage | Meet | About;
 
 /** Connection to peers and clients. Sending may fail silently; Raft repeats messages. */
@@ -66,9 +64,9 @@ export interface Store {
    */
   readSnapshot(id: string, offset: number, length: number): void;
   /**
-   * Reads entries that are no longer in memory: two, and more as long as they are within the
-   * limits. The driver answers with `entriesRead(at, from, entries)`, without entries if the first
-   * cannot be read. Absent: followers that need compacted entries always get a snapshot.
+   * Reads entries that are no longer in memory: at least two, and more within the limits. The
+   * driver answers with `entriesRead(at, from, entries)`, which is empty if the first cannot be
+   * read. Without this method, followers that need compacted entries always get a snapshot.
    */
   readEntries?(from: Index, maxEntries: number, maxBytes: number): void;
   /** Deletes the bytes of a snapshot that was replaced, or whose transfer was given up. */
@@ -81,7 +79,7 @@ export interface Store {
   writeBootstrap(configuration: Configuration): void;
 }
 
-/** What a batch of rows completes: the state up to an index. */
+/** Describes the state that the rows hold once a batch is written. */
 export interface SavedState {
   /** Describes the state as a snapshot of size 0, since its bytes are the rows. */
   readonly snapshot: SnapshotMetadata;
@@ -96,7 +94,7 @@ export interface SavedState {
 export interface RowBatch {
   readonly deletes: readonly string[];
   readonly puts: readonly Row[];
-  /** Null: the rows are those of a state that is not whole yet. */
+  /** The state that this batch completes, or null if the rows hold only part of a state. */
   readonly saved: SavedState | null;
 }
 
@@ -119,13 +117,13 @@ export interface RowStore {
    */
   write(token: number, batch: RowBatch): void;
   /**
-   * Deletes all rows, durably. The state is not whole then until the next batch with `saved`.
+   * Deletes all rows durably. The state is then incomplete until the next batch with `saved`.
    * Answered like `write`.
    */
   clear(token: number): void;
   /**
-   * Reads the first rows from `from` (included) to `before` (excluded), at most `most`, in a frozen
-   * view or (0) as they are. The driver answers with `rowsRead(at, token, rows, isLast)` or
+   * Reads up to `most` rows from `from` (included) to `before` (excluded), in a frozen view, or in
+   * the live rows if `view` is 0. The driver answers with `rowsRead(at, token, rows, isLast)` or
    * `rowsFailed`.
    */
   read(
@@ -165,7 +163,7 @@ export interface ApplyContext {
   readonly index: Index;
   /** Cluster time in milliseconds; it never decreases along the log. */
   readonly time: number;
-  /** 0: without a session. */
+  /** The client's session, or 0 for none. */
   readonly sessionId: number;
 }
 
@@ -194,8 +192,8 @@ export interface StateMachine {
   /** Replaces the whole state with the chunks of a snapshot. */
   restore(chunks: Iterable<unknown>): void;
   /**
-   * The earliest cluster time at which something expires; Infinity: nothing does. At that time the
-   * leader proposes an entry that advances the time.
+   * The earliest cluster time at which something expires, or Infinity. At that time the leader
+   * proposes an entry that advances the time.
    */
   nextDeadline?(): number;
   /**
@@ -211,13 +209,13 @@ export interface StateMachine {
   /** Approximate size of the state in bytes, for the limit of the state. */
   size?(): number;
   /**
-   * The part of the size that lies on the JavaScript heap. The heap is smaller than the memory of
-   * the host, and ends the process when it is full. Default: not limited.
+   * The part of the size that is on the JavaScript heap. The heap is smaller than the host's
+   * memory, and the process dies when it is full. Default: not limited.
    */
   heapBytes?(): number;
   /**
-   * What `restore` adds to `heapBytes` for one chunk of a snapshot. With it, a member refuses a
-   * state that would end its process.
+   * What `restore` adds to `heapBytes` for one chunk of a snapshot. With it, a member refuses to
+   * load a state that would exhaust its heap.
    */
   heapBytesOfChunk?(chunk: unknown): number;
   /**
@@ -228,12 +226,12 @@ export interface StateMachine {
   neverGrows?(command: unknown): boolean;
   /**
    * Calls `notify` with each change that `query` selects, in log order, as it is applied, until the
-   * returned function is called. Null: the query is malformed. Watches are not part of the state:
-   * `notify` must not throw, change its arguments or call the state machine. `restore` ends all
-   * watches without notice, since their watchers have missed changes.
+   * returned function is called. Returns null if the query is malformed. Watches are not part of
+   * the state: `notify` must not throw, change its arguments or call the state machine. `restore`
+   * ends all watches without notice, since their watchers have missed changes.
    */
   watch?(query: unknown, notify: (index: Index, change: unknown) => void): (() => void) | null;
-  /** Allows the state to lie on disk. Default: it is always in memory. */
+  /** Allows the state to be kept on disk. Default: it is always in memory. */
   readonly disk?: MachineOnDisk;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Requests and answers of clients: the one interface that all client protocols use. Exactly one
+ * Client requests and replies: the one interface that all client protocols use. Exactly one
  * ClientReply ends each request, unless the member dies.
  */
 import {
@@ -65,7 +65,7 @@ export interface AskedRequest {
   readonly request: ClientRequest | CaptureRequest | RaiseLevelRequest;
 }
 
-/** Codes of refusals, in addition to those of the core. `sentence(code)` explains each of them. */
+/** Refusal codes, including the core's. `refusalMessage(code)` explains each. */
 export type ClientRefusalCode = RefusalCode | keyof typeof MESSAGES;
 
 export type ClientReply =
@@ -79,7 +79,7 @@ export type ClientReply =
       readonly type: 'Refused';
       readonly code: ClientRefusalCode;
       readonly leader: MemberId;
-      /** Replaces the general sentence of the code by one with figures. */
+      /** A specific message that replaces the code's general one. */
       readonly reason?: string;
     }
   /**
@@ -95,20 +95,20 @@ const MESSAGES = {
   STALE_SEQUENCE:
     'The sequence is below firstIncomplete, so its result was already received. Use the next sequence.',
   BAD_REQUEST:
-    'The request cannot be carried: a value outside the data model (undefined, NaN, a class instance), or a number out of range.',
+    'The request cannot be encoded: it has a value outside the data model (undefined, NaN, a class instance), or a number out of range.',
   STATE_LIMIT:
-    'The state is as large as it may be. Reads and deletions go on: delete what is no longer needed, or raise the limit on every member (--max-state, ' +
+    'The state has reached its size limit. Reads and deletions still work: delete what is no longer needed, or raise the limit on every member (--max-state, ' +
     'maxStateBytes of createNode; for many small values also the heap, NODE_OPTIONS=--max-old-space-size=MEGABYTES).',
   MACHINE_ERROR: 'The state machine threw on this query. Nothing was changed.',
   MEMBER_DAMAGED: "This member's disk lost entries it had acknowledged. Ask another member.",
   OVERLOADED:
     'Too many requests are open, on this member or in this session. Wait for answers (and raise firstIncomplete), then try again.',
   WATCH_LOST:
-    'Changes were missed: a snapshot replaced the state, or the watcher was too slow. Read what is watched anew, and watch again.',
+    'Changes were missed: a snapshot replaced the state, or the watcher was too slow. Read the watched data again, then start a new watch.',
   UNAUTHORIZED:
     'The token given is unknown here, or its role does not cover this request. Ask the operator for one that does.',
   LEVEL_HELD_BACK:
-    'A member is not connected, or runs a version that can do no more than the level of the cluster. `npx seedraft status` names it: start or upgrade it, then try again.',
+    'A member is not connected, or runs a version that supports no higher feature level. `npx seedraft status` names it: start or upgrade it, then try again.',
 } as const;
 
 /** Explains a refusal, and how to react to it. */

@@ -1,7 +1,7 @@
 /**
- * State on disk: the rows that a member keeps for its state machine, and what a machine adds to
- * `StateMachine` so that its state may lie there. Log, snapshots, digests and answers are the same
- * as with the state in memory, so members of both kinds form one cluster.
+ * State on disk: the rows that a member keeps for its state machine, and what a machine must add to
+ * `StateMachine` to use them. Log, snapshots, digests and replies are the same as with the state in
+ * memory, so members of both kinds can form one cluster.
  */
 
 /** A key is a string of code units below 256; keys are ordered as bytes. */
@@ -43,8 +43,8 @@ export interface Rows {
   /** The content of a row, or undefined. It is not cached. */
   content(key: string): Uint8Array | undefined;
   /**
-   * `value` and `content` must not be changed afterwards. The content is a long part that can be
-   * read by itself. It lies apart, so that a write costs the same however large the state is.
+   * Writes a row. `value` and `content` must not be changed afterwards. The content is a large part
+   * that is read separately and stored apart, so that the cost of a write does not grow with it.
    */
   put(key: string, value: Uint8Array, content?: Uint8Array): void;
   delete(key: string): void;
@@ -63,8 +63,8 @@ export interface Rows {
  */
 export interface MachineOnDisk {
   /**
-   * Called once, before anything else: the state is what the rows say. Never called: the state is
-   * in memory.
+   * Called once, before anything else, with the rows that hold the state. It is never called if the
+   * state is in memory.
    */
   open(rows: Rows): void;
   /**
@@ -84,14 +84,14 @@ export interface MachineOnDisk {
    */
   keys?(command: unknown): readonly string[];
   /**
-   * Turns all rows of a frozen state into the chunks of `snapshot()`. It is given page after page,
-   * in order, and at least one. The same state may be encoded several times, later too, with the
-   * same result each time.
+   * Returns a function that turns the rows of a frozen state into the chunks of `snapshot()`. It is
+   * called with each page in order, at least once. Encoding the same state again, even later, must
+   * give the same result.
    */
   encoder(): (page: readonly Row[]) => readonly unknown[];
   /**
-   * The first key after `key` whose row the encoder needs. Those between them may be given to it or
-   * not. Default: it needs all.
+   * The first key after `key` whose row the encoder needs. Rows in between may or may not be passed
+   * to it. Default: it needs all.
    */
   encodedAfter?(key: string): string;
   /**

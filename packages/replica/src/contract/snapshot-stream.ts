@@ -49,19 +49,18 @@ export function* readPieces(bytes: Uint8Array): Generator<Piece, undefined> {
 }
 
 /**
- * The feature level that a reader needs. `beginning`: the first bytes of a snapshot, at least its
- * header.
+ * Returns the feature level that a reader needs. `beginning` must include the snapshot's header.
  */
 export function levelOfSnapshot(beginning: Uint8Array): number {
   const [level] = readPieces(beginning).next().value!.value as [number, number];
   return level;
 }
 
-/** Finds the pieces of a snapshot whose bytes arrive part by part. */
+/** Parses the pieces of a snapshot whose bytes arrive in parts. */
 export class PieceReader {
   #rest: Uint8Array = new Uint8Array(0);
 
-  /** The pieces that are complete with these bytes. */
+  /** Adds bytes, and yields the pieces that they complete. */
   *take(bytes: Uint8Array): Generator<Piece, undefined> {
     const all = new Uint8Array(this.#rest.length + bytes.length);
     all.set(this.#rest);
@@ -86,7 +85,8 @@ function endOfPieces(bytes: Uint8Array): number {
 
 /**
  * Cuts a stream of pieces into chunks of at most `chunkBytes`, and computes size and checksum. A
- * piece that is null is not there yet: `next` then returns undefined, and is called again later.
+ * null piece means that the next one is still being read: `next` then returns undefined, and must
+ * be called again later.
  */
 export class SnapshotWriter {
   readonly #pieces: Iterator<Uint8Array | null>;
@@ -115,6 +115,7 @@ export class SnapshotWriter {
     this.#fill();
     if (this.#isWaiting) return undefined;
     if (this.#bufferedBytes === 0) return null;
+
     const chunk = new Uint8Array(Math.min(this.#chunkBytes, this.#bufferedBytes));
     let filled = 0;
     let used = 0;
@@ -131,6 +132,7 @@ export class SnapshotWriter {
         filled += room;
       }
     }
+
     this.#buffered = this.#buffered.slice(used);
     this.#bufferedBytes -= chunk.length;
     this.size += chunk.length;

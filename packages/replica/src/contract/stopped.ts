@@ -27,7 +27,7 @@ export class MemberStopped extends Error {
  * would do so on every member, and again after each restart, so it must be corrected first.
  */
 export class MachineError extends Error {
-  /** Index of the entry being applied; 0: a query, a snapshot or a restore. */
+  /** The index of the entry being applied, or 0 in a query, a snapshot or a restore. */
   readonly index: number;
 
   constructor(index: number, sentence: string, options?: { readonly cause: unknown }) {
@@ -44,7 +44,7 @@ export function stoppedBefore(id: MemberId, death: unknown): MemberStopped {
 }
 
 /**
- * A row that was damaged or cannot be read: the next start fetches the state from another member.
+ * The error for a damaged or unreadable row. The next start fetches the state from another member.
  */
 export function rowsUnreadable(id: MemberId, code: string): MemberStopped {
   return new MemberStopped(
@@ -55,8 +55,7 @@ export function rowsUnreadable(id: MemberId, code: string): MemberStopped {
 }
 
 /**
- * Committed entries that had left the memory: the next start verifies the whole log, and says what
- * helps.
+ * The error for committed entries that cannot be read back. The next start verifies the whole log.
  */
 export function logUnreadable(id: MemberId, index: Index): MemberStopped {
   return new MemberStopped(
@@ -65,10 +64,13 @@ export function logUnreadable(id: MemberId, index: Index): MemberStopped {
   );
 }
 
-/** The kernel may have dropped the pages, so a second fsync would succeed without writing them. */
+/**
+ * The error for a failed write. It is not retried: the kernel may have dropped the pages, so a
+ * second fsync could succeed without writing them.
+ */
 export function writeFailed(id: MemberId, code: string): MemberStopped {
   return new MemberStopped(
     code,
-    `member ${id} could not make a write durable (${code}) and stops: restart it, and it starts from what its disk proves`,
+    `member ${id} could not make a write durable (${code}) and stops: restart it, and it recovers from what is on its disk`,
   );
 }

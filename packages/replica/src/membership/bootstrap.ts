@@ -1,23 +1,26 @@
 /**
- * Founding of a cluster. Command-line flags name the first members, and flags survive the loss of a
- * disk. So a member that starts with them and an empty directory cannot know whether it is new, or
- * made promises that it has lost. Before it makes any, it asks the others.
+ * Bootstrap of a new cluster.
  *
- * Every first member introduces itself to all others. Each records durably, for every id, the first
- * incarnation that it heard, and never another one. A member is *founded* once all others have
- * recorded its own incarnation; it records that last. Until then it does not vote, acknowledge
- * entries or campaign. If it loses its disk later, its successor is never founded, because the
- * members that kept their disks hold the id to the old incarnation.
+ * Command-line flags name the initial members, and flags survive the loss of a disk. So a member
+ * that starts with an empty directory cannot know whether it is new or has lost promises that it
+ * made. It asks the others before it makes any.
  *
- * The record is the bootstrap configuration, into which the incarnations are filled one by one. The
- * cost: a cluster begins only after each first member has heard from each other one.
+ * Every initial member introduces itself to all others. Each durably records the first incarnation
+ * that it sees for every id, and never another. A member has bootstrapped once all others have
+ * recorded its incarnation; it records its own last. Until then it does not vote, acknowledge
+ * entries or campaign. If it later loses its disk, its successor can never bootstrap, because the
+ * other members still bind the id to the old incarnation.
+ *
+ * The record is the bootstrap configuration, whose incarnations are filled in one by one. The cost
+ * is that a cluster starts only after all initial members have reached each other. With any smaller
+ * quorum, two members that never met a lost directory could begin a second history.
  */
 
 import { type Configuration, changedMember, type MemberId, memberOf } from 'seedraft/core';
 import type { Meet } from '../contract/messages.ts';
 import type { RecoveredMember, Store, Transport } from '../contract/ports.ts';
 
-/** Progress of a founding. */
+/** The progress of a bootstrap. */
 export interface BootstrapStatus {
   /** Members that have not confirmed this member yet. */
   readonly waitingFor: readonly MemberId[];
@@ -37,7 +40,7 @@ export class Bootstrap {
   readonly #others: readonly MemberId[];
   /** The durable configuration. */
   #bootstrap: Configuration;
-  /** The same with the incarnations heard since. */
+  /** The durable configuration plus the incarnations received since. */
   #heard: Configuration;
   /** The configuration that is being written. */
   #writing: Configuration | null = null;
@@ -73,26 +76,26 @@ export class Bootstrap {
     return this.#isUnderWay;
   }
 
-  /** Null: founded, or not a first member. */
+  /** The progress, or null if this member has bootstrapped or is not an initial member. */
   get status(): BootstrapStatus | null {
     if (!this.#isUnderWay) return null;
     const waitingFor = this.#others.filter((id) => !this.#vouchers.has(id));
     return { waitingFor, refusedBy: [...this.#refusers] };
   }
 
-  /** The incarnation recorded for a first member; '' if there is none. */
+  /** Returns the incarnation recorded for an initial member, or ''. */
   heldTo(id: MemberId): string {
     return memberOf(this.#heard, id)?.incarnation ?? '';
   }
 
-  /** When `introduce` is due, on the own clock in ms; Infinity: never. */
+  /** When `introduce` is next due, on the local clock in ms; Infinity if never. */
   get dueAt(): number {
     return this.#isUnderWay ? this.#dueAt : Infinity;
   }
 
   /**
-   * Introduces this member to all others that have not confirmed it, or have not been heard, and
-   * repeats that in case messages are lost.
+   * Introduces this member to each member that has not confirmed it or has not introduced itself.
+   * Repeated periodically, since messages may be lost.
    */
   introduce(at: number): void {
     this.#dueAt = at + this.#spacing;
@@ -103,7 +106,7 @@ export class Bootstrap {
     this.#write();
   }
 
-  /** `incarnation` was proven by the connection. */
+  /** Handles an introduction. `incarnation` was proven by the connection. */
   receive(incarnation: string, { from, held, asks }: Meet): void {
     if (incarnation === '' || !this.#others.includes(from)) return;
     if (held === this.#incarnation) this.#vouchers.add(from);
@@ -116,7 +119,7 @@ export class Bootstrap {
     this.#write();
   }
 
-  /** The write is durable. */
+  /** Called when the write is durable. */
   written(): void {
     if (this.#writing === null) return;
     this.#bootstrap = this.#writing;
@@ -130,7 +133,7 @@ export class Bootstrap {
     this.#write();
   }
 
-  /** The disk was full, and nothing was written. */
+  /** Called when the disk was full and nothing was written. */
   refused(): void {
     this.#writing = null;
   }
@@ -167,8 +170,9 @@ export class Bootstrap {
 }
 
 /**
- * Whether this is a first member that has not recorded its own incarnation. A member that has voted
- * or holds an entry was founded, whatever the record says: damage may have restored an older one.
+ * Whether this is an initial member that has not recorded its own incarnation. A member that has
+ * voted or holds an entry has bootstrapped whatever the record says, since damage may have restored
+ * an older record.
  */
 function needsBootstrap(id: MemberId, { core, incarnation }: RecoveredMember): boolean {
   const { configuration, hardState, snapshot, entries } = core;

@@ -1,17 +1,16 @@
 /**
- * Binds ids to data directories. A data directory that was lost or restored from an old copy must
- * not be used under its old id: the member would vote a second time in a term, or deny entries that
- * it acknowledged. So every directory has a random incarnation, the configuration binds each id to
- * an incarnation, and messages with another one are refused (MEMBER_WIPED).
+ * Binds ids to data directories. A member whose directory was lost or restored from an old copy
+ * must not return under its old id: it could vote twice in a term, or deny entries that it
+ * acknowledged. So every directory has a random incarnation, the configuration binds each id to
+ * one, and messages with a different one are refused (MEMBER_WIPED).
  *
- * The first members of a cluster are bound when it is founded (founding.ts). A member that was
- * added later may be unbound at first: the leader binds it with an `update` change when it first
- * hears it. Until that entry is in the log, each member accepts only the first incarnation that it
- * heard.
+ * Initial members are bound during the bootstrap (bootstrap.ts). A member added later may be
+ * unbound at first; the leader binds it with an `update` change on first contact. Until that entry
+ * is in the log, each member accepts only the first incarnation that it saw.
  *
- * An id that is in no known configuration may send requests, since a member that lags must still
- * hear from the replacements of members it knows. But its promises are ignored: a member that was
- * removed after it lost its disk is no longer bound to an incarnation.
+ * An id that is in no known configuration may send requests, since a lagging member must be able to
+ * hear from the replacements of the members it knows. Its promises are ignored, though: a member
+ * that was removed after losing its disk is no longer bound to an incarnation.
  */
 import {
   type ChangeMembership,
@@ -34,10 +33,10 @@ export class Incarnations {
   readonly #spacing: number;
   #inFlight = 0;
   #notBefore = 0;
-  /** False if every member that was heard is known to be bound. */
+  /** False once every member seen so far is known to be bound. */
   #unbound = true;
 
-  /** `heldTo` returns the incarnation recorded for a first member; '' if none. */
+  /** Returns the incarnation recorded for an initial member, or ''. */
   readonly #heldTo: (id: MemberId) => string;
 
   constructor(
@@ -58,24 +57,25 @@ export class Incarnations {
     return admitted;
   }
 
-  /** The leader or the configuration has changed. */
+  /** Called when the leader or the configuration has changed. */
   reconsider(): void {
     this.#unbound = true;
   }
 
-  /** When to bind members, on the leader's own clock; Infinity: not needed. */
+  /** When the leader should next bind members, on its local clock; Infinity if there is no need. */
   get dueAt(): number {
     return this.#unbound && this.#inFlight === 0 ? this.#notBefore : Infinity;
   }
 
   /**
-   * The change that binds all members that were heard and are unbound; null if there are none. `id`
-   * becomes the id of the proposal.
+   * Returns the proposal, with this `id`, that binds all unbound members seen so far. Returns null
+   * if there are none.
    */
   bind(at: number, id: number, configuration: Configuration): ChangeMembership | null {
     this.#notBefore = at + this.#spacing;
     // A joint configuration accepts no other change, and ends soon.
     if (configuration.outgoing !== null) return null;
+
     const changes: MemberChange[] = [];
     for (const member of configuration.members) {
       if (member.incarnation !== '') continue;
@@ -83,6 +83,7 @@ export class Incarnations {
       if (incarnation === undefined) continue;
       changes.push({ type: 'update', member: changedMember(member, { incarnation }) });
     }
+
     if (changes.length === 0) {
       this.#unbound = false;
       return null;
@@ -91,7 +92,7 @@ export class Incarnations {
     return { type: 'ChangeMembership', at, id, changes, mode: 'single' };
   }
 
-  /** A proposal ended; true if it came from here. A failed one is repeated after the spacing. */
+  /** Ends a proposal and returns whether it was this class's. A failed one is repeated later. */
   ended(id: number): boolean {
     if (id !== this.#inFlight) return false;
     this.#inFlight = 0;

@@ -1,10 +1,11 @@
 /**
- * After a restore or a forced configuration the log jumps ahead, because the old cluster has given
- * out the indexes that would come next, as revisions and fencing tokens.
+ * After a restore or a forced configuration the log jumps ahead, because the old cluster has
+ * already handed out the next indexes as revisions and fencing tokens.
  *
- * Members are restored one by one, each with a target from its own clock, so the log decides: the
- * first leader proposes its target. A member that applies this entry takes a snapshot with the
- * target as its index, and replaces its log by it. Others may get that snapshot from a leader.
+ * Members are restored one by one, each with a target from its own clock (only a clock tells two
+ * restores of one backup apart). So the log decides: the first leader proposes its target. A member
+ * that applies this entry takes a snapshot with the target as its index, and replaces its log with
+ * it. Others may get that snapshot from a leader.
  *
  * Invariants:
  * - Only no-ops follow the entry, so nothing is lost with the log: no leader that has it appends
@@ -18,12 +19,12 @@ import { encodeJump, isJump } from '../contract/envelope.ts';
 import type { PlannedJump, RecoveredMember } from '../contract/ports.ts';
 import type { Member } from '../member.ts';
 
-/** The least number of indexes that a jump leaves out. */
+/** The minimum number of indexes that a jump skips. */
 export const MIN_JUMP = 1_000_000_000;
 
 export class IndexJump {
   readonly #member: Member;
-  /** Null: there was none, or the cluster has begun without it. */
+  /** The planned jump. Null if there is none, or the cluster has started without it. */
   #planned: PlannedJump | null;
   /** Kept up to date only while this member leads. */
   #isInLog = false;
@@ -44,7 +45,7 @@ export class IndexJump {
     return this.#planned !== null && this.#member.state.index < this.#planned.from + MIN_JUMP;
   }
 
-  /** When the leader should propose, on its own clock; Infinity: not as things are. */
+  /** When the leader should propose the jump, on its local clock; Infinity if it should not. */
   get dueAt(): number {
     if (!this.#isWanted || this.#inFlight !== 0) return Infinity;
     const { state, raft } = this.#member;
@@ -60,7 +61,7 @@ export class IndexJump {
     return { type: 'Propose', at, proposals: [{ id, data, checksum: crc32c(data) }] };
   }
 
-  /** A proposal ended; true if it came from here. */
+  /** Ends a proposal and returns whether it was this class's. */
   ended(id: number): boolean {
     if (id !== this.#inFlight) return false;
     this.#inFlight = 0;
@@ -68,7 +69,7 @@ export class IndexJump {
     return true;
   }
 
-  /** The role changed. */
+  /** Searches the unapplied entries for a jump. Called when the role changes. */
   reconsider(): void {
     const { state, raft, isLeader } = this.#member;
     this.#isInLog = false;
@@ -87,7 +88,10 @@ export class IndexJump {
   }
 }
 
-/** False if the log has jumped already, or a version without jumps has used it. */
+/**
+ * Whether the jump is still to come: the log has not jumped, and no older version has appended to
+ * it.
+ */
 function isUnused({ from }: PlannedJump, { snapshot, entries }: RecoveredMember['core']): boolean {
   const later = entries.filter(({ index }) => index > from);
   const isWhole = (snapshot?.lastIncludedIndex ?? 0) <= from || later[0]?.index === from + 1;

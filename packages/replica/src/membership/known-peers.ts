@@ -1,6 +1,6 @@
 /**
- * The facts that members announce about themselves each time they connect: software version,
- * process and addresses. Raft does not use them; status, addresses and the feature level do.
+ * What members announce about themselves each time they connect: software version, process and
+ * addresses. Raft does not use this; status, address corrections and the feature level do.
  */
 
 import { type Configuration, type MemberId, memberOf } from 'seedraft/core';
@@ -14,7 +14,7 @@ const NO_FACTS: ProcessFacts = {
   clientAddress: '',
 };
 
-/** Stands in for the missing About of a member with wire version 1; its `process` is ''. */
+/** Builds the About that a member with wire version 1 does not send. Its `process` is ''. */
 export function aboutOldMember(from: MemberId, to: MemberId, peerAddress: string): About {
   const facts = { ...NO_FACTS, version: '0.1.0', peerAddress };
   return { type: 'About', from, to, term: 0, level: 1, ...facts };
@@ -61,14 +61,17 @@ export class KnownPeers {
     this.#facts = { ...this.#facts, limit };
   }
 
-  /** `incarnation` was proven by the connection. */
+  /** Records an announcement. `incarnation` was proven by the connection. */
   note(incarnation: string, about: About): void {
     if (!this.#isBound(about.from, incarnation)) return;
     this.#heard.set(about.from, { incarnation, about });
     this.#connected.add(about.from);
   }
 
-  /** Called while the configuration in force is committed. */
+  /**
+   * Forgets announced facts that the log now holds. Call it only while the configuration is
+   * committed.
+   */
   recorded(): void {
     this.#facts = this.#news(this.#id, this.#facts);
     for (const [id, heard] of this.#heard) {
@@ -86,8 +89,8 @@ export class KnownPeers {
   }
 
   /**
-   * Leaves out facts that the log contains by now. If the log changes later, somebody changed it on
-   * purpose.
+   * Blanks the facts that the log already contains. If the log changes later, that was deliberate
+   * and must not be undone.
    */
   #news<F extends ProcessFacts>(id: MemberId, facts: F): F {
     const logged = memberOf(this.#configuration(), id);

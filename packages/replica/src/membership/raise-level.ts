@@ -14,7 +14,7 @@ export class RaiseLevel {
   readonly #member: Member;
   readonly #peers: KnownPeers;
   /**
-   * Milliseconds for which all members must have supported the level; Infinity: it rises only on
+   * How long all members must have supported the level, in ms. With Infinity it rises only on
    * request.
    */
   readonly #after: number;
@@ -31,8 +31,8 @@ export class RaiseLevel {
   }
 
   /**
-   * Members that do not support more than the cluster's level, as far as known here. Empty if this
-   * build does not either.
+   * The members not known to support more than the cluster's level. Empty if this build does not
+   * either.
    */
   get heldBackBy(): readonly MemberId[] {
     const { raft, state, id } = this.#member;
@@ -47,7 +47,7 @@ export class RaiseLevel {
     return this.#peers.isConnected(id) ? (this.#peers.get(id)?.level ?? 0) : 0;
   }
 
-  /** A peer connected or disconnected, or the configuration changed. */
+  /** Called when a peer has connected or disconnected, or the configuration has changed. */
   reconsider(at: number): void {
     const { raft, id } = this.#member;
     let level = this.#peers.highestLevel;
@@ -59,7 +59,7 @@ export class RaiseLevel {
     this.#since = at;
   }
 
-  /** On the own clock; Infinity: there is nothing to raise. */
+  /** When to propose the raise, on the local clock; Infinity if there is nothing to raise. */
   get dueAt(): number {
     if (!this.isPossible || this.#inFlight !== 0) return Infinity;
     return Math.max(this.#since + this.#after, this.#notBefore);
@@ -80,7 +80,7 @@ export class RaiseLevel {
     return { id, data, checksum: crc32c(data) };
   }
 
-  /** A proposal ended; true if it came from here. */
+  /** Ends a proposal and returns whether it was this class's. */
   ended(id: number): boolean {
     if (id !== this.#inFlight) return false;
     this.#inFlight = 0;

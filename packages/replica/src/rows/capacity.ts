@@ -1,9 +1,12 @@
-/** Finds out that a state does not fit into memory before it is there: V8 would end the process. */
+/**
+ * Detects that a state will not fit into memory before it is loaded, since V8 would kill the
+ * process.
+ */
 import type { StateMachine } from '../contract/ports.ts';
 import { MACHINE, PieceReader } from '../contract/snapshot-stream.ts';
 import { MemberStopped } from '../contract/stopped.ts';
 
-/** The size of the largest snapshot that a process can load, and `machine.heapBytes` afterwards. */
+/** The largest snapshot that a process can load, and the largest `machine.heapBytes` afterwards. */
 export interface Capacity {
   readonly bytes: number;
   readonly heapBytes: number;
@@ -11,7 +14,10 @@ export interface Capacity {
 
 export const UNLIMITED: Capacity = { bytes: Infinity, heapBytes: Infinity };
 
-/** Both methods throw MemberStopped (STATE_TOO_LARGE) once the capacity is exceeded. */
+/**
+ * Adds up a snapshot's size. Both methods throw MemberStopped (STATE_TOO_LARGE) beyond the
+ * capacity.
+ */
 export class SnapshotMeter {
   readonly #machine: StateMachine;
   readonly #capacity: Capacity;

@@ -1,6 +1,6 @@
 /**
- * The state of one batch, read page by page from a frozen view of the rows, as the pieces of a
- * snapshot. They are the same as with the state in memory.
+ * Reads a frozen view of the rows page by page, and yields it as the pieces of a snapshot. The
+ * pieces are the same as for a state in memory.
  */
 import { decodeOrThrow } from 'seedraft/codec';
 import type { RowStore, SavedState } from '../contract/ports.ts';
@@ -36,7 +36,7 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
   /** Called with each chunk of the state machine before it is encoded. */
   onChunk: (chunk: unknown) => void = () => {};
 
-  /** `view`: one that the caller has frozen, and releases; 0: a new one. */
+  /** `view` is a view that the caller has frozen and will release, or 0 to freeze a new one. */
   constructor(
     store: RowStore,
     reads: Pick<RowReads, 'read' | 'forget'>,
@@ -58,8 +58,8 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
   }
 
   /**
-   * The next piece; null: it is still being read. Throws if another state has replaced this one
-   * meanwhile.
+   * Returns the next piece, or null while it is being read. Throws if another state has replaced
+   * this one meanwhile.
    */
   next(): IteratorResult<Uint8Array | null, undefined> {
     if (this.#isReplaced) throw new Error('the state was replaced while it was being read');
@@ -75,7 +75,7 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
     return { done: true, value: undefined };
   }
 
-  /** The rows are about to be deleted. */
+  /** Ends the reading, because the rows are about to be deleted. */
   replace(): void {
     if (this.#isReleased) return;
     this.#isReplaced = true;
@@ -102,6 +102,7 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
       this.#readNext = () => this.#readRows(MACHINE_ROWS + next);
       // The disk reads the next page while this one is encoded and used.
       if (!isLast && this.#pieces.length === 0) this.#readNext();
+
       const rows = page.filter(
         ({ key }) => !this.#dropped.some((prefix) => key.startsWith(prefix)),
       );
@@ -114,6 +115,7 @@ export class FrozenRows implements Iterator<Uint8Array | null, undefined> {
         this.onChunk(chunk);
         this.#pieces.push(encodePiece(MACHINE, chunk));
       }
+
       if (!isLast) return;
       this.#isRead = true;
       this.#release();

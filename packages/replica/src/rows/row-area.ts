@@ -1,11 +1,11 @@
 /**
- * The rows of a range that was read from the disk for one call of the state machine, with all later
+ * A range of rows that was loaded for one call of the state machine, kept up to date with later
  * writes.
  */
 import { firstFrom } from 'seedraft/codec';
 import type { Row, RowRange } from '../contract/rows.ts';
 
-/** Which rows of a range are within its limits. */
+/** Counts rows against the limits of a range. */
 export class RowCount {
   #left: number;
   #bytesLeft: number;
@@ -15,7 +15,7 @@ export class RowCount {
     this.#bytesLeft = bytes;
   }
 
-  /** True: no further row belongs to the range. */
+  /** Whether the range has reached one of its limits. */
   get isFull(): boolean {
     return this.#left <= 0 || this.#bytesLeft <= 0;
   }
@@ -47,11 +47,11 @@ export class RowArea {
   add(row: Row): void {
     this.#rows.push(row);
     this.#count.add(row);
-    // The least key after this one.
+    // The smallest key after this one.
     if (this.isFull) this.reached = `${row.key}\0`;
   }
 
-  /** Takes over a later write; undefined: the row was deleted. */
+  /** Applies a later write. `row` is undefined for a deletion. */
   write(key: string, row: Row | undefined): void {
     if (key < this.from || key >= this.reached) return;
     const at = this.#placeOf(key);
@@ -60,7 +60,7 @@ export class RowArea {
     else this.#rows.splice(at, isThere ? 1 : 0, row);
   }
 
-  /** Null: the range goes on where this area ends. */
+  /** Returns the rows of `range`, or null if it extends beyond this area. */
   range(range: RowRange): readonly Row[] | null {
     const found: Row[] = [];
     const count = new RowCount(range);

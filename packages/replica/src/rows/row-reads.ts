@@ -10,7 +10,7 @@ export class RowReads {
   readonly #waiting = new Map<number, Take>();
   #lastToken = 0;
 
-  /** `pageRows`: most rows of one page. */
+  /** `pageRows` is the maximum number of rows in a page. */
   constructor(store: RowStore, pageRows = 512) {
     this.#store = store;
     this.#pageRows = pageRows;
@@ -21,7 +21,7 @@ export class RowReads {
     return ++this.#lastToken;
   }
 
-  /** `view` 0: the rows as they are. Returns the token of the read. */
+  /** Starts a read of a frozen view, or of the live rows if `view` is 0. Returns its token. */
   read(
     view: number,
     from: string,
@@ -36,7 +36,7 @@ export class RowReads {
     return token;
   }
 
-  /** Ignores pages for which nobody waits any more. */
+  /** Passes a page to its reader, unless the read was forgotten. */
   arrived(token: number, page: readonly Row[], isLast: boolean): void {
     const take = this.#waiting.get(token);
     this.#waiting.delete(token);
@@ -47,7 +47,7 @@ export class RowReads {
     return this.#waiting.has(token);
   }
 
-  /** Nobody waits for it any more, and it may fail. */
+  /** Abandons a read, whose result or failure is then ignored. */
   forget(token: number): void {
     this.#waiting.delete(token);
   }

@@ -1,12 +1,15 @@
 /**
- * A snapshot of a state on disk, for followers that are far behind. Its bytes are nowhere on the
- * disk, since writing gigabytes would delay the log: they are made from a frozen view of the rows
- * whenever a follower is sent some, and are the same each time.
+ * A snapshot of a state on disk, for followers that are far behind. Its bytes are never stored,
+ * since writing gigabytes would delay the log. They are generated from a frozen view of the rows
+ * whenever a follower needs them, and are the same each time. The first message carries size and
+ * checksum, so the view is read once beforehand.
  */
 import type { InstallSnapshot, MemberId } from 'seedraft/core';
 import type { FrozenRows } from './frozen-rows.ts';
 
-/** What a follower has not acknowledged may have to be sent again. */
+/**
+ * How many sent bytes are kept, since what a follower has not acknowledged may have to be resent.
+ */
 const KEPT_BYTES = 16 << 20;
 
 type Send = (message: InstallSnapshot) => void;
@@ -23,7 +26,7 @@ export class RowSnapshot {
     this.#release = release;
   }
 
-  /** Calls `send` with the completed messages, in the order of these calls. */
+  /** Fills in the message's bytes and passes it to `send`. Messages keep their order. */
   fill(message: InstallSnapshot, send: Send): void {
     let stream = this.#streams.get(message.to);
     if (stream === undefined || message.offset < stream.from) {
@@ -41,7 +44,7 @@ export class RowSnapshot {
   }
 }
 
-/** The bytes for one follower, from the beginning on. */
+/** The snapshot's bytes for one follower, generated from the start. */
 class ByteStream {
   readonly #pieces: FrozenRows;
   readonly #send: Send;
@@ -75,7 +78,7 @@ class ByteStream {
     }
   }
 
-  /** False: the rows for it are being read. */
+  /** Generates bytes up to `end`. Returns false if their rows are still being read. */
   #reaches(end: number): boolean {
     while (this.#end < end) {
       const piece = this.#pieces.next().value ?? null;

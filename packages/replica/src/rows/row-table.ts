@@ -1,8 +1,9 @@
 /**
- * The rows that a state machine on disk sees: writes that are not durable yet, then a bounded
- * cache, then the disk. Single rows are read at once; a range is read before the call that needs
- * it, since databases have no synchronous ranges. Invariant: a row is given up here only when a
- * later read of the disk returns it.
+ * The rows as a state machine on disk sees them: first the writes that are not durable yet, then a
+ * bounded cache, then the disk. Single rows are read synchronously. A range is loaded before the
+ * call that needs it, since LevelDB has no synchronous range reads.
+ *
+ * Invariant: a written row is dropped from memory only once a read of the disk would return it.
  */
 import { PackedMap, Recent } from 'seedraft/codec';
 import type { RowBatch, RowStore } from '../contract/ports.ts';
@@ -11,7 +12,7 @@ import { RowArea } from './row-area.ts';
 import type { RowReads } from './row-reads.ts';
 import { firstOf, RowWrites } from './row-writes.ts';
 
-/** First letters of the names of rows. All rows of a kind lie before the next letter. */
+/** The first letters of row names. All rows of a kind sort before the next letter. */
 export const MACHINE_ROWS = 'm';
 export const AFTER_MACHINE_ROWS = 'n';
 export const SESSION_ROWS = 's';
@@ -27,7 +28,7 @@ export class RowTable implements Rows {
   readonly #store: RowStore;
   readonly #reads: RowReads;
   readonly #cache: Recent<Uint8Array>;
-  /** The row that was found missing last: who creates one asks for it several times. */
+  /** The last row found missing. Creating a row usually looks it up several times. */
   #missing: string | null = null;
   #misses = 0;
   #unwritten = new RowWrites();
@@ -35,7 +36,7 @@ export class RowTable implements Rows {
   #flight = new RowWrites();
   /** Size of the unwritten rows. */
   bytes = 0;
-  /** Prefixes of names. */
+  /** Name prefixes whose rows count as deleted. */
   #dropped: readonly string[] = [];
   /** The ranges for the next call of the state machine. */
   #areas: RowArea[] | null = null;
@@ -130,12 +131,12 @@ export class RowTable implements Rows {
     return this.#dropped;
   }
 
-  /** All rows with this prefix are deleted by the writes so far. */
+  /** Forgets a dropped prefix, whose rows the writes so far have all deleted. */
   swept(prefix: string): void {
     this.#dropped = this.#dropped.filter((one) => one !== prefix);
   }
 
-  /** Whether the ranges of the next call are being loaded, or wait for it. */
+  /** Whether the ranges for the next call are being loaded or are waiting for that call. */
   get isHeld(): boolean {
     return this.#isLoading || this.#areas !== null;
   }
@@ -144,7 +145,9 @@ export class RowTable implements Rows {
     return this.#isLoading;
   }
 
-  /** False: `load` must be called, and the caller asks again when `isLoading` is over. */
+  /**
+   * Whether the ranges are loaded. If not, call `load`, and ask again once `isLoading` is false.
+   */
   hasLoaded(): boolean {
     return this.#areas !== null;
   }
@@ -155,7 +158,7 @@ export class RowTable implements Rows {
     this.#loadNext(ranges, []);
   }
 
-  /** The call that needed the ranges is over. */
+  /** Releases the ranges after the call that needed them. */
   unload(): void {
     this.#areas = null;
   }
@@ -167,11 +170,13 @@ export class RowTable implements Rows {
       this.#isLoading = false;
       return;
     }
+
     const area = new RowArea(range);
     const before = MACHINE_ROWS + range.before;
-    // The disk may not have them yet, even if they arrive there before it answers.
+    // The read may miss these writes, even if they reach the disk before it completes.
     const writes = [this.#unwritten, this.#flight];
     let next = MACHINE_ROWS + range.from;
+
     const add = (name: string, row: Row | null): void => {
       next = `${name}\0`;
       if (row === null || this.#isDropped(name)) return;
@@ -184,6 +189,7 @@ export class RowTable implements Rows {
         add(...own);
       }
     };
+
     const take = (page: readonly Row[], isLast: boolean): void => {
       for (const row of page) {
         addWritesBefore(`${row.key}\0`);
@@ -194,11 +200,12 @@ export class RowTable implements Rows {
       if (isLast || area.isFull) this.#loadNext(ranges, [...areas, area]);
       else this.#reads.read(0, next, before, take);
     };
+
     if (range.from >= range.before || area.isFull) this.#loadNext(ranges, [...areas, area]);
     else this.#reads.read(0, next, before, take);
   }
 
-  /** What the database does not have yet; null: the row is deleted. */
+  /** Returns a row that the database does not have yet, or null if its deletion is pending. */
   #own(name: string): Row | null | undefined {
     const newest = this.#unwritten.get(name);
     return newest === undefined ? this.#flight.get(name) : newest;
@@ -208,7 +215,7 @@ export class RowTable implements Rows {
     return this.#dropped.some((prefix) => name.startsWith(prefix));
   }
 
-  /** The unwritten rows, for the next batch. The one before must be durable. */
+  /** Takes the unwritten rows for the next batch. The previous batch must be durable. */
   take(): Pick<RowBatch, 'deletes' | 'puts'> {
     this.#flight = this.#unwritten;
     this.#unwritten = new RowWrites();
@@ -219,21 +226,21 @@ export class RowTable implements Rows {
       if (row === null) deletes.push(key);
       else puts.push(row);
     }
-    // In order, databases write and recover them a quarter faster.
+    // Databases write and recover sorted rows faster.
     return { deletes, puts: puts.sort(byKey) };
   }
 
-  /** All that the database does not have yet, by name; null: the row is deleted. */
+  /** Returns all changes that the database does not have yet, by name. A deleted row is null. */
   unsaved(): ReadonlyMap<string, Row | null> {
     return new Map([...this.#flight, ...this.#unwritten]);
   }
 
-  /** The last batch is durable. */
+  /** Called when the last batch is durable. */
   written(): void {
     this.#flight = new RowWrites();
   }
 
-  /** Gives up everything, because the disk is emptied. */
+  /** Discards everything, because the row store is being cleared. */
   clear(): void {
     this.#unwritten = new RowWrites();
     this.#flight = new RowWrites();

@@ -1,6 +1,6 @@
 /**
- * Rows that changed, by name; null: deleted. When a range is read, they are put in order, and stay
- * so.
+ * Changed rows by name, with null for a deletion. The names are sorted when a range is first read,
+ * and kept sorted from then on.
  */
 import { firstFrom } from 'seedraft/codec';
 import type { Row } from '../contract/rows.ts';
@@ -9,7 +9,7 @@ type RowWrite = readonly [name: string, row: Row | null];
 
 export class RowWrites implements Iterable<RowWrite> {
   readonly #rows = new Map<string, Row | null>();
-  /** Null: no range was read yet. */
+  /** The sorted names, or null until a range is read. */
   #names: string[] | null = null;
 
   get(name: string): Row | null | undefined {
@@ -35,7 +35,7 @@ export class RowWrites implements Iterable<RowWrite> {
     return this.#rows.entries();
   }
 
-  /** The first one from `name` on. */
+  /** Returns the first write at or after `name`. */
   first(name: string): RowWrite | undefined {
     this.#names ??= [...this.#rows.keys()].sort();
     const found = this.#names[placeIn(this.#names, name)];
@@ -43,7 +43,7 @@ export class RowWrites implements Iterable<RowWrite> {
   }
 }
 
-/** The first write from `name` on in several of these, of which the newest come first. */
+/** Returns the first write at or after `name` in several sets, which are given newest first. */
 export function firstOf(all: readonly RowWrites[], name: string): RowWrite | undefined {
   let first: RowWrite | undefined;
   for (const writes of all) {

@@ -1,7 +1,7 @@
 /**
- * The rows of a member whose state was on disk and is in memory from this start on. They are turned
- * into the bytes of a snapshot, and deleted when a snapshot of the state in memory is durable:
- * until then a start needs them.
+ * Moves a state from disk into memory. The rows are turned into the bytes of a snapshot. They are
+ * deleted only when a snapshot of the in-memory state is durable, since a start needs them until
+ * then.
  */
 
 import type { RowStore, SavedState } from '../contract/ports.ts';
@@ -43,7 +43,7 @@ export class LeftRows {
     this.#reads.arrived(token, page, isLast);
   }
 
-  /** `done` is not called any more. */
+  /** Stops reading. `done` will not be called. */
   stopReading(): void {
     this.#pieces.return();
     this.#chunks.length = 0;

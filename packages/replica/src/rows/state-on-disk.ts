@@ -1,16 +1,17 @@
 /**
- * Writes the state of a member to its rows. The Raft log is the journal, so this happens seldom, in
- * large batches, and the log may be compacted up to the last one that is durable.
+ * Writes a member's state to its rows. The Raft log is the journal, so rows are written seldom and
+ * in large batches, and the log may be compacted up to the last durable batch.
  *
  * What is durable, and what a crash leaves:
- * - A batch has all rows that changed since the one before, the changed sessions, and the index up
- *   to which they are complete. It is cut between two entries, atomic and synced, and the next one
- *   begins only afterwards. So the rows always are the state at one index, the `saved` one.
+ * - A batch has all rows that changed since the previous one, the changed sessions, and the index
+ *   up to which they are complete. It is cut between two entries, is atomic and synced, and the
+ *   next one begins only afterwards. So the rows always hold the state at one index, the `saved`
+ *   one.
  * - Entries after that index are in the log, which is compacted only when the batch is durable. A
  *   start applies them again.
- * - A received snapshot is first durable in the store. Then the rows are deleted, and filled from
- *   its bytes by batches without `saved`. Until the first batch with it, a start finds no state in
- *   the rows, and begins again from the bytes.
+ * - A received snapshot is first made durable in the store. Then the rows are deleted, and refilled
+ *   from its bytes by batches without `saved`. Until the first batch with `saved`, a start finds no
+ *   state in the rows, and begins again from the bytes.
  */
 import { encode } from 'seedraft/codec';
 import type { Index, MemberId } from 'seedraft/core';
@@ -27,20 +28,20 @@ import { UnsavedRows } from './unsaved-rows.ts';
 
 export interface RowsPolicy {
   /**
-   * Writes a batch when the unwritten rows have this size, and in any case this many ms after the
-   * first of them.
+   * A batch is written when the unwritten rows reach `batchBytes`, or `batchAfter` ms after the
+   * first change.
    */
   readonly batchBytes: number;
   readonly batchAfter: number;
   /**
-   * Nothing is applied while a batch is being written and the next one has this size, or while none
-   * is and it has twice the size above.
+   * Applying pauses when the unwritten rows reach this size while a batch is being written. It also
+   * pauses when one input has added twice `batchBytes`.
    */
   readonly mostBytes: number;
   readonly cacheBytes: number;
-  /** Most rows that are read at once. */
+  /** The maximum number of rows read at once. */
   readonly pageRows: number;
-  /** Fewer single rows are read faster than another thread can be asked for them. */
+  /** The fewest rows worth prefetching. Fewer are read faster than another thread can be asked. */
   readonly fewestPrefetched: number;
 }
 
@@ -55,14 +56,14 @@ const DEFAULTS: RowsPolicy = {
 };
 
 /**
- * While a snapshot is read into the rows, so many batches may become one. More would keep the
- * member busy for too long.
+ * While a snapshot is loaded into the rows, a batch may grow to this many times `batchBytes`. More
+ * would block the member for too long.
  */
 const FILLED_BATCHES = 2;
-/** Of a dropped prefix, at most so many pages of rows are deleted with one batch. */
+/** How many pages of a dropped prefix are deleted per batch. */
 const SWEPT_PAGES = 8;
 
-/** Names of the session rows are in the order of their ids. */
+/** Session rows are named so that they sort by id. */
 const nameOfSession = (id: number): string => SESSION_ROWS + id.toString(16).padStart(14, '0');
 
 export class StateOnDisk {
@@ -76,13 +77,13 @@ export class StateOnDisk {
   saved: SavedState | null;
   #writing: RowBatch | null = null;
   #isClearing = false;
-  /** A snapshot is being read into the rows. */
+  /** True while a snapshot is being loaded into the rows. */
   #isFilling = false;
-  /** The disk was full, and the write must be repeated. */
+  /** True if the disk was full and the write must be repeated. */
   #isRefused = false;
-  /** Of the last write or deletion: answers to earlier ones no longer matter. */
+  /** The token of the last write or clear. Completions of earlier ones are ignored. */
   #token = 0;
-  /** When the next batch is due, on the own clock. */
+  /** When the next batch is due, on the local clock. */
   #dueAt = Infinity;
   #isSweeping = false;
   /** Size of the unwritten rows after the last input. */
@@ -111,8 +112,8 @@ export class StateOnDisk {
   }
 
   /**
-   * Whether nothing is applied until the next write is durable: more changes would take too much
-   * memory, or, when many entries are applied at once, keep the member busy for too long.
+   * Whether applying must pause until the next write is durable. More changes would take too much
+   * memory or, when many entries are applied at once, block the member for too long.
    */
   get isFull(): boolean {
     const { batchBytes, mostBytes } = this.#policy;
@@ -133,20 +134,20 @@ export class StateOnDisk {
   }
 
   /**
-   * When `write` is to be called, on the own clock; Infinity: nothing is due before the next
-   * answer.
+   * When to call `write`, on the local clock; Infinity if nothing is due before the next
+   * completion.
    */
   get dueAt(): number {
     if (this.#isRefused) return this.#dueAt;
     return this.isWriting || this.#isFilling || this.rows.isHeld ? Infinity : this.#dueAt;
   }
 
-  /** Entries were applied at own time `at`. */
+  /** Notes that entries were applied at local time `at`. */
   changed(at: number): void {
     this.#dueAt = Math.min(this.#dueAt, at + this.#policy.batchAfter);
   }
 
-  /** The next batch is due at once. */
+  /** Makes the next batch due at once. */
   hurry(): void {
     this.#dueAt = 0;
   }
@@ -157,7 +158,7 @@ export class StateOnDisk {
   }
 
   /**
-   * Writes a batch if one is due at own time `at`. Called between two entries; `describe` returns
+   * Writes a batch if one is due at local time `at`. Called between two entries; `describe` returns
    * the state there.
    */
   write(at: number, sessions: Sessions, describe: () => Omit<SavedState, 'dropped'>): void {
@@ -171,7 +172,7 @@ export class StateOnDisk {
     this.#issue();
   }
 
-  /** Puts what is kept in memory into the rows. */
+  /** Writes the machine's in-memory totals and the changed sessions into the rows. */
   #complete(sessions: Sessions): void {
     this.#machine.save();
     for (const [id, session] of sessions.takeChanged()) {
@@ -181,7 +182,7 @@ export class StateOnDisk {
 
   // --- a received snapshot
 
-  /** Deletes all rows. `isFilling`: a snapshot is read into them afterwards. */
+  /** Deletes all rows. With `isFilling`, a snapshot is loaded into them afterwards. */
   clear(isFilling = true): void {
     for (const frozen of this.#frozen) frozen.replace();
     this.#reads.forgetAll();
@@ -196,7 +197,7 @@ export class StateOnDisk {
   }
 
   /**
-   * Writes rows of a snapshot that is not whole yet. False: the next part of it must wait for this
+   * Writes the rows of a partly loaded snapshot. Returns false if its next part must wait for the
    * write.
    */
   fill(): boolean {
@@ -209,7 +210,7 @@ export class StateOnDisk {
     return true;
   }
 
-  /** The snapshot is whole: the next batch completes it. */
+  /** Called when the snapshot is fully loaded. The next batch completes it. */
   filled(): void {
     this.#isFilling = false;
     this.hurry();
@@ -218,8 +219,8 @@ export class StateOnDisk {
   // --- frozen views
 
   /**
-   * The saved state, whose pieces can be read while later batches are written. Only while nothing
-   * is being written.
+   * Freezes the saved state, so that it can be read while later batches are written. Call it only
+   * while no write is in progress.
    */
   freeze(saved = this.saved!, view = 0, reads: RowReads | UnsavedRows = this.#reads): FrozenRows {
     const end = (one: FrozenRows): void => void this.#frozen.delete(one);
@@ -228,14 +229,17 @@ export class StateOnDisk {
     return frozen;
   }
 
-  /** The present state, which a full disk keeps from being saved. Called between two entries. */
+  /**
+   * Freezes the current state, which a full disk has kept from being saved. Call it between
+   * entries.
+   */
   freezeUnsaved(sessions: Sessions, present: Omit<SavedState, 'dropped'>): FrozenRows {
     this.#complete(sessions);
     const reads = new UnsavedRows(this.#reads, this.rows.unsaved());
     return this.freeze({ ...present, dropped: this.rows.dropped }, 0, reads);
   }
 
-  /** The saved state for followers. Only while nothing is being written. */
+  /** Freezes the saved state for followers. Call it only while no write is in progress. */
   snapshot(): RowSnapshot {
     const saved = this.saved!;
     const view = this.#store.freeze();
@@ -245,13 +249,13 @@ export class StateOnDisk {
     );
   }
 
-  // --- answers of the database
+  // --- completions of the row store
 
   read(token: number, page: readonly Row[], isLast: boolean): void {
     this.#reads.arrived(token, page, isLast);
   }
 
-  /** False: the answer belongs to an earlier write, and no longer matters. */
+  /** Handles a completed write. Returns false if it was an earlier one, which no longer matters. */
   written(token: number): boolean {
     if (token !== this.#token) return false;
     const writing = this.#writing;
@@ -281,7 +285,7 @@ export class StateOnDisk {
     else this.#store.write(this.#token, this.#writing);
   }
 
-  /** Deletes rows of dropped prefixes, one page with each batch. */
+  /** Deletes the rows of dropped prefixes, a few pages with each batch. */
   #sweep(): void {
     const [prefix] = this.rows.dropped;
     if (prefix === undefined || this.#isSweeping) return;
@@ -292,7 +296,7 @@ export class StateOnDisk {
       if (isLast) this.rows.swept(prefix);
       this.hurry();
     };
-    // No letter of a name is as high as this one.
+    // No character of a name is as high as U+FFFF.
     this.#reads.read(
       0,
       prefix,

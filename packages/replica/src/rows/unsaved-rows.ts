@@ -1,4 +1,4 @@
-/** Reads a frozen view of the rows together with the changes that a full disk has not taken. */
+/** Reads a frozen view of the rows, merged with the changes that a full disk has refused. */
 import { firstFrom } from 'seedraft/codec';
 import type { Row } from '../contract/rows.ts';
 import type { RowReads } from './row-reads.ts';
@@ -7,9 +7,9 @@ type Change = readonly [name: string, row: Row | null];
 
 export class UnsavedRows implements Pick<RowReads, 'read' | 'forget'> {
   readonly #reads: RowReads;
-  /** In the order of their names; null: deleted. */
+  /** The changes sorted by name, with null for a deletion. */
   readonly #changes: readonly Change[];
-  /** Token of the read under way. There is one at a time. */
+  /** The token of the read in progress. There is one at a time. */
   #token = 0;
 
   constructor(reads: RowReads, changes: ReadonlyMap<string, Row | null>) {

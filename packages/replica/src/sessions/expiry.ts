@@ -1,7 +1,6 @@
 /**
- * Finds the earliest deadline among items whose deadlines only ever move later. A session's
- * deadline moves with each of its commands, which takes no work here: an item keeps its place until
- * it reaches the top.
+ * A priority queue for items whose deadlines only move later. Each command extends its session's
+ * deadline, which costs nothing here: an item keeps its position until it reaches the top.
  */
 import { Heap } from 'seedraft/codec';
 
@@ -50,8 +49,8 @@ export class ExpiryQueue<T extends Expiring> {
   }
 
   /**
-   * Removes closed items, which would otherwise stay until their deadline. `open`, the number of
-   * open items, bounds the memory.
+   * Removes closed items, which would otherwise stay until their deadline. Memory stays
+   * proportional to `open`, the number of open items.
    */
   trim(open: number): void {
     if (this.#heap.length > 2 * open + 64) this.#heap.keep((item) => !item.closed);

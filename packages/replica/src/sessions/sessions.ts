@@ -13,8 +13,9 @@ import { type Digest, Hash64 } from 'seedraft/codec';
 import { type Expiring, ExpiryQueue } from './expiry.ts';
 
 /**
- * Most results that a session may have open. Beyond this, commands are refused before they run, and
- * the client must raise firstIncomplete (OVERLOADED).
+ * The maximum number of results that a session remembers. Beyond this, commands are refused before
+ * they run (OVERLOADED), and the client must raise firstIncomplete. Dropping the oldest result
+ * instead would make a repeated command look as if it had never run.
  */
 export const MAX_REMEMBERED = 4096;
 
@@ -66,8 +67,8 @@ export class Sessions {
   #hi = 0;
   #lo = 0;
   /**
-   * Ids of the sessions that changed since the last call of `takeChanged`; null: it is never
-   * called.
+   * The ids of the sessions changed since the last `takeChanged`, or null if changes are not
+   * recorded.
    */
   #changed: Set<number> | null = null;
 
@@ -75,7 +76,7 @@ export class Sessions {
     return this.#table.size;
   }
 
-  /** Cluster time, ms; Infinity: nothing expires. */
+  /** The cluster time at which the next session expires, in ms, or Infinity. */
   get nextDeadline(): number {
     return this.#expiry.first()?.deadline ?? Infinity;
   }
@@ -92,7 +93,7 @@ export class Sessions {
     this.#insert(id, timeout, time, 1);
   }
 
-  /** False if there is no such session. */
+  /** Closes a session. Returns false if there is no such session. */
   close(id: number): boolean {
     const session = this.#table.get(id);
     if (session === undefined) return false;
@@ -107,7 +108,7 @@ export class Sessions {
     return true;
   }
 
-  /** Closes one session that is due at `time` and returns its id; 0: none is due. */
+  /** Closes one session that has expired by `time`. Returns its id, or 0 if there is none. */
   expireOne(time: number): number {
     const first = this.#expiry.first();
     if (first === undefined || first.deadline > time) return 0;
@@ -116,16 +117,18 @@ export class Sessions {
   }
 
   /**
-   * Judges a command that is applied at cluster time `time`. Also extends the session, and forgets
-   * the results that the client has.
+   * Decides what to do with a command that is applied at cluster time `time`. Also extends the
+   * session, and forgets the results that the client has confirmed.
    */
   admit(id: number, sequence: number, firstIncomplete: number, time: number): Admission {
     const session = this.#table.get(id);
     if (session === undefined) return 'SESSION_EXPIRED';
+
     this.#count(session, -1);
     session.deadline = time + session.timeout;
     if (firstIncomplete > session.firstIncomplete) this.#complete(session, firstIncomplete);
     this.#seal(session);
+
     if (sequence < session.firstIncomplete) return 'STALE_SEQUENCE';
     const remembered = session.results.get(sequence);
     if (remembered !== undefined) return remembered.result;
@@ -162,7 +165,7 @@ export class Sessions {
     this.#changed = new Set();
   }
 
-  /** The sessions that changed since the last call, by id; null: closed. */
+  /** Returns the sessions that changed since the last call, by id, with null for closed ones. */
   takeChanged(): (readonly [id: number, session: FrozenSession | null])[] {
     const changed = [...this.#changed!].map((id) => {
       const session = this.#table.get(id);

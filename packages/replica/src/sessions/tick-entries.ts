@@ -1,11 +1,12 @@
 /**
- * Advances cluster time while no client sends commands: the leader proposes an entry with nothing
- * but a timestamp. One is due at the earliest deadline of sessions and state machine. While the
- * state machine has a deadline, one is also due every second, since a member that restarts knows
- * only the time of the log. A session that expires late does no harm.
+ * Advances cluster time while no client sends commands: the leader proposes an entry with only a
+ * timestamp. One is due at the earliest deadline of the sessions and the state machine. While the
+ * state machine has a deadline, one is also due every second: a restarted member knows only the
+ * log's time, so otherwise each rolling restart would renew every ttl. A session that expires late
+ * does no harm.
  *
- * There is one at a time, and they are at least a heartbeat apart: ten thousand keys that expire
- * one millisecond after another cost ten entries per second, not a thousand.
+ * Ticks are proposed one at a time and at least a heartbeat apart, so ten thousand keys that expire
+ * a millisecond apart cost ten entries per second, not a thousand.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Propose } from 'seedraft/core';
@@ -31,15 +32,15 @@ export class TickEntries {
     this.#interval = Math.min(spacing, MAX_INTERVAL);
   }
 
-  /** Entries were applied, and these are now the earliest deadlines. */
+  /** Sets the earliest deadlines after entries were applied. */
   expect(ofSessions: number, ofMachine = Infinity): void {
     const checkpoint = ofMachine === Infinity ? Infinity : this.#time.now + this.#interval;
     this.#deadline = Math.min(ofSessions, ofMachine, checkpoint);
   }
 
   /**
-   * When the leader should propose, on its own clock; Infinity: nothing expires, or an entry is on
-   * its way.
+   * When the leader should propose a tick, on its local clock; Infinity if nothing expires or one
+   * is in flight.
    */
   get dueAt(): number {
     if (this.#inFlight !== 0) return Infinity;
@@ -54,7 +55,7 @@ export class TickEntries {
     return { type: 'Propose', at, proposals: [{ id, data, checksum: crc32c(data) }] };
   }
 
-  /** A proposal ended; true if it came from here. */
+  /** Ends a proposal and returns whether it was this class's. */
   ended(id: number): boolean {
     if (id !== this.#inFlight) return false;
     this.#inFlight = 0;

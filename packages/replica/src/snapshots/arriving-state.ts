@@ -1,12 +1,12 @@
 /**
- * A received snapshot whose bytes become the state at once, and are written nowhere else: for a
- * state on disk that is empty until then, as that of a new member is.
+ * Loads a received snapshot straight into the rows, without storing its bytes. This is possible
+ * only for an empty state on disk, such as a new member's, which has nothing to lose.
  *
  * What is durable, and what a crash leaves:
- * - The rows get their head when the snapshot is whole, and only then does the log name it. A start
- *   that does not find both begins with an empty state again.
- * - If the snapshot is given up, because another one follows, or entries from the first on, the
- *   rows are deleted.
+ * - The rows are marked as saved when the snapshot is complete, and only then does the log name it.
+ *   A start that does not find both begins with an empty state again.
+ * - If the snapshot is abandoned, because another one or the entries from index 1 arrive instead,
+ *   the rows are deleted.
  */
 import type { SnapshotChunk, SnapshotMetadata } from 'seedraft/core';
 import type { Member } from '../member.ts';
@@ -14,25 +14,25 @@ import type { ReplicatedState } from '../state/state.ts';
 
 export class ArrivingState {
   readonly #member: Member;
-  /** Null: it was given up, or there is none. */
+  /** The snapshot being loaded, or null if there is none or it was abandoned. */
   #snapshot: SnapshotMetadata | null = null;
   #rows: ReturnType<ReplicatedState['refill']> | null = null;
-  /** That wait until rows are written. */
+  /** Chunks that wait until rows are written. */
   #chunks: SnapshotChunk[] = [];
-  /** The state cannot be used. */
+  /** True while the state cannot be used. */
   isUnderWay = false;
 
   constructor(member: Member) {
     this.#member = member;
   }
 
-  /** Whether there is nothing that a snapshot would replace. */
+  /** Whether the state is on disk and empty. */
   get isPossible(): boolean {
     const { state, raft } = this.#member;
     return state.disk !== null && state.index === 0 && raft.snapshot === null;
   }
 
-  /** Followed by `SnapshotWritten`. Offset 0 starts over. */
+  /** Takes a chunk, which is confirmed by a `SnapshotWritten` input. Offset 0 starts over. */
   write(chunk: SnapshotChunk): void {
     if (chunk.offset === 0) this.#empty(chunk.snapshot);
     this.#chunks.push(chunk);
@@ -43,25 +43,27 @@ export class ArrivingState {
     if (this.#snapshot !== null) this.#empty(null);
   }
 
-  /** The log names the snapshot. */
+  /** Puts the loaded state in force, now that the log names the snapshot. */
   adopt(snapshot: SnapshotMetadata): void {
     this.#snapshot = null;
     this.isUnderWay = false;
     this.#member.state.adopt(snapshot);
   }
 
-  /** Rows were written: takes more bytes. */
+  /** Loads more chunks. Called again whenever rows were written. */
   continue(): void {
     const { state, now } = this.#member;
     const disk = state.disk!;
     const snapshot = this.#snapshot;
     if (!this.isUnderWay) return;
+
     if (snapshot === null) {
       if (disk.isWriting) return;
       this.isUnderWay = false;
       state.reset(now);
       return;
     }
+
     while (this.#chunks.length > 0 && disk.fill()) {
       const { offset, data } = this.#chunks.shift()!;
       const end = offset + data.length;

@@ -16,7 +16,8 @@ export interface SnapshotPolicy {
   readonly everyBytes: number;
   /**
    * If the state is larger than `everyBytes`, the next snapshot waits until the log has grown by
-   * the size of the state, but at most by this many bytes. Default: `everyBytes`.
+   * the size of the state, but at most by this many bytes, since a start must apply them again.
+   * Default: `everyBytes`.
    */
   readonly mostBytes?: number;
   /** Entries kept in the log before the snapshot, for followers that are slightly behind. */
@@ -32,18 +33,18 @@ export interface SnapshotPolicy {
 }
 
 /**
- * The snapshot being taken. It shows the state at its beginning, while later entries are applied.
+ * The snapshot being taken. It holds the state as of its beginning, while later entries are
+ * applied.
  */
 interface Taking {
   readonly id: string;
   /**
-   * Null: the rows of the member hold the state, and the log is compacted to it without a
-   * snapshot's bytes.
+   * Produces the snapshot's bytes. Null if the log is compacted to the saved rows, without bytes.
    */
   readonly writer: SnapshotWriter | null;
   /**
-   * State on disk: makes the bytes again when they are sent. Here only their size and checksum are
-   * computed.
+   * For a state on disk, regenerates the bytes when they are sent. Taking the snapshot only
+   * computes their size and checksum.
    */
   readonly rows: RowSnapshot | null;
   readonly index: Index;
@@ -65,30 +66,29 @@ export class OwnSnapshots {
   readonly #neededAfter: () => Index;
   readonly #replacesLog: (snapshot: SnapshotMetadata) => boolean;
   /**
-   * Begins the names of all snapshots of this boot. It is unique, because the seed is new at each
-   * boot.
+   * The prefix of this boot's snapshot ids, unique because each boot has a new seed. Every snapshot
+   * needs its own id: equal states need not have equal bytes, so a transfer must not switch
+   * snapshots.
    */
   readonly #prefix: string;
   #ordinal = 0;
   #entries = 0;
-  /**
-   * Bytes of all applied entries, and their sum at the index of each snapshot from which on the log
-   * may stay on the disk; oldest first.
-   */
+  /** Cumulative bytes of all applied entries. */
   #bytes = 0;
+  /** Cumulative log bytes at each retained snapshot index, oldest first. */
   #marks: { readonly index: Index; readonly bytes: number }[];
-  /** The first entry that is on the disk, in memory or not. It never goes back. */
+  /** The first entry on disk, whether or not it is also in memory. It never decreases. */
   #firstStored: Index;
-  /** A read of entries has failed since the last snapshot. */
+  /** True if a read of entries has failed since the last snapshot. */
   #isUnreadable = false;
   #taking: Taking | null = null;
   /** The newest durable snapshot that can be read. */
   #base: SnapshotMetadata | null;
   /**
-   * Durable snapshots, with the time at which a follower last asked for a chunk, on the own clock.
+   * Maps each durable snapshot to the local time at which a follower last requested a chunk of it.
    */
   readonly #kept = new Map<string, number>();
-  /** Those of them whose bytes are made from rows. */
+  /** The durable snapshots whose bytes are generated from rows. */
   readonly #rows = new Map<string, RowSnapshot>();
 
   constructor(
@@ -121,7 +121,7 @@ export class OwnSnapshots {
     return this.#taking !== null;
   }
 
-  /** Entries can be read from the disk from here on; 0: none can. */
+  /** The first entry that can be read from disk, or 0 if none can. */
   get storedFrom(): Index {
     return this.#isStoring && !this.#isUnreadable ? this.#firstStored : 0;
   }
@@ -138,7 +138,7 @@ export class OwnSnapshots {
     return index >= Math.max(this.storedFrom, this.#taking?.storedFrom ?? 0);
   }
 
-  /** `stateBytes`: approximate size of the snapshot. */
+  /** Whether the policy calls for a snapshot. `stateBytes` is its approximate size. */
   isDue(stateBytes: number): boolean {
     if (this.#taking !== null) return false;
     const { everyEntries, everyBytes, mostBytes = everyBytes } = this.#policy;
@@ -156,17 +156,19 @@ export class OwnSnapshots {
 
   /**
    * Freezes the state and writes the first chunk. The caller has checked that no other snapshot is
-   * being taken, and that a state on disk is saved. `hasBytes`: false for a state on disk that no
-   * follower asks for.
+   * being taken, and that a state on disk is saved. `hasBytes` is false for a state on disk that no
+   * follower has asked for.
    */
   begin(state: ReplicatedState, keep = this.#policy.keep, hasBytes = true): void {
     this.#entries = 0;
     const snapshot = state.disk?.saved?.snapshot ?? state.place;
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
     this.#marks.push({ index, bytes: this.#bytes });
+
     const rows = (hasBytes && state.disk?.snapshot()) || null;
     const pieces = rows?.pieces() ?? (hasBytes ? state.freeze() : null);
     if (pieces instanceof FrozenRows) pieces.onMore = () => this.#continue();
+
     this.#taking = {
       id: `${index}-${term}-${this.#prefix}-${++this.#ordinal}`,
       writer: pieces && new SnapshotWriter(pieces, this.#chunkBytes),
@@ -182,13 +184,13 @@ export class OwnSnapshots {
     this.#writeNext(this.#taking);
   }
 
-  /** More of the frozen state was read. */
+  /** Continues after more of the frozen state was read. */
   #continue(): void {
     if (this.#taking !== null) this.#writeNext(this.#taking);
   }
 
   /**
-   * A chunk was written: writes the next one. Only one is in progress at a time, so that a large
+   * Writes the next chunk after one was written. Only one is in progress at a time, so that a large
    * state never blocks a turn.
    */
   written(id: string): void {
@@ -196,8 +198,8 @@ export class OwnSnapshots {
   }
 
   /**
-   * The store sealed the snapshot. Returns its metadata, by which to compact the log; null if it
-   * was given up before.
+   * Handles a sealed snapshot. Returns its metadata, to which the log can be compacted, or null if
+   * it had been abandoned.
    */
   sealed(id: string, retainSince: number): SnapshotMetadata | null {
     const metadata = this.#taking?.id === id ? this.#taking.sealing : null;
@@ -214,8 +216,8 @@ export class OwnSnapshots {
   }
 
   /**
-   * The store failed. The next attempt follows after the usual number of entries. False if the
-   * failure concerns another snapshot.
+   * Handles a failure of the store. The next attempt follows after the usual number of entries.
+   * Returns false if the failure concerns another snapshot.
    */
   failed(id: string): boolean {
     if (this.#taking?.id !== id) return false;
@@ -227,8 +229,8 @@ export class OwnSnapshots {
   }
 
   /**
-   * Gives up the snapshot being taken: it failed, or a received one is about to replace the state
-   * that it shows. False if there is none.
+   * Abandons the snapshot being taken, because a received one is about to replace the state.
+   * Returns false if there is none.
    */
   giveUp(): boolean {
     const taking = this.#taking;
@@ -242,7 +244,7 @@ export class OwnSnapshots {
     return true;
   }
 
-  /** A received snapshot is durable and in force. */
+  /** Makes a received snapshot the base, now that it is durable. */
   installed(metadata: SnapshotMetadata, retainSince: number): void {
     this.#entries = 0;
     this.#marks = [{ index: metadata.lastIncludedIndex, bytes: this.#bytes }];
@@ -253,22 +255,22 @@ export class OwnSnapshots {
   }
 
   /**
-   * The snapshot cannot be read, so it is no longer used, although the log before it is gone. Its
-   * bytes stay on the disk for a manual repair.
+   * Stops using an unreadable snapshot, even though the log before it is gone. Its bytes stay on
+   * disk for a manual repair.
    */
   forget(id: string): void {
     this.#kept.delete(id);
     if (this.#base?.id === id) this.#base = null;
   }
 
-  /** Undefined: the store has the bytes of this snapshot. */
+  /** Returns the rows behind a snapshot, or undefined if the store has its bytes. */
   rowsOf(id: string): RowSnapshot | undefined {
     return this.#rows.get(id);
   }
 
   /**
-   * A chunk was sent to a follower at own time `at`. The snapshot is then kept for a while, because
-   * otherwise a slow transfer would never end.
+   * Notes that a chunk was sent to a follower at local time `at`. The snapshot is then kept for a
+   * while; otherwise a transfer slower than the snapshot interval would never end.
    */
   noteSent(id: string, at: number): void {
     if (this.#kept.has(id)) this.#kept.set(id, at);
@@ -310,6 +312,7 @@ export class OwnSnapshots {
       this.#store.writeSnapshot(taking.id, offset, chunk);
       return;
     }
+
     taking.sealing = {
       id: taking.id,
       lastIncludedIndex: taking.index,
@@ -319,9 +322,10 @@ export class OwnSnapshots {
       size: writer?.size ?? 0,
       checksum: writer?.checksum ?? 0,
     };
+
     const compactTo = Math.max(0, taking.index - taking.keep);
     const stored = rows === null ? taking.sealing : { ...taking.sealing, size: 0, checksum: 0 };
-    // Then it is installed instead of sealed.
+    // A snapshot that replaces the log is installed instead of sealed.
     if (this.#replacesLog(stored)) return;
     if (this.#isStoring) {
       taking.storedFrom = this.#firstToStore(taking.index);

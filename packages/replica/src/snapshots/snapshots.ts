@@ -1,13 +1,13 @@
 /**
  * All snapshots of a member: the one being taken, the one being received, those being sent, and the
- * one being read into memory. This class interprets the completions of the store.
+ * one being loaded. This class interprets the store's completions.
  *
- * The state is *ready* unless a snapshot is about to replace it: from the moment when the core
- * orders a received one to be made durable until it is in memory, and from boot until the base
- * snapshot is. Meanwhile committed entries wait, and the core continues.
+ * The state is *ready* unless a snapshot is about to replace it. It is not ready from boot until
+ * the base snapshot is loaded, nor from the core's order to install a received snapshot until that
+ * is loaded. Meanwhile committed entries wait, and the core continues.
  *
- * With the state on disk, the log is compacted to the saved rows, and no bytes of a snapshot are
- * written: those for followers are made from the rows.
+ * With the state on disk, the log is compacted to the saved rows and no snapshot bytes are written.
+ * Those for followers are generated from the rows.
  */
 import {
   type AppendEntries,
@@ -57,20 +57,23 @@ export class Snapshots {
   #installing: { readonly seq: number; readonly snapshot: SnapshotMetadata } | null = null;
   /** A durable snapshot that is being read into memory. */
   #reading: SnapshotReading | null = null;
-  /** The core asked for a snapshot, and none has been taken since. */
+  /** True if the core asked for a snapshot and none has been taken since. */
   #wanted = false;
   #retryAt = Infinity;
-  /** Size of the entries that were applied since such entries last left the memory. */
+  /** The size of the entries applied since entries were last unloaded from memory. */
   #unloadable = 0;
   /** Entries to keep before the snapshot being taken. */
   #keep = 0;
   /** Whether the snapshot that was durable at boot is in memory. */
   #hasLoaded: boolean;
-  /** State on disk: the next snapshot waits until the rows are saved up to here; 0: none does. */
+  /**
+   * The index up to which the rows must be saved before the next snapshot, or 0 (state on disk
+   * only).
+   */
   #awaited: Index = 0;
-  /** State on disk: followers wait for the bytes of these snapshots, which have none. */
+  /** The ids of snapshots without bytes that followers are waiting for (state on disk only). */
   readonly #asked = new Set<string>();
-  /** Rows that are being turned into a state in memory, or are not deleted yet. */
+  /** Rows that are being moved into memory, or are not deleted yet. */
   #left: LeftRows | null = null;
   #isTurning = false;
 
@@ -85,6 +88,7 @@ export class Snapshots {
     this.#member = member;
     this.#policy = policy;
     this.#jump = jump;
+
     const { raft } = member;
     this.#own = new OwnSnapshots(
       ...([policy, config.snapshotChunkBytes, store, boot, base, raft.log.firstIndex] as const),
@@ -95,12 +99,13 @@ export class Snapshots {
     this.#outgoingEntries = new OutgoingEntries(store, config);
     this.#arriving = new ArrivingState(member);
     this.#incoming = new IncomingSnapshot(store, this.#arriving);
-    // The bytes of a snapshot without size are rows.
+
+    // A snapshot of size 0 stands for the saved rows.
     this.#hasLoaded = base === null || base.size === 0;
     if (!this.#hasLoaded) this.#read(base!);
   }
 
-  /** The state was on disk, and is in memory from now on. */
+  /** Starts moving a state that was on disk into memory. */
   turn(store: RowStore, machine: MachineOnDisk, saved: SavedState): void {
     const member = this.#member;
     this.#isTurning = true;
@@ -120,7 +125,7 @@ export class Snapshots {
     );
   }
 
-  /** Rows arrived for a state that is in memory from now on. True: it is complete. */
+  /** Takes rows for a move into memory. Returns true if they complete it. */
   rowsRead(token: number, page: readonly Row[], isLast: boolean): boolean {
     const wasTurning = this.#isTurning;
     this.#left?.read(token, page, isLast);
@@ -159,11 +164,13 @@ export class Snapshots {
     const { state, isAheadOfLog } = this.#member;
     if (this.#canUnload && !isAheadOfLog) this.#unloadApplied();
     if (this.isTaking) return;
+
     if (this.#jump.isPending) {
       // A start knows by the entries that the jump is still to come, so they stay if they can.
       if (isAheadOfLog || this.#asked.size > 0 || this.#wanted) this.take();
       return;
     }
+
     const isNews = state.isComplete && state.index > (this.base?.lastIncludedIndex ?? 0);
     // The log is compacted to rows without writing the state.
     const isDue = this.#wanted || this.#own.isDue(state.disk === null ? state.size : 0);
@@ -171,7 +178,9 @@ export class Snapshots {
     if ((isNews && isDue) || isNeeded) this.take();
   }
 
-  /** Hands an own snapshot to the core if it lies beyond the end of the log. False: it does not. */
+  /**
+   * Hands a local snapshot to the core if it is beyond the end of the log. Returns whether it was.
+   */
   #replaceLog(snapshot: SnapshotMetadata): boolean {
     const { raft, now } = this.#member;
     if (snapshot.lastIncludedIndex <= raft.log.lastIndex) return false;
@@ -181,8 +190,8 @@ export class Snapshots {
   }
 
   /**
-   * The bytes of a snapshot are still in the store, though the rows hold the state. A start would
-   * verify them, which takes long for gigabytes.
+   * Whether the store still has the base snapshot's bytes although the rows hold the state. A start
+   * would verify those bytes, which takes long for gigabytes.
    */
   get #isReplacedByRows(): boolean {
     const { base } = this;
@@ -192,8 +201,8 @@ export class Snapshots {
   }
 
   /**
-   * The core needs free space in the log, or a snapshot for a follower that fell behind. It asks
-   * only once.
+   * Handles the core's request for space in the log, or for a snapshot for a lagging follower. The
+   * core asks only once.
    */
   want(reason: 'bytes' | 'lagging follower'): void {
     const { isLeader, raft, state, isAheadOfLog } = this.#member;
@@ -209,8 +218,8 @@ export class Snapshots {
   }
 
   /**
-   * Applied entries leave the memory when they take a quarter of its room, so that the log may be
-   * long, and snapshots of a large state rare.
+   * Unloads applied entries from memory when they take a quarter of the log's limit there. They
+   * stay on disk, so the log can be long and snapshots of a large state rare.
    */
   #unloadApplied(): void {
     const { config, state } = this.#member;
@@ -222,7 +231,7 @@ export class Snapshots {
     this.#compact(this.base!, this.#entriesToKeep(), to);
   }
 
-  /** When to repeat a snapshot that the core wanted and the store refused, on the own clock. */
+  /** When to retry a snapshot that the core wanted and the store refused, on the local clock. */
   get dueAt(): number {
     return this.#retryAt;
   }
@@ -232,7 +241,7 @@ export class Snapshots {
     this.takeIfDue();
   }
 
-  /** The caller has checked that the state is ready and no snapshot is being taken. */
+  /** Takes a snapshot. The caller has checked that the state is ready and none is being taken. */
   take(): void {
     const { disk, index } = this.#member.state;
     if (disk !== null && !disk.isSaved(index)) {
@@ -247,7 +256,7 @@ export class Snapshots {
     this.#own.begin(state, this.#keep, state.disk === null || this.#asked.size > 0);
   }
 
-  /** State on disk: a write of rows is durable. */
+  /** Called when a write of rows is durable. */
   saved(): void {
     this.#readNext();
     this.#arriving.continue();
@@ -261,7 +270,9 @@ export class Snapshots {
     this.#begin();
   }
 
-  /** A received snapshot is to replace the log. True: the one being taken was given up for it. */
+  /**
+   * Begins to install a received snapshot. Returns true if this abandons the snapshot being taken.
+   */
   install(seq: number, snapshot: SnapshotMetadata): boolean {
     this.#installing = { seq, snapshot };
     this.#incoming.installed();
@@ -272,18 +283,20 @@ export class Snapshots {
   }
 
   /**
-   * Writes up to `seq` are durable: if they included an installation, the snapshot replaces the
-   * state. True: it has done so.
+   * Called when writes up to `seq` are durable. If they include an installation, starts loading the
+   * snapshot. Returns true if it has already replaced the state.
    */
   persisted(seq: number): boolean {
     if (this.#installing === null || seq < this.#installing.seq) return false;
     const { snapshot } = this.#installing;
     this.#installing = null;
     this.#wanted = false;
+
     // The rows hold an older state.
     this.#left?.stopReading();
     this.#isTurning = false;
     this.#own.installed(snapshot, this.#retainSince());
+
     // After a jump the state is there already.
     if (snapshot.lastIncludedIndex === this.#member.state.index) return true;
     if (snapshot.size > 0) {
@@ -296,8 +309,8 @@ export class Snapshots {
   }
 
   /**
-   * Entries were committed. If a snapshot is arriving for an empty state, they begin with the first
-   * one, and take its place.
+   * Called when entries were committed. If a snapshot is arriving for an empty state, the entries
+   * start at index 1 and make it unnecessary.
    */
   committed(): void {
     const { id } = this.#incoming;
@@ -339,15 +352,16 @@ export class Snapshots {
     if (!this.#incoming.store(chunk)) this.#refuse(chunk.snapshot.id);
   }
 
-  /** The core must hear of it: it answers no chunk while it waits for the write of one. */
+  /**
+   * Abandons a transfer and informs the core, which answers no chunk while it waits for a write.
+   */
   #refuse(id: string): void {
     this.#incoming.abandon();
     this.#tellUnavailable(id);
   }
 
   /**
-   * The core knows that the snapshot is complete: it has ordered its installation, or does not need
-   * it any more.
+   * Ends a complete transfer. The core has either ordered the installation or no longer needs it.
    */
   received(): void {
     this.#incoming.abandon();
@@ -360,7 +374,9 @@ export class Snapshots {
     if (told !== null) this.#member.put(told);
   }
 
-  /** An own snapshot is durable: the core may compact its log. Null: it was given up before. */
+  /**
+   * Lets the core compact its log to a sealed snapshot. Returns null if that had been abandoned.
+   */
   sealed(id: string): SnapshotMetadata | null {
     const snapshot = this.#own.sealed(id, this.#retainSince());
     if (snapshot === null) return null;
@@ -372,7 +388,8 @@ export class Snapshots {
   }
 
   /**
-   * A snapshot with bytes is durable: it is sent to followers that wait for one, and needs no rows.
+   * Called when a snapshot with bytes is durable. Waiting followers get this one, and leftover rows
+   * are deleted.
    */
   #replaceRows(): void {
     for (const id of this.#asked) this.#tellUnavailable(id);
@@ -404,7 +421,8 @@ export class Snapshots {
   }
 
   /**
-   * Handles bytes that were read. True: they completed the snapshot, and the state was replaced.
+   * Handles bytes that were read. Returns true if they completed the snapshot and replaced the
+   * state.
    */
   read(id: string, offset: number, bytes: Uint8Array): boolean {
     const reading = this.#reading;
@@ -415,7 +433,7 @@ export class Snapshots {
     return false;
   }
 
-  /** The store failed to write, seal or read. True: the snapshot being taken was given up. */
+  /** Handles a failed write, seal or read. Returns true if it abandons the snapshot being taken. */
   failed(id: string, code: string): boolean {
     if (this.#reading?.metadata.id === id) throw unreadable(this.#reading.metadata, code);
     if (this.#own.failed(id)) {
@@ -424,6 +442,7 @@ export class Snapshots {
         this.#retryAt = this.#member.now + this.#member.config.electionTimeoutMax;
       return true;
     }
+
     if (this.#incoming.id === id) {
       this.#stopIfStoreEnded(code);
       this.#refuse(id);
@@ -437,9 +456,9 @@ export class Snapshots {
   }
 
   /**
-   * A follower that receives a snapshot writes nothing else, so this may be the only way in which
-   * it notices that its store has failed. If it only refused the chunk, it would neither catch up
-   * nor stop.
+   * Stops the member if the whole store has failed. A follower that is receiving a snapshot writes
+   * nothing else, so this may be its only way to notice. If it merely refused the chunk, it would
+   * neither catch up nor stop.
    */
   #stopIfStoreEnded(code: string): void {
     if (!SNAPSHOT_FAILURES.has(code)) throw writeFailed(this.#member.id, code);

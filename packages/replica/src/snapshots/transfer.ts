@@ -50,6 +50,7 @@ export class OutgoingSnapshots {
     const message = this.#waiting[at]!;
     const data = bytes.length > message.length ? bytes.subarray(0, message.length) : bytes;
     this.#waiting[at] = { ...message, length: data.length, data };
+
     const chunks = this.#waiting.filter((one) => one.snapshot.id === id);
     const missing = chunks.findIndex((one) => one.data === null);
     const ready = missing < 0 ? chunks : chunks.slice(0, missing);
@@ -84,7 +85,8 @@ export class OutgoingEntries {
   }
 
   /**
-   * Completes the messages that waited for these entries. Null: there is nothing to send to them.
+   * Completes the messages that waited for these entries. Returns null if the entries cannot be
+   * read.
    */
   fill(from: Index, [previous, ...entries]: readonly Entry[]): AppendEntries[] | null {
     const waiting = [...this.#waiting].filter(({ prevLogIndex }) => prevLogIndex === from);
@@ -114,12 +116,12 @@ export class IncomingSnapshot {
   readonly #store: Store;
   readonly #state: ArrivingState;
   #metadata: SnapshotMetadata | null = null;
-  /** Its bytes become the state at once, and are not stored. */
+  /** True if its bytes are loaded straight into the state instead of being stored. */
   #isState = false;
   /** Number of bytes given to the store, and their CRC32C. */
   #handed = 0;
   #checksum = 0;
-  /** Where the chunks end that are being written. */
+  /** The end offsets of the chunks being written. */
   #ends: number[] = [];
 
   constructor(store: Store, state: ArrivingState) {
@@ -127,12 +129,15 @@ export class IncomingSnapshot {
     this.#state = state;
   }
 
-  /** Null: none is being received. */
+  /** The id of the snapshot being received, or null. */
   get id(): string | null {
     return this.#metadata?.id ?? null;
   }
 
-  /** False: the chunk does not continue the stored bytes, and the transfer must start again. */
+  /**
+   * Stores a chunk. Returns false if it does not continue the stored bytes; the transfer must then
+   * restart.
+   */
   store(chunk: SnapshotChunk): boolean {
     const { snapshot, offset, data } = chunk;
     if (offset === 0) this.#begin(snapshot);
@@ -146,8 +151,8 @@ export class IncomingSnapshot {
   }
 
   /**
-   * Everything before `offset` is stored. Returns the message for the core; null if the transfer
-   * was given up.
+   * Called when everything before `offset` is stored. Returns the message for the core, or null if
+   * the transfer was abandoned.
    */
   written(at: number, id: string, offset: number): Message | null {
     const metadata = this.#metadata;
@@ -162,7 +167,7 @@ export class IncomingSnapshot {
     return { type: 'SnapshotStored', at, snapshotId: id, offset, complete, ...stored };
   }
 
-  /** The core has taken over the snapshot. */
+  /** Called when the core has taken over the snapshot. */
   installed(): void {
     this.#metadata = null;
     this.#isState = false;
@@ -187,7 +192,7 @@ export class IncomingSnapshot {
 /** Takes the bytes of a durable snapshot, to replace the state. */
 export interface SnapshotSink {
   take(bytes: Uint8Array, offset: number): void;
-  /** All bytes were given, and their checksum is right. */
+  /** Called after the last bytes, once their checksum is verified. */
   end(): void;
 }
 
@@ -217,19 +222,21 @@ export class SnapshotReading {
   }
 
   /**
-   * True if the snapshot is complete, its checksum is right, and the state was replaced. Otherwise
-   * calls `readOn` before it uses these bytes.
+   * Takes the next bytes. Returns true if they completed the snapshot and replaced the state.
+   * Otherwise calls `readOn` before using them, so that the next read overlaps with the work.
    */
   add(bytes: Uint8Array, readOn: () => void): boolean {
     const offset = this.#offset;
     const room = this.metadata.size - offset;
     if (bytes.length === 0 || bytes.length > room) throw unreadable(this.metadata, 'its size');
+
     this.#isReading = false;
     this.#checksum = crc32c(bytes, this.#checksum);
     const isWhole = bytes.length === room;
     if (isWhole && this.#checksum !== this.metadata.checksum) {
       throw unreadable(this.metadata, 'its checksum');
     }
+
     this.#offset += bytes.length;
     if (!isWhole) readOn();
     this.#sink.take(bytes, offset);
@@ -245,7 +252,9 @@ export class SnapshotReading {
   }
 }
 
-/** The log before a base snapshot is gone, so the member cannot start without it. */
+/**
+ * The error for an unreadable base snapshot. The log before it is gone, so the member cannot start.
+ */
 export function unreadable(snapshot: SnapshotMetadata, what: string): MemberStopped {
   return new MemberStopped(
     'SNAPSHOT_UNREADABLE',

@@ -1,9 +1,10 @@
 /**
- * The whole replicated state at one index, to be copied out of the cluster as a backup. It has the
- * same bytes as a snapshot, in chunks of the caller's size, but nothing is written to this member's
- * disk and the log is not compacted. The metadata is read at the moment of the freeze, so bytes and
- * digest belong to the same index. The capture must be read to its end or released: until then the
- * state machine records changes for it.
+ * The whole replicated state at one index, to be copied out of the cluster as a backup.
+ *
+ * It has the same bytes as a snapshot, but is never written to this member's disk. The newest
+ * snapshot would not do: it is older, and may be deleted while it is read. The metadata is read at
+ * the moment of the freeze, so bytes and digest belong to the same index. A capture must be read to
+ * its end or released, since the state machine records changes for it until then.
  */
 import { hexOf } from 'seedraft/codec';
 import type { Configuration, Index, MemberId, Term } from 'seedraft/core';
@@ -47,15 +48,15 @@ export class Capture {
   }
 
   /**
-   * The next chunk. Null: there are no more, and `size` and `checksum` are final. Undefined: it is
-   * being read from the disk; call again after `more`. Throws the errors of the state machine, and
-   * CodecError for values that cannot be encoded.
+   * Returns the next chunk, or null at the end, when `size` and `checksum` are final. Returns
+   * undefined while the chunk is being read from disk; call again after `more`. Throws the state
+   * machine's errors, and CodecError for values that cannot be encoded.
    */
   next(): Uint8Array | null | undefined {
     return this.#writer.next();
   }
 
-  /** Calls `then` once, when `next` has another answer than undefined. */
+  /** Calls `then` once, when `next` no longer returns undefined. */
   more(then: () => void): void {
     const rows = this.#pieces as FrozenRows;
     rows.onMore = () => {

@@ -22,7 +22,7 @@ export interface DescribedCommand {
     | 'raise level'
     | 'jump';
   readonly time: number;
-  /** 0: without a session. */
+  /** The session, or 0 for none. */
   readonly sessionId: number;
   readonly sequence: number;
   readonly body: unknown;
@@ -38,7 +38,10 @@ const KINDS = {
   [JUMP]: 'jump',
 } as const;
 
-/** Null if this is not a command entry. Throws if its checksum is wrong or its format is newer. */
+/**
+ * Decodes a command entry, or returns null for other kinds. Throws if its checksum is wrong or its
+ * format is newer.
+ */
 export function describeCommand(entry: Entry): DescribedCommand | null {
   if (entry.kind !== 'command') return null;
   const { kind, time, sessionId, sequence, body } = decodeEnvelope(entry);

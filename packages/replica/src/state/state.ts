@@ -47,7 +47,7 @@ export type Outcome =
   | { readonly refused: null; readonly value: unknown }
   | { readonly refused: ClientRefusalCode; readonly value?: undefined };
 
-/** Ends the id of a state in rows that this member has applied itself. */
+/** The id suffix of a state in rows that this member has applied itself. */
 export const OWN_ROWS = '-rows';
 
 /** More elections than can pass between proposing a jump and committing it (index-jump.ts). */
@@ -63,7 +63,7 @@ export class ReplicatedState {
   readonly sessions = new Sessions();
   readonly time: ClusterTime;
   readonly watches: Watches;
-  /** Null: the state is in memory. */
+  /** The rows of a state on disk, or null if the state is in memory. */
   readonly disk: StateOnDisk | null;
   readonly #machine: StateMachine;
   readonly #tracer: Tracer | undefined;
@@ -83,17 +83,14 @@ export class ReplicatedState {
    */
   configuration: Configuration;
   configurationIndex: Index = 0;
-  /**
-   * The configuration that it started with may be a later one than that of index 0: a repair takes
-   * the one of the snapshot that was lost.
-   */
+  /** True if the initial configuration may come from a lost snapshot instead of index 0. */
   isBootstrapDoubted = false;
   /**
-   * State on disk: an entry that waits for its rows has begun, with these results so far, or a
-   * snapshot is being read. Before that, the state had this digest.
+   * Set while a state on disk is half changed: an entry waits for rows, or a snapshot is being
+   * loaded. Holds the entry's results so far, and the digest from before the change.
    */
   #begun: { readonly results: unknown[]; readonly digest: Digest } | null = null;
-  /** The rows hold this snapshot, and the log does not name it yet. */
+  /** The snapshot that the rows hold and that the log does not name yet. */
   #filled: SnapshotMetadata | null = null;
 
   constructor(
@@ -125,7 +122,7 @@ export class ReplicatedState {
 
   /**
    * Whether the state can be copied. A member that was added to a cluster first applies entries
-   * from before its addition, and learns from a later one which configuration it belongs to.
+   * from before its addition, and learns its configuration only from a later one.
    */
   get isComplete(): boolean {
     const isKnown = this.configurationIndex > 0 || !this.isBootstrapDoubted;
@@ -159,28 +156,29 @@ export class ReplicatedState {
   }
 
   /**
-   * Whether the state must not be read or changed by anything but what waits for rows at the
-   * moment.
+   * Whether an operation is waiting for rows. Nothing else may read or change the state meanwhile,
+   * or members would diverge.
    */
   get isHeld(): boolean {
     return this.#begun !== null || this.disk?.rows.isLoading === true;
   }
 
   /**
-   * Whether the next entry must wait until rows are written. Before that, one that has begun must
-   * end, and the state be complete.
+   * Whether the next entry must wait until rows are written. This is never so in the middle of an
+   * entry or while the state is incomplete, since rows cannot be written then.
    */
   get isFull(): boolean {
     return this.disk?.isFull === true && this.#begun === null && this.isComplete;
   }
 
   /**
-   * Applies the next committed entry. The state changes only here and in `restore`. Null: the entry
-   * waits for rows, and the same call continues it when they are loaded.
+   * Applies the next committed entry. The state changes only here and in `restore`. Returns null if
+   * the entry waits for rows; call again with the same entry once they are loaded.
    */
   apply(entry: Entry, at: number, leading?: boolean): Outcome | null {
     let outcome: Outcome | null = NOTHING;
     this.startedIndex = entry.index;
+
     if (entry.kind === 'command') {
       const envelope = decodeEnvelope(entry, this.#highestLevel);
       if (this.disk !== null) this.#begun ??= { results: [], digest: this.digest() };
@@ -197,6 +195,7 @@ export class ReplicatedState {
       this.configuration = entry.configuration!;
       this.configurationIndex = entry.index;
     }
+
     this.index = entry.index;
     this.term = entry.term;
     return outcome;
@@ -217,8 +216,8 @@ export class ReplicatedState {
   }
 
   /**
-   * False: the rows that this operation reads are being loaded, and the caller asks again when they
-   * are there.
+   * Whether the rows that this operation reads are loaded. If not, starts loading them, and the
+   * caller asks again when they have arrived.
    */
   hasRowsFor(operation: unknown): boolean {
     if (this.disk === null || this.disk.rows.hasLoaded()) return true;
@@ -249,7 +248,7 @@ export class ReplicatedState {
     };
   }
 
-  /** Begins with the state that the rows hold. */
+  /** Starts from the state that the rows hold. */
   resume({ saved, sessions }: NonNullable<RecoveredMember['rows']>, at: number): void {
     this.#restoreHead(
       saved.snapshot,
@@ -294,7 +293,8 @@ export class ReplicatedState {
   }
 
   /**
-   * Deletes the state on disk. `isFilling`: a snapshot replaces it; otherwise `reset` must follow.
+   * Deletes the state on disk. With `isFilling` a snapshot replaces it; otherwise `reset` must
+   * follow.
    */
   empty(isFilling = true): void {
     this.#begun = { results: [], digest: this.digest() };
@@ -302,7 +302,7 @@ export class ReplicatedState {
     this.disk!.clear(isFilling);
   }
 
-  /** Begins anew with empty rows, after a snapshot for a member without a state was given up. */
+  /** Starts again with empty rows, after a snapshot for an empty member was abandoned. */
   reset(at: number): void {
     this.#machine.disk!.restorer();
     this.#restoreHead(this.place, { kind: HEADER, value: [1, 0] }, at);
@@ -312,8 +312,8 @@ export class ReplicatedState {
   }
 
   /**
-   * Fills the state on disk, which is empty, with a snapshot, whose bytes are given part by part.
-   * `adopt` must follow.
+   * Fills the empty state on disk from a snapshot, whose bytes are given in parts. `adopt` must
+   * follow.
    */
   refill(snapshot: SnapshotMetadata, at: number): { take(bytes: Uint8Array): void; end(): void } {
     const pieces = new PieceReader();
@@ -333,7 +333,7 @@ export class ReplicatedState {
     };
   }
 
-  /** The state on disk is that of the snapshot with which it was filled. */
+  /** Puts in force the snapshot with which the rows were filled. */
   adopt(snapshot: SnapshotMetadata): void {
     this.#begun = null;
     this.#filled = null;
@@ -356,12 +356,13 @@ export class ReplicatedState {
     this.#settle(snapshot);
   }
 
-  /** Takes over a piece that stands before those of the state machine. */
+  /** Restores the header or a piece of the session table. */
   #restoreHead(snapshot: SnapshotMetadata, piece: Piece, at: number): void {
     if (piece.kind === SESSIONS) {
       for (const session of piece.value as FrozenSession[]) this.sessions.restore(session);
       return;
     }
+
     const [level, time] = piece.value as [number, number];
     if (level > this.#highestLevel) {
       throw new MemberStopped(
@@ -383,8 +384,8 @@ export class ReplicatedState {
   }
 
   /**
-   * Runs before the entry's own command, which must no longer see what expired at its time. False:
-   * it waits for rows.
+   * Expires what is due. Runs before the entry's own command, which must not see what has expired
+   * by its time. Returns false if it waits for rows.
    */
   #expire(index: Index): boolean {
     const time = this.time.now;
@@ -403,7 +404,7 @@ export class ReplicatedState {
     return true;
   }
 
-  /** Null: it waits for rows. */
+  /** Executes an entry's command. Returns null if it waits for rows. */
   #carryOut(envelope: Envelope, index: Index): Outcome | null {
     switch (envelope.kind) {
       case OPEN_SESSION:
@@ -440,6 +441,7 @@ export class ReplicatedState {
       this.#tracer?.onSession?.(sessionId, sequence, 'executed', index);
       return { refused: null, value };
     }
+
     if (typeof admission === 'string') {
       if (admission === 'SESSION_EXPIRED') {
         this.#tracer?.onSession?.(sessionId, sequence, 'expired', index);
@@ -482,7 +484,7 @@ export class ReplicatedState {
 }
 
 const PROMISE =
-  'the state machine returned a promise: apply and query must be synchronous, or the members would differ in what came first';
+  'the state machine returned a promise: apply and query must be synchronous, or members would diverge';
 
 function isPromise(value: unknown): boolean {
   return (
@@ -501,7 +503,7 @@ function encodeResult(value: unknown, index: Index): Uint8Array {
     return encode(value);
   } catch (thrown) {
     if (!(thrown instanceof CodecError)) throw thrown;
-    throw new MachineError(index, `the result cannot be carried: ${thrown.message}`, {
+    throw new MachineError(index, `the result cannot be encoded: ${thrown.message}`, {
       cause: thrown,
     });
   }
@@ -535,7 +537,10 @@ function* machineChunks(
   }
 }
 
-/** Describes a received snapshot whose state lies in rows. Equal names would mean equal bytes. */
+/**
+ * Describes a received snapshot whose state is in rows. It gets a new id, since equal ids mean
+ * equal bytes.
+ */
 export function receivedRows(snapshot: SnapshotMetadata): SnapshotMetadata {
   return { ...snapshot, id: `${snapshot.id}-received`, size: 0, checksum: 0 };
 }

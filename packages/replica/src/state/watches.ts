@@ -1,8 +1,9 @@
 /**
- * The watches of a member's state machine, whoever began them.
+ * All watches of a member's state machine. They are not inputs of the loop: watchers cannot
+ * influence the state, so they begin and end at once and need not be recorded or replayed.
  *
- * Invariant: a watch hears every change after its index and no other, until it is cancelled or
- * lost. After that it hears nothing.
+ * Invariant: a watch receives every change after its index and no other, until it is cancelled or
+ * lost.
  */
 import type { Index } from 'seedraft/core';
 import type { StateMachine } from '../contract/ports.ts';
@@ -21,7 +22,7 @@ export interface Watch {
   cancel(): void;
 }
 
-/** How far the state machine has come. */
+/** How far the state machine has applied the log. */
 interface Progress {
   readonly index: Index;
   /** The last entry that has begun to change the state. It may be half applied. */
@@ -38,7 +39,7 @@ export class Watches {
     this.#progress = progress;
   }
 
-  /** Null: the state machine does not know this query. */
+  /** Starts a watch. Returns null if the state machine does not know the query. */
   begin(query: unknown, watcher: Watcher): Watch | null {
     // An entry that waits for rows has made some of its changes already, so the watch skips it.
     const index = Math.max(this.#progress.index, this.#progress.startedIndex);
@@ -57,7 +58,10 @@ export class Watches {
     return watch;
   }
 
-  /** The state was replaced, or the member has stopped. A watcher may begin again at once. */
+  /**
+   * Ends all watches as lost, when the state is replaced or the member stops. They may restart at
+   * once.
+   */
   loseAll(): void {
     for (const [watch, watcher] of [...this.#open]) {
       // An earlier watcher may have cancelled it.
@@ -67,7 +71,7 @@ export class Watches {
     }
   }
 
-  /** A throw may be the fault of the query, which has changed nothing. */
+  /** A throw counts as an unknown query: it may be the query's fault, and has changed nothing. */
   #subscribe(query: unknown, notify: Watcher['onChange']): (() => void) | null {
     try {
       return this.#machine.watch?.(query, notify) ?? null;
