@@ -15,11 +15,11 @@ beforeAll(async () => {
     testing: (node) => ({
       stop: async () => {
         down.add(node.id);
-        node.takePart(false);
+        node.setIsolated(true);
       },
       start: async () => {
         down.delete(node.id);
-        node.takePart(true);
+        node.setIsolated(false);
       },
       isUp: () => !down.has(node.id),
     }),

@@ -132,14 +132,14 @@ test('one order for all of them, whoever leads', async () => {
     const leader = await cluster.leader();
     const before = written;
     if (round % 2 === 0) {
-      leader.node.takePart(false);
+      leader.node.setIsolated(true);
       await cluster.nodes.until('another leader', () => {
         const others = cluster.members.filter((one) => one !== leader);
         return others.some(({ node }) => node.status().role === 'leader');
       });
       const since = written;
       await cluster.nodes.until('writes without it', () => written > since + 15);
-      leader.node.takePart(true);
+      leader.node.setIsolated(false);
     } else await leader.node.request({ type: 'TransferLeadership', target: 0 });
     await cluster.nodes.until('writes go on', () => written > before + 30);
   }

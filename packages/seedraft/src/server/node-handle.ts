@@ -246,8 +246,13 @@ export class NodeHandle implements RunningNode {
     return this.#node.metrics();
   }
 
+  setIsolated(isolated: boolean): void {
+    this.#node.setIsolated(isolated);
+  }
+
+  /** @deprecated Use `setIsolated`, with the opposite value. */
   takePart(isPart: boolean): void {
-    this.#node.takePart(isPart);
+    this.setIsolated(!isPart);
   }
 
   accept(...accepted: Parameters<RunningNode['accept']>): void {
