@@ -1,4 +1,4 @@
-/** The counter under five seeds with every fault, and alone against its model: `npx vitest run`. */
+/** Tests the counter in five simulated runs, and alone against its model: `npx vitest run`. */
 import * as fc from 'fast-check';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { testScenario } from 'seedraft/vitest';

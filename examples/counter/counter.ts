@@ -1,12 +1,12 @@
 /**
- * Counters by name. Everything a replicated machine must be: synchronous, and the same on every
- * member.
+ * Named counters. Like every replicated state machine, this one is synchronous and deterministic,
+ * so that all members compute the same state.
  */
 import type { StateMachine } from 'seedraft';
 
-/** `['add', 'visits', 2]` answers the new value. */
+/** `['add', 'visits', 2]` returns the new value. */
 export type Command = readonly [type: 'add', name: string, by: number];
-/** `['read', 'visits']` answers the value. */
+/** `['read', 'visits']` returns the value. */
 export type Query = readonly [type: 'read', name: string];
 
 export class Counter implements StateMachine {
@@ -24,7 +24,7 @@ export class Counter implements StateMachine {
     return this.#counts.get(name) ?? 0;
   }
 
-  /** What is pulled later must be the state of now: a copy is taken at once. */
+  /** Copies the state now, since the chunks are read later, while commands are applied. */
   snapshot(): Iterator<unknown> {
     return [[...this.#counts]].values();
   }

@@ -1,9 +1,9 @@
-/** How the counter is fuzzed: what clients ask, what they may be told, and under which faults. */
+/** Fuzzes the counter: the clients' operations, a model of the valid results, and the faults. */
 import { defineConfig } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 import { type Command, Counter, type Query } from './counter.ts';
 
-/** A counter by itself is a number: `add` leaves and answers the sum, `read` answers it. */
+/** The model of one counter is a number: `add` increases it, and both operations return it. */
 const model = defineModel({
   name: 'counter',
   initial: 0,

@@ -1,6 +1,6 @@
 /**
- * The queue under scenarios that fast-check makes up, each with a seed: what fails shrinks to the
- * fewest faults. `npx vitest run`
+ * Tests the queue under scenarios and seeds that fast-check generates. A failure shrinks to the
+ * fewest faults. Run it with `npx vitest run`.
  */
 import * as fc from 'fast-check';
 import { simulate } from 'seedraft';

@@ -31,7 +31,7 @@ export class JobQueue implements StateMachine {
     return true;
   }
 
-  /** `['length']`: how many jobs wait. */
+  /** `['length']` returns the number of waiting jobs. */
   query(): number {
     return this.#waiting.length;
   }

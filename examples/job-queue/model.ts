@@ -1,6 +1,6 @@
 /**
- * What a queue may answer, one operation after the other: a plain value and what each operation
- * makes of it.
+ * A sequential model of the queue. Its state is a plain value, and each operation returns the next
+ * state and the expected output.
  */
 import { defineModel } from 'seedraft/check';
 import type { Command } from './job-queue.ts';
@@ -10,7 +10,7 @@ interface State {
   readonly taken: Readonly<Record<string, string>>;
 }
 
-/** A worker gives up a job that is its own; of any other it is told no. */
+/** Releases a job, and requeues it if `back` is set. Returns false unless the worker holds it. */
 const closes = (back: boolean) => ({
   apply: (state: State, [, worker, job]: readonly [string, string, string]) => {
     if (state.taken[job] !== worker) return { state, output: false };

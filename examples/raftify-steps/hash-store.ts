@@ -1,5 +1,5 @@
 /**
- * Step 1: a log entry that knows its bytes, and the state machine that such entries are applied to.
+ * Step 1: a log entry that can encode itself, and the state machine that applies such entries.
  */
 import type { StateMachine } from 'seedraft';
 
@@ -34,8 +34,8 @@ export class HashStore implements StateMachine {
   }
 
   /**
-   * Answers what it was given. Anybody may propose any bytes; every member must refuse the same
-   * ones.
+   * Applies an entry and returns its bytes. Clients may propose any bytes, so every member must
+   * reject invalid ones in the same way.
    */
   apply(bytes: unknown): unknown {
     try {

@@ -24,8 +24,8 @@ const one = await createNode({ id: 1, ...member(1) });
 await one.propose(new SetEntry('made by', 'the first member').encode());
 console.log('2. bootstrapped:', one.clusterSize, 'member');
 
-// Step 3: ids for two more, recorded by the log; each starts as a learner, and both become voters
-// by one change.
+// Step 3: reserve ids for two more members through the log. Each starts as a learner, and both
+// become voters in one change.
 const tickets = [await one.requestId(member(2).address), await one.requestId(member(3).address)];
 const [two, three] = await Promise.all([
   createNode({ ticket: tickets[0]!, ...member(2) }),
@@ -34,7 +34,7 @@ const [two, three] = await Promise.all([
 await two.join(tickets);
 console.log('3. joined as', two.id, 'and', three.id);
 
-// Step 4: from outside, by a client ...
+// Step 4: use the cluster from outside, through a client ...
 const client = await connect({ endpoints: [three.clientAddress] });
 await client.command(new SetEntry('asked by', 'a client').encode());
 await client.members.change([{ type: 'demote', id: 3 }], 'explicit');
@@ -44,7 +44,7 @@ const { members } = await client.members.configuration();
 console.log('4. peers:', members.map(({ id, role }) => `${id} ${role}`).join(', '));
 console.log('   snapshot up to', await client.snapshot(), 'in term', (await client.status()).term);
 
-// ... and from inside, by the member's own handle, whoever leads.
+// ... and from inside, through any member's own handle.
 await three.propose(new SetEntry('asked by', 'the third member').encode());
 const store = three.stateMachine as HashStore;
 console.log('   read here:', store.get('asked by'), '/ everywhere:', await two.query('made by'));
@@ -53,15 +53,15 @@ console.log('   leader:', two.isLeader ? two.id : two.leaderId);
 await three.leave();
 console.log('   left:', (await three.stopped).code);
 
-// Step 5: look into a directory while it is in use, and into a member.
+// Step 5: inspect a data directory while it is in use, and a running member.
 const command = fileURLToPath(new URL('../bin/seedraft.js', import.meta.resolve('seedraft')));
-for (const words of [
+for (const args of [
   ['persisted', member(1).data],
   ['node', two.clientAddress],
   ['entries', two.clientAddress],
 ]) {
-  const { stdout } = await promisify(execFile)(process.execPath, [command, 'debug', ...words]);
-  console.log(`5. debug ${words.join(' ')}\n${stdout}`);
+  const { stdout } = await promisify(execFile)(process.execPath, [command, 'debug', ...args]);
+  console.log(`5. debug ${args.join(' ')}\n${stdout}`);
 }
 
 await client.close();

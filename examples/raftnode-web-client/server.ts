@@ -1,6 +1,6 @@
 /**
- * A web server before one raftnode, as raftnode's users write it: `node dist/server.mjs
- * 127.0.0.1:5001 8000` (README.md).
+ * A web server in front of one raftnode, written as raftnode's users do. Run it with
+ * `node dist/server.mjs 127.0.0.1:5001 8000` (README.md).
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -9,7 +9,7 @@ import { connect } from 'node:net';
 const [node = '127.0.0.1:5001', port = '8000'] = process.argv.slice(2);
 const { hostname, port: nodePort } = new URL(`tcp://${node}`);
 
-/** One JSON object there, and what one read of at most a kilobyte brings back. */
+/** Sends one JSON object, and parses the reply from a single read of at most a kilobyte. */
 async function exchange(request: object): Promise<Record<string, unknown>> {
   const socket = connect(Number(nodePort), hostname);
   try {
@@ -23,14 +23,14 @@ async function exchange(request: object): Promise<Record<string, unknown>> {
   }
 }
 
-async function answer(route: string, words: URLSearchParams): Promise<[number, unknown]> {
-  const named = Object.fromEntries(words);
+async function answer(route: string, query: URLSearchParams): Promise<[number, unknown]> {
+  const parameters = Object.fromEntries(query);
   if (route === 'PUT /put/data') {
-    const { success } = await exchange({ type: 'put', ...named });
+    const { success } = await exchange({ type: 'put', ...parameters });
     return success === true ? [200, { success }] : [503, { success: false }];
   }
   if (route === 'GET /get/data') {
-    const { data } = await exchange({ type: 'get', ...named });
+    const { data } = await exchange({ type: 'get', ...parameters });
     return data === undefined ? [503, { data: null }] : [200, { data }];
   }
   return [404, { error: 'PUT /put/data?key&value&namespace or GET /get/data?key&namespace' }];

@@ -1,13 +1,13 @@
 /**
  * One member of a ring of vnodes: `node dist/member.mjs a 127.0.0.1:8081 127.0.0.1:8082`
- * (README.md). It follows the ring and the records of the vnodes, does work on those that are its
- * own, and hands over what the ring gives to others. Everything it does to a vnode is a Cas of that
- * vnode's whole record: done by its owner, or not done.
+ * (README.md). It watches the ring and the records of the vnodes, works on the vnodes that it owns,
+ * and hands over those that the ring assigns to others. Every change of a vnode is a Cas of its
+ * whole record, so it takes effect only if no other member has changed the record meanwhile.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Answer, RingSocket } from './ring-socket.ts';
 
-/** At the key `vnode/N`. `by`: who wrote it. `version`: one more with every change. */
+/** The record at the key `vnode/N`. `by` is its last writer; `version` counts its changes. */
 interface Vnode {
   readonly owner: string;
   readonly by: string;
@@ -37,12 +37,13 @@ class Member {
     };
   }
 
-  /** Returns once the ring wants nothing of this member any more and it holds nothing. */
-  async live(): Promise<void> {
-    // First follow, then look: what changes in between is pushed.
+  /** Runs until this member has left the ring and handed over all its vnodes. */
+  async run(): Promise<void> {
+    // Subscribe before reading, so that no change in between is missed.
     for (const channel of ['mring', 'kv']) {
       await this.#socket.ask({ Subscribe: { rid: 0, channel } });
     }
+
     await this.#ask('MRing', { SetSize: { size: 16 } });
     let isOut = isLeaving;
     const entry = { [isOut ? 'RemoveNode' : 'AddNode']: { node: name } };
@@ -52,25 +53,26 @@ class Member {
       const found = await this.#ask('KV', { Get: { key: `vnode/${vnode}` } });
       if (found.code === 200) this.#learn(vnode, found.data as Vnode);
     }
+
     for (; ; await pause(20)) {
       if (isLeaving && !isOut) {
         isOut = true;
         await this.#ask('MRing', { RemoveNode: { node: name } });
       }
       for (const { id, vnodes } of this.#nodes) {
-        for (const vnode of vnodes) await this.#tend(vnode, id);
+        for (const vnode of vnodes) await this.#reconcile(vnode, id);
       }
       const held = [...this.#vnodes.values()].filter(({ owner }) => owner === name);
       if (isOut && (held.length === 0 || this.#nodes.length === 0)) return;
     }
   }
 
-  /** `to`: whom the ring gives this vnode. */
-  async #tend(vnode: number, to: string): Promise<void> {
+  /** Takes, works on or hands over one vnode, which the ring assigns to `to`. */
+  async #reconcile(vnode: number, to: string): Promise<void> {
     const { owner, version } = this.#vnodes.get(vnode) ?? { owner: null, version: 0 };
     const isMine = owner === name;
-    // An owner that the ring gave up hands nothing over any more. Should it live: its next Cas
-    // fails, and tells it so.
+    // An owner that has left the ring may never hand over. If it is still alive, its next Cas
+    // fails, and it learns that it has lost the vnode.
     const isFree = owner === null || this.#nodes?.every(({ id }) => id !== owner);
     if (!isMine && !(to === name && isFree)) return;
     const isDone = await this.#swap(vnode, { owner: to, by: name, version: version + 1 });
@@ -87,13 +89,13 @@ class Member {
     return code === 201;
   }
 
-  /** News may come late, or twice. */
+  /** Keeps the newest version of a record, since updates may arrive late or twice. */
   #learn(vnode: number, found: Vnode | undefined): void {
     const known = this.#vnodes.get(vnode)?.version ?? 0;
     if (found !== undefined && found.version > known) this.#vnodes.set(vnode, found);
   }
 
-  /** Rejects when the member cannot tell: another may. */
+  /** Sends a command. Rejects if this endpoint cannot answer, so that the caller tries another. */
   async #ask(protocol: string, cmd: object): Promise<Answer> {
     const answer = await this.#socket.ask({ As: { protocol, cmd } });
     if (answer.code === 429 || answer.code >= 500) throw new Error(JSON.stringify(answer.data));
@@ -106,7 +108,7 @@ for (let at = 0; ; at += 1) {
   try {
     const socket = await RingSocket.open(endpoint);
     console.log(`${name} follows the ring at ${endpoint}`);
-    await new Member(socket).live();
+    await new Member(socket).run();
     console.log(`${name} worked ${worked} times and holds nothing`);
     socket.close();
     break;

@@ -1,4 +1,4 @@
-/** One WebSocket to a member: commands answered in their order, and what is pushed meanwhile. */
+/** A WebSocket to one member. Commands are answered in order, and pushes arrive in between. */
 import { once } from 'node:events';
 import { WebSocket } from 'ws';
 
@@ -10,14 +10,14 @@ export interface Answer {
 export class RingSocket {
   readonly #socket: WebSocket;
   readonly #waiting: ((answer: Answer | null) => void)[] = [];
-  /** Set once: what is pushed comes here. */
+  /** Called with each pushed message. */
   onPush: (channel: string, message: Record<string, unknown>) => void = () => {};
 
   private constructor(socket: WebSocket) {
     this.#socket = socket;
     socket.on('error', () => {});
     socket.on('close', () => {
-      for (const tell of this.#waiting.splice(0)) tell(null);
+      for (const resolve of this.#waiting.splice(0)) resolve(null);
     });
     socket.on('message', (data) => {
       const message = JSON.parse(String(data)) as { Msg?: { channel: string; msg: object } };
@@ -26,14 +26,14 @@ export class RingSocket {
     });
   }
 
-  /** Rejects when nobody answers there. */
+  /** Connects to a member. Rejects if it cannot be reached. */
   static async open(endpoint: string): Promise<RingSocket> {
     const socket = new WebSocket(`ws://${endpoint}/uring`);
     await once(socket, 'open');
     return new RingSocket(socket);
   }
 
-  /** Rejects when the connection ends first: then nobody knows what became of it. */
+  /** Sends a command. Rejects if the connection ends first, which leaves the outcome unknown. */
   async ask(command: object): Promise<Answer> {
     const answer = await new Promise<Answer | null>((resolve) => {
       this.#waiting.push(resolve);

@@ -8,8 +8,8 @@ async function ask(method: string, path: string): Promise<unknown> {
   return await answer.json();
 }
 
-export default async function visit({ client, visit }: ClientIteration): Promise<void> {
-  const seat = String(visit);
+export default async function guest({ client, iteration }: ClientIteration): Promise<void> {
+  const seat = String(iteration);
   await operation('book', seat, () => ask('POST', `${seat}?guest=guest-${client}`));
   await operation('look', seat, () => ask('GET', seat));
 }

@@ -4,7 +4,7 @@ import type { StateMachine } from 'seedraft';
 export class Seats implements StateMachine {
   #guests = new Map<string, string>();
 
-  /** `[seat, guest]`. Returns who has the seat. */
+  /** Books `[seat, guest]`, and returns the guest who has the seat. */
   apply(command: unknown): string {
     const [seat, guest] = command as readonly [string, string];
     if (!this.#guests.has(seat)) this.#guests.set(seat, guest);

@@ -1,8 +1,8 @@
 import { type ClientIteration, operation } from 'seedraft/programs';
 
-/** One customer's visit. Each client makes one after another. */
-export default async function visit({ client, visit }: ClientIteration): Promise<void> {
-  const order = `${client}-${visit}`;
+/** Places one order and checks its bill. Each simulated client calls this in a loop. */
+export default async function customer({ client, iteration }: ClientIteration): Promise<void> {
+  const order = `${client}-${iteration}`;
   await operation('order', order, async () => {
     const answer = await fetch(`http://shop/orders/${order}`, { method: 'POST' });
     return answer.status;

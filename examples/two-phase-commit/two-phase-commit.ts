@@ -1,8 +1,8 @@
 /**
  * Two-phase commit (Gray, 1978) with presumed abort. A thing is booked with every participant or
- * with none. n1 coordinates, and keeps nothing but the commits it decided; all others are
- * participants. Whoever has voted yes is bound: until it hears the decision it gives the thing to
- * nobody, and answers nobody about it.
+ * with none. n1 is the coordinator, and stores only its decisions to commit. A participant that has
+ * voted yes is blocked: until it learns the decision, it neither books the thing for anyone else
+ * nor answers reads of it.
  */
 import type { ProtocolEffects, ProtocolMember, ProtocolPorts, ProtocolRequest } from 'seedraft';
 
@@ -31,7 +31,8 @@ function coordinator({ members, records }: ProtocolPorts): ProtocolMember<Messag
   const participants = members.filter((name) => name !== COORDINATOR);
   const committed = new Set(records.keys());
   /**
-   * By transaction (the request that began it), who has voted yes; until the decision is durable.
+   * The yes votes of each transaction until its decision is durable, keyed by the id of its
+   * request.
    */
   const open = new Map<number, Set<string>>();
   const isDecided = (tx: number) => open.get(tx)?.size === participants.length;
@@ -50,7 +51,7 @@ function coordinator({ members, records }: ProtocolPorts): ProtocolMember<Messag
     return isDecided(tx) ? decide(tx) : undefined;
   }
 
-  /** Nobody may hear of it before it is durable: after a crash he would be told otherwise. */
+  /** Persists the decision before announcing it, or a crash could turn the commit into an abort. */
   function decide(tx: number): Effects {
     return { persist: { records: { [tx]: 'commit' }, tag: tx } };
   }
@@ -67,7 +68,7 @@ function coordinator({ members, records }: ProtocolPorts): ProtocolMember<Messag
     return { send: toAll({ type: 'Abort', tx }), replies: [{ request: tx, ...answer }] };
   }
 
-  /** Presumed abort: an aborted transaction left no trace, so what has none was aborted. */
+  /** Answers an `Ask`. Presumed abort: a transaction without a record counts as aborted. */
   function tell(to: string, tx: number): Effects {
     if (open.has(tx)) return isDecided(tx) ? undefined : abort(tx, 'busy');
     return {
@@ -89,7 +90,7 @@ function coordinator({ members, records }: ProtocolPorts): ProtocolMember<Messag
 
 function participant({ records }: ProtocolPorts): ProtocolMember<Message, State> {
   const owners = new Map<string, string>();
-  /** By transaction, what it has promised to hold until it hears the decision. */
+  /** The bookings that this participant has voted for, by transaction, until the decision. */
   const promised = new Map<number, Booking>();
   for (const [key, record] of records) {
     if (key.startsWith('tx ')) promised.set(Number(key.slice(3)), record as Booking);
@@ -114,7 +115,7 @@ function participant({ records }: ProtocolPorts): ProtocolMember<Message, State>
   }
 
   /**
-   * A torn write of a commit leaves the promise beside the owner: it will ask, and be told again.
+   * Applies a decision. A torn write may keep both owner and promise; it then asks again later.
    */
   function end(tx: number, isCommit: boolean): Effects {
     const booking = promised.get(tx);

@@ -1,4 +1,4 @@
-/** What a certificate decides: whether an issuer is trusted, on which days, and for which names. */
+/** Verifies certificate chains by issuer and validity period, with the errors of OpenSSL. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { rootCertificates } from 'node:tls';
 
@@ -37,18 +37,19 @@ export function checkKey(cert: Pem | readonly Pem[], key: Pem, passphrase?: stri
   throw Object.assign(error, { code: 'ERR_OSSL_X509_KEY_VALUES_MISMATCH' });
 }
 
-let known: X509Certificate[] | undefined;
+let defaultRoots: X509Certificate[] | undefined;
 
-/** Null: trusted. `ca`: instead of the authorities that Node knows. */
-export function distrust(
+/** Returns the error of an untrusted chain, or null. `ca` replaces Node's root certificates. */
+export function verifyChain(
   chain: readonly X509Certificate[],
   ca: Pem | readonly Pem[] | undefined,
   now: number,
 ): Error | null {
-  known ??= certificatesIn(rootCertificates);
-  const roots = ca === undefined ? known : certificatesIn(ca);
+  defaultRoots ??= certificatesIn(rootCertificates);
+  const roots = ca === undefined ? defaultRoots : certificatesIn(ca);
   const issued = (by: X509Certificate, of: X509Certificate): boolean =>
     of.checkIssued(by) && of.verify(by.publicKey);
+
   let certificate = chain[0]!;
   for (let depth = 0; depth < chain.length; depth += 1) {
     if (now < Date.parse(certificate.validFrom)) return certificateError('CERT_NOT_YET_VALID');

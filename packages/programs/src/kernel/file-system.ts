@@ -1,7 +1,7 @@
 /**
- * The files of one simulated machine, with the rules of POSIX: what a program writes is in the
- * machine's cache until an fsync, and a new or changed name until its directory is synced; a power
- * loss may take the rest. Directories themselves are durable at once.
+ * The files of one simulated machine, with POSIX durability. Written data is only cached until an
+ * fsync, and a new or changed name until its directory is synced. A power loss may drop whatever is
+ * only cached. Directories themselves are durable at once.
  */
 import { posix } from 'node:path';
 import type { CrashFate, DiskFault, DiskKnobs } from 'seedraft/sim';
@@ -16,7 +16,7 @@ export interface DiskHost {
   after(delay: number, action: () => void): void;
   draw(purpose: string): number;
   /** Notifies the program in a separate event. */
-  completed(ordinal: number, tell: () => void): void;
+  completed(ordinal: number, notify: () => void): void;
 }
 
 interface Entry {
@@ -60,8 +60,8 @@ export function fileError(code: Code, syscall: string, path?: string): NodeJS.Er
 const DELETED = '\0deleted/';
 const VOLUME_BYTES = 64 * 1024 ** 3;
 
-export interface About extends Entry {
-  /** False: it was deleted while it is open. */
+export interface Metadata extends Entry {
+  /** False if the file was deleted while it is open. */
   readonly isLinked: boolean;
   readonly size: number;
 }
@@ -71,14 +71,14 @@ export class SimulatedFileSystem {
   readonly #device: Pick<DiskHost, 'after' | 'draw'>;
   readonly #knobs: DiskKnobs;
   readonly #files: SimulatedFiles;
-  readonly #hindrance: TransientFault;
+  readonly #transientFault: TransientFault;
   #entries = new Map<string, Entry>();
   readonly #open = new Map<number, Open>();
   readonly #locks = new Set<string>();
   #numbers = 0;
   #completions = 0;
-  /** Operations that the program waits for. */
-  #begun = 0;
+  /** The number of operations that the program is waiting for. */
+  #pending = 0;
   #writing = 0;
 
   constructor(host: DiskHost, knobs: DiskKnobs) {
@@ -87,20 +87,21 @@ export class SimulatedFileSystem {
     this.#device = { after: (delay, action) => host.after(delay, action), draw };
     this.#knobs = knobs;
     this.#files = new SimulatedFiles(draw);
-    this.#hindrance = new TransientFault(this.#device, knobs);
+    this.#transientFault = new TransientFault(this.#device, knobs);
     for (const path of ['/', '/tmp', '/root', '/data']) this.#add(path, true);
   }
 
   // --- faults
 
-  /** `kept`: only the program has ended, and the machine's cache remains. */
+  /** Closes all files. The cache survives only with `kept`, where just the program has ended. */
   crash(how: CrashFate): void {
     for (const fd of [...this.#open.keys()]) this.close(fd);
     this.#locks.clear();
-    this.#begun = 0;
+    this.#pending = 0;
     this.#writing = 0;
-    this.#hindrance.crash();
+    this.#transientFault.crash();
     if (how === 'kept') return;
+
     this.#files.crash(() => resolveCrash(how, this.#device, this.#knobs));
     const names = new Set(this.#files.list());
     for (const [path, { isFolder }] of [...this.#entries]) {
@@ -110,7 +111,7 @@ export class SimulatedFileSystem {
   }
 
   get isBusy(): boolean {
-    return this.#begun > 0;
+    return this.#pending > 0;
   }
 
   get isWriting(): boolean {
@@ -118,29 +119,30 @@ export class SimulatedFileSystem {
   }
 
   inject(fault: DiskFault): boolean {
-    return this.#hindrance.inject(fault);
+    return this.#transientFault.inject(fault);
   }
 
   heal(latency: number): void {
-    this.#hindrance.heal(latency);
+    this.#transientFault.heal(latency);
   }
 
-  /** Runs an operation when the disk has come to it. */
+  /** Runs an operation after the disk's latency, and after any stall. */
   later(kind: 'read' | 'write' | 'fsync', run: () => void): void {
     const writes = Number(kind !== 'read');
-    this.#begun += 1;
+    this.#pending += 1;
     this.#writing += writes;
+
     const end = (): void => {
-      this.#begun -= 1;
+      this.#pending -= 1;
       this.#writing -= writes;
       run();
     };
     const go = (): void => {
-      if (this.#hindrance.holds(go)) return;
+      if (this.#transientFault.holds(go)) return;
       this.#completions += 1;
       this.#host.completed(this.#completions, end);
     };
-    this.#host.after(this.#hindrance[`${kind}Delay`](), go);
+    this.#host.after(this.#transientFault[`${kind}Delay`](), go);
   }
 
   // --- names
@@ -155,7 +157,7 @@ export class SimulatedFileSystem {
     return entry;
   }
 
-  #found(path: string, syscall: string): Entry {
+  #lookUp(path: string, syscall: string): Entry {
     const entry = this.#entries.get(path);
     if (entry === undefined) throw fileError('ENOENT', syscall, path);
     return entry;
@@ -177,7 +179,7 @@ export class SimulatedFileSystem {
   }
 
   list(path: string): string[] {
-    if (!this.#found(path, 'scandir').isFolder) throw fileError('ENOTDIR', 'scandir', path);
+    if (!this.#lookUp(path, 'scandir').isFolder) throw fileError('ENOTDIR', 'scandir', path);
     const own = this.below(path).filter((name) => posix.dirname(name) === path);
     return own.map((name) => posix.basename(name)).sort();
   }
@@ -188,7 +190,7 @@ export class SimulatedFileSystem {
     this.#add(path, true, mode);
   }
 
-  /** Puts a durable file there, and the folders that it needs. */
+  /** Creates a durable file, and any missing parent folders. */
   install(path: string, bytes: Uint8Array): void {
     const folder = posix.dirname(path);
     const missing: string[] = [];
@@ -203,7 +205,7 @@ export class SimulatedFileSystem {
   }
 
   removeFolder(path: string): void {
-    if (!this.#found(path, 'rmdir').isFolder) throw fileError('ENOTDIR', 'rmdir', path);
+    if (!this.#lookUp(path, 'rmdir').isFolder) throw fileError('ENOTDIR', 'rmdir', path);
     if (this.below(path).length > 0) throw fileError('ENOTEMPTY', 'rmdir', path);
     this.#forget(path);
   }
@@ -215,12 +217,12 @@ export class SimulatedFileSystem {
   }
 
   unlink(path: string): void {
-    if (this.#found(path, 'unlink').isFolder) throw fileError('EISDIR', 'unlink', path);
+    if (this.#lookUp(path, 'unlink').isFolder) throw fileError('EISDIR', 'unlink', path);
     this.#release(path);
     this.#forget(path);
   }
 
-  /** The name is gone. A program that has the file open can still use it. */
+  /** Removes a file's name. A program that has the file open can still use it. */
   #release(path: string): void {
     const users = [...this.#open.values()].filter((open) => open.path === path && open.isLinked);
     if (users.length === 0) {
@@ -234,7 +236,7 @@ export class SimulatedFileSystem {
   }
 
   rename(from: string, to: string): void {
-    const entry = this.#found(from, 'rename');
+    const entry = this.#lookUp(from, 'rename');
     this.#checkParent(to, 'rename');
     const replaced = this.#entries.get(to);
     if (replaced === entry) return;
@@ -246,6 +248,7 @@ export class SimulatedFileSystem {
       const isOpen = [...this.#open.values()].some(({ path }) => path === to);
       if (isOpen) this.#release(to);
     }
+
     for (const path of [from, ...this.below(from)]) {
       const moved = this.#entries.get(path)!;
       const name = to + path.slice(from.length);
@@ -255,10 +258,10 @@ export class SimulatedFileSystem {
       for (const open of this.#open.values()) if (open.path === path) open.path = name;
     }
     for (const path of [from, to])
-      this.#found(posix.dirname(path), 'rename').changed = this.#host.micros();
+      this.#lookUp(posix.dirname(path), 'rename').changed = this.#host.micros();
   }
 
-  /** Null: the program has it already. A lock ends with the program. */
+  /** Locks a path until the program ends. Returns the unlock function, or null if it is locked. */
   lock(path: string): (() => void) | null {
     if (this.#locks.has(path)) return null;
     this.#locks.add(path);
@@ -275,17 +278,17 @@ export class SimulatedFileSystem {
       size: (name) => files.size(at(name)),
       create: (name) => this.close(this.open(at(name), 'w')),
       append: (name, bytes) => {
-        const failure = this.#hindrance.takeWriteFailure();
+        const failure = this.#transientFault.takeWriteFailure();
         if (failure !== null) throw fileError(failure === 'EIO' ? 'EIO' : 'ENOSPC', 'write');
         files.append(at(name), bytes);
-        this.#found(at(name), 'write').changed = this.#host.micros();
+        this.#lookUp(at(name), 'write').changed = this.#host.micros();
       },
       read: (name, offset, length) =>
-        this.#hindrance.takeReadFailure() ? null : files.read(at(name), offset, length),
+        this.#transientFault.takeReadFailure() ? null : files.read(at(name), offset, length),
       rename: (from, to) => this.rename(at(from), at(to)),
       remove: (name) => this.unlink(at(name)),
       fsync: (name) => {
-        if (!this.#hindrance.takeFsyncFailure()) {
+        if (!this.#transientFault.takeFsyncFailure()) {
           files.fsync(at(name));
           return;
         }
@@ -299,7 +302,7 @@ export class SimulatedFileSystem {
 
   // --- open files
 
-  /** `flags`: as in Node, such as `r+` or `wx`. */
+  /** Opens a file and returns its descriptor. `flags` are as in Node, such as `r+` or `wx`. */
   open(path: string, flags: string, mode?: number): number {
     let entry = this.#entries.get(path);
     if (entry?.isFolder && flags !== 'r') throw fileError('EISDIR', 'open', path);
@@ -310,6 +313,7 @@ export class SimulatedFileSystem {
       entry = this.#add(path, false, mode);
       this.#files.create(path);
     } else if (flags.startsWith('w')) this.#files.resize(path, 0);
+
     let fd = 10;
     while (this.#open.has(fd)) fd += 1;
     this.#open.set(fd, { path, entry, flags, position: 0, isLinked: true });
@@ -329,12 +333,12 @@ export class SimulatedFileSystem {
     if (!isLinked && !isUsed) this.#files.remove(path);
   }
 
-  /** `position`: null reads on from the last read or write. */
+  /** Reads at `position`, or at the file's current position if that is null. */
   read(fd: number, length: number, position: number | null): Uint8Array {
     const open = this.#opened(fd, 'read');
     if (open.entry.isFolder) throw fileError('EISDIR', 'read');
     const at = position ?? open.position;
-    const bytes = this.#hindrance.takeReadFailure()
+    const bytes = this.#transientFault.takeReadFailure()
       ? null
       : this.#files.read(open.path, at, length);
     if (bytes === null) throw fileError('EIO', 'read');
@@ -345,7 +349,7 @@ export class SimulatedFileSystem {
   write(fd: number, bytes: Uint8Array, position: number | null): number {
     const open = this.#opened(fd, 'write');
     if (open.flags === 'r') throw fileError('EBADF', 'write');
-    const failure = this.#hindrance.takeWriteFailure();
+    const failure = this.#transientFault.takeWriteFailure();
     if (failure !== null) throw fileError(failure === 'EIO' ? 'EIO' : 'ENOSPC', 'write');
     const isAppending = open.flags.startsWith('a');
     const at = isAppending ? this.#files.size(open.path) : (position ?? open.position);
@@ -362,31 +366,31 @@ export class SimulatedFileSystem {
   sync(fd: number): void {
     const { path, entry } = this.#opened(fd, 'fsync');
     if (entry.isFolder) this.#files.syncNames();
-    else if (this.#hindrance.takeFsyncFailure()) {
+    else if (this.#transientFault.takeFsyncFailure()) {
       this.#files.failFsync(path);
       throw fileError('EIO', 'fsync');
     } else this.#files.fsync(path);
   }
 
-  // --- details
+  // --- metadata
 
-  /** By path or descriptor. */
-  about(file: string | number, syscall: string): About {
+  /** Returns the metadata of a file, by path or descriptor. */
+  stat(file: string | number, syscall: string): Metadata {
     const { path, entry, isLinked } =
       typeof file === 'number'
         ? this.#opened(file, syscall)
-        : { path: file, entry: this.#found(file, syscall), isLinked: true };
+        : { path: file, entry: this.#lookUp(file, syscall), isLinked: true };
     const { number, isFolder, changed, mode } = entry;
     const size = isFolder ? 4096 : this.#files.size(path);
     return { number, isFolder, changed, mode, isLinked, size };
   }
 
   change(path: string, details: Partial<Pick<Entry, 'mode' | 'changed'>>): void {
-    Object.assign(this.#found(path, 'chmod'), details);
+    Object.assign(this.#lookUp(path, 'chmod'), details);
   }
 
   get space(): { readonly free: number; readonly all: number } {
     const used = this.#files.list().reduce((sum, name) => sum + this.#files.size(name), 0);
-    return { free: this.#hindrance.isFull ? 0 : VOLUME_BYTES - used, all: VOLUME_BYTES };
+    return { free: this.#transientFault.isFull ? 0 : VOLUME_BYTES - used, all: VOLUME_BYTES };
   }
 }

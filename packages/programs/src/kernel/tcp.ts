@@ -2,8 +2,8 @@
  * TCP as programs experience it, over the simulated network: bytes in order, acknowledgements,
  * retransmission with a delay that doubles up to two minutes, a window that closes while the
  * receiver reads nothing, refused and reset connections, and half-open ones after a machine lost
- * its power. It belongs to the host, not to the program, so when a program dies the host tells the
- * other side.
+ * its power. The stack belongs to the host, not to the program, so the host closes the connections
+ * of a program that dies.
  */
 import type { Stream } from 'seedraft/sim';
 import type { Timer, Timers } from './timers.ts';
@@ -19,10 +19,9 @@ export interface Segment {
   /** The destination port; only in `open`. */
   readonly port: number;
   /**
-   * The sequence number in its direction: the opening uses one number, each byte one, and the end
-   * one.
+   * The sequence number in its direction. `open`, `end` and each byte of data use one number.
    */
-  readonly place: number;
+  readonly sequence: number;
   readonly bytes: Uint8Array | null;
   /** Everything before this sequence number of the other direction has arrived. */
   readonly expected: number;
@@ -30,36 +29,36 @@ export interface Segment {
   readonly window: number;
 }
 
-/** The system's error code with which a connection ended; null: both sides closed it. */
+/** The error code with which a connection ended, or null if both sides closed it. */
 export type CloseReason = 'ECONNREFUSED' | 'ECONNRESET' | 'ETIMEDOUT' | 'EPIPE' | null;
 
 /** The program's side of a connection. */
 export interface ConnectionOwner {
   onOpen(): void;
-  /** False: deliver no more until `resume`. */
+  /** Delivers bytes. Return false to stop delivery until `resume`. */
   onBytes(bytes: Uint8Array): boolean;
   /** The other side sends no more. */
   onEnd(): void;
-  onClosed(ending: CloseReason): void;
-  /** The program has ended, and hears of nothing any more. */
-  forgotten(): void;
+  onClosed(reason: CloseReason): void;
+  /** Called when the program has ended. No further events follow. */
+  onProgramEnded(): void;
 }
 
 /**
- * As in Linux: the first delay until a retransmission, the longest one, and the number of
+ * As in Linux: the initial retransmission timeout (RTO), the longest one, and the number of
  * retransmissions before the connection fails.
  */
-const FIRST_WAIT_MS = 200;
-const LONGEST_WAIT_MS = 120_000;
-const MAX_REPEATS = 15;
+const INITIAL_RTO_MS = 200;
+const MAX_RTO_MS = 120_000;
+const MAX_RETRANSMISSIONS = 15;
 /** The same for opening a connection. */
-const FIRST_OPEN_WAIT_MS = 1000;
-const MAX_OPENS = 6;
+const INITIAL_OPEN_RTO_MS = 1000;
+const MAX_OPEN_RETRANSMISSIONS = 6;
 /** Small segments are acknowledged together with the answer, or after this delay. */
-const LATEST_ACK_MS = 100;
+const DELAYED_ACK_MS = 100;
 const MAX_UNACKNOWLEDGED_BYTES = 1460;
 /** Number of duplicate acknowledgements that cause an immediate retransmission. */
-const STANDSTILLS = 3;
+const DUPLICATE_ACKS = 3;
 const BUFFER_BYTES = 256 * 1024;
 const SEGMENT_BYTES = 64 * 1024;
 /**
@@ -73,7 +72,7 @@ const TIME_WAIT_MS = 60_000;
  * Probability, in ppm, that a write is split at a random position, since parsers must not rely on
  * how bytes are grouped.
  */
-const CUT = 50_000;
+const SPLIT_PPM = 50_000;
 
 function otherEnd(id: number): number {
   return id % 2 === 0 ? id + 1 : id - 1;
@@ -81,7 +80,7 @@ function otherEnd(id: number): number {
 
 interface Unacknowledged {
   readonly kind: 'open' | 'data' | 'end';
-  readonly place: number;
+  readonly sequence: number;
   readonly bytes: Uint8Array | null;
   readonly next: number;
 }
@@ -96,7 +95,7 @@ export class Connection {
   isOpen = false;
 
   // Sending.
-  #place = 0;
+  #sequence = 0;
   #sent: Unacknowledged[] = [];
   readonly #unsent: Uint8Array[] = [];
   #unsentBytes = 0;
@@ -105,23 +104,23 @@ export class Connection {
   #window = BUFFER_BYTES;
   #hasEnded = false;
   #isEndSent = false;
-  #repeats = 0;
+  #retransmissions = 0;
   /** The oldest segment was retransmitted. */
   #isRecovering = false;
-  #standstills = 0;
+  #duplicateAcks = 0;
   #timer: Timer | null = null;
 
   // Receiving.
   #expected = 0;
-  /** What the other side was last told to be expected. */
-  #told = 0;
+  /** The value of `#expected` that was last acknowledged to the other side. */
+  #acknowledgedUpTo = 0;
   #ack: Timer | null = null;
-  readonly #early = new Map<number, Segment>();
+  readonly #outOfOrder = new Map<number, Segment>();
   #unread: Uint8Array[] = [];
   #unreadBytes = 0;
   #isPaused = false;
   #hasReceivedEnd = false;
-  #isEndTold = false;
+  #isEndDelivered = false;
   #isClosed = false;
 
   #keepAlive: Timer | null = null;
@@ -145,7 +144,7 @@ export class Connection {
 
   // --- calls by the program
 
-  /** `onTaken`: the host has accepted the bytes, or has lost the connection. */
+  /** Calls `onTaken` once the host has accepted the bytes, or has lost the connection. */
   write(bytes: Uint8Array, onTaken: () => void): void {
     if (this.#isClosed) {
       onTaken();
@@ -170,9 +169,9 @@ export class Connection {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    const wasFull = this.#room < SEGMENT_BYTES;
+    const wasFull = this.#receiveWindow < SEGMENT_BYTES;
     this.#deliver();
-    if (wasFull && this.#room >= SEGMENT_BYTES) this.#say('ack');
+    if (wasFull && this.#receiveWindow >= SEGMENT_BYTES) this.#transmit('ack');
   }
 
   /**
@@ -187,10 +186,10 @@ export class Connection {
   }
 
   forgetOwner(): void {
-    this.#owner?.forgotten();
+    this.#owner?.onProgramEnded();
   }
 
-  /** Closes the connection of a program that has died, and hears of nothing. */
+  /** Closes the connection of a program that has died, without calling it back. */
   abandon(): void {
     this.#writers.length = 0;
     this.close();
@@ -200,25 +199,25 @@ export class Connection {
   reset(): void {
     this.#owner = null;
     if (this.#isClosed) return;
-    this.#say('reset');
+    this.#transmit('reset');
     this.#finish('ECONNRESET');
   }
 
   keepAlive(after: number): void {
     this.#keepAliveAfter = after;
-    this.#heard();
+    this.#resetKeepAlive();
   }
 
   // --- sending
 
-  get #room(): number {
+  get #receiveWindow(): number {
     return Math.max(0, BUFFER_BYTES - this.#unreadBytes);
   }
 
   #fill(): void {
     if (!this.isOpen || this.#isClosed) return;
     // After a timeout nothing new is sent until an acknowledgement arrives.
-    if (this.#repeats === 0) this.#sendUnsent();
+    if (this.#retransmissions === 0) this.#sendUnsent();
     while (this.#writers.length > 0 && this.#unsentBytes < BUFFER_BYTES) {
       this.#stack.wake();
       this.#writers.shift()!();
@@ -229,7 +228,7 @@ export class Connection {
 
   #sendUnsent(): void {
     while (this.#unsent.length > 0) {
-      const inFlight = this.#place - (this.#sent[0]?.place ?? this.#place);
+      const inFlight = this.#sequence - (this.#sent[0]?.sequence ?? this.#sequence);
       const room = this.#window - inFlight;
       if (room <= 0) return;
       const bytes = this.#unsent[0]!;
@@ -239,21 +238,22 @@ export class Connection {
       this.#unsentBytes -= length;
       this.#send('data', bytes.subarray(0, length), length);
     }
+
     if (!this.#hasEnded || this.#isEndSent) return;
     this.#isEndSent = true;
     this.#send('end', null, 1);
   }
 
   #send(kind: Unacknowledged['kind'], bytes: Uint8Array | null, length: number): void {
-    const segment = { kind, place: this.#place, bytes, next: this.#place + length };
-    this.#place = segment.next;
+    const segment = { kind, sequence: this.#sequence, bytes, next: this.#sequence + length };
+    this.#sequence = segment.next;
     this.#sent.push(segment);
-    this.#say(kind, segment);
+    this.#transmit(kind, segment);
     if (this.#timer === null) this.#arm();
   }
 
-  #say(kind: Segment['kind'], { place, bytes }: Partial<Unacknowledged> = {}): void {
-    this.#told = this.#expected;
+  #transmit(kind: Segment['kind'], { sequence, bytes }: Partial<Unacknowledged> = {}): void {
+    this.#acknowledgedUpTo = this.#expected;
     this.#ack?.close();
     this.#ack = null;
     this.#stack.send(this.peer, {
@@ -261,74 +261,76 @@ export class Connection {
       connection: otherEnd(this.id),
       kind,
       port: kind === 'open' ? this.port : 0,
-      place: place ?? this.#place,
+      sequence: sequence ?? this.#sequence,
       bytes: bytes ?? null,
       expected: this.#expected,
-      window: this.#room,
+      window: this.#receiveWindow,
     });
   }
 
   #arm(): void {
     this.#timer?.close();
-    const first = this.isOpen ? FIRST_WAIT_MS : FIRST_OPEN_WAIT_MS;
-    const wait = Math.min(LONGEST_WAIT_MS, first * 2 ** this.#repeats);
-    this.#timer = this.#stack.timers.set(() => this.#repeat(), wait);
+    const first = this.isOpen ? INITIAL_RTO_MS : INITIAL_OPEN_RTO_MS;
+    const wait = Math.min(MAX_RTO_MS, first * 2 ** this.#retransmissions);
+    this.#timer = this.#stack.timers.set(() => this.#retransmit(), wait);
   }
 
-  #repeat(): void {
+  #retransmit(): void {
     this.#timer = null;
     const oldest = this.#sent[0];
     if (this.#isClosed || (oldest === undefined && this.#unsent.length === 0)) return;
-    this.#repeats += 1;
-    if (this.#repeats > (this.isOpen ? MAX_REPEATS : MAX_OPENS)) {
+
+    this.#retransmissions += 1;
+    if (this.#retransmissions > (this.isOpen ? MAX_RETRANSMISSIONS : MAX_OPEN_RETRANSMISSIONS)) {
       this.#finish('ETIMEDOUT');
       return;
     }
+
     this.#isRecovering = oldest !== undefined;
-    if (oldest !== undefined) this.#say(oldest.kind, oldest);
+    if (oldest !== undefined) this.#transmit(oldest.kind, oldest);
     else this.#probe();
     this.#arm();
   }
 
   /** A sequence number that was acknowledged before makes the other side answer. */
   #probe(): void {
-    this.#say('data', { place: this.#place - 1, bytes: new Uint8Array(0) });
+    this.#transmit('data', { sequence: this.#sequence - 1, bytes: new Uint8Array(0) });
   }
 
   // --- receiving
 
   receive(segment: Segment): void {
     if (this.#isClosed) return;
-    this.#heard();
+    this.#resetKeepAlive();
     if (segment.kind === 'reset') {
       this.#finish(this.isOpen ? 'ECONNRESET' : 'ECONNREFUSED');
       return;
     }
-    this.#acknowledged(segment);
+    this.#onAcknowledgement(segment);
     if (segment.kind !== 'ack') this.#take(segment);
     this.#deliver();
     this.#fill();
     this.#finishIfDone();
   }
 
-  #acknowledged({ kind, expected, window }: Segment): void {
+  #onAcknowledgement({ kind, expected, window }: Segment): void {
     this.#window = window;
     const { length } = this.#sent;
     while (this.#sent.length > 0 && this.#sent[0]!.next <= expected) this.#sent.shift();
     if (this.#sent.length < length) this.#onProgress();
-    else if (kind === 'ack' && length > 0) this.#onStandstill();
+    else if (kind === 'ack' && length > 0) this.#onDuplicateAck();
     if (!this.isOpen && expected > 0) this.#opened();
   }
 
   #onProgress(): void {
-    this.#repeats = 0;
-    this.#standstills = 0;
+    this.#retransmissions = 0;
+    this.#duplicateAcks = 0;
     this.#timer?.close();
     this.#timer = null;
     if (this.#sent.length === 0) return;
     this.#arm();
     // Segments that were in flight with it are usually lost too.
-    if (this.#isRecovering) for (const segment of this.#sent) this.#say(segment.kind, segment);
+    if (this.#isRecovering) for (const segment of this.#sent) this.#transmit(segment.kind, segment);
     this.#isRecovering = false;
   }
 
@@ -336,17 +338,17 @@ export class Connection {
    * The same sequence number is acknowledged repeatedly: that segment is lost, while later ones
    * arrive.
    */
-  #onStandstill(): void {
-    this.#standstills += 1;
-    if (this.#standstills !== STANDSTILLS) return;
+  #onDuplicateAck(): void {
+    this.#duplicateAcks += 1;
+    if (this.#duplicateAcks !== DUPLICATE_ACKS) return;
     const oldest = this.#sent[0]!;
     this.#isRecovering = true;
-    this.#say(oldest.kind, oldest);
+    this.#transmit(oldest.kind, oldest);
   }
 
   #opened(): void {
     this.isOpen = true;
-    this.#awake()?.onOpen();
+    this.#wakeOwner()?.onOpen();
   }
 
   /**
@@ -354,23 +356,25 @@ export class Connection {
    * dropped.
    */
   #take(segment: Segment): void {
-    const { kind, place } = segment;
-    const isUsual = kind === 'data' && place === this.#expected && this.#early.size === 0;
-    if (place > this.#expected) this.#early.set(place, segment);
+    const { kind, sequence } = segment;
+    const isInOrder = kind === 'data' && sequence === this.#expected && this.#outOfOrder.size === 0;
+    if (sequence > this.#expected) this.#outOfOrder.set(sequence, segment);
     else {
       for (let next: Segment | undefined = segment; next !== undefined; ) {
-        if (next.place === this.#expected) this.#accept(next);
-        this.#early.delete(next.place);
-        next = this.#early.get(this.#expected);
+        if (next.sequence === this.#expected) this.#accept(next);
+        this.#outOfOrder.delete(next.sequence);
+        next = this.#outOfOrder.get(this.#expected);
       }
     }
-    if (!isUsual || this.#expected - this.#told > MAX_UNACKNOWLEDGED_BYTES) this.#say('ack');
-    else this.#ack ??= this.#stack.timers.set(() => this.#say('ack'), LATEST_ACK_MS);
+
+    if (!isInOrder || this.#expected - this.#acknowledgedUpTo > MAX_UNACKNOWLEDGED_BYTES)
+      this.#transmit('ack');
+    else this.#ack ??= this.#stack.timers.set(() => this.#transmit('ack'), DELAYED_ACK_MS);
   }
 
   #accept({ kind, bytes }: Segment): void {
     if (kind === 'data') {
-      if (bytes === null || bytes.length === 0 || bytes.length > this.#room) return;
+      if (bytes === null || bytes.length === 0 || bytes.length > this.#receiveWindow) return;
       this.#expected += bytes.length;
       this.#unread.push(bytes);
       this.#unreadBytes += bytes.length;
@@ -384,41 +388,42 @@ export class Connection {
     while (this.#unread.length > 0 && !this.#isPaused && this.#owner !== null) {
       const bytes = this.#unread.shift()!;
       this.#unreadBytes -= bytes.length;
-      if (!this.#awake()!.onBytes(bytes)) this.#isPaused = true;
+      if (!this.#wakeOwner()!.onBytes(bytes)) this.#isPaused = true;
     }
     if (this.#owner === null && this.#unreadBytes > 0) {
       // The program will not read these bytes.
       this.reset();
       return;
     }
-    if (this.#unread.length > 0 || !this.#hasReceivedEnd || this.#isEndTold) return;
-    this.#isEndTold = true;
-    this.#awake()?.onEnd();
+    if (this.#unread.length > 0 || !this.#hasReceivedEnd || this.#isEndDelivered) return;
+    this.#isEndDelivered = true;
+    this.#wakeOwner()?.onEnd();
   }
 
   #finishIfDone(): void {
-    if (this.#isClosed || !this.#isEndSent || this.#sent.length > 0 || !this.#isEndTold) return;
+    if (this.#isClosed || !this.#isEndSent || this.#sent.length > 0 || !this.#isEndDelivered)
+      return;
     this.#finish(null);
   }
 
-  #finish(ending: CloseReason): void {
+  #finish(reason: CloseReason): void {
     this.#isClosed = true;
     for (const timer of [this.#timer, this.#ack, this.#keepAlive]) timer?.close();
-    this.#stack.forget(this.id, ending === null ? this.#expected : null);
+    this.#stack.forget(this.id, reason === null ? this.#expected : null);
     if (this.#writers.length > 0) this.#stack.wake();
     for (const onTaken of this.#writers.splice(0)) onTaken();
-    this.#awake()?.onClosed(ending);
+    this.#wakeOwner()?.onClosed(reason);
   }
 
-  /** The program, which is about to be called. */
-  #awake(): ConnectionOwner | null {
+  /** Returns the owner, after telling the host that the program is about to run. */
+  #wakeOwner(): ConnectionOwner | null {
     if (this.#owner !== null) this.#stack.wake();
     return this.#owner;
   }
 
   // --- keepalive
 
-  #heard(): void {
+  #resetKeepAlive(): void {
     if (this.#keepAliveAfter === 0) return;
     this.#probes = 0;
     this.#waitForSilence(this.#keepAliveAfter);
@@ -442,7 +447,7 @@ export class Connection {
 /** The host's interface for its TCP stack. */
 export interface TcpHost {
   readonly id: number;
-  /** They continue when the program has died. */
+  /** The host's timers, which continue when the program has died. */
   readonly timers: Timers;
   send(to: number, segment: Segment): void;
   /** Called before each call of the program's code. */
@@ -480,15 +485,15 @@ export class TcpStack {
     this.#host.wake();
   }
 
-  /** The number of these bytes that are sent in one segment. */
+  /** Returns how many of `length` bytes to send in the next segment. */
   cut(length: number): number {
-    if (length < 2 || !this.#cuts.chance(CUT)) return length;
+    if (length < 2 || !this.#cuts.chance(SPLIT_PPM)) return length;
     return this.#cuts.between(1, length - 1);
   }
 
   /**
-   * `expected`: the connection ended normally. If its last acknowledgement is lost, the other side
-   * requests it again (TIME_WAIT).
+   * Removes a connection. `expected` is set if it ended normally, and is kept for a while in case
+   * the last acknowledgement is lost (TIME_WAIT).
    */
   forget(id: number, expected: number | null): void {
     this.#connections.delete(id);
@@ -506,7 +511,7 @@ export class TcpStack {
     return connection;
   }
 
-  /** False: the port is in use. */
+  /** Starts to listen. Returns false if the port is in use. */
   listen(port: number, onConnection: (connection: Connection) => void): boolean {
     if (this.#listeners.has(port)) return false;
     this.#listeners.set(port, onConnection);
@@ -531,17 +536,20 @@ export class TcpStack {
       return;
     }
     if (kind === 'ack' || kind === 'reset') return;
+
     const expected = this.#ended.get(id);
     if (expected !== undefined) {
-      const nothing = { port: 0, place: 0, bytes: null, expected, window: 0 };
+      const nothing = { port: 0, sequence: 0, bytes: null, expected, window: 0 };
       this.send(from, { type: 'Segment', connection: otherEnd(id), kind: 'ack', ...nothing });
       return;
     }
+
     const onConnection = kind === 'open' ? this.#listeners.get(port) : undefined;
     if (onConnection === undefined) {
       this.#refuse(from, segment);
       return;
     }
+
     const connection = new Connection(this, id, from, port);
     this.#connections.set(id, connection);
     connection.isOpen = true;
@@ -550,8 +558,8 @@ export class TcpStack {
     onConnection(connection);
   }
 
-  #refuse(to: number, { connection, place }: Segment): void {
-    const nothing = { port: 0, place: 0, bytes: null, expected: place, window: 0 };
+  #refuse(to: number, { connection, sequence }: Segment): void {
+    const nothing = { port: 0, sequence: 0, bytes: null, expected: sequence, window: 0 };
     this.send(to, {
       type: 'Segment',
       connection: otherEnd(connection),
@@ -560,12 +568,12 @@ export class TcpStack {
     });
   }
 
-  /** The program has ended. */
+  /** Notifies the owners of all connections that the program has ended. */
   forgetOwners(): void {
     for (const connection of this.#connections.values()) connection.forgetOwner();
   }
 
-  /** The program has died while the host runs on: closes all its connections. */
+  /** Closes all ports and connections of a program that has died while the host keeps running. */
   abandon(): void {
     this.#listeners.clear();
     for (const connection of [...this.#connections.values()]) connection.abandon();

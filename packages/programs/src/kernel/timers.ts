@@ -34,7 +34,7 @@ export class Timer {
     return this.#change(false, this.#isWaiting);
   }
 
-  /** It will fire, or has fired. */
+  /** Marks the timer as pending or not, which decides whether it keeps the program running. */
   wait(isWaiting: boolean): this {
     return this.#change(this.#hasRef, isWaiting);
   }
@@ -80,12 +80,14 @@ export class Timers {
   /** The number of waiting timers that keep the program running. */
   holding = 0;
 
-  /** `now`: the host's clock, in microseconds. */
+  /** `now` reads the host's clock, in microseconds. */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** In whole milliseconds of the host's clock; Infinity: no timer is set. */
+  /**
+   * When the next timer is due, in whole milliseconds of the host's clock. Infinity if none is set.
+   */
   get deadline(): number {
     if (this.#immediates.length > 0) return Math.floor(this.#now() / 1000);
     const queue = this.#queue;
@@ -126,7 +128,7 @@ export class Timers {
     return number;
   }
 
-  /** Returns the next callback that is due; null: there are only cleared timers. */
+  /** Returns the next callback that is due, or null if there is none. */
   takeDue(): (() => void) | null {
     while (this.#immediates.length > 0) {
       const timer = this.#immediates.shift()!;

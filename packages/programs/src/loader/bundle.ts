@@ -29,7 +29,7 @@ function provided(external: readonly string[]): Plugin {
   };
 }
 
-/** How bundlers recognise the file of a thread. */
+/** Matches `new Worker(new URL('./file', import.meta.url))`, the form that bundlers recognise. */
 const THREAD = /(?<=new Worker\(\s*new URL\()(['"])(\.[^'"]+)\1,\s*import\.meta\.url(?=\))/;
 
 /** Threads are bundled too, and become part of the program that starts them. */
@@ -60,8 +60,8 @@ function threads(
 }
 
 /**
- * Packages try to load others that need not be installed. As in Node, that fails only when it
- * happens.
+ * Leaves optional dependencies that are not installed out of the bundle. As in Node, loading one
+ * fails only at run time.
  */
 const OPTIONAL: Plugin = {
   name: 'optional modules',
@@ -89,8 +89,8 @@ const OWN_FUNCTIONS: Plugin = {
 };
 
 /**
- * Bundles a user's program, the same on every machine. `isClient`: its exports are the client's
- * (visits.ts).
+ * Bundles a user's program once for all its machines. With `isClient`, the bundle passes the file's
+ * exports to the client loop (run/client-iterations.ts).
  */
 export async function bundleService(
   file: string,
@@ -106,7 +106,7 @@ export async function bundleService(
   });
 }
 
-/** At the end of a bundle, before its source map. */
+/** Matches the export list at the end of a bundle, before its source map. */
 const EXPORTS = /export ?\{[^{}]*\};?(?=\s*(\n\/\/# sourceMappingURL=\S+\s*)?$)/;
 
 export async function bundleProgram(
@@ -118,6 +118,7 @@ export async function bundleProgram(
   const { absWorkingDir: _, ...own } = given;
   const shared = (more: BuildOptions): Promise<string> =>
     bundleProgram(file, { ...own, ...more }, [file]);
+
   const esbuild = await import('esbuild');
   const { outputFiles } = await esbuild.build({
     entryPoints: [path.resolve(file)],

@@ -1,7 +1,6 @@
 /**
- * Functions of Node that only compute, but answer from another thread. The run waits for them, one
- * after the other, so that neither their duration nor the order in which threads finish has an
- * effect.
+ * Runs functions of Node that only compute, but return their result from another thread. The run
+ * waits for them one at a time, so that neither their duration nor their order affects it.
  */
 let waiting = 0;
 let last: Promise<unknown> = Promise.resolve();

@@ -3,7 +3,7 @@
  * calls the function again, which creates fresh modules without parsing them again. The program can
  * only access the function's parameters.
  */
-import { named, scriptIn } from './source-lines.ts';
+import { registerSourceMap, scriptIn } from './source-lines.ts';
 
 /** Names besides `globalThis` by which a program could otherwise reach the real globals. */
 export const GLOBAL_NAMES = [
@@ -56,23 +56,23 @@ type Values = Readonly<Record<string, unknown>>;
 export class Program {
   readonly #run: (...values: unknown[]) => Promise<unknown>;
   readonly #names: readonly string[];
-  /** Its name in stacks of errors. */
+  /** The program's name in stack traces. */
   readonly #script: string | undefined;
 
-  /** `extras`: further names, whose values the host provides. */
+  /** `extras` are additional names in the program's scope, whose values the host provides. */
   constructor(text: string, extras: readonly string[] = []) {
-    // Some globals are costly, and made when they are first read.
+    // Pass only the globals that the text mentions, since some are costly to create on first read.
     this.#names = [...GLOBAL_NAMES, ...extras].filter((name) =>
       new RegExp(`\\b${name}\\b`).test(text),
     );
-    const code = named(text);
+    const code = registerSourceMap(text);
     this.#script = /program:\d+$/.exec(code)?.[0];
     this.#run = new AsyncFunction(...this.#names, code);
   }
 
   /**
-   * Returns what the program exports. If its code throws, that is an unhandled rejection.
-   * `onLoaded`: nothing at its top level is awaited any more.
+   * Runs the program and returns its exports. If its code throws, that is an unhandled rejection.
+   * `onLoaded` is called once all top-level awaits have settled.
    */
   start(globals: Values, extras: Values = {}, onLoaded = (): void => {}): Values {
     const module = { exports: {} };
@@ -83,6 +83,7 @@ export class Program {
     return module.exports;
   }
 
+  /** Whether this error was thrown by this program's code. */
   threw(thrown: unknown): boolean {
     const { stack = '' } = thrown instanceof Error ? thrown : {};
     return this.#script !== undefined && scriptIn(stack) === this.#script;

@@ -3,9 +3,9 @@
  * real timer. No seed can repeat it, as its duration depends on the machine.
  */
 import { createHook } from 'node:async_hooks';
-import { placeOfCaller } from './source-lines.ts';
+import { callerLocation } from './source-lines.ts';
 
-/** Node's names for what waits outside of the process's own code. */
+/** The types of Node's asynchronous resources that wait for the real world. */
 const REAL: ReadonlySet<string> = new Set([
   'Timeout',
   'FSREQCALLBACK',
@@ -32,7 +32,7 @@ const REAL: ReadonlySet<string> = new Set([
 
 let isWatching = true;
 
-/** For what Node begins by itself, and the simulator ends at once. */
+/** Runs `run` unwatched, for real work that Node starts and the simulator cancels at once. */
 export function unwatched(run: () => void): void {
   isWatching = false;
   run();
@@ -40,8 +40,8 @@ export function unwatched(run: () => void): void {
 }
 
 /**
- * Returns a function that ends the watch. `onImmediate`: something continues in a later turn of the
- * event loop.
+ * Calls `onFound` when a program starts real work, and `onImmediate` when something continues in a
+ * later turn of the event loop. Returns a function that stops watching.
  */
 export function watchRealWork(
   onFound: (error: Error) => void,
@@ -52,12 +52,13 @@ export function watchRealWork(
   const watch = {
     init: (_id: number, type: string): void => {
       if (type === 'Immediate') onImmediate();
-      const place = isWatching && REAL.has(type) ? placeOfCaller() : '';
-      if (place === '') return;
-      onFound(new Error(`the program starts real work that no seed can repeat: ${type}${place}`));
+      const location = isWatching && REAL.has(type) ? callerLocation() : '';
+      if (location === '') return;
+      onFound(
+        new Error(`the program starts real work that no seed can repeat: ${type}${location}`),
+      );
     },
-    // Node 24 knows this. Older versions track promises, which takes time, and nobody asks about
-    // them.
+    // An option of Node 24. Older versions always track promises, which is slower and not needed.
     trackPromises: false,
   };
   const hook = createHook(watch).enable();

@@ -1,7 +1,7 @@
 /**
- * The packages of seedraft itself, for programs that import them: evaluated once for all machines,
- * since compiled code is fast only while it meets the same classes. They keep no state between
- * calls, and find the globals and Node modules of the machine whose program is running.
+ * Shares seedraft's own packages between all machines. They are evaluated once, since optimised
+ * code stays fast only while it sees the same classes. They keep no state between calls, and use
+ * the globals and Node modules of whichever machine is running.
  */
 import { fileURLToPath } from 'node:url';
 import type { BuildOptions, Plugin } from 'esbuild';
@@ -23,7 +23,7 @@ const PACKAGES = [
   'client',
   'client/engine',
 ];
-/** Needs an interpreter that is too large for programs without it. */
+/** These need the Lua interpreter, which is too large to load for programs that do not use it. */
 const WITH_LUA = ['api', 'api/protocols'];
 const LUA = 'wasmoon-lua5.1';
 
@@ -37,7 +37,7 @@ export function runsWith(globals: Values): void {
 const machineModule = (name: string): Values =>
   (here.globals.require as (name: string) => Values)(name);
 
-/** A module whose functions are at each call those of the running machine. */
+/** Returns a proxy for a module that forwards each call to the running machine's version of it. */
 function load(name: string): unknown {
   const module = machineModule(name);
   if (typeof module === 'function') return module;
@@ -51,10 +51,12 @@ function load(name: string): unknown {
   return Object.defineProperties({}, Object.fromEntries(properties) as PropertyDescriptorMap);
 }
 
-/** By their bundle. */
+/** Evaluated modules, keyed by their bundle. */
 const evaluated = new Map<string, Values>();
 
-/** `bundle`: in base64, since a program gets the globals whose names are in its text. */
+/**
+ * Evaluates a bundle once. It is in base64, since a program gets every global that its text names.
+ */
 export function sharedModules(bundle: string): Values {
   const known = evaluated.get(bundle);
   if (known !== undefined) return known;
@@ -78,7 +80,7 @@ const GLOBALS = Object.fromEntries(
   ]),
 );
 
-/** `bundle`: bundles the packages with the options of the program. */
+/** Resolves imports of seedraft to the shared modules. `bundle` applies the program's options. */
 export function sharing(
   external: readonly string[],
   bundle: (options: BuildOptions) => Promise<string>,
@@ -92,6 +94,7 @@ export function sharing(
     contents: `${imports.join('')} Object.assign(MODULES, { ${listed.join()} });`,
     resolveDir: fileURLToPath(new URL('.', import.meta.url)),
   };
+
   return {
     name: 'shared modules',
     setup: (build) => {

@@ -1,9 +1,8 @@
-/** Lines of a program's source files for positions in its bundle, as stacks of errors have them. */
+/** Maps positions in a program's bundle, as they appear in stack traces, to its source files. */
 import { SourceMap } from 'node:module';
 
 /**
- * Encoded maps, decoded when a position is looked up. By the number in the name under which a
- * bundle is compiled.
+ * Source maps, indexed by the N in a bundle's name `program:N`. Each is decoded on first use.
  */
 const maps: (string | SourceMap)[] = [];
 
@@ -12,15 +11,15 @@ const POSITION = /program:(\d+):(\d+):(\d+)/g;
 const HEADER_LINES = 2;
 const MAP = /\n\/\/# sourceMappingURL=data:application\/json;base64,(\S+)\s*$/;
 
-/** Names the code for stacks of errors. */
-export function named(bundle: string): string {
+/** Stores a bundle's source map, and returns its code with a name for stack traces. */
+export function registerSourceMap(bundle: string): string {
   const [comment, map] = MAP.exec(bundle) ?? [];
   if (comment === undefined || map === undefined) return bundle;
   maps.push(map);
   return `${bundle.slice(0, bundle.length - comment.length)}\n//# sourceURL=program:${maps.length - 1}`;
 }
 
-/** The name of the program whose code is first in this text. */
+/** Returns the name of the first program that a stack trace mentions. */
 export function scriptIn(text: string): string | undefined {
   return /program:\d+/.exec(text)?.[0];
 }
@@ -42,8 +41,8 @@ export function withSourceLines(text: string): string {
   });
 }
 
-/** Where the program's code is that runs now, as ` at FILE:LINE:COLUMN`; empty: none runs. */
-export function placeOfCaller(): string {
+/** Returns the calling line of the program as ` at FILE:LINE:COLUMN`, or '' if none is running. */
+export function callerLocation(): string {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 50;
   const { stack = '' } = new Error();

@@ -57,8 +57,8 @@ interface Change {
 }
 type Row = readonly [key: string, value: Uint8Array];
 
-function levelError(code: string, sentence: string, cause?: unknown): Error {
-  return Object.assign(new Error(sentence, { cause }), { code });
+function levelError(code: string, message: string, cause?: unknown): Error {
+  return Object.assign(new Error(message, { cause }), { code });
 }
 
 function textOf(key: Uint8Array): string {
@@ -80,7 +80,7 @@ class View extends AbstractSnapshot {
 
 function selected(rows: readonly Row[], { gt, gte, lt, lte, reverse, limit }: Range): Row[] {
   const [above, from, below, to] = [gt, gte, lt, lte].map((key) => key && textOf(key));
-  // LevelDB passes over `gt` beside `gte`, and `lt` beside `lte`.
+  // LevelDB ignores `gt` if `gte` is given, and `lt` if `lte` is.
   const isAfter = (key: string): boolean =>
     from === undefined ? above === undefined || key > above : key >= from;
   const isBefore = (key: string): boolean =>
@@ -91,7 +91,7 @@ function selected(rows: readonly Row[], { gt, gte, lt, lte, reverse, limit }: Ra
 }
 
 export function classicLevelOf(files: SimulatedFileSystem): object {
-  /** Runs an operation when the disk has come to it. */
+  /** Runs an operation after the disk's latency. */
   const onDisk = <T>(kind: 'read' | 'write' | 'fsync', run: () => T): Promise<T> =>
     new Promise((resolve, reject) => {
       files.later(kind, () => {
@@ -168,17 +168,18 @@ export function classicLevelOf(files: SimulatedFileSystem): object {
           `IO error: lock ${location}/LOCK: already held by process`,
         );
       }
+
       try {
         const folder = files.folder(location);
         const size = writeBufferSize ?? WRITE_BUFFER_BYTES;
-        const isThere = folder.has('CURRENT');
-        if (isThere ? errorIfExists : !createIfMissing) {
-          const why = isThere
+        const exists = folder.has('CURRENT');
+        if (exists ? errorIfExists : !createIfMissing) {
+          const why = exists
             ? 'exists (error_if_exists is true)'
             : 'does not exist (create_if_missing is false)';
           throw levelError('LEVEL_INVALID_ARGUMENT', `Invalid argument: ${location}: ${why}`);
         }
-        this.#level = isThere
+        this.#level = exists
           ? SimulatedLevel.open(folder, size)
           : SimulatedLevel.create(folder, size, []);
         for (const name of ['LOCK', 'LOG']) if (!folder.has(name)) folder.create(name);
@@ -265,6 +266,7 @@ export function classicLevelOf(files: SimulatedFileSystem): object {
         if (type === 'del') deletes.push(key);
         else puts.push({ key, value: Uint8Array.from(value!) });
       }
+
       await onDisk(sync ? 'fsync' : 'write', () => {
         level.append({ deletes, puts });
         if (sync) level.syncLog();
@@ -272,13 +274,13 @@ export function classicLevelOf(files: SimulatedFileSystem): object {
       });
     }
 
-    /** One step of LevelDB's own thread at a time. */
+    /** Performs LevelDB's background work, one step at a time. */
     #workOn(level: SimulatedLevel): void {
       if (!level.hasWork || this.#level !== level) return;
       void onDisk('fsync', () => level.work()).then(() => this.#workOn(level));
     }
 
-    /** Tables are merged as they grow. */
+    /** Compacts nothing, since tables are merged as they grow. */
     async compactRange(): Promise<void> {
       await this.open();
     }

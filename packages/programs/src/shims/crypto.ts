@@ -1,8 +1,8 @@
 /**
  * `node:crypto` and the global `crypto` for one program: Node's own, with random bytes from the
- * run's seed, and answers within the turn. Signatures that contain random numbers (ECDSA, RSA-PSS,
- * DSA) and RSA encryption are the exception: their bytes differ from run to run, their length and
- * meaning do not.
+ * run's seed, and results within the same turn. Signatures that contain random numbers (ECDSA,
+ * RSA-PSS, DSA) and RSA encryption are the exception: their bytes differ from run to run, but their
+ * length and meaning do not.
  */
 import realCrypto, { type JsonWebKey, type KeyObject } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -17,7 +17,7 @@ export interface Chance {
 type Done = (error: unknown, ...results: unknown[]) => void;
 type Call = (...args: never[]) => unknown;
 
-/** Private keys as DER, up to the key's random bytes; and the number of those. */
+/** The DER prefix of each type of private key, and the number of random bytes that follow it. */
 const RANDOM_KEYS: Readonly<Record<string, readonly [der: string, size: number]>> = {
   ed25519: ['302e020100300506032b657004220420', 32],
   x25519: ['302e020100300506032b656e04220420', 32],
@@ -33,7 +33,7 @@ const CURVES: Readonly<Record<string, readonly [name: string, jwk: string, size:
   'P-521': ['secp521r1', 'P-521', 66],
   secp521r1: ['secp521r1', 'P-521', 66],
 };
-const OF_PUBLIC_KEYS: ReadonlySet<string> = new Set(['verify', 'encrypt', 'wrapKey']);
+const PUBLIC_KEY_USAGES: ReadonlySet<string> = new Set(['verify', 'encrypt', 'wrapKey']);
 
 interface KeyOptions {
   readonly namedCurve?: string;
@@ -41,7 +41,7 @@ interface KeyOptions {
   readonly privateKeyEncoding?: never;
 }
 
-/** The form with a callback of a function that answers at once. */
+/** Wraps a synchronous function so that it also accepts a callback. */
 function withCallback(sync: Call): (...args: unknown[]) => unknown {
   return (...args) => {
     if (typeof args.at(-1) !== 'function') return Reflect.apply(sync, null, args);
@@ -88,11 +88,13 @@ export function cryptoOf(host: Chance) {
       const key = Buffer.concat([Buffer.from(random[0], 'hex'), randomBytes(random[1])]);
       return realCrypto.createPrivateKey({ key, format: 'der', type: 'pkcs8' });
     }
+
     const known = type === 'ec' ? CURVES[curve] : undefined;
     if (known === undefined) {
       const what = `${host.name} generates a key (${type} ${curve}`.trimEnd();
       throw new Error(`${what}), which draws real random numbers. Load one from a file instead.`);
     }
+
     const [name, crv, size] = known;
     const ecdh = realCrypto.createECDH(name);
     const secret = randomBytes(size);
@@ -100,6 +102,7 @@ export function cryptoOf(host: Chance) {
     secret[0] = 0;
     secret[size - 1]! |= 1;
     ecdh.setPrivateKey(secret);
+
     const point = ecdh.getPublicKey();
     const text = (bytes: Buffer): string => bytes.toString('base64url');
     const [x, y] = [text(point.subarray(1, 1 + size)), text(point.subarray(1 + size))];
@@ -125,6 +128,7 @@ export function cryptoOf(host: Chance) {
   }
   for (const name of ['sign', 'verify'] as const)
     own[name] = withCallback(realCrypto[name] as Call);
+
   const generateKeyPair = (...args: unknown[]): void => {
     const done = args.pop() as Done;
     const onPair: Done = (error, pair) => {
@@ -135,6 +139,7 @@ export function cryptoOf(host: Chance) {
   };
   const promised = async (type: string, options?: KeyOptions) => generateKeyPairSync(type, options);
   Object.defineProperty(generateKeyPair, promisify.custom, { value: promised });
+
   const webcrypto = { getRandomValues: randomFill, randomUUID, subtle: subtleOf() };
 
   function subtleOf(): object {
@@ -156,12 +161,13 @@ export function cryptoOf(host: Chance) {
       const jwk = privateKey(type, namedCurve).export({ format: 'jwk' }) as JsonWebKey;
       const { d: _, ...open } = jwk;
       const of = (isPublic: boolean) =>
-        usages.filter((usage) => OF_PUBLIC_KEYS.has(usage) === isPublic);
+        usages.filter((usage) => PUBLIC_KEY_USAGES.has(usage) === isPublic);
       return {
         privateKey: await importKey('jwk', jwk, algorithm, canExport, of(false)),
         publicKey: await importKey('jwk', open, algorithm, true, of(true)),
       };
     };
+
     return new Proxy(subtle, {
       get: (_, name: keyof typeof subtle) => {
         const run = name === 'generateKey' ? generateKey : subtle[name];

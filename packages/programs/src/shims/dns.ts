@@ -6,7 +6,7 @@ interface Address {
   readonly address: string;
   readonly family: number;
 }
-interface Wish {
+interface LookupOptions {
   readonly all?: boolean;
   readonly family?: number | string;
 }
@@ -20,7 +20,7 @@ export function dnsOf(host: NetHost, absent: object): Readonly<Record<string, un
     if (found !== null) return { address: found.address, family: 4 };
     throw Object.assign(systemError('ENOTFOUND', call, name), { hostname: name });
   };
-  /** Answers like Node in a later turn. */
+  /** Settles in a later turn, as Node does. */
   const later = <T>(look: () => T): Promise<T> =>
     new Promise((resolve, reject) => {
       host.timers.setImmediate(() => {
@@ -32,12 +32,12 @@ export function dnsOf(host: NetHost, absent: object): Readonly<Record<string, un
       });
     });
 
-  const wishOf = (options: unknown): Wish =>
+  const lookupOptionsOf = (options: unknown): LookupOptions =>
     typeof options === 'object' && options !== null ? options : { family: options as number };
   const promises: Record<string, (...args: never[]) => unknown> = {
     lookup: (name: string, options?: unknown) =>
       later(() => {
-        const { all, family } = wishOf(options);
+        const { all, family } = lookupOptionsOf(options);
         const found = find(name, 'getaddrinfo');
         if (family === 6 || family === 'IPv6') throw systemError('ENOTFOUND', 'getaddrinfo', name);
         return all === true ? [found] : found;
@@ -91,6 +91,7 @@ export function dnsOf(host: NetHost, absent: object): Readonly<Record<string, un
       );
     };
   }
+
   const settings = {
     getServers: () => ['10.0.0.0'],
     setServers: () => {},

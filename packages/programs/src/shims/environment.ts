@@ -7,7 +7,7 @@ import { builtinModules, createRequire } from 'node:module';
 import { deserialize, serialize } from 'node:v8';
 import type { SimulatedFileSystem } from '../kernel/file-system.ts';
 import { sharedModules } from '../loader/shared.ts';
-import { placeOfCaller } from '../loader/source-lines.ts';
+import { callerLocation } from '../loader/source-lines.ts';
 import { classicLevelOf } from './classic-level.ts';
 import { type Chance, cryptoOf } from './crypto.ts';
 import { dnsOf } from './dns.ts';
@@ -71,30 +71,64 @@ const { queueMicrotask: realQueueMicrotask } = globalThis;
 const require = createRequire(import.meta.url);
 
 export interface Environment {
-  /** By name, as parameters of the program's function. */
+  /** The globals by name, which become parameters of the program's function. */
   readonly globals: Readonly<Record<string, unknown>>;
   readonly process: ReturnType<typeof processOf>;
 }
 
-/** `thread`: null for the first thread of the program. */
+/** Creates the environment of one thread of a program. `thread` is null for the main thread. */
 export function environmentOf(host: EnvironmentHost, thread: OwnThread | null = null): Environment {
-  const promises = promisedTimersOf(host);
-  const timers = timersOf(host, promises);
-  const hostDate = dateOf(host);
-  const crypto = cryptoOf(host);
-  const perfHooks = perfHooksOf(host);
-  const load = (asked: string): unknown => {
-    const name = asked.replace(/^node:/, '');
-    if (Object.hasOwn(modules, name)) return modules[name];
-    if (PURE.has(name)) return require(`node:${name}`);
-    if (builtinModules.includes(name) || asked !== name) return refused(host, name);
-    throw Object.assign(new Error(`Cannot find module '${name}'`), { code: 'MODULE_NOT_FOUND' });
+  const load = (specifier: string): unknown => loadModule(host, modules, specifier);
+  const promisedTimers = promisedTimersOf(host);
+  const shims: SharedShims = {
+    load,
+    promisedTimers,
+    timers: timersOf(host, promisedTimers),
+    hostDate: dateOf(host),
+    crypto: cryptoOf(host),
+    perfHooks: perfHooksOf(host),
+    process: processOf(host, load),
   };
-  const process = processOf(host, load);
-  const dns = dnsOf(host, refused(host, 'dns'));
+
+  const modules = modulesOf(host, thread, shims);
+  return { globals: globalsOf(host, shims), process: shims.process };
+}
+
+/** The shims that a program reaches both as globals and as modules. */
+interface SharedShims {
+  readonly load: (specifier: string) => unknown;
+  readonly promisedTimers: ReturnType<typeof promisedTimersOf>;
+  readonly timers: ReturnType<typeof timersOf>;
+  readonly hostDate: DateConstructor;
+  readonly crypto: ReturnType<typeof cryptoOf>;
+  readonly perfHooks: ReturnType<typeof perfHooksOf>;
+  readonly process: Environment['process'];
+}
+
+/** The program's `require`. Packages are bundled, so it only has to find built-in modules. */
+function loadModule(
+  host: EnvironmentHost,
+  simulated: Readonly<Record<string, unknown>>,
+  specifier: string,
+): unknown {
+  const name = specifier.replace(/^node:/, '');
+  if (Object.hasOwn(simulated, name)) return simulated[name];
+  if (PURE.has(name)) return require(`node:${name}`);
+  if (builtinModules.includes(name) || specifier !== name) return unsupportedModule(host, name);
+  throw Object.assign(new Error(`Cannot find module '${name}'`), { code: 'MODULE_NOT_FOUND' });
+}
+
+/** Returns the modules that are simulated, in whole or in part, by name. */
+function modulesOf(
+  host: EnvironmentHost,
+  thread: OwnThread | null,
+  { load, promisedTimers, timers, hostDate, crypto, perfHooks, process }: SharedShims,
+): Readonly<Record<string, unknown>> {
+  const dns = dnsOf(host, unsupportedModule(host, 'dns'));
   const tls = tlsOf(host, hostDate, host.env);
-  const fs = fsOf(host, hostDate, refused(host, 'fs'));
-  const modules: Record<string, unknown> = {
+  const fs = fsOf(host, hostDate, unsupportedModule(host, 'fs'));
+
+  return {
     net: netOf(host),
     dns,
     'dns/promises': dns.promises,
@@ -106,31 +140,42 @@ export function environmentOf(host: EnvironmentHost, thread: OwnThread | null = 
     process,
     timers,
     zlib,
-    'timers/promises': promises,
+    'timers/promises': promisedTimers,
     perf_hooks: perfHooks,
     fs,
     'fs/promises': fs.promises,
     'classic-level': classicLevelOf(host.files),
     os: osOf(host),
-    tty: { ...refused(host, 'tty'), isatty: () => false },
+    tty: { ...unsupportedModule(host, 'tty'), isatty: () => false },
     v8: {
-      ...refused(host, 'v8'),
+      ...unsupportedModule(host, 'v8'),
       serialize,
       deserialize,
       getHeapSpaceStatistics: () => [],
-      // They change how fast code runs, and here it takes no time.
+      // V8's flags only affect speed, and code takes no time here.
       setFlagsFromString: () => {},
       getHeapStatistics: () => ({ heap_size_limit: MEMORY_BYTES, used_heap_size: 0 }),
     },
     module: { createRequire: () => load, builtinModules, isBuiltin: isBuiltIn },
     worker_threads: {
-      ...refused(host, 'worker_threads'),
+      ...unsupportedModule(host, 'worker_threads'),
       ...threadsOf(host, thread, environmentOf),
       markAsUncloneable: () => {},
       markAsUntransferable: () => {},
     },
-    cluster: { ...refused(host, 'cluster'), isPrimary: true, isMaster: true, isWorker: false },
+    cluster: {
+      ...unsupportedModule(host, 'cluster'),
+      isPrimary: true,
+      isMaster: true,
+      isWorker: false,
+    },
   };
+}
+
+function globalsOf(
+  host: EnvironmentHost,
+  { load, timers, hostDate, crypto, perfHooks, process }: SharedShims,
+): Environment['globals'] {
   const globals: Record<string, unknown> = {
     ...timers,
     require: load,
@@ -147,15 +192,17 @@ export function environmentOf(host: EnvironmentHost, thread: OwnThread | null = 
     AbortSignal: abortSignalOf(host),
     CompressionStream: compressionOf(''),
     DecompressionStream: compressionOf('De'),
-    MessageChannel: refusal(host, 'MessageChannel'),
-    BroadcastChannel: refusal(host, 'BroadcastChannel'),
+    MessageChannel: unsupportedFunction(host, 'MessageChannel'),
+    BroadcastChannel: unsupportedFunction(host, 'BroadcastChannel'),
   };
+
+  // These are built from the globals above.
   addFetch(globals);
   globals.Function = functionOf(globals);
   globals.globalThis = globalThisOf(globals);
   globals.global = globals.globalThis;
   globals.SHARED = sharedModules;
-  return { globals, process };
+  return globals;
 }
 
 function isBuiltIn(name: string): boolean {
@@ -163,22 +210,22 @@ function isBuiltIn(name: string): boolean {
 }
 
 /**
- * A module that reaches the real world: programs may load it, but using it throws an error that
- * says that it is not simulated.
+ * Stubs a module that would reach the real world. Programs may load it, but each of its functions
+ * throws an error that says that it is not simulated.
  */
-function refused(host: EnvironmentHost, name: string): object {
+function unsupportedModule(host: EnvironmentHost, name: string): object {
   const real = require(`node:${name}`) as Record<string, unknown>;
   const entries = Object.entries(real).map(([key, value]) => [
     key,
-    typeof value === 'function' ? refusal(host, `${name}.${key}`) : value,
+    typeof value === 'function' ? unsupportedFunction(host, `${name}.${key}`) : value,
   ]);
   return Object.fromEntries(entries);
 }
 
-function refusal(host: EnvironmentHost, name: string) {
+function unsupportedFunction(host: EnvironmentHost, name: string) {
   return function refuse() {
     throw new Error(
-      `${host.name} calls ${name}${placeOfCaller()}, which is not simulated. Skip the call if process.env.SEEDRAFT_SIMULATION is set.`,
+      `${host.name} calls ${name}${callerLocation()}, which is not simulated. Skip the call if process.env.SEEDRAFT_SIMULATION is set.`,
     );
   };
 }

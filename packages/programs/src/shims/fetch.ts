@@ -17,7 +17,7 @@ const NAMES = [
   'ErrorEvent',
 ].filter((name) => name in globalThis);
 
-/** The implementation of these names does not see them. */
+/** Hides these globals from undici, which defines them. */
 const ABSENT = Object.fromEntries(NAMES.map((name) => [name, undefined]));
 
 /** Compiled once a program uses it. */
@@ -30,7 +30,7 @@ function compile(): Program {
 }
 
 /**
- * Adds the names to a program's globals. They are evaluated at the first use, as they take some
+ * Adds these names to a program's globals. They are evaluated on first use, which takes a few
  * milliseconds.
  */
 export function addFetch(globals: object): void {

@@ -51,12 +51,12 @@ function bytesOf(data: Data, encoding: unknown): Uint8Array {
 const SYNCS = /sync$/i;
 const WRITES = /^(write|append|copy|truncate|ftruncate|mk|rm|unlink|rename|link)/;
 
-export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) {
+export function fsOf(host: FileHost, hostDate: DateConstructor, unsupported: object) {
   const { files } = host;
   const statsOf = (path: string | number, syscall: string, options: Options): Stats =>
     optionsOf(options).bigint === true
-      ? new BigIntStats(files.about(path, syscall), hostDate)
-      : new Stats(files.about(path, syscall), Number, hostDate);
+      ? new BigIntStats(files.stat(path, syscall), hostDate)
+      : new Stats(files.stat(path, syscall), Number, hostDate);
 
   const sync = {
     openSync: (path: unknown, flags?: unknown, mode?: number) =>
@@ -103,7 +103,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
     fstatSync: (fd: number, options?: Options) => statsOf(fd, 'fstat', options),
 
     readFileSync: (file: unknown, options?: Options): Buffer | string => {
-      const bytes = within(file, 'r', (fd) => {
+      const bytes = withOpenFile(file, 'r', (fd) => {
         const parts: Uint8Array[] = [];
         for (;;) {
           const part = files.read(fd, 2 ** 30, null);
@@ -116,7 +116,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
     },
     writeFileSync: (file: unknown, data: Data, options?: Options): void => {
       const { encoding = 'utf8', flag = 'w', mode, flush } = optionsOf(options);
-      within(
+      withOpenFile(
         file,
         String(flag),
         (fd) => {
@@ -129,17 +129,17 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
     appendFileSync: (file: unknown, data: Data, options?: Options): void =>
       sync.writeFileSync(file, data, { flag: 'a', ...optionsOf(options) }),
     truncateSync: (path: unknown, size = 0): void =>
-      within(path, 'r+', (fd) => files.resize(fd, size)),
+      withOpenFile(path, 'r+', (fd) => files.resize(fd, size)),
     copyFileSync: (from: unknown, to: unknown, mode = 0): void => {
       const flag = (mode & realFs.constants.COPYFILE_EXCL) === 0 ? 'w' : 'wx';
       sync.writeFileSync(to, sync.readFileSync(from) as Buffer, { flag });
     },
-    /** Copies, which is the same for files that nobody changes. */
+    /** Copies the file, which is equivalent as long as neither name is written to. */
     linkSync: (from: unknown, to: unknown): void =>
       sync.copyFileSync(from, to, realFs.constants.COPYFILE_EXCL),
 
     existsSync: (path: unknown): boolean => files.has(pathOf(path)),
-    accessSync: (path: unknown): void => void files.about(pathOf(path), 'access'),
+    accessSync: (path: unknown): void => void files.stat(pathOf(path), 'access'),
     statSync: (path: unknown, options?: Options) => {
       if (optionsOf(options).throwIfNoEntry === false && !sync.existsSync(path)) return undefined;
       return statsOf(pathOf(path), 'stat', options);
@@ -151,11 +151,11 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
       return { type: 0xef53, bsize: 4096, blocks, bfree: bavail, bavail, files: 1e6, ffree: 1e6 };
     },
     realpathSync: (path: unknown): string => {
-      files.about(pathOf(path), 'lstat');
+      files.stat(pathOf(path), 'lstat');
       return pathOf(path);
     },
     chmodSync: (path: unknown, mode: number) => files.change(pathOf(path), { mode }),
-    utimesSync: (path: unknown): void => void files.about(pathOf(path), 'utime'),
+    utimesSync: (path: unknown): void => void files.stat(pathOf(path), 'utime'),
 
     readdirSync: (path: unknown, options?: Options) => {
       const at = pathOf(path);
@@ -165,7 +165,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
         recursive === true ? files.below(at).map((name) => posix.relative(at, name)) : names;
       if (withFileTypes !== true) return all;
       return all.map((name) => {
-        const { isFolder } = files.about(posix.join(at, name), 'stat');
+        const { isFolder } = files.stat(posix.join(at, name), 'stat');
         return new Dirent(posix.basename(name), posix.dirname(posix.join(at, name)), isFolder);
       });
     },
@@ -175,7 +175,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
       const at = pathOf(path);
       if (recursive !== true) return void files.makeFolder(at, mode as number);
       if (files.has(at)) {
-        if (!files.about(at, 'mkdir').isFolder) throw fileError('EEXIST', 'mkdir', at);
+        if (!files.stat(at, 'mkdir').isFolder) throw fileError('EEXIST', 'mkdir', at);
         return undefined;
       }
       const first = sync.mkdirSync(posix.dirname(at), options);
@@ -197,7 +197,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
       const { recursive, force } = optionsOf(options);
       const at = pathOf(path);
       if (force === true && !files.has(at)) return;
-      if (!files.about(at, 'rm').isFolder) {
+      if (!files.stat(at, 'rm').isFolder) {
         files.unlink(at);
         return;
       }
@@ -207,7 +207,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
     },
   };
 
-  function within<T>(file: unknown, flags: string, use: (fd: number) => T, mode?: number): T {
+  function withOpenFile<T>(file: unknown, flags: string, use: (fd: number) => T, mode?: number): T {
     if (typeof file === 'number') return use(file);
     const fd = files.open(pathOf(file), flags, mode);
     try {
@@ -231,10 +231,11 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
             reject(error);
           }
         };
-        // Standard output is no file.
+        // Standard output does not wait for the disk.
         if (args[0] === 1 || args[0] === 2) go();
         else files.later(kind, go);
       });
+
   const callbacks: Record<string, unknown> = {};
   const promises: Record<string, (...args: unknown[]) => Promise<unknown>> = {};
   for (const [full, call] of Object.entries(sync)) {
@@ -249,6 +250,7 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
         (error) => process.nextTick(done, error),
       );
     };
+
     callbacks[name] = withCallback;
     if (name !== 'read' && name !== 'write') continue;
     const both = async (...args: unknown[]) => ({
@@ -300,11 +302,11 @@ export function fsOf(host: FileHost, hostDate: DateConstructor, absent: object) 
   const open = async (...args: unknown[]) => handleOf((await promises.open!(...args)) as number);
   const { constants } = realFs;
   return {
-    ...absent,
+    ...unsupported,
     ...sync,
     ...callbacks,
     ...streams,
     constants,
-    promises: { ...(absent as { promises: object }).promises, ...promises, open, constants },
+    promises: { ...(unsupported as { promises: object }).promises, ...promises, open, constants },
   };
 }

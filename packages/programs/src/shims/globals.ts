@@ -1,6 +1,6 @@
 /**
- * Globals of a program that Node's own would connect with the real machine, except for those that
- * tell the time (time.ts).
+ * Replacements for globals that would connect a program with the real machine. Those that tell the
+ * time are in time.ts.
  */
 import { Duplex } from 'node:stream';
 import { GLOBAL_NAMES } from '../loader/program.ts';
@@ -16,7 +16,7 @@ interface WebAssemblyTypes {
 }
 const { WebAssembly: real } = globalThis as unknown as { WebAssembly: WebAssemblyTypes };
 
-/** Node compiles modules on other threads, which a run cannot wait for. */
+/** Compiles synchronously, since a run cannot wait for Node's compiler threads. */
 export const webAssembly: object = Object.create(real, {
   compile: { value: async (bytes: Binary) => new real.Module(bytes) },
   instantiate: {
@@ -28,7 +28,7 @@ export const webAssembly: object = Object.create(real, {
   },
 });
 
-/** Nothing is collected during a run, as nobody knows when Node would. */
+/** A `WeakRef` that never collects its target, since garbage collection is not deterministic. */
 export class StrongRef<T> {
   readonly #target: T;
   constructor(target: T) {
@@ -46,7 +46,7 @@ export class IdleRegistry {
   }
 }
 
-/** Node's own compresses on other threads. */
+/** Creates `CompressionStream` or `DecompressionStream`. Node's own would use other threads. */
 export function compressionOf(direction: '' | 'De') {
   const TYPES: Values = {
     gzip: direction ? 'Gunzip' : 'Gzip',

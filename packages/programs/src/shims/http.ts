@@ -1,7 +1,7 @@
 /**
  * `node:http` and `node:https` for one program: Node's own servers and clients over simulated
- * connections. What Node reads from the real clock is replaced: the Date header, and the limits of
- * time for receiving a request.
+ * connections. What Node reads from the real clock is replaced: the Date header, and the timeouts
+ * for receiving a request.
  */
 import type { EventEmitter } from 'node:events';
 import realHttp from 'node:http';
@@ -16,7 +16,7 @@ import type { Tls } from './tls.ts';
 /** A connection of a server, and the request that it is receiving. */
 interface Receiving {
   since: number;
-  /** Null: its headers are not complete. */
+  /** Null until the headers are complete. */
   request: realHttp.IncomingMessage | null;
   readonly onData: () => void;
 }
@@ -51,7 +51,7 @@ const WITH_REQUEST: ReadonlySet<unknown> = new Set([
 ]);
 const WITHOUT_HTTP: ReadonlySet<unknown> = new Set(['upgrade', 'connect']);
 
-/** `tls`: makes it `node:https`. */
+/** Creates `node:http`, or `node:https` if `tls` is given. */
 export function httpOf(
   host: NetHost,
   hostDate: DateConstructor,
@@ -82,6 +82,7 @@ export function httpOf(
       this.#trackConnections = this.listeners('listening')[0] as Listener;
       this.removeAllListeners('listening');
       this.#checkEvery = options?.connectionsCheckingInterval ?? 30_000;
+
       this.#port =
         tls?.listen({ ALPNProtocols: ['http/1.1'], ...options }) ??
         new SimulatedServer(host, [{ allowHalfOpen: true }]);
@@ -89,11 +90,11 @@ export function httpOf(
       const connected = tls === undefined ? 'connection' : 'secureConnection';
       this.#port.on(connected, (socket) => this.emit('connection', socket));
       for (const event of ['close', 'error', 'drop', 'tlsClientError']) {
-        this.#port.on(event, (...told: unknown[]) => this.emit(event, ...told));
+        this.#port.on(event, (...values: unknown[]) => this.emit(event, ...values));
       }
     }
 
-    #listens(): void {
+    #onListening(): void {
       unwatched(() => Reflect.apply(this.#trackConnections, this, []));
       // Node has begun to check its connections by the real clock.
       for (const key of Object.getOwnPropertySymbols(this)) {
@@ -103,13 +104,13 @@ export function httpOf(
     }
 
     override emit(event: string, ...args: unknown[]): boolean {
-      if (event === 'listening') this.#listens();
+      if (event === 'listening') this.#onListening();
       else if (event === 'connection') this.#watch(args[0] as SimulatedSocket);
       else if (WITH_REQUEST.has(event)) {
         const request = args[0] as realHttp.IncomingMessage;
         const receiving = this.#receiving.get(request.socket as unknown as SimulatedSocket);
         if (receiving !== undefined) receiving.request = request;
-      } else if (WITHOUT_HTTP.has(event)) this.#leave(args[1] as SimulatedSocket);
+      } else if (WITHOUT_HTTP.has(event)) this.#unwatch(args[1] as SimulatedSocket);
       return super.emit(event, ...args);
     }
 
@@ -123,11 +124,13 @@ export function httpOf(
           receiving.request = null;
         },
       };
+
       if (this.#receiving.size === 0) {
         this.#check?.close();
         const check = (): void => this.#endSlowRequests();
         this.#check = host.timers.set(check, this.#checkEvery, true).unref();
       }
+
       this.#receiving.set(socket, receiving);
       socket.on('data', receiving.onData);
       socket.once('close', () => {
@@ -136,7 +139,7 @@ export function httpOf(
       });
     }
 
-    #leave(socket: SimulatedSocket): void {
+    #unwatch(socket: SimulatedSocket): void {
       const receiving = this.#receiving.get(socket);
       if (receiving !== undefined) socket.off('data', receiving.onData);
       this.#receiving.delete(socket);
@@ -153,11 +156,13 @@ export function httpOf(
       }
     }
 
-    // Node closes connections in the order of their addresses in memory.
+    // Node would close connections in the order of their memory addresses, which varies between
+    // runs.
 
     override closeAllConnections(): void {
       for (const socket of [...this.#receiving.keys()]) socket.destroy();
     }
+
     override closeIdleConnections(): void {
       for (const [socket, { request }] of [...this.#receiving]) {
         const { _httpMessage: answer } = socket as { _httpMessage?: { finished: boolean } | null };
@@ -168,27 +173,33 @@ export function httpOf(
     get listening(): boolean {
       return this.#port.listening;
     }
+
     listen(...args: unknown[]): this {
       this.#port.listen(...args);
       return this;
     }
+
     close(onClose?: (error?: Error) => void): this {
       this.closeIdleConnections();
       this.#check?.close();
       this.#port.close(onClose);
       return this;
     }
+
     address(): ReturnType<SimulatedServer['address']> {
       return this.#port.address();
     }
+
     getConnections(done: (error: null, count: number) => void): this {
       this.#port.getConnections(done);
       return this;
     }
+
     ref(): this {
       this.#port.ref();
       return this;
     }
+
     unref(): this {
       this.#port.unref();
       return this;

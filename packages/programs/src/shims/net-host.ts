@@ -11,7 +11,7 @@ export interface NetHost {
   /** Sockets, servers and threads that keep the program running. */
   readonly handles: Set<object>;
   readonly tcp: Pick<TcpStack, 'dial' | 'listen' | 'unlisten' | 'freePort'>;
-  /** Looks up a name or an address; null: unknown. */
+  /** Looks up a name or an address. Returns null if it is unknown. */
   resolve(
     name: string,
   ): { readonly id: number; readonly name: string; readonly address: string } | null;

@@ -48,6 +48,7 @@ export function processOf(host: MachineHost, getBuiltinModule: (name: string) =>
     return [seconds, Math.round((micros - seconds * 1e6) * 1000)];
   };
   hrtime.bigint = (): bigint => BigInt(Math.floor(host.micros())) * 1000n;
+
   const exit = (code?: number): never => {
     const { exitCode, isExiting } = own;
     own.exitCode = Number(code ?? exitCode ?? 0);
@@ -56,11 +57,13 @@ export function processOf(host: MachineHost, getBuiltinModule: (name: string) =>
     host.exit(own.exitCode);
     throw new Exit('the program has ended');
   };
+
   const kill = (pid: number, signal: NodeJS.Signals | 0 = 'SIGTERM'): true => {
     if (pid !== own.pid) throw systemError('ESRCH', 'kill', '');
     if (signal !== 0) host.signal(signal);
     return true;
   };
+
   const own = Object.assign(new EventEmitter(), {
     exit,
     kill,

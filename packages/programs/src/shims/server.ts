@@ -38,23 +38,25 @@ export class SimulatedServer extends EventEmitter {
     return this;
   }
 
-  /** A server of Node's, which speaks a protocol, listens on this port instead of a real one. */
-  serve<T extends EventEmitter>(speaker: T, connected = 'connection'): T {
+  /** Makes a protocol server of Node's, such as for HTTP/2, use this port instead of a real one. */
+  serve<T extends EventEmitter>(server: T, connected = 'connection'): T {
     for (const event of ['listening', connected, 'close', 'error', 'drop']) {
-      this.on(event, (...args: unknown[]) => speaker.emit(event, ...args));
+      this.on(event, (...args: unknown[]) => server.emit(event, ...args));
     }
+
     const returning =
       (call: (...args: never[]) => unknown) =>
       (...args: unknown[]): T => {
         Reflect.apply(call, this, args);
-        return speaker;
+        return server;
       };
     const { listen, close, getConnections, ref, unref } = this;
     for (const call of [listen, close, getConnections, ref, unref]) {
-      Object.defineProperty(speaker, call.name, { value: returning(call), configurable: true });
+      Object.defineProperty(server, call.name, { value: returning(call), configurable: true });
     }
+
     const listening = { get: () => this.listening, configurable: true };
-    return Object.defineProperties(speaker, {
+    return Object.defineProperties(server, {
       listening,
       address: { value: () => this.address(), configurable: true },
     });
@@ -73,7 +75,7 @@ export class SimulatedServer extends EventEmitter {
     this.#open.add(socket);
     socket.once('close', () => {
       this.#open.delete(socket);
-      this.#tellIfClosed();
+      this.#emitCloseIfDrained();
     });
     this.emit('connection', socket);
   }
@@ -102,11 +104,11 @@ export class SimulatedServer extends EventEmitter {
     this.listening = false;
     this.unref();
     this.#host.tcp.unlisten(this.#port);
-    this.#tellIfClosed();
+    this.#emitCloseIfDrained();
     return this;
   }
 
-  #tellIfClosed(): void {
+  #emitCloseIfDrained(): void {
     if (this.listening || this.#open.size > 0) return;
     this.#host.timers.setImmediate(() => this.emit('close'));
   }

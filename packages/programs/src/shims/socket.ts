@@ -36,8 +36,8 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
   #idle: Timer | null = null;
   #waitsForOpen: Listener[] = [];
   /**
-   * Takes the first bytes of a connection, and returns those that follow its own; null: it needs
-   * more.
+   * Consumes the handshake at the start of a connection. Returns the bytes after it, or null if it
+   * needs more.
    */
   protected handshake: ((bytes: Buffer) => Buffer | null) | null = null;
   #early: Buffer = Buffer.alloc(0);
@@ -58,7 +58,7 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
     connection.owner = this;
   }
 
-  /** Another socket continues this one's connection, from the bytes that were not read. */
+  /** Hands the connection and its unread bytes over to another socket. */
   detach() {
     const connection = this.#connection!;
     this.#connection = null;
@@ -123,12 +123,14 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
       );
       return;
     }
+
     const found = this.#host.resolve(name) ?? (isIP(name) === 0 ? null : { id: 0, address: name });
     if (found === null) {
       const error = systemError('ENOTFOUND', 'getaddrinfo', name);
       this.destroy(Object.assign(error, { hostname: name }));
       return;
     }
+
     this.emit('lookup', null, found.address, 4, name);
     this.#peer = found.address;
     this.#port = Number(port);
@@ -149,12 +151,12 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
     this.begin();
   }
 
-  /** The program's bytes may follow. */
+  /** Releases the writes that waited for the connection to open. */
   protected begin(): void {
     for (const go of this.#waitsForOpen.splice(0)) go();
   }
 
-  protected shake(bytes: Uint8Array): void {
+  protected writeHandshake(bytes: Uint8Array): void {
     this.#connection?.write(bytes, () => {});
   }
 
@@ -178,16 +180,16 @@ export class SimulatedSocket extends Duplex implements ConnectionOwner {
     if (this.readableLength === 0) this.read(0);
   }
 
-  onClosed(ending: CloseReason): void {
+  onClosed(reason: CloseReason): void {
     const wasConnecting = this.connecting;
     this.connecting = false;
-    if (ending === null) return;
+    if (reason === null) return;
     const where = wasConnecting ? `${this.#peer}:${this.#port}` : '';
-    this.destroy(systemError(ending, wasConnecting ? 'connect' : 'read', where));
+    this.destroy(systemError(reason, wasConnecting ? 'connect' : 'read', where));
   }
 
-  /** Node holds a parser of HTTP, and with it all that the program had, until it is told. */
-  forgotten(): void {
+  /** Closes the HTTP parser, through which Node would keep all of the program's memory alive. */
+  onProgramEnded(): void {
     (this as { readonly parser?: { close(): void } | null }).parser?.close();
   }
 

@@ -1,9 +1,9 @@
-/** What a program learns of a file: `fs.Stats`, `fs.BigIntStats` and `fs.Dirent`. */
+/** File metadata for programs: `fs.Stats`, `fs.BigIntStats` and `fs.Dirent`. */
 import { constants } from 'node:fs';
-import type { About } from '../kernel/file-system.ts';
+import type { Metadata } from '../kernel/file-system.ts';
 import { EPOCH_MS } from './time.ts';
 
-/** Files and folders are all that a machine has. */
+/** A simulated machine has only regular files and folders. */
 abstract class FileKind {
   readonly #isFolder: boolean;
 
@@ -66,9 +66,9 @@ export class Stats extends FileKind {
   readonly ctimeMs: Whole;
   readonly birthtimeMs: Whole;
 
-  /** `whole`: makes a bigint of a number if the program asked for that. */
+  /** `whole` converts a number to a bigint if the program asked for that. */
   constructor(
-    { number, isFolder, isLinked, mode, changed, size }: About,
+    { number, isFolder, isLinked, mode, changed, size }: Metadata,
     whole: (value: number) => Whole,
     hostDate: DateConstructor,
   ) {
@@ -111,9 +111,9 @@ export class BigIntStats extends Stats {
   readonly ctimeNs: bigint;
   readonly birthtimeNs: bigint;
 
-  constructor(about: About, hostDate: DateConstructor) {
-    super(about, (value) => BigInt(Math.floor(value)), hostDate);
-    const ns = BigInt(Math.floor(EPOCH_MS * 1000 + about.changed)) * 1000n;
+  constructor(metadata: Metadata, hostDate: DateConstructor) {
+    super(metadata, (value) => BigInt(Math.floor(value)), hostDate);
+    const ns = BigInt(Math.floor(EPOCH_MS * 1000 + metadata.changed)) * 1000n;
     this.atimeNs = ns;
     this.mtimeNs = ns;
     this.ctimeNs = ns;

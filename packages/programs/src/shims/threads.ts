@@ -82,12 +82,12 @@ class ChannelEnd extends EventEmitter {
 
 export interface Thread {
   readonly host: Pick<EnvironmentHost, 'timers' | 'handles'>;
-  /** False: the error comes from other code. */
+  /** Ends the thread if its code threw this error. Returns false if other code did. */
   failed(thrown: unknown): boolean;
   end(code: number): void;
 }
 
-/** What a thread knows of itself. */
+/** The values that `node:worker_threads` exports inside a thread. */
 export interface OwnThread {
   readonly threadId: number;
   readonly parentPort: EventEmitter;
@@ -112,10 +112,12 @@ export function threadsOf(host: EnvironmentHost, own: OwnThread | null, launch: 
       const data: unknown = structuredClone(options.workerData, {
         transfer: [...(options.transferList ?? [])],
       });
+
       const parentPort = new ChannelEnd(this.host);
       this.other = parentPort;
       parentPort.other = this;
       this.ref();
+
       this.host.timers.setImmediate(() => {
         const thread = { threadId: this.threadId, parentPort, workerData: data };
         host.timers.setImmediate(() => this.emit('online'));
@@ -123,7 +125,9 @@ export function threadsOf(host: EnvironmentHost, own: OwnThread | null, launch: 
       });
     }
 
-    /** The machine as this thread sees it, which ends its connections and servers with it. */
+    /**
+     * Creates this thread's view of the machine, so that its connections and ports close with it.
+     */
     #hostOf(env: EnvironmentHost['env']): EnvironmentHost {
       const { name, address, files, tcp } = host;
       const closers = this.#closers;

@@ -70,6 +70,7 @@ export function perfHooksOf(host: NetHost) {
       ({ name, entryType }) => entryType !== type || (cleared !== undefined && name !== cleared),
     );
   };
+
   const performance = {
     now,
     timeOrigin: EPOCH_MS,
@@ -95,9 +96,10 @@ export function perfHooksOf(host: NetHost) {
     eventLoopUtilization: () => ({ idle: 0, active: 0, utilization: 0 }),
     toJSON: () => ({ timeOrigin: EPOCH_MS }),
   };
+
   const monitorEventLoopDelay = () =>
     Object.assign(createHistogram(), { enable: () => true, disable: () => true });
-  /** Hears nothing, as Node tells it of HTTP requests, collected garbage and the like. */
+  /** Observes nothing, since Node's own would report real HTTP requests and garbage collections. */
   class PerformanceObserver {
     static readonly supportedEntryTypes: readonly string[] = [];
     observe(): void {}
@@ -132,10 +134,12 @@ export function promisedTimersOf({ timers }: NetHost) {
       };
       signal?.addEventListener('abort', onAbort, { once: true });
     });
+
   const after = <T>(ms?: unknown, value?: T, options?: Waiting) =>
     wait((wake) => timers.set(wake, ms), value, options);
   const immediately = <T>(value?: T, options?: Waiting) =>
     wait((wake) => timers.setImmediate(wake), value, options);
+
   async function* every<T>(ms?: unknown, value?: T, { signal }: Waiting = {}) {
     let ticks = 0;
     let wake: Callback = () => {};
@@ -159,6 +163,7 @@ export function promisedTimersOf({ timers }: NetHost) {
       signal?.removeEventListener('abort', onAbort);
     }
   }
+
   const scheduler = {
     wait: (ms: unknown, options?: Waiting) => after(ms, undefined, options),
     yield: () => immediately(),

@@ -1,13 +1,13 @@
 /**
- * `node:tls` for one program. What TLS decides is simulated: who is believed, by certificate, name
- * and date, and which protocol is spoken (ALPN). The handshake takes the usual round trip. The
- * bytes themselves are sent as they are, since real encryption would draw real random numbers; so
- * damaged or forged records, sessions and ciphers cannot be tested.
+ * `node:tls` for one program. It simulates certificate verification (issuer, name and date) and
+ * protocol negotiation (ALPN), in the usual round trip. Data is sent unencrypted, since real
+ * encryption would draw real random numbers. So damaged or forged records, sessions and ciphers
+ * cannot be tested.
  */
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import realTls, { type PeerCertificate } from 'node:tls';
-import { certificatesIn, checkKey, distrust } from '../kernel/certificates.ts';
+import { certificatesIn, checkKey, verifyChain } from '../kernel/certificates.ts';
 import { callbackOf, type NetHost, targetOf } from './net-host.ts';
 import { SimulatedServer } from './server.ts';
 import { SimulatedSocket } from './socket.ts';
@@ -37,8 +37,8 @@ export interface TlsOptions extends Secrets {
 }
 
 /**
- * Messages of the handshake look like TLS in their first bytes, by which servers tell it from other
- * protocols.
+ * Handshake messages begin like TLS records, since servers tell TLS from other protocols by these
+ * bytes.
  */
 const MAGIC = Buffer.from([0x16, 0x03, 0x01]);
 const HEADER_BYTES = 7;
@@ -92,10 +92,11 @@ export function tlsOf(
       this.#options = options;
       this.handshake = (bytes) => this.#read(bytes);
       if (!socket) return;
+
       const take = (): void => {
         const { connection, peer, unread } = socket.detach();
         this.adopt(connection, peer);
-        if (!this.#options.isServer) this.#greet();
+        if (!this.#options.isServer) this.#sendClientHello();
         // The caller adds its listeners first.
         queueMicrotask(() => {
           if (unread !== null) this.onBytes(unread);
@@ -113,14 +114,14 @@ export function tlsOf(
 
     protected override begin(): void {
       if (this.handshake === null) super.begin();
-      else this.#greet();
+      else this.#sendClientHello();
     }
 
-    #greet(): void {
+    #sendClientHello(): void {
       const { servername, host: name = '', ALPNProtocols: protocols = [] } = this.#options;
       this.servername = servername ?? (isIP(name) === 0 ? name : '');
       const certificates = textOf(this.#secrets.cert);
-      this.shake(frame({ name: this.servername, protocols, certificates }));
+      this.writeHandshake(frame({ name: this.servername, protocols, certificates }));
     }
 
     #read(bytes: Buffer): Buffer | null {
@@ -129,12 +130,13 @@ export function tlsOf(
         this.#fail(Object.assign(error, { code: 'EPROTO', syscall: 'write' }));
         return null;
       }
+
       const end =
         HEADER_BYTES + (bytes.length < HEADER_BYTES ? 0 : bytes.readUInt32BE(MAGIC.length));
       if (bytes.length < HEADER_BYTES || bytes.length < end) return null;
       const hello = JSON.parse(bytes.toString('utf8', HEADER_BYTES, end)) as Hello;
-      if (this.#options.isServer) this.#answer(hello);
-      else this.#check(hello);
+      if (this.#options.isServer) this.#onClientHello(hello);
+      else this.#onServerHello(hello);
       return bytes.subarray(end);
     }
 
@@ -145,22 +147,23 @@ export function tlsOf(
 
     // --- as a server
 
-    #answer({ name = '', protocols = [], certificates = '' }: Hello): void {
+    #onClientHello({ name = '', protocols = [], certificates = '' }: Hello): void {
       const { SNICallback: choose, ALPNProtocols: own = [], requestCert } = this.#options;
       this.servername = name || false;
       const answer = (secrets: Secrets): void => {
         const protocol = own.find((one) => protocols.includes(one)) ?? false;
         if (protocol === false && own.length > 0 && protocols.length > 0) {
-          this.shake(frame({ failure: 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL' }));
+          this.writeHandshake(frame({ failure: 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL' }));
           this.#fail(new Error('no application protocol'));
           return;
         }
         this.alpnProtocol = protocol;
-        this.shake(frame({ certificates: textOf(secrets.cert), protocol }));
+        this.writeHandshake(frame({ certificates: textOf(secrets.cert), protocol }));
         this.#peers = certificatesIn(certificates);
-        if (requestCert) this.#judge(secrets.ca);
+        if (requestCert) this.#verifyPeer(secrets.ca);
         this.#secured('secure');
       };
+
       if (choose === undefined || name === '') answer(this.#secrets);
       else {
         choose(name, (error, context) => {
@@ -172,21 +175,23 @@ export function tlsOf(
 
     // --- as a client
 
-    #check({ certificates = '', protocol = false, failure }: Hello): void {
+    #onServerHello({ certificates = '', protocol = false, failure }: Hello): void {
       if (failure !== undefined) {
         this.#fail(
           Object.assign(new Error('tlsv1 alert no application protocol'), { code: failure }),
         );
         return;
       }
+
       this.alpnProtocol = protocol;
       this.#peers = certificatesIn(certificates);
-      this.#judge(this.#secrets.ca);
+      this.#verifyPeer(this.#secrets.ca);
       const { checkServerIdentity = realTls.checkServerIdentity, host: name } = this.#options;
       if (this.authorized) {
         const wrong = checkServerIdentity(this.servername || name || '', this.getPeerCertificate());
-        this.#believe(wrong ?? null);
+        this.#setAuthorization(wrong ?? null);
       }
+
       if (!this.authorized && (this.#options.rejectUnauthorized ?? !isLax)) {
         this.destroy(this.authorizationError as Error);
         return;
@@ -196,17 +201,18 @@ export function tlsOf(
 
     // --- both
 
-    #judge(ca: Secrets['ca']): void {
-      if (this.#peers.length > 0) this.#believe(distrust(this.#peers, ca, hostDate.now()));
+    #verifyPeer(ca: Secrets['ca']): void {
+      if (this.#peers.length > 0)
+        this.#setAuthorization(verifyChain(this.#peers, ca, hostDate.now()));
       else
-        this.#believe(
+        this.#setAuthorization(
           Object.assign(new Error('no certificate'), {
             code: 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE',
           }),
         );
     }
 
-    #believe(error: Error | null): void {
+    #setAuthorization(error: Error | null): void {
       this.authorized = error === null;
       this.authorizationError = error;
     }

@@ -18,7 +18,7 @@ type Make = new (...args: unknown[]) => Stream;
 
 let onWritten: ((this: Handle) => void) | null = null;
 
-/** Node's own continuation after a write. It is only passed to the native part. */
+/** Captures the callback that Node runs after a write, which it passes only to native code. */
 function continuation(): (this: Handle) => void {
   const { binding } = process as unknown as { binding(name: 'zlib'): Binding };
   const { prototype } = binding('zlib').Zlib;
