@@ -3,7 +3,7 @@
  * a seed finds the read from a state that lags.
  */
 import { afterAll, expect } from 'vitest';
-import { OwnFolder } from '../tools/own-folder.ts';
+import { OwnFolder } from '../tools/temp-project.ts';
 import { soakTest } from '../tools/soak.ts';
 
 const folder = new OwnFolder('examples/seats');

@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect } from 'vitest';
-import { OwnFolder } from '../tools/own-folder.ts';
+import { OwnFolder } from '../tools/temp-project.ts';
 import { soakTest } from '../tools/soak.ts';
 
 const folder = new OwnFolder('examples/shop');

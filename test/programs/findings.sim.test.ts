@@ -8,7 +8,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { loadConfig, simulate } from 'seedraft';
 import { afterAll, describe, expect, test } from 'vitest';
-import { OwnFolder } from '../tools/own-folder.ts';
+import { OwnFolder } from '../tools/temp-project.ts';
 import { soakTest } from '../tools/soak.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));

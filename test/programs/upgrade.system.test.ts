@@ -7,7 +7,7 @@ import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
 import { releasedBuild } from '../released/build.ts';
-import { OwnFolder } from '../tools/own-folder.ts';
+import { OwnFolder } from '../tools/temp-project.ts';
 
 const folder = new OwnFolder('test/programs/upgrade');
 afterAll(() => folder.remove());

@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { KvMachine, scan } from 'seedraft/kv';
 import { startNode } from 'seedraft/node';
 import { afterAll, expect, test } from 'vitest';
-import { ended } from '../tools/ended.ts';
+import { ended } from '../tools/command.ts';
 
 const COMMAND = fileURLToPath(new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));

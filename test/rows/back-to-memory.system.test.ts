@@ -13,7 +13,7 @@ import { afterAll, expect, test } from 'vitest';
 import { command } from '../node/cluster.ts';
 import { importReleased, releasedBuild } from '../released/build.ts';
 import { ServedMember } from '../seedraft/server/served-member.ts';
-import { seedraft } from '../tools/ended.ts';
+import { seedraft } from '../tools/command.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-back-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

@@ -8,7 +8,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { BIN, type Ended, ended } from '../../tools/ended.ts';
+import { BIN, type Ended, ended } from '../../tools/command.ts';
 import { soakTest } from '../../tools/soak.ts';
 
 /** A folder whose name a shell would split. */

@@ -5,7 +5,7 @@ import { connect } from 'seedraft/client';
 import { takeLock } from 'seedraft/kv/lock';
 import { test } from 'vitest';
 import { NodeCluster } from '../../node/cluster.ts';
-import { BIN } from '../../tools/ended.ts';
+import { BIN } from '../../tools/command.ts';
 
 async function setUp({ onTestFinished }, members = 1) {
   const cluster = await NodeCluster.start(members);

@@ -7,7 +7,7 @@ import { createNode } from 'seedraft';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { readNodeOptions } from '../../../packages/seedraft/src/server/read-node-options.ts';
 import { freePort } from '../../node/free-ports.ts';
-import { ended } from '../../tools/ended.ts';
+import { ended } from '../../tools/command.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-create-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -20,7 +20,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { restoreMember } from '../../../packages/seedraft/src/server/restore.ts';
 import { startAgain } from '../../node/cluster.ts';
 import { freePort } from '../../node/free-ports.ts';
-import { seedraft } from '../../tools/ended.ts';
+import { seedraft } from '../../tools/command.ts';
 
 const JUMP = 1e9;
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-tokens-'));

@@ -21,7 +21,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BIN, type Ended, ended } from '../../tools/ended.ts';
+import { BIN, type Ended, ended } from '../../tools/command.ts';
 import { soakTest } from '../../tools/soak.ts';
 
 const TOP = fileURLToPath(new URL('../../..', import.meta.url));

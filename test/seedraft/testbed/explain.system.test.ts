@@ -18,7 +18,7 @@ import {
 import { SHIVIZ_LINE, shivizLog } from '../../../packages/seedraft/src/testbed/reporters/shiviz.ts';
 import { buildWith } from '../../mutants/build.ts';
 import { MUTANTS } from '../../mutants/mutants.ts';
-import { BIN, ended } from '../../tools/ended.ts';
+import { BIN, ended } from '../../tools/command.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-explain-'));
 afterAll(() => rmSync(place, { recursive: true }));

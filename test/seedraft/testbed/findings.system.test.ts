@@ -18,7 +18,7 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect } from 'vitest';
-import { BIN, type Ended, ended, type How, seedraft } from '../../tools/ended.ts';
+import { BIN, type Ended, ended, type How, seedraft } from '../../tools/command.ts';
 import { soakTest } from '../../tools/soak.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-findings-'));

@@ -11,7 +11,7 @@ import { coverageOf } from '../../../packages/seedraft/src/testbed/campaign/cove
 import { Learner } from '../../../packages/seedraft/src/testbed/steering/learner.ts';
 import { newSeedsOf } from '../../../packages/seedraft/src/testbed/steering/new-seeds.ts';
 import { ranked } from '../../../packages/seedraft/src/testbed/steering/ranking.ts';
-import { seedraft } from '../../tools/ended.ts';
+import { seedraft } from '../../tools/command.ts';
 
 const range = (startOffset: number, endOffset: number, count: number) => ({
   startOffset,

@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { seedraft } from './ended.ts';
+import { seedraft } from './command.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
 
