@@ -120,6 +120,24 @@ export class ApiCluster {
     return last;
   }
 
+  /**
+   * Counts from now on how often the member waits for a leader. Requests in flight together share
+   * one wait. deadlines.test.ts has the length of a wait.
+   */
+  countWaits({ door: gateway }: ApiMember): () => number {
+    const ask = gateway.ask.bind(gateway);
+    let [waits, inFlight] = [0, 0];
+    gateway.ask = (request) => {
+      if (request.type === 'Query' && request.mode === 'stale') return ask(request);
+      if (inFlight === 0) waits += 1;
+      inFlight += 1;
+      return ask(request).finally(() => {
+        inFlight -= 1;
+      });
+    };
+    return () => waits;
+  }
+
   async stop(): Promise<void> {
     await Promise.all(this.members.map(({ api }) => api.stop()));
     await this.nodes.stop();

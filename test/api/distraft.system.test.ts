@@ -204,11 +204,11 @@ test('stop and start: no part in Raft, but HTTP goes on; both twice are as once'
 
 test('no leader: 503 at once, and the member says so', async () => {
   const last = await cluster.withoutLeader();
-  const began = performance.now();
+  const waits = cluster.countWaits(last);
   const body = { ok: false, error: 'no leader' };
   expect(await ask(at(last), 'GET', '/colour')).toMatchObject({ status: 503, body });
   expect(await ask(at(last), 'POST', '/colour', form('v'))).toMatchObject({ status: 503, body });
-  expect(performance.now() - began).toBeLessThan(1000);
+  expect(waits()).toBe(0);
   expect(await ask(at(last), 'GET', '/')).toMatchObject({
     body: { ok: true, status: { leader: null } },
   });

@@ -9,10 +9,8 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
+import { BIN } from '../tools/command.ts';
 import { until } from '../tools/until.ts';
-
-const BIN = fileURLToPath(new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url));
 
 export class Launchers {
   readonly folder = mkdtempSync(path.join(tmpdir(), 'seedraft-compat-'));

@@ -96,9 +96,9 @@ test('a member leaves, and without a majority nothing is called OK', async () =>
   await leaver!.node.stop();
   cluster.members.splice(cluster.members.indexOf(leaver!), 1);
   const last = await cluster.withoutLeader();
-  const began = performance.now();
+  const waits = cluster.countWaits(last);
   expect(await on(last, 'PUT', '/store/1/B')).toMatchObject([503, /^NO_LEADER/]);
   expect(await on(last, 'GET', '/leader')).toMatchObject([503, /^NO_LEADER/]);
-  expect(performance.now() - began).toBeLessThan(5000);
+  expect(waits()).toBeLessThanOrEqual(2);
   expect(await ask(last.api.address, 'GET', '/store/1?stale')).toMatchObject({ body: 'A' });
 });

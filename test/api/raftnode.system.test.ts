@@ -301,12 +301,12 @@ test('without a majority the answer is prompt and definite; a stop ends every co
   await once(socket, 'data');
   const last = await cluster.withoutLeader();
   expect(last).toBe(member);
-  const began = performance.now();
+  const waits = cluster.countWaits(last);
   const [put, get] = (await Promise.all([
     ask(last, { type: 'put', key: 'k', value: 1 }),
     ask(last, { type: 'get', key: 'k' }),
   ])) as [Record<string, unknown>, Record<string, unknown>];
-  expect(performance.now() - began).toBeLessThan(5000);
+  expect(waits()).toBe(1);
   expect(put).toMatchObject({ type: 'put', success: false, data: false, code: 'NO_LEADER' });
   expect(get).toMatchObject({ type: 'get', data: null, code: 'NO_LEADER' });
   const stale = { type: 'get', key: 'open', stale: true };

@@ -143,14 +143,14 @@ test('what is malformed is answered, and nothing dies', async () => {
 test('without a majority every route that needs one says so in time; status goes on', async () => {
   const last = await cluster.withoutLeader();
   const at = last.api.address;
-  const began = performance.now();
+  const waits = cluster.countWaits(last);
   const answers = await Promise.all([
     ask(at, 'GET', '/kv/beep'),
     ask(at, 'POST', '/kv/beep', { value: 1 }),
     ask(at, 'DELETE', '/kv/beep'),
     ask(at, 'GET', '/mring'),
   ]);
-  expect(performance.now() - began).toBeLessThan(5000);
+  expect(waits()).toBe(1);
   for (const answered of answers) {
     expect(answered).toMatchObject({ status: 503, body: { code: 'NO_LEADER' } });
   }

@@ -7,15 +7,14 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync }
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, expect } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { EXIT } from '../../packages/seedraft/src/support/exit-codes.ts';
-import { soakTest } from '../tools/soak.ts';
+import { BIN } from '../tools/command.ts';
 
 const house = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-campaigns-'));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
-const bin = path.join(house, 'packages/seedraft/bin/seedraft.js');
 
 function bash(script: string, cwd: string, env: Record<string, string>): string {
   return execFileSync('bash', ['-euo', 'pipefail', '-c', script], {
@@ -27,13 +26,13 @@ function bash(script: string, cwd: string, env: Record<string, string>): string 
 }
 
 function merged(...files: string[]): unknown {
-  const text = execFileSync(process.execPath, [bin, 'corpus', 'merge', ...files, '--json'], {
+  const text = execFileSync(process.execPath, [BIN, 'corpus', 'merge', ...files, '--json'], {
     encoding: 'utf8',
   });
   return JSON.parse(text);
 }
 
-soakTest('the Action: inputs become arguments, shards add up, and the summary is there', () => {
+test('the Action: inputs become arguments, shards add up, and the summary is there', () => {
   const file = readFileSync(path.join(house, 'deploy/github-action/action.yml'), 'utf8');
   const [{ run, env }] = parse(file).runs.steps as [{ run: string; env: Record<string, string> }];
   const inputs = Object.keys(parse(file).inputs);
@@ -55,7 +54,7 @@ soakTest('the Action: inputs become arguments, shards add up, and the summary is
   expect(merged(...results)).toMatchObject({ seeds: '1..2', runs: 4, missing: null, failed: 0 });
 });
 
-soakTest('the Indexed Job: as many shards as completions, each with results of its own', () => {
+test('the Indexed Job: as many shards as completions, each with results of its own', () => {
   const { spec } = parse(readFileSync(path.join(house, 'deploy/fuzz-job.yaml'), 'utf8'));
   const pod = spec.template.spec;
   // The user of the image, who could not write to a volume of root's.

@@ -51,7 +51,7 @@ test('what the pages write in TypeScript has the right types', () => {
   );
   const flags = ['--noEmit', '--strict', '--skipLibCheck', '--allowImportingTsExtensions'];
   const target = ['--module', 'nodenext', '--target', 'es2023', '--types', 'node'];
-  const tsc = path.join(TOP, 'node_modules/typescript/bin/tsc');
+  const tsc = path.join(TOP, 'node_modules/@typescript/native/bin/tsc');
   const roots = ['--typeRoots', path.join(TOP, 'node_modules/@types')];
   const words = [tsc, ...flags, ...target, ...roots, ...files];
   const { stdout } = spawnSync(process.execPath, words, { cwd: place, encoding: 'utf8' });

@@ -1,9 +1,3 @@
-/**
- * The examples as people run them: fuzzed clean, failing with a story once a bug is planted, and as
- * a real cluster of three that answers through the client and keeps its counts over a restart. What
- * `init` writes is an example too.
- */
-import { execFile } from 'node:child_process';
 import {
   cpSync,
   existsSync,
@@ -27,20 +21,16 @@ import counter from '../../examples/counter/seedraft.config.ts';
 import jobQueue from '../../examples/job-queue/seedraft.config.ts';
 import twoPhaseCommit from '../../examples/two-phase-commit/seedraft.config.ts';
 import { freePort } from '../node/free-ports.ts';
+import { runSeedraft } from '../tools/command.ts';
 import { until } from '../tools/until.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
-const BIN = path.join(TOP, 'packages/seedraft/bin/seedraft.js');
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-examples-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
-function seedraft(cwd: string, ...args: string[]) {
-  const env = { ...process.env, NO_COLOR: '1' };
-  return new Promise<{ code: number; text: string }>((resolve) => {
-    const child = execFile(process.execPath, [BIN, ...args], { cwd, env }, (_, stdout, stderr) => {
-      resolve({ code: child.exitCode ?? -1, text: stdout + stderr });
-    });
-  });
+async function seedraft(cwd: string, ...args: string[]) {
+  const { code, stdout, stderr } = await runSeedraft({ cwd }, ...args);
+  return { code, text: stdout + stderr };
 }
 
 test.each(['counter', 'job-queue'])('%s: no file has sixty lines', (example) => {

@@ -2,14 +2,13 @@
  * The box offices as their README has them: members inside of web servers sell each seat once, and
  * a seed finds the read from a state that lags.
  */
-import { afterAll, expect } from 'vitest';
-import { OwnFolder } from '../tools/temp-project.ts';
-import { soakTest } from '../tools/soak.ts';
+import { afterAll, expect, test } from 'vitest';
+import { TempProject } from '../tools/temp-project.ts';
 
-const folder = new OwnFolder('examples/seats');
+const folder = new TempProject('examples/seats');
 afterAll(() => folder.remove());
 
-soakTest('a seat that was sold is offered again only by stale reads', async () => {
+test('a seat that was sold is offered again only by stale reads', async () => {
   const { code, text } = await folder.seedraft(['fuzz', '--seeds', '3..4']);
   expect(text).toContain('2 passed, 0 failed');
   expect(code).toBe(0);

@@ -4,14 +4,13 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { afterAll, expect } from 'vitest';
-import { OwnFolder } from '../tools/temp-project.ts';
-import { soakTest } from '../tools/soak.ts';
+import { afterAll, expect, test } from 'vitest';
+import { TempProject } from '../tools/temp-project.ts';
 
-const folder = new OwnFolder('examples/shop');
+const folder = new TempProject('examples/shop');
 afterAll(() => folder.remove());
 
-soakTest('a double charge is found, shrunk to one fault, and explained', async () => {
+test('a double charge is found, shrunk to one fault, and explained', async () => {
   const found = await folder.seedraft(['fuzz', '--seeds', '2', '--shrink']);
   expect(found.text).toMatch(/SAFETY VIOLATION.*\n.* order \d-\d+ was charged 2 times/);
   expect(found.text).toMatch(/3 machines, \d clients?, 1 fault/);
@@ -28,7 +27,7 @@ soakTest('a double charge is found, shrunk to one fault, and explained', async (
   ).toContain('seedraft-report');
 });
 
-soakTest('the mended bank charges once', async () => {
+test('the mended bank charges once', async () => {
   const readme = readFileSync(path.join(folder.path, 'README.md'), 'utf8');
   const [, mended = ''] = /```js\n(.*)\n```/.exec(readme) ?? [];
   const bank = path.join(folder.path, 'bank.js');

@@ -26,6 +26,7 @@ import {
   transact,
 } from 'seedraft/kv';
 import { describe, expect, test } from 'vitest';
+import { countEntryVisits } from './entry-visits.ts';
 
 const at = (index: number, time = 0) => ({ index, time, sessionId: 0 });
 const MEGABYTE = 'x'.repeat(1_000_000);
@@ -154,15 +155,9 @@ describe('many keys', () => {
   };
 
   test('a namespace goes in constant time', () => {
-    // Removing them one by one takes tens of milliseconds. The best of some: a busy machine may
-    // halt one.
-    const times = [1, 2, 3, 4].map(() => {
-      const machine = filled(20_000, 10);
-      const started = performance.now();
-      machine.apply(flush('full'), at(3));
-      return performance.now() - started;
-    });
-    expect(Math.min(...times)).toBeLessThan(5);
+    const counter = countEntryVisits(() => filled(2000, 10));
+    expect(counter.machine.apply(flush('full'), at(3))).toMatchObject({ count: 2000 });
+    expect(counter.visits).toBeLessThan(10);
   });
 
   test('a namespace goes with its deadlines, and comes back from a snapshot begun before', () => {

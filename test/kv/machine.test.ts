@@ -20,6 +20,7 @@ import {
 import { describe, expect, test } from 'vitest';
 import { show, Twin, withoutReasons } from '../../sim/src/properties/kv-twin.ts';
 import { command, key, MALFORMED, space } from './commands.ts';
+import { countEntryVisits } from './entry-visits.ts';
 
 const at = (index: number, time = 0) => ({ index, time, sessionId: 0 });
 
@@ -216,13 +217,11 @@ describe('snapshots', () => {
   });
 
   test('starting one costs nothing that grows with the state', () => {
-    const machine = filled(50_000);
-    const began = performance.now();
-    drain(machine.snapshot());
-    const read = performance.now();
-    for (let i = 0; i < 1000; i += 1) machine.snapshot().return?.();
-    // A thousand copies of 50,000 entries would take a hundred times as long as reading them once.
-    expect(performance.now() - read).toBeLessThan(10 * (read - began));
+    const counter = countEntryVisits(() => filled(3000));
+    const snapshot = counter.machine.snapshot();
+    expect(counter.visits).toBe(0);
+    drain(snapshot);
+    expect(counter.visits).toBeGreaterThanOrEqual(1000);
   });
 
   test('one that is being read survives a restore of its machine', () => {

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { get, KvMachine, put } from 'seedraft/kv';
 import type { ApplyContext } from 'seedraft/replica';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { command, DEFAULT_TIMES, NodeCluster } from './cluster.ts';
 
 let cluster: NodeCluster | null = null;
@@ -132,14 +132,36 @@ test('what a stop leaves open is unknown if it writes, and refused if it reads',
   expect(await read).toMatchObject({ type: 'Refused', code: 'NOT_READY' });
 });
 
-test('a stop ends in time even when the disk hangs, and the others elect another leader', async () => {
+test('a stop takes no longer than its limit, in virtual time', async () => {
+  cluster = await NodeCluster.start(1, { limits: { stop: 600 } });
+  await cluster.put('a', '1');
+  cluster.nodes[0]!.storage.isStuck = true;
+  const now = performance.now();
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  try {
+    vi.advanceTimersByTime(Math.ceil(now));
+    let isStopped = false;
+    void cluster
+      .node(1)
+      .stop()
+      .then(() => {
+        isStopped = true;
+      });
+    await vi.advanceTimersByTimeAsync(500);
+    expect(isStopped).toBe(false);
+    await vi.advanceTimersByTimeAsync(101);
+    expect(isStopped).toBe(true);
+  } finally {
+    vi.useRealTimers();
+  }
+});
+
+test('a stop ends even when the disk hangs, and the others elect another leader', async () => {
   cluster = await NodeCluster.start(3, { limits: { stop: 600 } });
   await cluster.put('a', '1');
   const leader = await cluster.leader();
   cluster.nodes.find(({ id }) => id === leader.id)!.storage.isStuck = true;
-  const began = performance.now();
   await leader.stop();
-  expect(performance.now() - began).toBeLessThan(5000);
   expect(await leader.stopped).toMatchObject({ code: 'STOPPED' });
   await cluster.put('b', '2');
 });

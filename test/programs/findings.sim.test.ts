@@ -8,11 +8,10 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { loadConfig, simulate } from 'seedraft';
 import { afterAll, describe, expect, test } from 'vitest';
-import { OwnFolder } from '../tools/temp-project.ts';
-import { soakTest } from '../tools/soak.ts';
+import { TempProject } from '../tools/temp-project.ts';
 
 const TOP = fileURLToPath(new URL('../..', import.meta.url));
-const folder = new OwnFolder('test/programs/bank');
+const folder = new TempProject('test/programs/bank');
 afterAll(() => folder.remove());
 
 describe('a bank whose client repeats a charge', () => {
@@ -99,7 +98,7 @@ describe('a model', () => {
   });
 });
 
-soakTest('operators stop members in order, and start them at other addresses', async () => {
+test('operators stop members in order, and start them at other addresses', async () => {
   const members = path.join(TOP, 'packages/seedraft/dist/chaos/simulated/config.js');
   const config = await loadConfig(members);
   const fault = (at: string, signal: string) =>

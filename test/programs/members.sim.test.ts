@@ -6,7 +6,6 @@ import { expect, test } from 'vitest';
 import members from '../../packages/seedraft/src/chaos/simulated/config.ts';
 import { membersWith } from '../mutants/members.ts';
 import { PROGRAMS } from '../mutants/planted/programs.ts';
-import { soakTest } from '../tools/soak.ts';
 import { isForgotten } from './forgotten.ts';
 
 const apart = members.scenarios.find(({ name }) => name === 'apart');
@@ -33,7 +32,7 @@ test('a member may be told to stop while it starts', async () => {
   expect(system.world.member(1).boots).toBe(2);
 });
 
-soakTest.each(['DEAD-LINK', 'REDIS-OVERLAP'])('%s is found', async (wanted) => {
+test.each(['DEAD-LINK', 'REDIS-OVERLAP'])('%s is found', async (wanted) => {
   const bug = PROGRAMS.find(({ id }) => id === wanted);
   const play = await membersWith(bug);
   expect((await play(apart, 1)).result).toMatchObject({ verdict: 'liveness', rule: bug.rule });

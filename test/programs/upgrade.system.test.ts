@@ -7,9 +7,9 @@ import path from 'node:path';
 import { loadConfig, simulate } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
 import { releasedBuild } from '../released/build.ts';
-import { OwnFolder } from '../tools/temp-project.ts';
+import { TempProject } from '../tools/temp-project.ts';
 
-const folder = new OwnFolder('test/programs/upgrade');
+const folder = new TempProject('test/programs/upgrade');
 afterAll(() => folder.remove());
 const released = await releasedBuild();
 

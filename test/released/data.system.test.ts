@@ -1,9 +1,3 @@
-/**
- * Proves: what the released version wrote (data/ and released.backup, by commit cd545c3: a
- * snapshot, then a log that changes a key of it) opens whole: its member goes on with every key,
- * and so does a cluster that begins with its backup.
- */
-import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -11,9 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { KvMachine, scan } from 'seedraft/kv';
 import { startNode } from 'seedraft/node';
 import { afterAll, expect, test } from 'vitest';
-import { ended } from '../tools/command.ts';
+import { runProgram, runSeedraft } from '../tools/command.ts';
 
-const COMMAND = fileURLToPath(new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-data-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -61,7 +54,7 @@ test('a data directory whose state moves to the disk, with a kill after every st
     const data = path.join(place, `killed-${steps}`);
     cpSync(here('data'), data, { recursive: true });
     const args = [here('killed-upgrade.mjs'), data, `${steps}`];
-    const { code, stderr } = await ended(process.execPath, args, { cwd: place });
+    const { code, stderr } = await runProgram(process.execPath, args, { cwd: place });
     expect(stderr).toBe('');
     isKilled = code === -1;
     await expectKeys(data, 'disk');
@@ -73,6 +66,6 @@ test('a backup', async () => {
   const data = path.join(place, 'restored');
   const members = ['--members', '1=127.0.0.1:1/127.0.0.1:2', '--id', '1'];
   const restore = ['restore', here('released.backup'), '--data', data, ...members];
-  execFileSync(process.execPath, [COMMAND, ...restore]);
+  expect(await runSeedraft({}, ...restore)).toMatchObject({ code: 0 });
   await expectKeys(data);
 });

@@ -1,19 +1,12 @@
-/**
- * Proves: what a version after this one wrote is refused before anything is made of it, and the
- * version that can read it is named.
- */
-import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { HIGHEST_LEVEL } from 'seedraft/replica';
 import { afterAll, expect, test } from 'vitest';
 import { encodePiece, HEADER } from '../../packages/replica/src/contract/snapshot-stream.ts';
 import { encodeBackup, writeBackup } from '../../packages/store/src/level/backup-file.ts';
+import { runSeedraft } from '../tools/command.ts';
 
-const COMMAND = fileURLToPath(new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-newer-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
@@ -37,8 +30,7 @@ test('a backup of a cluster at a higher feature level', async () => {
   await writeBackup(file, encodeBackup(about, state()), { overwrite: false });
   const data = path.join(place, 'data');
   const members = ['--members', '1=127.0.0.1:1/127.0.0.1:2', '--id', '1'];
-  const restore = [COMMAND, 'restore', file, '--data', data, ...members];
-  await expect(promisify(execFile)(process.execPath, restore)).rejects.toMatchObject({
+  expect(await runSeedraft({}, 'restore', file, '--data', data, ...members)).toMatchObject({
     code: 64,
     stderr: expect.stringMatching(/feature level 3, .* reads 2: use seedraft 9\.1\.0 or newer/),
   });

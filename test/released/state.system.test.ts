@@ -8,9 +8,9 @@ import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
 import { KvMachine } from 'seedraft/kv';
 import { expect, test } from 'vitest';
-import { ClusterTime } from '../../packages/replica/src/cluster-time.ts';
-import { encodeRequest } from '../../packages/replica/src/envelope.ts';
-import { ReplicatedState } from '../../packages/replica/src/state.ts';
+import { encodeRequest } from '../../packages/replica/src/contract/envelope.ts';
+import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
+import { ReplicatedState } from '../../packages/replica/src/state/state.ts';
 import { command, MALFORMED } from '../kv/commands.ts';
 import { importReleased, releasedBuild } from './build.ts';
 

@@ -125,7 +125,7 @@ test('released, or a snapshot that failed: the machine hears that nobody reads o
   const policy = { everyEntries: 1, everyBytes: 1e9, keep: 0 };
   const { configuration } = cluster.replica(1).raft;
   const state = new ReplicatedState(new Recording(), new ClusterTime(0), configuration, undefined);
-  const own = new OwnSnapshots(policy, 64, store, 'b', null);
+  const own = new OwnSnapshots(policy, 64, store, 'b', null, 1, () => 0);
   own.begin(state);
   own.failed('0-0-b-1');
   own.begin(state);

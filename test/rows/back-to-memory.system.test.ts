@@ -13,7 +13,7 @@ import { afterAll, expect, test } from 'vitest';
 import { command } from '../node/cluster.ts';
 import { importReleased, releasedBuild } from '../released/build.ts';
 import { ServedMember } from '../seedraft/server/served-member.ts';
-import { seedraft } from '../tools/command.ts';
+import { runSeedraft } from '../tools/command.ts';
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-back-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -115,7 +115,7 @@ test('a state beyond the heap: the start is refused, and commands print the flag
 
   const env = { NODE_OPTIONS: '--max-old-space-size=56 --max-semi-space-size=2' };
   const run = async (...words: string[]) => {
-    const { code, stdout, stderr } = await seedraft({ cwd: root, env }, ...words, '--json');
+    const { code, stdout, stderr } = await runSeedraft({ cwd: root, env }, ...words, '--json');
     expect(code, stderr).toBe(0);
     return JSON.parse(stdout);
   };
@@ -147,7 +147,7 @@ test('a state beyond the heap: the start is refused, and commands print the flag
   await again.node.stop();
 
   const force = ['debug', 'force-configuration', 'large', '--yes', '--json'];
-  const forced = JSON.parse((await seedraft({ cwd: root }, ...force)).stdout);
+  const forced = JSON.parse((await runSeedraft({ cwd: root }, ...force)).stdout);
   expect([forced.start, forced.join]).toEqual(
     Array(2).fill(expect.stringContaining('--state disk')),
   );

@@ -1,4 +1,4 @@
-/** Runs a program to its end. */
+/** Runs `seedraft`, or another program, until it exits. */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
@@ -6,28 +6,30 @@ export const BIN = fileURLToPath(
   new URL('../../packages/seedraft/bin/seedraft.js', import.meta.url),
 );
 
-export interface Ended {
-  /** -1: a signal ended it. */
+export interface Exited {
+  /** The exit code, or -1 if a signal ended the program. */
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-export interface How {
-  readonly cwd: string;
-  readonly env?: Readonly<Record<string, string>>;
+export interface RunOptions {
+  readonly cwd?: string;
+  /** Variables beside those of this process. An undefined value removes one. */
+  readonly env?: NodeJS.ProcessEnv;
   readonly uid?: number;
 }
 
-export function ended(
+export function runProgram(
   program: string,
   args: readonly string[],
-  { cwd, env, uid }: How,
-): Promise<Ended> {
+  { cwd, env, uid }: RunOptions = {},
+): Promise<Exited> {
   const options = {
     cwd,
-    // On GitHub, failures would be annotated too.
+    // On GitHub, the command would also print annotations for failures.
     env: { ...process.env, NO_COLOR: '1', GITHUB_ACTIONS: '', ...env },
+    maxBuffer: 1 << 24,
     ...(uid !== undefined && { uid, gid: uid }),
   };
   return new Promise((resolve) => {
@@ -37,5 +39,5 @@ export function ended(
   });
 }
 
-export const seedraft = (how: How, ...args: readonly string[]): Promise<Ended> =>
-  ended(process.execPath, [BIN, ...args], how);
+export const runSeedraft = (options: RunOptions, ...args: readonly string[]): Promise<Exited> =>
+  runProgram(process.execPath, [BIN, ...args], options);

@@ -1,24 +1,25 @@
-/** A copy of a folder of this repository, in which a user runs `seedraft`. */
+/** A temporary copy of a folder of this repository, as a user's project with seedraft installed. */
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { seedraft } from './command.ts';
+import { runSeedraft } from './command.ts';
 
-const TOP = fileURLToPath(new URL('../..', import.meta.url));
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-export class OwnFolder {
+export class TempProject {
   readonly path = mkdtempSync(path.join(tmpdir(), 'seedraft-folder-'));
 
-  /** `source`: from the root of the repository. */
+  /** `source` is relative to the repository root. */
   constructor(source: string) {
-    cpSync(path.join(TOP, source), this.path, { recursive: true });
+    cpSync(path.join(ROOT, source), this.path, { recursive: true });
     writeFileSync(path.join(this.path, 'package.json'), '{ "type": "module" }');
-    symlinkSync(path.join(TOP, 'node_modules'), path.join(this.path, 'node_modules'));
+    // The devDependency `"seedraft": "file:."` makes the package importable from here.
+    symlinkSync(path.join(ROOT, 'node_modules'), path.join(this.path, 'node_modules'));
   }
 
   async seedraft(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-    const { code, stdout, stderr } = await seedraft({ cwd: this.path, env }, ...args);
+    const { code, stdout, stderr } = await runSeedraft({ cwd: this.path, env }, ...args);
     return { code, text: stdout + stderr };
   }
 

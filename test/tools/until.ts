@@ -1,22 +1,21 @@
-/** Waits for a state, never for time. */
+/** Waits for a condition, so that no test depends on how long something takes. */
 import { setTimeout as pause } from 'node:timers/promises';
 
 type Found<T> = T | null | undefined | false;
 
 /**
- * Resolves with what `look` finds, looked for again and again; throws after two minutes, with what
- * `known` says then.
+ * Polls until `poll` returns a value. Throws after two minutes, with `details` in the message.
  */
 export async function until<T>(
   what: string,
-  look: () => Promise<Found<T>> | Found<T>,
-  known = () => '',
+  poll: () => Promise<Found<T>> | Found<T>,
+  details = () => '',
 ): Promise<T> {
   const began = performance.now();
   while (performance.now() - began < 120_000) {
-    const found = await look();
+    const found = await poll();
     if (found !== null && found !== undefined && found !== false) return found;
     await pause(25);
   }
-  throw new Error(`never: ${what} ${known()}`);
+  throw new Error(`timed out waiting for: ${what} ${details()}`);
 }

@@ -10,7 +10,6 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { type HistoryEvent, parseOperations } from 'seedraft/check';
 import { defineScenario } from 'seedraft/sim';
 import { encodeHandshake, WIRE_VERSION } from 'seedraft/wire';
@@ -30,19 +29,12 @@ import {
   refusalsOf,
 } from '../../../packages/seedraft/src/chaos/scenario.ts';
 import { NotDone, type OpenStore, type Store } from '../../../packages/seedraft/src/chaos/store.ts';
+import { BIN, runSeedraft } from '../../tools/command.ts';
 
-const BIN = fileURLToPath(new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-chaos-'));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
-function seedraft(...words: string[]): Promise<{ code: number; out: string; error: string }> {
-  return new Promise((resolve) => {
-    const options = { cwd: place, env: { ...process.env, NO_COLOR: '1' } };
-    execFile(process.execPath, [BIN, ...words], options, (failed, out, error) => {
-      resolve({ code: failed === null ? 0 : Number(failed.code), out, error });
-    });
-  });
-}
+const seedraft = (...words: string[]) => runSeedraft({ cwd: place }, ...words);
 
 describe('a proxy', () => {
   /** Member 9, which only listens. */
@@ -242,7 +234,7 @@ describe('a scenario file', () => {
     );
     const refused = await seedraft('chaos', 'rot.yaml', '--out', 'never');
     expect(refused.code).toBe(64);
-    expect(refused.error).toContain('rot.yaml: faults[0] (at 1s): only the simulator has bit-rot');
+    expect(refused.stderr).toContain('rot.yaml: faults[0] (at 1s): only the simulator has bit-rot');
     expect(existsSync(path.join(place, 'never'))).toBe(false);
     const both = await seedraft('chaos', 'calm', '--for', '1s');
     expect(both.code).toBe(64);
@@ -326,7 +318,7 @@ async function hasty(open: OpenStore, ...where: Parameters<OpenStore>): Promise<
 
 test('a protocol that acknowledges what was refused is found out', async () => {
   const drawn = chaosPlan(
-    flagScenario({ members: 3, clients: 8, rate: 400, milliseconds: 2000 }),
+    flagScenario({ members: 3, clients: 8, rate: 400, milliseconds: 2000, state: 'memory' }),
     'hasty',
   );
   // Down until everything is healed: what is asked of this member is refused.
@@ -351,7 +343,10 @@ test('a protocol that acknowledges what was refused is found out', async () => {
 test('a member that was told to stop and runs on is a finding, and is put to an end', async () => {
   const told: string[] = [];
   const cluster = await ChaosCluster.plan({
-    plan: chaosPlan(flagScenario({ members: 1, clients: 1, rate: 1, milliseconds: 1000 }), 'stay'),
+    plan: chaosPlan(
+      flagScenario({ members: 1, clients: 1, rate: 1, milliseconds: 1000, state: 'memory' }),
+      'stay',
+    ),
     apis: [],
     data: path.join(place, 'stay/data'),
     logs: path.join(place, 'stay/logs'),
@@ -372,7 +367,7 @@ test('a member that was told to stop and runs on is a finding, and is put to an 
 });
 
 test('a few seconds of kills and partitions pass through every protocol, and leave what is needed to judge again', async () => {
-  const { code, out, error } = await seedraft(
+  const { code, stdout, stderr } = await seedraft(
     'chaos',
     '--for',
     '4s',
@@ -388,8 +383,8 @@ test('a few seconds of kills and partitions pass through every protocol, and lea
     '--clients',
     '12',
   );
-  expect([code, error]).toEqual([0, '']);
-  const result = JSON.parse(out) as Record<string, unknown> & { folder: string };
+  expect([code, stderr]).toEqual([0, '']);
+  const result = JSON.parse(stdout) as Record<string, unknown> & { folder: string };
   expect(result).toMatchObject({
     verdict: 'pass',
     members: 3,

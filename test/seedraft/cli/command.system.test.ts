@@ -8,8 +8,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { BIN, type Ended, ended } from '../../tools/command.ts';
-import { soakTest } from '../../tools/soak.ts';
+import { BIN, type Exited, runProgram, runSeedraft } from '../../tools/command.ts';
 
 /** A folder whose name a shell would split. */
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft command '));
@@ -22,11 +21,10 @@ writeFileSync(path.join(place, 'wrong.yaml'), `name: wrong\nexpect: violation S1
 writeFileSync(path.join(place, 'ghost.yaml'), 'name: g\nfaults:\n  - { at: 1s, crash: n9 }\n');
 
 const here = { cwd: place };
-const seedraft = (...args: string[]): Promise<Ended> =>
-  ended(process.execPath, [BIN, ...args], here);
+const seedraft = (...args: string[]): Promise<Exited> => runSeedraft(here, ...args);
 
 /** Exactly one object, on one line. */
-function objectOf({ stdout }: Ended): Record<string, unknown> {
+function objectOf({ stdout }: Exited): Record<string, unknown> {
   expect(stdout.trim().split('\n')).toHaveLength(1);
   return JSON.parse(stdout) as Record<string, unknown>;
 }
@@ -40,55 +38,50 @@ describe('fuzz', () => {
 
   const both = ['short.yaml', 'other.yaml', '--seeds', '1..6'];
 
-  soakTest(
-    'is the same campaign on one worker and two, in any order, and as shards that are merged',
-    async () => {
-      const one = await fuzz(...both, '--workers', '1');
-      expect(one).toMatchObject({
-        hash: expect.stringMatching(/^[0-9a-f]{16}$/),
-        seeds: '1..6',
-        passed: 12,
-        failed: 0,
-        inconclusive: 0,
-        events: expect.any(Number),
-        eventsPerSecond: expect.any(Number),
-        simulatedSeconds: expect.any(Number),
-        wallSeconds: expect.any(Number),
-        ops: expect.any(Number),
-        faults: expect.any(Object),
-        rules: expect.objectContaining({ S1: expect.any(Number), LIN: expect.any(Number) }),
-        failures: [],
-        ranTwice: 1,
-      });
-      const { wallSeconds: _w, eventsPerSecond: _e, workers: _n, ...same } = one;
-      const two = await fuzz('--workers', '2', '--seeds', '1..6', 'other.yaml', 'short.yaml');
-      expect(two).toMatchObject(same);
-      const shards = [];
-      for (const shard of ['1/2', '2/2']) {
-        const flags = ['--shard', shard, '--workers', '1', '--results', `${shard[0]}.ndjson`];
-        shards.push(await fuzz(...both, ...flags));
-      }
-      expect(shards.map(({ seeds }) => seeds)).toEqual(['1..3', '4..6']);
-      const sum = shards.map(({ hash }) => BigInt(`0x${hash}`)).reduce((a, b) => a + b);
-      expect(BigInt.asUintN(64, sum)).toBe(BigInt(`0x${one.hash}`));
-      const files = ['2.ndjson', '1.ndjson', '--results', 'sum.ndjson'];
-      const merged = await seedraft('corpus', 'merge', ...files, '--json');
-      expect(objectOf(merged)).toMatchObject(same);
-      expect(objectOf(await seedraft('corpus', 'merge', 'sum.ndjson', '--json'))).toMatchObject(
-        same,
-      );
-      const written = readFileSync(path.join(place, 'sum.ndjson'), 'utf8');
-      const over = await seedraft('corpus', 'merge', ...files);
-      expect(over).toMatchObject({
-        code: 64,
-        stderr: expect.stringContaining('sum.ndjson cannot be written: it already exists'),
-      });
-      expect(readFileSync(path.join(place, 'sum.ndjson'), 'utf8')).toBe(written);
-      const half = await seedraft('corpus', 'merge', '2.ndjson', '--seeds', '1..6');
-      expect(half.code).toBe(13);
-      expect(half.stdout).toContain('seeds 1..3 are in none of the files');
-    },
-  );
+  test('is the same campaign on one worker and two, in any order, and as shards that are merged', async () => {
+    const one = await fuzz(...both, '--workers', '1');
+    expect(one).toMatchObject({
+      hash: expect.stringMatching(/^[0-9a-f]{16}$/),
+      seeds: '1..6',
+      passed: 12,
+      failed: 0,
+      inconclusive: 0,
+      events: expect.any(Number),
+      eventsPerSecond: expect.any(Number),
+      simulatedSeconds: expect.any(Number),
+      wallSeconds: expect.any(Number),
+      ops: expect.any(Number),
+      faults: expect.any(Object),
+      rules: expect.objectContaining({ S1: expect.any(Number), LIN: expect.any(Number) }),
+      failures: [],
+      ranTwice: 1,
+    });
+    const { wallSeconds: _w, eventsPerSecond: _e, workers: _n, ...same } = one;
+    const two = await fuzz('--workers', '2', '--seeds', '1..6', 'other.yaml', 'short.yaml');
+    expect(two).toMatchObject(same);
+    const shards = [];
+    for (const shard of ['1/2', '2/2']) {
+      const flags = ['--shard', shard, '--workers', '1', '--results', `${shard[0]}.ndjson`];
+      shards.push(await fuzz(...both, ...flags));
+    }
+    expect(shards.map(({ seeds }) => seeds)).toEqual(['1..3', '4..6']);
+    const sum = shards.map(({ hash }) => BigInt(`0x${hash}`)).reduce((a, b) => a + b);
+    expect(BigInt.asUintN(64, sum)).toBe(BigInt(`0x${one.hash}`));
+    const files = ['2.ndjson', '1.ndjson', '--results', 'sum.ndjson'];
+    const merged = await seedraft('corpus', 'merge', ...files, '--json');
+    expect(objectOf(merged)).toMatchObject(same);
+    expect(objectOf(await seedraft('corpus', 'merge', 'sum.ndjson', '--json'))).toMatchObject(same);
+    const written = readFileSync(path.join(place, 'sum.ndjson'), 'utf8');
+    const over = await seedraft('corpus', 'merge', ...files);
+    expect(over).toMatchObject({
+      code: 64,
+      stderr: expect.stringContaining('sum.ndjson cannot be written: it already exists'),
+    });
+    expect(readFileSync(path.join(place, 'sum.ndjson'), 'utf8')).toBe(written);
+    const half = await seedraft('corpus', 'merge', '2.ndjson', '--seeds', '1..6');
+    expect(half.code).toBe(13);
+    expect(half.stdout).toContain('seeds 1..3 are in none of the files');
+  });
 
   test('a failure: its rule, its folder, and a line that replays it when pasted', async () => {
     const failed = await seedraft('fuzz', 'wrong.yaml', '--seeds', '1', '--workers', '1');
@@ -97,7 +90,7 @@ describe('fuzz', () => {
     expect(failed.stdout).toContain('EXPECT What the scenario expects: ');
     expect(readdirSync(path.join(place, 'runs'))).toEqual(['wrong-seed-1']);
     const [, line] = /^Replay it: +(.+)$/m.exec(failed.stdout) ?? [];
-    const replayed = await ended('sh', ['-c', line ?? 'false'], here);
+    const replayed = await runProgram('sh', ['-c', line ?? 'false'], here);
     expect(replayed.code).toBe(10);
     expect(replayed.stdout).toMatch(/replayed: hash [0-9a-f]{16} agrees over all \d+ events/);
     const json = await seedraft(
@@ -154,7 +147,7 @@ describe('run and replay', () => {
 
   test('a pipe that closes early changes nothing', async () => {
     const piped = `'${process.execPath}' '${BIN}' run short.yaml --seed 1 --trace | head -1`;
-    const { code, stdout, stderr } = await ended('sh', ['-c', piped], here);
+    const { code, stdout, stderr } = await runProgram('sh', ['-c', piped], here);
     expect([code, stderr]).toEqual([0, '']);
     expect(stdout).toMatch(/^#0 t=0\.000000 n1 boots/);
   });
@@ -197,7 +190,7 @@ test('help of topics and commands', async () => {
   );
   const file = new URL('../../../packages/seedraft/dist/cli/program.js', import.meta.url);
   const script = `import { program } from '${file}';${asked.join('')}`;
-  const { code, stdout } = await ended(
+  const { code, stdout } = await runProgram(
     process.execPath,
     ['--input-type=module', '-e', script],
     here,

@@ -3,14 +3,9 @@
  * that place.
  */
 import { execFileSync } from 'node:child_process';
-import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { BIN } from '../../tools/command.ts';
 
-const BIN = path.join(
-  fileURLToPath(new URL('../../..', import.meta.url)),
-  'packages/seedraft/bin/seedraft.js',
-);
 const script = execFileSync(process.execPath, [BIN, 'completion', 'bash'], { encoding: 'utf8' });
 
 test.each([

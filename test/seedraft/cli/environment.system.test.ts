@@ -9,10 +9,10 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { environmentFailure } from '../../../packages/seedraft/src/support/environment-failure.ts';
 import { EXIT } from '../../../packages/seedraft/src/support/exit-codes.ts';
-import { BIN, ended } from '../../tools/command.ts';
+import { BIN, runProgram } from '../../tools/command.ts';
 
 async function seedraft(cwd: string, env: Readonly<Record<string, string>>, ...args: string[]) {
-  const { code, stdout, stderr } = await ended(process.execPath, [BIN, ...args], { cwd, env });
+  const { code, stdout, stderr } = await runProgram(process.execPath, [BIN, ...args], { cwd, env });
   return { code, said: stdout + stderr };
 }
 

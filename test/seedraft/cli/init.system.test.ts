@@ -19,9 +19,9 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { BIN } from '../../tools/command.ts';
 
 const TOP = fileURLToPath(new URL('../../..', import.meta.url));
-const BIN = path.join(TOP, 'packages/seedraft/bin/seedraft.js');
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-init-'));
 afterAll(() => rmSync(place, { recursive: true }));
 

@@ -2,14 +2,13 @@
  * `kv scan` and `kv watch` as processes, where there are more keys than a member shows at once:
  * page by page, and the hint to go on works word for word.
  */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NodeCluster } from '../../node/cluster.ts';
+import { BIN, runSeedraft } from '../../tools/command.ts';
 
-const BIN = fileURLToPath(new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const KEYS = 10_500;
 let cluster: NodeCluster;
 let environment: NodeJS.ProcessEnv;
@@ -34,13 +33,9 @@ afterAll(async () => {
 
 const keyOf = (n: number): string => `user ${`${n}`.padStart(5, '0')}`;
 
-function scan(...words: readonly string[]): Promise<{ lines: string[]; error: string }> {
-  const options = { env: environment, maxBuffer: 1 << 24 };
-  return new Promise((resolve) => {
-    execFile(process.execPath, [BIN, 'kv', 'scan', ...words], options, (_, out, error) =>
-      resolve({ lines: out.trimEnd().split('\n'), error }),
-    );
-  });
+async function scan(...words: readonly string[]) {
+  const { stdout, stderr } = await runSeedraft({ env: environment }, 'kv', 'scan', ...words);
+  return { lines: stdout.trimEnd().split('\n'), error: stderr };
 }
 
 test('a scan goes on until the limit or the end, and says how the rest is seen', async () => {

@@ -10,11 +10,10 @@ import { connect as dial, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { connect } from 'seedraft/client';
 import { afterEach, expect, test } from 'vitest';
+import { BIN } from '../../tools/command.ts';
 
-const BIN = fileURLToPath(new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-limits-'));
 const members: ChildProcess[] = [];
 const sockets: Socket[] = [];

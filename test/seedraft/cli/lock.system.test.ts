@@ -7,8 +7,8 @@ import { once } from 'node:events';
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { NodeCluster } from '../../node/cluster.ts';
+import { BIN } from '../../tools/command.ts';
 
-const COMMAND = new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url).pathname;
 let cluster;
 let env;
 
@@ -20,7 +20,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 function start(...args) {
-  const child = spawn(process.execPath, [COMMAND, ...args], { env });
+  const child = spawn(process.execPath, [BIN, ...args], { env });
   const said = { out: '', err: '' };
   child.stdout.on('data', (bytes) => (said.out += bytes));
   child.stderr.on('data', (bytes) => (said.err += bytes));

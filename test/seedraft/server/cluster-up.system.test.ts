@@ -2,39 +2,24 @@
  * A local cluster by hand, as the README shows it: real processes, found by the other verbs without
  * an address, and nothing left behind.
  */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { connect as connectTo } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../node/free-ports.ts';
+import { BIN, runSeedraft } from '../../tools/command.ts';
 
-const BIN = fileURLToPath(new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-up-'));
 const lines: string[] = [];
 let up: ChildProcess;
 /** The first member's port for raftnode's clients; the others have the next two. */
 let api: number;
 
-function command(...words: string[]): Promise<{ code: number; out: string; error: string }> {
-  return commandIn(folder, ...words);
-}
-
-function commandIn(
-  cwd: string,
-  ...words: string[]
-): Promise<{ code: number; out: string; error: string }> {
-  return new Promise((resolve) => {
-    const options = { cwd, env: { ...process.env, NO_COLOR: '1' } };
-    execFile(process.execPath, [BIN, ...words], options, (failed, out, error) => {
-      resolve({ code: failed === null ? 0 : Number(failed.code), out, error });
-    });
-  });
-}
+const command = (...words: string[]) => runSeedraft({ cwd: folder }, ...words);
 
 /** Resolves once some line of the cluster's says so. */
 function said(what: RegExp): Promise<void> {
@@ -81,22 +66,22 @@ afterAll(() => {
 
 test('the other verbs find it, and write, read, watch over and order it', async () => {
   expect(await command('kv', 'put', 'greeting', 'hello')).toMatchObject({ code: 0 });
-  expect(await command('kv', 'get', 'greeting')).toMatchObject({ code: 0, out: 'hello\n' });
+  expect(await command('kv', 'get', 'greeting')).toMatchObject({ code: 0, stdout: 'hello\n' });
   expect(await command('kv', 'get', 'nothing')).toEqual({
     code: 1,
-    out: '',
-    error: 'there is no such key\n',
+    stdout: '',
+    stderr: 'there is no such key\n',
   });
   expect(await command('kv', 'cas', 'greeting', 'x', '--expect', 'y')).toMatchObject({ code: 1 });
-  expect(await command('kv', 'incr', 'visits', '5')).toMatchObject({ code: 0, out: '5\n' });
+  expect(await command('kv', 'incr', 'visits', '5')).toMatchObject({ code: 0, stdout: '5\n' });
   expect(await command('kv', 'expire', 'visits', '1h')).toMatchObject({ code: 0 });
   expect(await command('kv', 'expire', 'nothing', '1h')).toMatchObject({ code: 1 });
-  const { out } = await command('status', '--json');
-  const { leader, members } = JSON.parse(out);
+  const { stdout } = await command('status', '--json');
+  const { leader, members } = JSON.parse(stdout);
   expect(members.map(({ id }: { id: number }) => id)).toEqual([1, 2, 3]);
   const next = (leader % 3) + 1;
   await expect
-    .poll(async () => (await command('leader', 'transfer', `${next}`, '--json')).out)
+    .poll(async () => (await command('leader', 'transfer', `${next}`, '--json')).stdout)
     .toBe(`{"leader":${next}}\n`);
 });
 
@@ -112,40 +97,43 @@ test('bytes that are text are shown as text, other bytes in base64', async () =>
   } finally {
     await client.close();
   }
-  const { out } = await command('kv', 'scan', 'bytes/');
-  expect(out.split('\n')).toEqual([
+  const { stdout } = await command('kv', 'scan', 'bytes/');
+  expect(stdout.split('\n')).toEqual([
     'bytes/1\tschön',
     'bytes/2\t{"base64":"/wA="}',
     'bytes/3\t{"base64":"Bw=="}',
     '',
   ]);
   const one = await command('kv', 'get', 'bytes/2');
-  expect(one.out).toBe('{"base64":"/wA="}\n');
+  expect(one.stdout).toBe('{"base64":"/wA="}\n');
 });
 
 test('an id is reserved once for an address, and worth nothing when it is removed', async () => {
   const ticket = () => command('member', 'ticket', '127.0.0.1:1', '--json');
   // Not beside the tickets: while a change is in flight, that is the answer.
   const leaving = await command('member', 'leave-joint');
-  expect(leaving).toMatchObject({ code: 69, error: expect.stringMatching(/NOT_JOINT/) });
+  expect(leaving).toMatchObject({ code: 69, stderr: expect.stringMatching(/NOT_JOINT/) });
   const given = await Promise.all([ticket(), ticket()]);
-  const [one, other] = given.map(({ out }) => JSON.parse(out));
+  const [one, other] = given.map(({ stdout }) => JSON.parse(stdout));
   expect(one).toMatchObject({ clusterId: 'local', reservedId: 4, raftAddr: '127.0.0.1:1' });
   expect([one.reservedId, one.start]).toEqual([other.reservedId, other.start]);
   expect(one.start).toMatch(/serve --join 127.* --id 4 --learner --peer-listen 127\.0\.0\.1:1 /);
   expect(await command('member', 'remove', '4')).toMatchObject({ code: 0 });
   const gone = await command('member', 'join', '4');
-  expect([gone.code, gone.error]).toEqual([69, expect.stringMatching(/NO_TICKET/)]);
+  expect([gone.code, gone.stderr]).toEqual([69, expect.stringMatching(/NO_TICKET/)]);
 });
 
 test('an id that nobody has is refused at once, and start lines of one machine share no port', async () => {
   const unknown = await command('member', 'join', '77', '--timeout', '55s');
-  expect(unknown).toMatchObject({ code: 69, error: expect.stringMatching(/UNKNOWN_MEMBER: .*77/) });
-  expect(unknown.error).not.toMatch(/It may have taken effect/);
+  expect(unknown).toMatchObject({
+    code: 69,
+    stderr: expect.stringMatching(/UNKNOWN_MEMBER: .*77/),
+  });
+  expect(unknown.stderr).not.toMatch(/It may have taken effect/);
   const ports: string[] = [];
   for (const port of [17_500, 17_600]) {
-    const { out } = await command('member', 'ticket', `127.0.0.1:${port}`, '--json');
-    const { start, reservedId } = JSON.parse(out);
+    const { stdout } = await command('member', 'ticket', `127.0.0.1:${port}`, '--json');
+    const { start, reservedId } = JSON.parse(stdout);
     ports.push(...[...start.matchAll(/-listen (\S+)/g)].map(([, at]) => at));
     expect(await command('member', 'remove', `${reservedId}`)).toMatchObject({ code: 0 });
   }
@@ -161,18 +149,20 @@ test('debug reads the directory of a member while it runs, and changes nothing t
     command('debug', 'entries', member!.client, '--json'),
     command('debug', 'node', member!.client),
   ]);
-  const { identity, verdict, hardState, configuration } = JSON.parse(shown.out);
+  const { identity, verdict, hardState, configuration } = JSON.parse(shown.stdout);
   expect(identity).toMatchObject({ clusterId: 'local', id: 1, name: 'n1' });
   expect(verdict).toBe('intact');
   expect(hardState.term).toBeGreaterThan(0);
   expect(configuration.members).toHaveLength(3);
-  const lines = held.out.trimEnd().split('\n');
+  const lines = held.stdout.trimEnd().split('\n');
   expect(lines.map((line) => JSON.parse(line).index)).toEqual(lines.map((_, at) => at + 1));
-  expect(held.out).toMatch(/"what":\["put","default","greeting","hello"/);
-  expect(node.out).toMatch(/^node +1 \(n1\) of cluster local.*\nrole +\w+ in term \d+\nleader +/);
-  expect(entries.out).toMatch(/\["put","default","greeting","hello"/);
+  expect(held.stdout).toMatch(/"what":\["put","default","greeting","hello"/);
+  expect(node.stdout).toMatch(
+    /^node +1 \(n1\) of cluster local.*\nrole +\w+ in term \d+\nleader +/,
+  );
+  expect(entries.stdout).toMatch(/\["put","default","greeting","hello"/);
   expect(await command('debug', 'persisted', folder)).toMatchObject({ code: 64 });
-  expect(await command('kv', 'get', 'greeting')).toMatchObject({ out: 'hello\n' });
+  expect(await command('kv', 'get', 'greeting')).toMatchObject({ stdout: 'hello\n' });
 });
 
 test("another system's clients are served at the ports that were asked for, and cluster.json names them", async () => {
@@ -191,33 +181,47 @@ test("another system's clients are served at the ports that were asked for, and 
     expect(data.value).toBe('raftnode');
   }
   const said = await command('kv', 'get', 'from');
-  expect(said).toMatchObject({ code: 0, out: 'raftnode\n' });
+  expect(said).toMatchObject({ code: 0, stdout: 'raftnode\n' });
 });
 
 test('a second one is refused here, and a cluster that is not there is said so', async () => {
   const second = await command('cluster', 'up');
   expect(second.code).toBe(64);
-  expect(second.error).toMatch(/runs in this directory already/);
+  expect(second.stderr).toMatch(/runs in this directory already/);
   const nowhere = await command('kv', 'get', 'x', '--endpoints', '127.0.0.1:1', '--timeout', '1s');
   expect(nowhere.code).toBe(69);
-  expect(nowhere.error).toMatch(/127\.0\.0\.1:1/);
+  expect(nowhere.stderr).toMatch(/127\.0\.0\.1:1/);
 });
 
 test('ports that are taken are all named before anything starts, with who has them', async () => {
   const elsewhere = mkdtempSync(path.join(tmpdir(), 'seedraft-up-'));
   const [, second] = runningMembers();
   const at = Number(second!.client.split(':')[1]);
-  const { code, error } = await commandIn(elsewhere, 'cluster', 'up', '--api', `redis=${at}`);
+  const { code, stderr } = await runSeedraft(
+    { cwd: elsewhere },
+    'cluster',
+    'up',
+    '--api',
+    `redis=${at}`,
+  );
   expect(code).toBe(64);
-  expect(error).toMatch(/no member was started/);
+  expect(stderr).toMatch(/no member was started/);
   const who = process.platform === 'linux' ? ` by process ${second!.pid} \\(node .*seedraft` : '';
-  expect(error).toMatch(new RegExp(`127.0.0.1:${at} \\(redis at n1\\) is taken${who}`));
-  expect(error).toMatch(/Give --api other ports/);
-  expect(error).not.toMatch(/go on|exit code/);
+  expect(stderr).toMatch(new RegExp(`127.0.0.1:${at} \\(redis at n1\\) is taken${who}`));
+  expect(stderr).toMatch(/Give --api other ports/);
+  expect(stderr).not.toMatch(/go on|exit code/);
   // The third port of a member is for its metrics.
-  const one = await commandIn(elsewhere, 'cluster', 'up', '-n', '1', '--port', `${at - 2}`);
-  expect(one.error).toMatch(new RegExp(`127.0.0.1:${at} \\(metrics at n1\\) is taken`));
-  expect(one.error).toMatch(/give another --port/);
+  const one = await runSeedraft(
+    { cwd: elsewhere },
+    'cluster',
+    'up',
+    '-n',
+    '1',
+    '--port',
+    `${at - 2}`,
+  );
+  expect(one.stderr).toMatch(new RegExp(`127.0.0.1:${at} \\(metrics at n1\\) is taken`));
+  expect(one.stderr).toMatch(/give another --port/);
 });
 
 test('of a member that was killed, status says what is known and how it is started again; and so it is', async () => {
@@ -225,24 +229,24 @@ test('of a member that was killed, status says what is known and how it is start
   process.kill(first!.pid, 'SIGKILL');
   await said(/n1 was ended by SIGKILL; 2 of 3 go on, a majority\. Start it again/);
   await expect.poll(async () => (await command('status')).code).toBe(0);
-  const { out } = await command('status');
-  expect(out).toMatch(/^1 +n1 +no answer +voter( +\?){7} +127\.0\.0\.1:\d+$/m);
-  expect(out).toMatch(
+  const { stdout } = await command('status');
+  expect(stdout).toMatch(/^1 +n1 +no answer +voter( +\?){7} +127\.0\.0\.1:\d+$/m);
+  expect(stdout).toMatch(
     /n1 does not answer: nothing listens at .*start it again.*\n {2}\S.* serve --data /,
   );
-  expect(out).toMatch(/2 of 3 voters answer, a majority/);
-  const { members } = JSON.parse((await command('status', '--json')).out);
+  expect(stdout).toMatch(/2 of 3 voters answer, a majority/);
+  const { members } = JSON.parse((await command('status', '--json')).stdout);
   expect(members[0]).toMatchObject({
     id: 1,
     name: 'n1',
     vote: 'voter',
     unreachable: expect.stringMatching(/ECONNREFUSED/),
   });
-  const line = /^ {2}(\S.* serve .*)$/m.exec(out)![1]!;
+  const line = /^ {2}(\S.* serve .*)$/m.exec(stdout)![1]!;
   const again = spawn('sh', ['-c', `exec ${line}`], { cwd: folder, stdio: 'ignore' });
   try {
     await expect
-      .poll(async () => (await command('status')).out)
+      .poll(async () => (await command('status')).stdout)
       .toMatch(/^1 +n1 +(follower|leader)/m);
   } finally {
     const gone = new Promise((resolve) => again.once('exit', resolve));

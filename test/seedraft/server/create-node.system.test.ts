@@ -7,7 +7,7 @@ import { createNode } from 'seedraft';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { readNodeOptions } from '../../../packages/seedraft/src/server/read-node-options.ts';
 import { freePort } from '../../node/free-ports.ts';
-import { ended } from '../../tools/command.ts';
+import { runProgram } from '../../tools/command.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-create-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -142,6 +142,6 @@ test.each([
   const contents = `import { createNode } from 'seedraft'; createNode(${options});`;
   const stdin = { contents, resolveDir: import.meta.dirname };
   await build({ stdin, outfile, format, bundle: true, platform: 'node', logLevel: 'silent' });
-  const { stderr } = await ended(process.execPath, [outfile], { cwd: folder });
+  const { stderr } = await runProgram(process.execPath, [outfile], { cwd: folder });
   expect(stderr).toMatch(/^\w*Error: seedraft must stay outside the bundle.*--packages=external/m);
 });

@@ -7,13 +7,12 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { connect } from 'seedraft/client';
 import { afterAll, expect, test } from 'vitest';
 import { ProcessMember } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
 import { freePort } from '../../node/free-ports.ts';
+import { BIN } from '../../tools/command.ts';
 
-const BIN = fileURLToPath(new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-damaged-disk-'));
 const running = new Set<ProcessMember>();
 afterAll(async () => {

@@ -1,13 +1,6 @@
-/**
- * An operator's bad days, with real processes and the very lines that the help prints: a backup of
- * a running cluster becomes a new one with the same state; a majority is killed and its disks are
- * gone, and the survivor goes on, joined by new members; the old ones are kept out.
- */
-import { execFile } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { connect } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
 import { afterAll, afterEach, expect, test } from 'vitest';
@@ -17,9 +10,9 @@ import {
 } from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
 import { ProcessMember } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
 import { freePort, memberPorts } from '../../node/free-ports.ts';
+import { runSeedraft } from '../../tools/command.ts';
 import { until } from '../../tools/until.ts';
 
-const BIN = fileURLToPath(new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-disaster-'));
 const running = new Set<ProcessMember>();
 const clusters: LocalCluster[] = [];
@@ -35,14 +28,7 @@ afterEach(async () => {
 });
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-function command(...words: string[]): Promise<{ code: number; out: string; error: string }> {
-  return new Promise((resolve) => {
-    const options = { cwd: root, env: { ...process.env, NO_COLOR: '1' } };
-    execFile(process.execPath, [BIN, ...words], options, (failed, out, error) => {
-      resolve({ code: failed === null ? 0 : Number(failed.code), out, error });
-    });
-  });
-}
+const command = (...words: string[]) => runSeedraft({ cwd: root }, ...words);
 
 const TIMING = ['--election-timeout', '300ms', '--heartbeat-interval', '60ms'];
 const ALONE = [...TIMING, '--http-listen', 'off'];
@@ -109,7 +95,7 @@ test('a backup of a running cluster, checked; then a new cluster with that very 
   const asked = ['--endpoints', clientsOf(old).join(',')];
   const taken = await command('backup', 'a.backup', ...asked, '--json');
   expect(taken).toMatchObject({ code: 0 });
-  const { index, stateDigest, clusterId } = JSON.parse(taken.out);
+  const { index, stateDigest, clusterId } = JSON.parse(taken.stdout);
   expect(clusterId).toBe('old');
   expect(existsSync(path.join(root, 'a.backup.partial'))).toBe(false);
 
@@ -117,11 +103,11 @@ test('a backup of a running cluster, checked; then a new cluster with that very 
   expect(await command('backup', 'a.backup', ...asked)).toMatchObject({ code: 64 });
   expect(readFileSync(path.join(root, 'a.backup'))).toEqual(bytes);
   const checked = await command('backup', '--check', 'a.backup', '--json');
-  expect(JSON.parse(checked.out)).toMatchObject({ whole: true, index, stateDigest });
+  expect(JSON.parse(checked.stdout)).toMatchObject({ whole: true, index, stateDigest });
   writeFileSync(path.join(root, 'bad.backup'), bytes.subarray(0, bytes.length - 9));
   const bad = await command('backup', '--check', 'bad.backup');
   expect(bad).toMatchObject({ code: 1 });
-  expect(bad.error).toMatch(/BACKUP_DAMAGED.*ends before its last record/);
+  expect(bad.stderr).toMatch(/BACKUP_DAMAGED.*ends before its last record/);
 
   const ports = await Promise.all(Array.from({ length: 6 }, () => freePort()));
   const addresses = [0, 1, 2].map((at) => ({
@@ -136,14 +122,14 @@ test('a backup of a running cluster, checked; then a new cluster with that very 
     const flags = ['--data', `new/n${id}`, '--members', members, '--id', id, '--json'];
     const made = await command('restore', 'a.backup', ...flags);
     expect(made).toMatchObject({ code: 0 });
-    const shown = JSON.parse(made.out);
+    const shown = JSON.parse(made.stdout);
     expect(shown).toMatchObject({ index, stateDigest, id: Number(id) });
     names.add(shown.clusterId);
     figuresAt.add(/ --http-listen (127\.0\.0\.1:\d+)$/.exec(shown.start)?.[1] ?? 'nowhere');
     if (id === '1') {
       const again = await command('restore', 'a.backup', ...flags);
       expect(again).toMatchObject({ code: 64 });
-      expect(JSON.parse(again.out).error).toMatch(/DIRECTORY_NOT_EMPTY/);
+      expect(JSON.parse(again.stdout).error).toMatch(/DIRECTORY_NOT_EMPTY/);
     }
     const { peer, client } = addresses[Number(id) - 1]!;
     const listen = ['--peer-listen', peer, '--client-listen', client];
@@ -201,15 +187,15 @@ test.each(['memory', 'disk'])(
     expect(stuck).toMatchObject({ code: 69 });
     const running = await command('debug', 'force-configuration', survivor.data, '--yes');
     expect(running).toMatchObject({ code: 64 });
-    expect(running.error).toMatch(/DIRECTORY_LOCKED/);
+    expect(running.stderr).toMatch(/DIRECTORY_LOCKED/);
     await kill(cluster, survivor);
 
     const undecided = await command('debug', 'force-configuration', survivor.data);
     expect(undecided).toMatchObject({ code: 64 });
-    expect(undecided.error).toMatch(/lost: whatever only the other members had[\s\S]*Give --yes/);
+    expect(undecided.stderr).toMatch(/lost: whatever only the other members had[\s\S]*Give --yes/);
     const forced = await command('debug', 'force-configuration', survivor.data, '--yes', '--json');
     expect(forced).toMatchObject({ code: 0 });
-    const { clusterId, lastIndex } = JSON.parse(forced.out);
+    const { clusterId, lastIndex } = JSON.parse(forced.stdout);
     expect(clusterId).toMatch(/^blue-(disk|memory)-forced-[0-9a-f]{8}$/);
     expect(lastIndex).toBeGreaterThanOrEqual(before.commitIndex);
 

@@ -10,12 +10,11 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 import { openHttpListener } from '../../../packages/seedraft/src/server/serve/http.ts';
 import { RawClient } from '../../node/raw.ts';
+import { BIN } from '../../tools/command.ts';
 
-const BIN = fileURLToPath(new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-door-'));
 const children: ChildProcess[] = [];
 afterAll(() => {

@@ -10,9 +10,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, connect } from 'seedraft/client';
-import { afterAll, expect, onTestFinished, vi } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { freePorts } from '../../node/free-ports.ts';
-import { soakTest } from '../../tools/soak.ts';
 import { until } from '../../tools/until.ts';
 import { isReady, ServedMember, statusAt } from './served-member.ts';
 
@@ -52,7 +51,7 @@ function load(client: Client) {
   return { seen, goesOn, end };
 }
 
-soakTest('moved one by one, and all at once', async () => {
+test('moved one by one, and all at once', async () => {
   const base = await freePorts(90);
   /** Of the `home`th home of a member: for members, clients and figures. */
   const at = (id: number, home: number, kind: number) =>
@@ -126,7 +125,7 @@ soakTest('moved one by one, and all at once', async () => {
   await until('3 goes on', () => isReady(at(3, 2, 2)));
 });
 
-soakTest('all at once, with names: members and a client find the new addresses', async () => {
+test('all at once, with names: members and a client find the new addresses', async () => {
   const base = await freePorts(30);
   const hosts = path.join(folder, 'hosts.json');
   vi.stubEnv('TEST_HOSTS', hosts);

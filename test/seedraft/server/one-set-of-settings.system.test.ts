@@ -10,8 +10,9 @@ import { promisify } from 'node:util';
 import { afterAll, expect, test } from 'vitest';
 import { EXIT } from '../../../packages/seedraft/src/support/exit-codes.ts';
 import { freePorts } from '../../node/free-ports.ts';
+import { BIN } from '../../tools/command.ts';
 import { until } from '../../tools/until.ts';
-import { BIN, isReady, ServedMember, statusAt } from './served-member.ts';
+import { isReady, ServedMember, statusAt } from './served-member.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-settings-'));
 const running: ServedMember[] = [];

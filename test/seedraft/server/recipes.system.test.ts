@@ -12,8 +12,9 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { isMissing, run as runProgram } from '../../api/redis-programs.ts';
 import { freePort, freePorts } from '../../node/free-ports.ts';
+import { BIN } from '../../tools/command.ts';
 import { until } from '../../tools/until.ts';
-import { BIN, ServedMember } from './served-member.ts';
+import { ServedMember } from './served-member.ts';
 
 const manual = ['deployment', 'operations', 'disaster-recovery', 'upgrades']
   .map((page) => readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8'))

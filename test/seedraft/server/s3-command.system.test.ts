@@ -1,12 +1,6 @@
-/**
- * `backup`, `backup --check` and `restore` with s3://, as processes, against a store that checks
- * signatures; and without the SDK.
- */
-import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { connect } from 'seedraft/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
@@ -15,10 +9,10 @@ import {
 } from '../../../packages/seedraft/src/server/local-cluster/process-member.ts';
 import { Launchers } from '../../api/launcher.ts';
 import { freePort } from '../../node/free-ports.ts';
+import { BIN, runProgram } from '../../tools/command.ts';
 import { until } from '../../tools/until.ts';
 import { S3Server } from './s3-server.ts';
 
-const BIN = fileURLToPath(new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url));
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-s3-command-'));
 const server = new S3Server('backups', 'auto', 'launched');
 const running: ProcessMember[] = [];
@@ -34,14 +28,8 @@ afterAll(async () => {
 /** Nothing that a test before this one left in the environment of this process. */
 const environment = () => ({ ...process.env, ...server.environment, NO_COLOR: '1', TMPDIR: root });
 
-function command(words: readonly string[], before: readonly string[] = []) {
-  return new Promise<{ code: number; out: string; error: string }>((resolve) => {
-    const options = { cwd: root, env: environment() };
-    execFile(process.execPath, [...before, BIN, ...words], options, (failed, out, error) => {
-      resolve({ code: failed === null ? 0 : Number(failed.code), out, error });
-    });
-  });
-}
+const command = (words: readonly string[], before: readonly string[] = []) =>
+  runProgram(process.execPath, [...before, BIN, ...words], { cwd: root, env: environment() });
 
 async function serve(...flags: readonly string[]): Promise<ProcessMember> {
   const timing = ['--election-timeout', '200ms', '--heartbeat-interval', '40ms'];
@@ -85,7 +73,7 @@ test('into a bucket, checked there, and a new cluster from the newest; what was 
   await old.kv().put('k', 'v');
   const taken = await command(['backup', 's3://backups/team', '--endpoints', client!, '--json']);
   expect(taken).toMatchObject({ code: 0 });
-  const { file, index, stateDigest } = JSON.parse(taken.out);
+  const { file, index, stateDigest } = JSON.parse(taken.stdout);
   expect(file).toMatch(/^s3:\/\/backups\/team\/old\/2.*-entry-\d+\.backup$/);
   await old.close();
   await scheduledOne(await member.ready);
@@ -96,13 +84,13 @@ test('into a bucket, checked there, and a new cluster from the newest; what was 
 
   const latest = ['s3://backups/', '--latest', '--json'];
   const checked = await command(['backup', '--check', ...latest]);
-  expect(JSON.parse(checked.out)).toMatchObject({ file, whole: true, index, stateDigest });
+  expect(JSON.parse(checked.stdout)).toMatchObject({ file, whole: true, index, stateDigest });
 
   const listen = ['--peer-listen', newPeer!, '--client-listen', newClient!];
   const members = ['--members', `1=${newPeer}/${newClient}`];
   const data = path.join(root, 'new');
   const made = await command(['restore', ...latest, '--data', data, ...members]);
-  expect(JSON.parse(made.out)).toMatchObject({ index, stateDigest });
+  expect(JSON.parse(made.stdout)).toMatchObject({ index, stateDigest });
   await serve('--data', data, ...listen);
   const restored = await connect({ endpoints: [newClient!], timeouts: { connect: 15_000 } });
   expect(await restored.kv().get('k')).toMatchObject({ value: 'v' });
@@ -114,7 +102,9 @@ test('into a bucket, checked there, and a new cluster from the newest; what was 
   const bad = path.join(root, 'bad');
   const refused = await command(['restore', file, '--data', bad, ...members]);
   expect(refused).toMatchObject({ code: 64 });
-  expect(refused.error).toMatch(/BACKUP_DAMAGED: s3:\/\/backups\/team\/old\/.* Use another backup/);
+  expect(refused.stderr).toMatch(
+    /BACKUP_DAMAGED: s3:\/\/backups\/team\/old\/.* Use another backup/,
+  );
   expect(existsSync(bad)).toBe(false);
   expect(leftovers()).toEqual([]);
 });
@@ -142,5 +132,5 @@ test('without the SDK: what to install, before anything is asked', async () => {
   const checking = ['backup', '--check', 's3://backups/', '--latest'];
   const without = await command(checking, lacking);
   expect(without).toMatchObject({ code: 64 });
-  expect(without.error).toMatch(/npm install @aws-sdk\/client-s3/);
+  expect(without.stderr).toMatch(/npm install @aws-sdk\/client-s3/);
 });

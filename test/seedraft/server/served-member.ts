@@ -1,11 +1,8 @@
 /** `seedraft serve` as its user has it: a process, its words, its end. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
 import type { MemberStatus } from 'seedraft/wire';
 
-export const BIN = fileURLToPath(
-  new URL('../../../packages/seedraft/bin/seedraft.js', import.meta.url),
-);
+import { BIN } from '../../tools/command.ts';
 
 export class ServedMember {
   readonly #process: ChildProcess;

@@ -20,7 +20,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { restoreMember } from '../../../packages/seedraft/src/server/restore.ts';
 import { startAgain } from '../../node/cluster.ts';
 import { freePort } from '../../node/free-ports.ts';
-import { seedraft } from '../../tools/command.ts';
+import { runSeedraft } from '../../tools/command.ts';
 
 const JUMP = 1e9;
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-tokens-'));
@@ -161,7 +161,7 @@ test.each([
 });
 
 test('the commands state the amount, take a larger one, and refuse an impossible one', async () => {
-  const run = (...words: string[]) => seedraft({ cwd: root }, ...words);
+  const run = (...words: string[]) => runSeedraft({ cwd: root }, ...words);
   const [{ peerAddress, clientAddress }] = members;
   const restore = [
     'restore',

@@ -21,15 +21,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BIN, type Ended, ended } from '../../tools/command.ts';
-import { soakTest } from '../../tools/soak.ts';
+import { BIN, type Exited, runProgram, runSeedraft } from '../../tools/command.ts';
 
 const TOP = fileURLToPath(new URL('../../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-config-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
-const seedraft = (cwd: string, ...args: string[]): Promise<Ended> =>
-  ended(process.execPath, [BIN, ...args], { cwd });
+const seedraft = (cwd: string, ...args: string[]): Promise<Exited> => runSeedraft({ cwd }, ...args);
 
 /**
  * The class of the error that the config of each folder ends in, and what it says; all in one
@@ -37,7 +35,7 @@ const seedraft = (cwd: string, ...args: string[]): Promise<Ended> =>
  */
 async function loadConfigs(...folders: string[]): Promise<unknown[]> {
   const program = fileURLToPath(new URL('load-configs.mjs', import.meta.url));
-  const { stdout } = await ended(process.execPath, [program, ...folders], { cwd: place });
+  const { stdout } = await runProgram(process.execPath, [program, ...folders], { cwd: place });
   return stdout
     .trim()
     .split('\n')
@@ -60,7 +58,7 @@ function project(name: string, example: string, edits: Readonly<Record<string, s
 
 describe('a machine with a planted bug', () => {
   let folder = '';
-  let failed: Ended;
+  let failed: Exited;
   let line = '';
   beforeAll(async () => {
     folder = project('forgetful', 'counter', {
@@ -76,7 +74,7 @@ describe('a machine with a planted bug', () => {
     expect(failed.stdout).toMatch(/^Events before it:$/m);
     // A comment is no other machine; another answer is.
     appendFileSync(path.join(folder, 'counter.ts'), '// nothing\n');
-    const replayed = await ended('sh', ['-c', line], { cwd: folder });
+    const replayed = await runProgram('sh', ['-c', line], { cwd: folder });
     expect(replayed.code).toBe(10);
     expect(replayed.stdout).toMatch(/replayed: hash [0-9a-f]{16} agrees/);
   });
@@ -91,7 +89,7 @@ describe('a machine with a planted bug', () => {
       ways.push(/Replay it with the recorded one: (.+)$/m.exec(refused.stderr)?.[1] ?? 'false');
     }
     expect(ways[1]).toBe(ways[0]);
-    const replayed = await ended('sh', ['-c', ways[0]!], { cwd: folder });
+    const replayed = await runProgram('sh', ['-c', ways[0]!], { cwd: folder });
     expect(replayed.stdout).toMatch(/replayed: hash [0-9a-f]{16} agrees/);
   });
 });
@@ -108,7 +106,7 @@ describe('a machine that never returns', () => {
 
   test('is given up and named with its line; what was counted before stays what it is', async () => {
     const folder = hanging('sometimes', 25);
-    const fuzz = (...flags: string[]): Promise<Ended> =>
+    const fuzz = (...flags: string[]): Promise<Exited> =>
       seedraft(folder, 'fuzz', 'counted.yaml', '--workers', '1', ...flags);
     const failed = await fuzz('--seeds', '12', '--unit-timeout', '3s', '--results', 'all.ndjson');
     expect(failed.code, failed.stdout + failed.stderr).toBe(15);
@@ -154,25 +152,22 @@ describe('a campaign of a protocol, merged', () => {
     return folder;
   };
 
-  soakTest(
-    'fails for a message that was never exercised, though no shard could judge that',
-    async () => {
-      const folder = booking('silent', {});
-      const file = path.join(folder, CONFIG);
-      const text = readFileSync(file, 'utf8');
-      writeFileSync(file, text.replace("'Abort', 'Ask']", "'Abort', 'Ask', 'Cancel']"));
-      for (const shard of ['1', '2']) {
-        const flags = ['--seeds', '64', '--shard', `${shard}/2`, '--results', `${shard}.ndjson`];
-        const run = await seedraft(folder, 'fuzz', 'swarm', ...flags, '--config', CONFIG);
-        expect(run.code, run.stdout + run.stderr).toBe(0);
-      }
-      const merged = await seedraft(folder, 'corpus', 'merge', '1.ndjson', '2.ndjson');
-      expect(merged.stdout).toContain(
-        'never exercised: no member ever handled a message of type Cancel',
-      );
-      expect(merged.code).toBe(14);
-    },
-  );
+  test('fails for a message that was never exercised, though no shard could judge that', async () => {
+    const folder = booking('silent', {});
+    const file = path.join(folder, CONFIG);
+    const text = readFileSync(file, 'utf8');
+    writeFileSync(file, text.replace("'Abort', 'Ask']", "'Abort', 'Ask', 'Cancel']"));
+    for (const shard of ['1', '2']) {
+      const flags = ['--seeds', '64', '--shard', `${shard}/2`, '--results', `${shard}.ndjson`];
+      const run = await seedraft(folder, 'fuzz', 'swarm', ...flags, '--config', CONFIG);
+      expect(run.code, run.stdout + run.stderr).toBe(0);
+    }
+    const merged = await seedraft(folder, 'corpus', 'merge', '1.ndjson', '2.ndjson');
+    expect(merged.stdout).toContain(
+      'never exercised: no member ever handled a message of type Cancel',
+    );
+    expect(merged.code).toBe(14);
+  });
 
   test('fails for a broken rule with its definition; lines and the shrunk test name the config', async () => {
     const folder = booking('hasty', {
@@ -315,7 +310,7 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
       };
       const env = { NODE_OPTIONS: '--conditions=@own/source' };
       const words = [BIN, 'run', 'calm', '--seed', '1'];
-      const { stdout, stderr } = await ended(process.execPath, words, {
+      const { stdout, stderr } = await runProgram(process.execPath, words, {
         cwd: workspace(packages),
         env,
       });

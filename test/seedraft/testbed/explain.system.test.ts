@@ -18,7 +18,7 @@ import {
 import { SHIVIZ_LINE, shivizLog } from '../../../packages/seedraft/src/testbed/reporters/shiviz.ts';
 import { buildWith } from '../../mutants/build.ts';
 import { MUTANTS } from '../../mutants/mutants.ts';
-import { BIN, ended } from '../../tools/command.ts';
+import { runSeedraft } from '../../tools/command.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-explain-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -233,7 +233,7 @@ describe('for other tools', () => {
 });
 
 describe('the command', () => {
-  const seedraft = (...args: string[]) => ended(process.execPath, [BIN, ...args], { cwd: place });
+  const seedraft = (...args: string[]) => runSeedraft({ cwd: place }, ...args);
   writeFileSync(
     path.join(place, 'short.yaml'),
     'name: short\nworkload: { for: 300ms }\nliveness: false\n',

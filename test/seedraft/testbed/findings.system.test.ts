@@ -17,9 +17,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, beforeAll, describe, expect } from 'vitest';
-import { BIN, type Ended, ended, type How, seedraft } from '../../tools/command.ts';
-import { soakTest } from '../../tools/soak.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { BIN, type Exited, type RunOptions, runProgram, runSeedraft } from '../../tools/command.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-findings-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -83,15 +82,23 @@ mkdirSync(plain);
 writeFileSync(path.join(plain, 'short.yaml'), SHORT);
 
 /** With files of at most so many times 512 bytes: what a disk that is full does to larger ones. */
-const confined = (blocks: number, how: How, ...args: string[]): Promise<Ended> =>
-  ended('sh', ['-c', `ulimit -f ${blocks}; exec "$0" "$@"`, process.execPath, BIN, ...args], how);
+const confined = (blocks: number, how: RunOptions, ...args: string[]): Promise<Exited> =>
+  runProgram(
+    'sh',
+    ['-c', `ulimit -f ${blocks}; exec "$0" "$@"`, process.execPath, BIN, ...args],
+    how,
+  );
 
 /** 16 KiB: a config that is bundled fits, a run folder does not. */
-const cramped = (how: How, ...args: string[]): Promise<Ended> => confined(32, how, ...args);
+const cramped = (how: RunOptions, ...args: string[]): Promise<Exited> => confined(32, how, ...args);
 
 /** With standard output into this file. */
-function into(file: string, how: How, line: string): Promise<Ended> {
-  return ended('sh', ['-c', `ulimit -f 32; '${process.execPath}' '${BIN}' ${line} > ${file}`], how);
+function into(file: string, how: RunOptions, line: string): Promise<Exited> {
+  return runProgram(
+    'sh',
+    ['-c', `ulimit -f 32; '${process.execPath}' '${BIN}' ${line} > ${file}`],
+    how,
+  );
 }
 
 const FULL = existsSync('/dev/full');
@@ -100,7 +107,7 @@ const ONE = ['--seeds', '1', '--workers', '1'];
 describe('without room', () => {
   const nowhere = 'cannot be written: it is too large for this file system';
 
-  soakTest('for its folder, a failing run is told, and leaves nothing', async () => {
+  test('for its folder, a failing run is told, and leaves nothing', async () => {
     const passed = await confined(1, { cwd: plain }, 'run', 'short.yaml', '--seed', '1', '--save');
     expect(passed).toMatchObject({ code: 69, stdout: expect.stringMatching(/^pass {2}short/) });
     expect(passed.stderr).toContain(`warning: the run folder below runs ${nowhere}`);
@@ -120,13 +127,13 @@ describe('without room', () => {
     expect(readdirSync(path.join(crying, 'cramped'))).toEqual([]);
   });
 
-  soakTest.runIf(FULL)('for JUnit XML, the result is told and its exit code kept', async () => {
+  test.runIf(FULL)('for JUnit XML, the result is told and its exit code kept', async () => {
     const fuzz = ['fuzz', ...ONE, '--junit'];
-    const failed = await seedraft({ cwd: crying }, ...fuzz, '/dev/full');
+    const failed = await runSeedraft({ cwd: crying }, ...fuzz, '/dev/full');
     expect(failed.code).toBe(10);
     expect(failed.stdout).toContain('SAFETY VIOLATION: story, seed 1');
     expect(failed.stderr).toContain('--junit /dev/full cannot be written: the disk is full.');
-    const passed = await seedraft(
+    const passed = await runSeedraft(
       { cwd: plain },
       'fuzz',
       'short.yaml',
@@ -139,7 +146,7 @@ describe('without room', () => {
     expect(existsSync('/dev/full')).toBe(true);
   });
 
-  soakTest('for JUnit XML, no empty file is left', async () => {
+  test('for JUnit XML, no empty file is left', async () => {
     writeFileSync(path.join(plain, 'wrong.yaml'), `${SHORT}expect: violation S1\n`);
     const words = ['fuzz', 'wrong.yaml', ...ONE, '--junit', 'j.xml'];
     const failed = await confined(1, { cwd: plain }, ...words);
@@ -147,7 +154,7 @@ describe('without room', () => {
     expect(failed.stdout).toContain('NOT AS EXPECTED: short, seed 1');
     expect(failed.stderr).toContain(`--junit j.xml ${nowhere}`);
     expect(existsSync(path.join(plain, 'j.xml'))).toBe(false);
-    const refused = await seedraft(
+    const refused = await runSeedraft(
       { cwd: plain },
       'fuzz',
       'short.yaml',
@@ -160,18 +167,20 @@ describe('without room', () => {
       'error: --junit no/j.xml cannot be written: its folder does not exist; make it first.',
     );
     const other = ['--junit', 'j.xml', '--results', 'no/r.ndjson'];
-    expect((await seedraft({ cwd: plain }, 'fuzz', 'short.yaml', ...ONE, ...other)).code).toBe(64);
+    expect((await runSeedraft({ cwd: plain }, 'fuzz', 'short.yaml', ...ONE, ...other)).code).toBe(
+      64,
+    );
     expect(existsSync(path.join(plain, 'j.xml'))).toBe(false);
   });
 
-  soakTest('for results, the verdict is told, and what is missing', async () => {
+  test('for results, the verdict is told, and what is missing', async () => {
     const words = ['--results', 'r.ndjson', ...ONE];
     /**
      * Leaves room in the results file for the line that says which campaign it is, and for nothing
      * more.
      */
     const fill = async (cwd: string, ...names: string[]): Promise<void> => {
-      await seedraft(
+      await runSeedraft(
         { cwd },
         'fuzz',
         ...names,
@@ -199,14 +208,14 @@ describe('without room', () => {
     expect(passed.stderr).not.toContain('report it');
   });
 
-  soakTest('for a page, nothing is left of it', async () => {
+  test('for a page, nothing is left of it', async () => {
     const words = ['report', 'story.yaml', '--seed', '1', '--out', 'page.html'];
     const refused = await cramped({ cwd: crying }, ...words);
     expect(refused).toMatchObject({ code: 64, stderr: expect.stringContaining(nowhere) });
     expect(readdirSync(crying).filter((name) => name.startsWith('page'))).toEqual([]);
   });
 
-  soakTest.runIf(FULL)('for the output, it is said, and the exit code is the verdict', async () => {
+  test.runIf(FULL)('for the output, it is said, and the exit code is the verdict', async () => {
     for (const words of ['run story.yaml --seed 1', 'fuzz --seeds 1 --json']) {
       const failed = await into('/dev/full', { cwd: crying }, words);
       expect(failed.code).toBe(10);
@@ -217,7 +226,7 @@ describe('without room', () => {
     expect(passed.code).toBe(69);
   });
 
-  soakTest('for all of the output, what passed does not end as if it had been told', async () => {
+  test('for all of the output, what passed does not end as if it had been told', async () => {
     const cut = await into('trace', { cwd: plain }, 'run short.yaml --seed 1 --trace');
     expect(statSync(path.join(plain, 'trace')).size).toBeLessThanOrEqual(16_384);
     expect(cut.code).toBe(69);
@@ -229,12 +238,19 @@ describe('shrinking', () => {
   const slow = project('slow', 100_000);
   let folder = '';
   beforeAll(async () => {
-    const { stdout } = await seedraft({ cwd: slow }, 'run', 'story.yaml', '--seed', '1', '--json');
+    const { stdout } = await runSeedraft(
+      { cwd: slow },
+      'run',
+      'story.yaml',
+      '--seed',
+      '1',
+      '--json',
+    );
     ({ folder } = JSON.parse(stdout));
   });
 
   /** Ctrl-C once it has said how far it is: at a terminal soon, in a log after ten seconds. */
-  function interrupted(...args: string[]): Promise<Ended> {
+  function interrupted(...args: string[]): Promise<Exited> {
     const how = { cwd: slow, env: { ...process.env, NO_COLOR: '1' } };
     const terminal = ['--import', 'data:text/javascript,process.stderr.isTTY=true'];
     const child: ChildProcess = spawn(process.execPath, [...terminal, BIN, ...args], how);
@@ -253,7 +269,7 @@ describe('shrinking', () => {
     );
   }
 
-  soakTest('that is interrupted tells and keeps the least it has', async () => {
+  test('that is interrupted tells and keeps the least it has', async () => {
     const words = ['shrink', folder, '--for', '1h', '--runs', '100000'];
     const text = await interrupted(...words);
     expect(text.code).toBe(130);
@@ -261,7 +277,7 @@ describe('shrinking', () => {
     expect(text.stdout).toContain('; interrupted: a smaller run may exist');
     const kept = path.join(folder, 'shrunk');
     expect(existsSync(path.join(slow, kept, 'run.json'))).toBe(true);
-    expect((await seedraft({ cwd: slow }, 'replay', kept)).stdout).toContain('replayed: hash');
+    expect((await runSeedraft({ cwd: slow }, 'replay', kept)).stdout).toContain('replayed: hash');
     const json = await interrupted(...words, '--json');
     expect(json.code).toBe(130);
     expect(json.stdout.trim().split('\n')).toHaveLength(1);
@@ -273,17 +289,23 @@ describe('shrinking', () => {
     });
   });
 
-  soakTest('within fuzz --json is told with its failure', async () => {
-    const { code, stdout } = await seedraft({ cwd: crying }, 'fuzz', ...ONE, '--shrink', '--json');
+  test('within fuzz --json is told with its failure', async () => {
+    const { code, stdout } = await runSeedraft(
+      { cwd: crying },
+      'fuzz',
+      ...ONE,
+      '--shrink',
+      '--json',
+    );
     expect(code).toBe(10);
     const { failures } = JSON.parse(stdout);
     expect(failures[0].shrunk).toBe(path.join(failures[0].folder, 'shrunk'));
     expect(existsSync(path.join(crying, failures[0].shrunk, 'scenario.yaml'))).toBe(true);
   });
 
-  soakTest('without room for its folder tells what it found', async () => {
+  test('without room for its folder tells what it found', async () => {
     const before = readdirSync(path.join(crying, 'runs'));
-    const fresh = await seedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '2', '--json');
+    const fresh = await runSeedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '2', '--json');
     const { folder: raw } = JSON.parse(fresh.stdout);
     expect(before).not.toContain(raw);
     const shrunk = await cramped({ cwd: crying }, 'shrink', raw, '--runs', '1', '--json');
@@ -293,19 +315,22 @@ describe('shrinking', () => {
   });
 
   // Root may write anywhere.
-  soakTest('of a folder that cannot be written is refused at once', async ({ skip }) => {
+  test('of a folder that cannot be written is refused at once', async ({ skip }) => {
     chmodSync(place, 0o755);
     chmodSync(path.join(slow, folder), 0o555);
     const how = { cwd: slow, ...(process.getuid?.() === 0 && { uid: 65_534 }) };
-    if ((await seedraft(how, '--version')).code !== 0) skip('nobody else may read this checkout');
-    const began = performance.now();
-    const refused = await seedraft(how, 'shrink', folder, '--for', '1h', '--runs', '100000');
+    if ((await runSeedraft(how, '--version')).code !== 0)
+      skip('nobody else may read this checkout');
+
+    const refused = await runSeedraft(how, 'shrink', folder, '--for', '1h', '--runs', '100000');
     chmodSync(path.join(slow, folder), 0o755);
     expect(refused.code, refused.stderr).toBe(64);
     expect(refused.stderr).toMatch(
       /error: the shrunk run goes into the run folder, and .* denied\. Copy/,
     );
-    expect(performance.now() - began).toBeLessThan(120_000);
+    // It has not shrunk anything before it refused.
+    expect(refused.stdout).toBe('');
+    expect(refused.stderr).not.toMatch(/run \d+: /);
   });
 });
 
@@ -313,14 +338,14 @@ describe('text of a run', () => {
   /** What a runner takes for a command, and what a terminal obeys. */
   const isOrder = (line: string): boolean => /^\s*::|##\[|\p{Cc}/u.test(line);
 
-  soakTest.each([
+  test.each([
     [['run', 'story.yaml', '--seed', '1']],
     [['fuzz', ...ONE]],
     [['fuzz', ...ONE, '--json']],
     [['shrink', 'story.yaml', '--seed', '1', '--runs', '20']],
     [['explain', 'story.yaml', '--seed', '1']],
   ])('%s gives no orders', async (words) => {
-    const { stdout, stderr, code } = await seedraft(
+    const { stdout, stderr, code } = await runSeedraft(
       { cwd: crying, env: { GITHUB_ACTIONS: 'true' } },
       ...words,
     );
@@ -333,27 +358,22 @@ describe('text of a run', () => {
     expect(orders).toEqual(own);
   });
 
-  soakTest(
-    'names its last event as traces, explain and pages do, and what can be done next',
-    async () => {
-      const run = await seedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '1', '--trace');
-      const [, last] = /^#(\d+) (?!.*^#\d)/ms.exec(run.stdout) ?? [];
-      expect(run.stdout).toMatch(
-        new RegExp(`^At t=\\d+\\.\\d{3} s, event #${last}: n1 cries`, 'm'),
-      );
-      expect(run.stdout).toMatch(/^Explain it: .* explain runs\/story-seed-1/m);
-      const explained = await seedraft({ cwd: crying }, 'explain', 'story.yaml', '--seed', '1');
-      expect(explained.stdout).toMatch(new RegExp(`^#${last} `, 'm'));
-    },
-  );
+  test('names its last event as traces, explain and pages do, and what can be done next', async () => {
+    const run = await runSeedraft({ cwd: crying }, 'run', 'story.yaml', '--seed', '1', '--trace');
+    const [, last] = /^#(\d+) (?!.*^#\d)/ms.exec(run.stdout) ?? [];
+    expect(run.stdout).toMatch(new RegExp(`^At t=\\d+\\.\\d{3} s, event #${last}: n1 cries`, 'm'));
+    expect(run.stdout).toMatch(/^Explain it: .* explain runs\/story-seed-1/m);
+    const explained = await runSeedraft({ cwd: crying }, 'explain', 'story.yaml', '--seed', '1');
+    expect(explained.stdout).toMatch(new RegExp(`^#${last} `, 'm'));
+  });
 });
 
-soakTest('a working directory that was deleted is no failure of the command', async () => {
+test('a working directory that was deleted is no failure of the command', async () => {
   const gone = path.join(place, 'gone');
   mkdirSync(gone);
   const script = `rmdir '${gone}'; exec "$0" "$@"`;
   const args = ['-c', script, process.execPath, BIN, 'run', 'swarm', '--seed', '1'];
-  const { code, stderr } = await ended('sh', args, { cwd: gone });
+  const { code, stderr } = await runProgram('sh', args, { cwd: gone });
   expect([code, stderr]).toEqual([
     64,
     'error: the working directory no longer exists: change to another one, and try again.\n',

@@ -6,14 +6,12 @@ import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { inflateRawSync } from 'node:zlib';
 import { unpackRecording } from 'seedraft/sim';
 import { afterAll, expect, test } from 'vitest';
 import type { PackedReport, Report } from '#viewer';
+import { BIN } from '../../tools/command.ts';
 
-const top = fileURLToPath(new URL('../../..', import.meta.url));
-const bin = path.join(top, 'packages/seedraft/bin/seedraft.js');
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-report-'));
 afterAll(() => rmSync(place, { recursive: true }));
 
@@ -53,7 +51,7 @@ expect: violation S1
 writeFileSync(path.join(place, 'never.yaml'), STORY);
 
 test('a failing run leaves a page in its folder, and report draws it again', async () => {
-  const failed = await node(bin, 'run', 'never.yaml', '--seed', '1');
+  const failed = await node(BIN, 'run', 'never.yaml', '--seed', '1');
   const file = 'runs/never-seed-1/report.html';
   expect(failed.out).toContain(`See it:     ${file}`);
   const [run] = reportIn(file).runs;
@@ -61,7 +59,7 @@ test('a failing run leaves a page in its folder, and report draws it again', asy
   expect(run?.replay).toContain('replay runs/never-seed-1');
   rmSync(path.join(place, file));
 
-  const drawn = await node(bin, 'report', 'runs/never-seed-1', '--json');
+  const drawn = await node(BIN, 'report', 'runs/never-seed-1', '--json');
   expect(drawn.code).toBe(0);
   const told = JSON.parse(drawn.out);
   expect(told).toMatchObject({ file, runs: [{ name: 'raw', seed: '1', leftOut: 0 }] });
@@ -70,7 +68,7 @@ test('a failing run leaves a page in its folder, and report draws it again', asy
 });
 
 test('a scenario and a seed are drawn too, to the file that was named', async () => {
-  const drawn = await node(bin, 'report', 'never.yaml', '--seed', '2', '--out', 'page.html');
+  const drawn = await node(BIN, 'report', 'never.yaml', '--seed', '2', '--out', 'page.html');
   expect(drawn.out).toMatch(/^page\.html \(\d+ kB\): raw \d+ events\n/);
   expect(reportIn('page.html').runs[0]?.recording.header.seed).toBe('2');
 });
@@ -79,7 +77,7 @@ test.each([
   [['report', 'never.yaml'], /To draw a run of a scenario, add its seed, such as --seed 17/],
   [['report', 'never.yaml', '--seed', '1', '--out', 'no/such/page.html'], /does not exist/],
 ])('%s is refused', async (words, why) => {
-  const refused = await node(bin, ...words);
+  const refused = await node(BIN, ...words);
   expect(refused.code).toBe(64);
   expect(refused.err).toMatch(why);
   expect(existsSync(path.join(place, 'no'))).toBe(false);

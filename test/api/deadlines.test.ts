@@ -1,0 +1,45 @@
+/** The gateway's time limits, in virtual time. Every protocol waits by them and by no others. */
+import { MemberGateway } from 'seedraft/api';
+import { get, put } from 'seedraft/kv';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+
+const WRITE = { type: 'Command', command: put('', 'k', 1) } as const;
+const READ = { type: 'Query', mode: 'linearizable', query: get('', 'k') } as const;
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
+afterEach(() => void vi.useRealTimers());
+
+/** Asks a gateway whose member knows this leader (0 is none) and answers by `reply`. */
+async function timed(asked, leader, reply, limits = {}) {
+  const host = { status: () => ({ id: 1, leader }), request: async (request) => reply(request) };
+  const began = performance.now();
+  const answer = new MemberGateway(host as never, limits)
+    .ask(asked)
+    .then((got) => ({ ...got, after: performance.now() - began }));
+  await vi.advanceTimersByTimeAsync(60_000);
+  return answer;
+}
+
+const noLeader = () => ({ type: 'Refused', code: 'NO_LEADER', leader: 0 });
+/** A leader that was cut off after it had opened a session. */
+const silent = ({ type }) =>
+  type === 'OpenSession' ? { type: 'Ok', index: 1 } : new Promise(() => {});
+
+test.each([WRITE, READ])(
+  'without a leader, a $type is refused after two seconds',
+  async (asked) => {
+    expect(await timed(asked, 0, noLeader)).toMatchObject({ code: 'NO_LEADER', after: 2000 });
+    expect(await timed(asked, 0, noLeader, { leaderless: 300 })).toMatchObject({ after: 300 });
+  },
+);
+
+test('with a silent leader, a write is unknown and a read is refused after five seconds', async () => {
+  expect(await timed(WRITE, 1, silent)).toMatchObject({ type: 'Unknown', after: 5000 });
+  expect(await timed(READ, 1, silent)).toMatchObject({ code: 'NOT_READY', after: 5000 });
+  expect(await timed(WRITE, 1, silent, { within: 1500 })).toMatchObject({ after: 1500 });
+});
+
+test('refusals that name a leader are retried for five seconds', async () => {
+  const busy = () => ({ type: 'Refused', code: 'OVERLOADED', leader: 2 });
+  expect(await timed(WRITE, 2, busy)).toMatchObject({ type: 'Refused', after: 5000 });
+});
