@@ -1,5 +1,4 @@
-# Five members, a good network, good disks, four clients, no faults. If this fails, nothing else is
-# worth reading.
+# Five members, four clients, a good network, good disks and no faults. If this fails, start here.
 name: calm
-story: A healthy cluster serves its clients. One leader, no surprises.
+story: A healthy cluster serves its clients under a single leader.
 workload: { kind: kv, clients: 4, rate: 50, for: 20s }

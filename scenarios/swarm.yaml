@@ -1,5 +1,5 @@
-# Everything is left to the seed: the cluster, the weather, the workload, and which faults strike
-# when. What `seedraft fuzz` runs when no scenario is named.
+# The seed decides everything: the cluster, the network, the workload, and which faults occur when.
+# `seedraft fuzz` runs this when no scenario is named.
 name: swarm
-story: Whatever the seed says. Nothing acknowledged may be lost, and no two clients may see histories that contradict each other.
+story: The seed decides everything. Nothing acknowledged may be lost, and no two clients may see contradictory histories.
 swarm: all

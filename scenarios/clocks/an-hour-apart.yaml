@@ -1,8 +1,8 @@
-# Clocks that were never set: an hour lies between them, though all run well. Leadership passes from
-# one to the other, and sessions and keys live as long as they were told, neither for ever nor for
-# an instant: no clock's reading is in the log, only how much time has passed.
+# The members' clocks are an hour apart, but run at the right rate. When leadership passes between
+# them, sessions and keys must keep their lifetimes, because the log records elapsed time and no
+# clock's reading.
 name: an hour apart
-story: Leadership passes between clocks that are an hour apart. Nothing expires before its time.
+story: Leadership passes between clocks that are an hour apart. Nothing may expire early.
 cluster: { voters: 3 }
 clocks: { n1: { offset: 0s }, n2: { offset: 59m }, n3: { offset: 7m } }
 workload:

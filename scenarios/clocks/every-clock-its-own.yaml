@@ -1,7 +1,7 @@
-# No two clocks agree: offsets of hours do not matter, rates differ by a few percent, and change
-# during the run. Safety does not depend on any of it.
+# No two clocks agree: offsets are hours, and rates differ by a few percent and change during the
+# run.
 name: every clock its own
-story: Clocks differ and drift. Nobody's safety depends on them.
+story: Clocks differ and drift. Safety must not depend on them.
 cluster: { voters: 5, raft: { clockDriftBound: 5% } }
 clocks:
   n1: { offset: 0s, drift: 2% }

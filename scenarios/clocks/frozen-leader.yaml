@@ -1,7 +1,7 @@
-# The leader's clock stands still while it goes on handling messages: its heartbeats stop and its
-# own timers never fire. The others must go on; it follows when it hears of them.
+# The leader's clock stands still while it keeps handling messages, so its heartbeats stop and its
+# timers never fire. The others must elect a new leader, and the old one must follow it.
 name: frozen leader
-story: Time stands still for the leader. The others go on.
+story: The leader's clock stands still. The others must continue without it.
 cluster: { voters: 5 }
 workload: { kind: kv, clients: 4, rate: 60, for: 16s }
 faults:

@@ -1,7 +1,7 @@
-# Clocks jump ahead by a minute: election timeouts fire at once, leases and sessions seem long over.
-# Expiry must be the same on every member, since it goes by the log and not by anybody's clock.
+# Clocks jump ahead by a minute: election timeouts fire at once, and leases and sessions seem long
+# expired. Expiry follows the log and not a member's clock, so it must be the same on every member.
 name: jumps
-story: Clocks jump ahead. Elections come early, and what expires does so for everybody alike.
+story: Clocks jump ahead and cause early elections. Expiry must be the same on every member.
 cluster: { voters: 3 }
 workload:
   {

@@ -1,8 +1,7 @@
-# The leader's machine is suspended under lease reads. When it wakes, its clock has gone on and its
-# timers fire in a burst: it must look at the time before it answers a read from a lease that ended
-# in its sleep.
+# The leader's machine is suspended under lease reads. When it resumes, its clock has advanced and
+# its timers fire in a burst. It must check the time before it answers a read from its lease.
 name: sleeper
-story: A leader sleeps through its own deposition and wakes with readers waiting. It does not answer them from its old lease.
+story: A paused leader is deposed, and resumes with reads waiting. It must not answer them from its old lease.
 cluster: { voters: 3, raft: { leaseReads: true } }
 workload:
   {

@@ -1,6 +1,6 @@
-# A stored bit flips on one member after another. Recovery must find it: LevelDB by itself reopens
-# with a shorter log and an older vote, and says nothing. The member repairs itself or is replaced;
-# it never votes on what it has forgotten.
+# A stored bit flips on one member after another. Recovery must detect it, since LevelDB alone would
+# silently reopen with a shorter log and an older vote. The member must not vote until it is
+# repaired or replaced.
 name: bit rot
 story: Bits flip on disk. Every flip is found, and the member is repaired or replaced before it takes part again.
 cluster: { voters: 5 }

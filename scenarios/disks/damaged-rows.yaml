@@ -1,5 +1,5 @@
-# A stored bit flips in the rows of a state on disk, or in the log beside them. Whoever reads such a
-# row stops, gives up its state, and gets another one from the leader.
+# A stored bit flips in the rows of a state on disk, or in the log beside them. A member that reads
+# such a row stops, discards its state, and gets a new one from the leader.
 name: damaged rows
 story: Bits flip where members keep their state on disk. No damaged value is ever returned, and the member fetches its state from the others.
 cluster: { voters: 5, state: disk, snapshot: { everyEntries: 50, keep: 5 } }

@@ -1,5 +1,5 @@
-# An fsync fails and the dirty pages are gone. Trying again would succeed and mean nothing: the
-# member stops, and is started again.
+# An fsync fails and the dirty pages are lost. A retry would falsely succeed, so the member must
+# stop, and is restarted.
 name: failed fsync
 story: fsync fails on one member after another. Each stops, and comes back with what was really written.
 cluster: { voters: 3 }

@@ -1,8 +1,8 @@
-# The leader's disk stalls, but its heartbeats go on: it leads and can write nothing. It has to hand
-# over or step down within about one election timeout, instead of keeping the cluster from working
-# for as long as its disk stands still.
+# The leader's disk stalls while its heartbeats continue, so it leads but cannot write. It must hand
+# over or step down within about one election timeout, instead of blocking the cluster for the whole
+# stall.
 name: faux leader
-story: A leader whose disk stands still gives up leadership. The others go on without it.
+story: A leader whose disk stalls gives up leadership. The others continue without it.
 cluster: { voters: 5 }
 workload: { kind: kv, clients: 4, rate: 60, for: 20s }
 faults:

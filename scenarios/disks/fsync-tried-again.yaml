@@ -1,8 +1,8 @@
-# An fsync fails and loses the dirty pages; soon after, the power goes. A member that tried the
-# fsync again would have been told that all is well (the pages are clean now), gone on behind the
-# hole, and acknowledged what is not on the disk.
+# An fsync fails and loses the dirty pages, and the power fails soon after. A retried fsync would
+# succeed, because the pages are now clean. The member would then write past the hole, and
+# acknowledge data that is not on the disk.
 name: fsync tried again
-story: An fsync fails, and the power goes soon after. Nothing was acknowledged that the disk does not have.
+story: An fsync fails, and the power fails soon after. Everything acknowledged must be on the disk.
 cluster: { voters: 3 }
 bytes: true
 disk: { crash: { kept: 1, dropped: 0, torn: 0 } }

@@ -1,7 +1,7 @@
-# Disks that lie: an older block comes back with a right checksum, a write lands somewhere else, a
-# read comes back short.
+# Disks return wrong data without an error: a stale block with a valid checksum, a misdirected
+# write, or a short read.
 name: lying disks
-story: Disks return what is not there, or not any more. The chain of groups gives them away.
+story: Disks return stale, misplaced or truncated data. The chain of write groups must reveal it.
 cluster: { voters: 5 }
 bytes: true
 workload: { kind: kv, clients: 4, rate: 60, for: 20s }

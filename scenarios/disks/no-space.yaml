@@ -1,5 +1,5 @@
-# Disks fill up: first the leader's, then a majority's. Writes are refused with the reason, reads go
-# on, and nothing is lost when there is space again.
+# Disks fill up: first the leader's, then those of a majority. Writes are refused with the reason,
+# reads continue, and nothing is lost when there is space again.
 name: no space
 story: There is no space left, for a while. Writes are refused, reads are not, nothing is lost.
 cluster: { voters: 3 }

@@ -1,9 +1,9 @@
-# One member is cut off and falls behind. Another one's machine is restored from a snapshot, so that
-# what was committed meanwhile is on the leader's disk alone. The leader says so and begins to send
-# it, one entry at a time, then crashes. The other two are a majority, but the restored member must
-# not vote, nor be elected by the one that is behind.
+# One member is cut off and falls behind. Another one's machine is restored from a snapshot, so the
+# entries committed meanwhile exist only on the leader's disk. The leader begins to resend them one
+# at a time, then crashes. The other two are a majority, but the restored member must neither vote
+# nor be elected.
 name: old copy
-story: A disk is set back to an old copy, and the leader crashes before all is back. Nothing that was acknowledged may be lost.
+story: A disk is rolled back to an old copy, and the leader crashes before it is repaired. Nothing acknowledged may be lost.
 cluster: { voters: 3, raft: { maxAppendEntries: 1 } }
 bytes: true
 network: { latency: 10ms }

@@ -1,7 +1,8 @@
-# A partial restore, or a hasty clean-up: the log, the witness file, the snapshot, the rows or their
-# contents are old or missing, and the rest is as it was. The member must notice what it lacks.
+# After a partial restore or a hasty clean-up, one store is old or missing while the others are
+# current: the log, the tail marker (`WITNESS`), the snapshot, the rows or their contents. The
+# member must notice what it lacks.
 name: one store at a time
-story: One store of a member is set back or deleted, again and again. The member repairs itself, or is replaced.
+story: One store of a member is repeatedly rolled back or deleted. The member repairs itself, or is replaced.
 cluster: { voters: 5, state: mixed, snapshot: { everyEntries: 10, keep: 2 } }
 workload: { kind: kv, clients: 4, rate: 40, keys: 5, valueBytes: 40, for: 9s }
 faults:

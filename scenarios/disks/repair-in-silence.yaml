@@ -1,6 +1,6 @@
-# A member loses part of its log to a flipped bit while nobody asks for anything. No new entry will
-# ever carry the leader's help along: its heartbeats alone must find out what is missing, bring it,
-# and let the member vote again.
+# A flipped bit costs a member part of its log while no client writes. No new entry will trigger the
+# repair, so the leader's heartbeats alone must find the missing entries, deliver them, and let the
+# member vote again.
 name: repair in silence
 story: Clients fall silent, then a bit flips on a leader's disk. Heartbeats alone must repair the member before anybody writes again.
 cluster: { voters: 3 }

@@ -1,7 +1,8 @@
 # The logs are so short that a flipped bit often hits their last record. That looks like a write
-# that a power loss has torn, but it was acknowledged: only the witness file tells the two apart.
+# torn by a power loss, but it was acknowledged. Only the tail marker (`WITNESS`) tells the two
+# apart.
 name: rotten tail
-story: A bit flips in the newest record of a log. The member must not take it for a write that never ended.
+story: A bit flips in the newest record of a log. The member must not mistake it for a torn write.
 cluster: { voters: 5 }
 bytes: true
 workload: { kind: none, for: 4s }

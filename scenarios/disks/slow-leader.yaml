@@ -1,6 +1,6 @@
-# The leader's disk is slow, not slow enough to be noticed as stuck; one follower is away. Every
-# write needs the leader's own copy, and its copy is not there before it is durable. A leader that
-# counts what it has only in memory (or answers before the fsync) loses it in the crash.
+# The leader's disk is slow, but not slow enough to count as stalled, and one follower is down.
+# Every write therefore needs the leader's own durable copy. A leader that counts what it has only
+# in memory, or answers before the fsync, loses the write in the crash.
 name: slow leader
 story: The leader's own disk is the slowest of the quorum. It does not count itself before its write is durable.
 cluster: { voters: 3 }

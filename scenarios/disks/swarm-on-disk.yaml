@@ -1,7 +1,7 @@
-# The swarm, with the state of every member on disk. Besides the faults that the seed draws, a
-# member loses power during each kind of write to its state, if the run comes to one.
+# The swarm, with every member's state on disk. Besides the faults that the seed draws, a member
+# loses power during each kind of write to its state that the run reaches.
 name: swarm on disk
-story: Whatever the seed says, and power fails while the state is being written. Every member comes back with the state of one index.
+story: Random faults, plus power failures while the state is being written. Every member must recover the state of a single index.
 swarm: all
 cluster: { state: disk }
 faults:

@@ -1,5 +1,5 @@
-# Members lose power while writes are under way, and the last records are torn. A torn tail is cut;
-# what was acknowledged is before it.
+# Members lose power during writes, which tears the last records. Recovery truncates a torn tail,
+# and everything acknowledged comes before it.
 name: torn tails
 story: Writes are torn at crashes. Recovery tells a torn tail from damage, and nothing acknowledged is in the tail.
 cluster: { voters: 3 }

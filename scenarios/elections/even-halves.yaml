@@ -1,7 +1,7 @@
-# Four voters, cut into halves. Two of four are no majority: neither half may elect a leader or
-# commit anything (a quorum that is off by one for even sizes lets both do it).
+# Four voters are split into halves. Two of four are not a majority, so neither half may elect a
+# leader or commit anything. A quorum that is off by one for even sizes would let both do so.
 name: even halves
-story: Four voters fall apart into two and two. Nobody decides anything until they are together again.
+story: Four voters are split two and two. Nothing may be decided until the partition heals.
 cluster: { voters: 4, raft: { checkQuorum: false } }
 workload: { kind: kv, clients: 6, rate: 60, for: 14s }
 faults:

@@ -1,10 +1,9 @@
-# Followers are told that their leader's process is gone: sometimes it is (its connection broke, and
-# nobody listens there any more), sometimes a firewall answered for a leader that lives and goes on
-# acknowledging. Where it is, they must elect at once; where it is not, the worst that may come of
-# it is an election. Under leases the word counts for nothing
-# (scenarios/reads/lease-and-false-alarms.yaml).
+# Followers are notified that the leader's process has ended. Sometimes that is true, and they must
+# elect at once. Sometimes a firewall refused the connection while the leader keeps working, which
+# may cost at most an election. Under leases such reports are ignored
+# (reads/lease-and-false-alarms.yaml).
 name: false alarms
-story: Word comes that the leader is gone, now true, now false. Nothing acknowledged may be lost, and two leaders must not both commit.
+story: The leader is reported down, truly or falsely. Nothing acknowledged may be lost, and two leaders must not both commit.
 cluster:
   {
     voters: 5,

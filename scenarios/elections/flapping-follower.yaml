@@ -1,5 +1,5 @@
-# A follower is cut off again and again and campaigns each time it is alone. With PreVote its return
-# must not depose a leader that everyone else hears (dissertation 9.6).
+# A follower is cut off repeatedly, and campaigns each time. With PreVote, its return must not
+# depose a leader that all others can reach (dissertation 9.6).
 name: flapping follower
 story: A follower comes and goes. The cluster must not change its leader each time it returns.
 cluster: { voters: 3, raft: { preVote: true, checkQuorum: true } }

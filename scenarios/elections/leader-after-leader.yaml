@@ -1,8 +1,8 @@
-# Each leader crashes as soon as it leads, before anything of its term is committed (the window of
-# Figure 8), with its unsynced writes torn. Entries of several terms lie about on different members;
-# the committed ones must survive all of it.
+# Each leader crashes before it commits anything in its term (the window of Figure 8), with its
+# unsynced writes torn. Entries of several terms end up on different members, and the committed ones
+# must survive.
 name: leader after leader
-story: One leader after another crashes in the moment it is elected. What was acknowledged before stays.
+story: One leader after another crashes as soon as it is elected. Acknowledged writes must survive.
 cluster: { voters: 5 }
 workload: { kind: kv, clients: 4, rate: 60, for: 16s }
 faults:

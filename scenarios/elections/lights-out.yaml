@@ -1,7 +1,6 @@
-# The building loses power, twice, while writes are under way; everybody comes back at slightly
-# different times.
+# The whole site loses power twice, during writes. The members restart at slightly different times.
 name: lights out
-story: All members lose power at once, with unsynced data torn. What was acknowledged is there when they are back.
+story: All members lose power at once, with unsynced data torn. Acknowledged writes must survive.
 cluster: { voters: 5 }
 workload: { kind: kv, clients: 6, rate: 80, for: 14s }
 faults:

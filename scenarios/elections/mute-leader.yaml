@@ -1,7 +1,7 @@
-# The leader hears everyone but nobody hears it. The others elect another one; the old leader learns
-# of the new term from the messages that still reach it, and must not go on counting on its own.
+# The leader receives messages, but all that it sends is lost. The others elect a new leader. The
+# old one learns the new term from their messages, and must step down.
 name: mute leader
-story: Nobody hears the leader any more, while it hears everyone. The others go on without it and it follows.
+story: The leader's messages are lost, but it still receives. The others elect a new leader, and it follows.
 cluster: { voters: 5 }
 workload: { kind: kv, clients: 4, rate: 60, for: 14s }
 faults:

@@ -1,7 +1,7 @@
-# n3 is preferred, and n2 after it. Whoever leads hands over to them when they have every entry; a
-# preferred member that dies delays no election for long.
+# n3 has the highest priority, then n2. A leader hands over to them once they have every entry. A
+# preferred member that dies must not delay an election for long.
 name: preferred leader
-story: Two members are preferred as leader, and come and go. Each takes over when it has caught up, and nothing is lost on the way.
+story: Two members are preferred as leader, and come and go. Each takes over once it has caught up, and nothing is lost.
 cluster: { voters: 3, priorities: { n2: 1, n3: 2 } }
 workload: { kind: kv, clients: 6, rate: 80, for: 14s }
 faults:

@@ -1,8 +1,8 @@
-# Election timeouts that hardly differ, and operators who order several members to campaign at the
-# same instant: votes split, terms race upward, at most one leader in each (S1), and in the end
-# there is one (section 5.2's randomized timeouts).
+# Election timeouts hardly differ, and operators order several members to campaign at once. Votes
+# split and terms rise quickly. Each term has at most one leader (S1), and randomized timeouts must
+# eventually elect one (section 5.2).
 name: split votes
-story: Everybody campaigns at once, several times. There is never a second leader in a term, and soon there is one.
+story: All members campaign at once, several times. No term has two leaders, and one is soon elected.
 cluster: { voters: 5, raft: { preVote: false, electionTimeout: [150, 165] } }
 network: { latency: 10ms }
 workload: { kind: kv, clients: 4, rate: 50, for: 14s }

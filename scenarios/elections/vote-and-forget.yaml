@@ -1,8 +1,8 @@
-# A member grants its vote and loses power while the vote is being written. If the vote left before
-# it was durable, the member can vote a second time in the same term after its restart, and two
-# leaders share a term (S1, S10).
+# A member grants its vote, and loses power while the vote is being written. If it sent the vote
+# before that was durable, it could vote again in the same term after its restart, and two leaders
+# would share a term (S1, S10).
 name: vote and forget
-story: Members crash while they are voting, and campaigns go on around them. Nobody votes twice in a term.
+story: Members crash while they vote, and campaigns continue. No member may vote twice in a term.
 cluster: { voters: 3, raft: { preVote: false, electionTimeout: [150, 200] } }
 disk: { fsync: 10ms, crash: { kept: 0, dropped: 1, torn: 0 } }
 workload: { kind: kv, clients: 3, rate: 40, for: 14s }

@@ -1,8 +1,8 @@
-# Keys that live for a moment, on members whose clocks disagree: one is ten seconds ahead, one
-# drifts, the leader's stands still and jumps. What expires goes at one place of the log for
-# everybody, by the stamps of its entries, and no clock of a member has a say in it.
+# Short-lived keys on members whose clocks disagree: one is ten seconds ahead, one drifts, and the
+# leader's freezes and jumps. A key expires at the same log index on every member, by the timestamps
+# of the entries and not by any member's clock.
 name: gone for everybody at once
-story: Keys expire while clocks disagree and leaders change. A key must be there until its deadline by cluster time, and gone from then on, whoever is asked.
+story: Keys expire while clocks disagree and leaders change. On every member, a key must exist exactly until its deadline in cluster time.
 cluster: { voters: 3, snapshot: { everyEntries: 50, keep: 5 } }
 clocks:
   n1: { offset: 10s, drift: 300ppm }

@@ -1,8 +1,8 @@
-# While nobody writes, the log is all that a restarted member knows of the time. Members restart in
-# such silences while a key waits to expire; then clients write through followers, and restarted
-# members lead.
+# While no client writes, a restarted member knows the time only from its log. Members restart
+# during such idle periods while a key waits to expire. Then clients write through followers, and
+# the restarted members lead.
 name: restarts in a quiet cluster
-story: Members restart while no client writes. Nothing may expire early afterwards, and the silence must not be lost.
+story: Members restart while no client writes. Nothing may expire early afterwards, and the idle time must still count.
 cluster:
   voters: 3
   raft: { forwardProposals: true, electionTimeout: [100ms, 200ms], heartbeatInterval: 20ms }

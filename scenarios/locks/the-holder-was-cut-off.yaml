@@ -1,6 +1,6 @@
-# Clients take locks, write under their protection, and are cut off or answered late meanwhile.
-# Their locks expire and go to others; when they are back, they do not know it and write on. None of
-# that may take effect.
+# Clients take locks and write under them, while they are cut off or answered late. Their locks
+# expire and pass to others, but they keep writing when they return. None of those writes may take
+# effect.
 name: the holder was cut off
 story: Locks expire while their holders are cut off and leaders change. A write under a lock takes effect only while its holder has the lock, whatever the holder believes.
 cluster: { voters: 3, snapshot: { everyEntries: 50, keep: 5 } }

@@ -1,6 +1,6 @@
-# The operator's classic mistake: the disk is gone, and the member is started again under its old id
-# over an empty directory. It could vote a second time in a term, and acknowledge what it does not
-# have. Its incarnation gives it away: MEMBER_WIPED.
+# A classic operator error: a disk is lost, and the member is restarted under its old id with an
+# empty directory. It could vote twice in a term, and acknowledge entries that it lacks. Its new
+# incarnation reveals it (MEMBER_WIPED).
 name: back without memory
 story: A member returns under its old id with an empty disk. It is refused until it is replaced properly.
 cluster: { voters: 3 }

@@ -1,6 +1,5 @@
 # {n1 n2 n3} becomes {n1 n4 n5} through a joint configuration that is left only later. Meanwhile the
-# old majority n2 n3 is cut off. The new majority alone may decide nothing, and neither may the old
-# one alone.
+# old majority, n2 and n3, is cut off. Neither majority may decide anything alone.
 name: both majorities
 story: While joint, the old and the new majority are separated. Neither can decide without the other.
 cluster: { voters: 3, raft: { checkQuorum: false } }

@@ -1,7 +1,7 @@
-# Several operators, none knowing of the others, ask for changes at the same instant, again and
-# again. One is in flight at a time.
+# Several independent operators repeatedly request changes at the same instant. Only one change may
+# be in progress at a time.
 name: concurrent changes
-story: Several membership changes are asked for at once. They happen one after another, or are refused with a reason.
+story: Several membership changes are requested at once. They happen one after another, or are refused with a reason.
 cluster: { voters: 3 }
 workload: { kind: kv, clients: 4, rate: 50, for: 18s }
 faults:

@@ -1,6 +1,6 @@
-# A joint change is under way when its leader crashes. The next one finds a joint configuration in
-# its log that it did not ask for, and must be able to leave it (dissertation 4.3); until then every
-# decision needs both majorities.
+# The leader crashes during a joint change. The next leader finds the joint configuration in its
+# log, and must be able to leave it (dissertation 4.3). Until then every decision needs both
+# majorities.
 name: joint leader crash
 story: The leader of a joint change crashes in the middle of it. The next leader finishes the change.
 cluster: { voters: 3 }

@@ -1,7 +1,7 @@
-# As late-vote, but the member that loses its disk is none of the first: it took the place of n5, so
-# only configurations ever bound its id.
+# Like late-vote, but the member that loses its disk is not an initial one. It replaced n5, so only
+# configuration entries ever bound its id to a disk.
 name: late vote of a newcomer
-story: A member that joined later votes without its memory and is replaced before the vote arrives. It is not listened to.
+story: A member that joined later votes after losing its disk, and is replaced before the vote arrives. The vote must not count.
 cluster: { voters: 5, raft: { preVote: false, checkQuorum: false, electionTimeout: [1000, 2000] } }
 network: { latency: 2ms }
 bytes: true

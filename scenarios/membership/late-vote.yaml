@@ -1,8 +1,8 @@
-# n5 has lost its disk and votes under its old id. Its vote for n2 is slow, and by the time it
-# arrives n2 leads and n5 has been replaced: no configuration binds that id any more, and still
-# nobody may listen to it.
+# n5 has lost its disk and votes under its old id. By the time its slow vote for n2 arrives, n2
+# leads and n5 has been replaced. No configuration binds that id any more, but its messages must
+# still be ignored.
 name: late vote
-story: A member without its memory votes and is replaced before the vote arrives. It is not listened to.
+story: A member votes after losing its disk, and is replaced before the vote arrives. The vote must not count.
 cluster: { voters: 5, raft: { preVote: false, checkQuorum: false, electionTimeout: [1000, 2000] } }
 network: { latency: 2ms }
 bytes: true

@@ -1,7 +1,7 @@
-# {1,2} becomes {2}: leader n1 removes itself, has that entry alone, and crashes. n2 cannot win
-# without n1's vote, and n1 will not vote for a shorter log: so n1, though it is not in its own
-# latest configuration, has to campaign, win with n2's vote alone, and hand the entry over
-# (dissertation 4.2.2). A member that only campaigns when it counts deadlocks here.
+# {1,2} becomes {2}: the leader n1 removes itself, and crashes while only it has that entry. n2
+# needs n1's vote, and n1 will not vote for a shorter log. So n1 must campaign although it is not in
+# its own latest configuration, win with n2's vote, and replicate the entry (dissertation 4.2.2). If
+# only voters campaigned, this would deadlock.
 name: leader removes itself
 story: In a cluster of two the leader removes itself and crashes before the other one knows. They must not deadlock.
 cluster: { voters: 2 }

@@ -1,5 +1,5 @@
-# The leader and both learners on one side, the other two voters on the other. Three copies, but one
-# vote: nothing may be committed there.
+# The leader and both learners are on one side of a partition, and the other two voters on the
+# other. The leader's side has three copies but one vote, so it may commit nothing.
 name: learners do not count
 story: A leader alone with two learners has three copies and one vote. It decides nothing.
 cluster: { voters: 3, learners: 2, raft: { checkQuorum: false } }

@@ -1,7 +1,7 @@
 # One after another two of five members lose their disks. Each is replaced by a new member under a
 # new id; the lost ids never answer again.
 name: lost disk
-story: Disks are lost for good. New members take the places, and nobody votes under a dead id.
+story: Disks are lost for good, and new members replace the old ones. No member may vote under a lost id.
 cluster: { voters: 5 }
 bytes: true
 workload: { kind: kv, clients: 4, rate: 60, for: 20s }

@@ -1,7 +1,7 @@
-# An operator types the wrong id, or forgets a step. The members must answer why not, and change
-# nothing.
+# An operator types the wrong id, or forgets a step. The members must refuse with a reason, and
+# change nothing.
 name: mistaken requests
-story: Operators ask for impossible changes of members. Each is refused, and nothing changes.
+story: Operators request impossible membership changes. Each is refused, and nothing changes.
 cluster: { voters: 3 }
 workload: { kind: kv, clients: 4, rate: 50, for: 18s }
 faults:

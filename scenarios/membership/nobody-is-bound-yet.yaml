@@ -1,9 +1,9 @@
-# The first members of a cluster are named by flags, and flags survive the loss of a disk. While
-# they still meet, one of them forgets everything and comes again with the same flags: n1 has
-# written down its old disk, n3 only its new one. Neither ever becomes a voter; the others go on as
-# soon as they have met.
+# The initial members are named by flags, which survive the loss of a disk. During bootstrap, one of
+# them loses its disk and restarts with the same flags: n1 has recorded its old incarnation, and n3
+# only its new one. Neither incarnation may become a voter. The other members continue once they
+# have met.
 name: nobody is bound yet
-story: A first member forgets everything while the cluster is being founded. What it says under its new disk is not taken for its own.
+story: An initial member loses its disk during bootstrap. Its new incarnation must not be taken for the old one.
 cluster:
   { voters: 3, unbound: true, raft: { electionTimeout: [1000, 2000], heartbeatInterval: 400 } }
 network: { latency: 5ms }

@@ -1,7 +1,6 @@
-# Each founder is replaced, one after the other, the leader among them, while clients go on. In the
-# end nobody is left who was there at the beginning.
+# Each initial member is replaced in turn, including the leader, while clients keep working.
 name: replace everyone
-story: All three founders are replaced one by one under load. The data outlives them.
+story: All three initial members are replaced one by one under load. The data must survive.
 cluster: { voters: 3 }
 workload: { kind: kv, clients: 4, rate: 60, for: 20s }
 faults:

@@ -1,7 +1,6 @@
-# A rolling upgrade with a change of mind: every restart brings another version, and faults come
-# between.
+# A rolling upgrade with rollbacks: every restart brings another version, with faults in between.
 name: upgraded one by one
-story: Members return from each restart as the next version, or as the one before. No lease rests on an older one; once all run the newer version the feature level rises, and a member that is taken back after that stops, and says why.
+story: Members restart with the newer or the older version. No lease may rely on an older one. Once all run the newer version the feature level rises, and a member that is then rolled back stops and says why.
 cluster:
   voters: 3
   learners: 1

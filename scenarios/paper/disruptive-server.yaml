@@ -1,8 +1,7 @@
-# Dissertation 4.2.3: a removed server that was never told goes on campaigning with ever higher
-# terms. It must not depose the leader of a cluster it does not belong to any more (vote stickiness,
-# PreVote).
+# Dissertation 4.2.3: a server that never learned of its removal keeps campaigning with ever higher
+# terms. It must not depose the leader of its former cluster (vote stickiness, PreVote).
 name: disruptive server
-story: A removed member that does not know it keeps campaigning. The cluster goes on undisturbed.
+story: A removed member that does not know it keeps campaigning. The cluster must not be disturbed.
 cluster: { voters: 4 }
 workload: { kind: kv, clients: 4, rate: 60, for: 14s }
 faults:

@@ -1,8 +1,8 @@
-# Figure 7 again, with one entry a message and one message in flight, and the connection to each
-# follower cut once while its log is being brought in line. A follower that answers late about a
-# place the leader has passed must not send it back (or worse, forward).
+# Figure 7 with one entry per message and one message in flight. The connection to each follower is
+# cut once while its log is being repaired. A late answer about an index that the leader has passed
+# must not move its progress back or forward.
 name: figure 7, one entry a message
-story: The six followers of Figure 7 are brought in line one entry at a time, over links that fail meanwhile.
+story: The logs of the six followers in Figure 7 are repaired one entry at a time, over links that fail meanwhile.
 cluster:
   voters: 7
   raft:

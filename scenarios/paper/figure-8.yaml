@@ -6,7 +6,7 @@
 # and NOT committed. (d) n1 crashes; n5 leads again by the votes of n3 and n4, and overwrites index
 # 2 everywhere. A leader that had committed index 2 in (c) by counting has lost a committed entry.
 name: figure 8
-story: An entry of an old term is on a majority and is overwritten all the same. Nobody may have called it committed.
+story: An entry of an old term is on a majority and is still overwritten. No member may have considered it committed.
 cluster:
   voters: 5
   raft:

@@ -30,4 +30,4 @@ faults:
   - { at: 5s, partition: { groups: [[n1, n4, n5], [n2, n3]] }, for: 2s }
   - { at: 5100ms, campaign: n1 }
   - { at: 5300ms, campaign: n1 }
-  # Together again: whoever is ahead brings the others in line.
+  # Together again: the member that is ahead repairs the logs of the others.

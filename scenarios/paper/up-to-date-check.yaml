@@ -1,6 +1,6 @@
-# Section 5.4.1: n3 gets no entries any more, but it may campaign and its requests arrive. It asks
-# for votes again and again with a log that lacks what was committed; whoever has more must refuse
-# it, or the next leader does not know what the last one promised.
+# Section 5.4.1: n3 receives no more entries, but its vote requests still arrive. It keeps
+# campaigning with a log that lacks committed entries. Members with a more complete log must refuse
+# it, or those entries would be lost.
 name: up-to-date check
 story: A member without the latest entries keeps campaigning. It is never elected.
 cluster: { voters: 3, raft: { preVote: false, checkQuorum: false } }

@@ -1,7 +1,7 @@
-# A leader is cut off from its peers but not from its clients, who go on reading from it. Without a
-# round of its quorum it may answer nothing (dissertation 6.4): the others have written on.
+# A leader is cut off from its peers, but clients keep reading from it. The others accept new
+# writes, so it may answer nothing without confirmation from a quorum (dissertation 6.4).
 name: deposed leader
-story: Clients keep asking a leader that has been deposed without knowing. It answers nothing that is not true any more.
+story: Clients keep asking a leader that does not know that it was deposed. It must not return stale data.
 cluster: { voters: 5, raft: { checkQuorum: false } }
 workload:
   {

@@ -1,9 +1,9 @@
-# The leader's clock runs as slow as the bound allows and the others' as fast. It is cut off, and
-# just when the next leader is elected many clients read under its lease, while others write
-# elsewhere: the lease must be over by then. One that ignores drift, or is counted from the receipt
-# of its round, is about a tenth of an election timeout too long here.
+# The leader's clock runs as slow as the bound allows, and the others' as fast. The leader is cut
+# off. Just as the next one is elected, many clients read under the old lease while others write
+# elsewhere, so the lease must have expired. A lease that ignores drift, or starts when its round is
+# answered, is about a tenth of an election timeout too long here.
 name: lease and drift
-story: The slowest leader and the fastest followers within the bound. The lease is over before the next leader is there.
+story: The leader's clock is slow and the followers' are fast, within the bound. The lease must expire before the next leader is elected.
 cluster:
   voters: 3
   raft:

@@ -1,9 +1,9 @@
-# A lease rests on followers that listen to nobody else for an election timeout after they heard the
-# leader. Word that its process is gone may be false (a firewall that answers for it), so under
-# leases it must not free them: else they elect another while the old leader, cut off from them but
-# not from its clients, goes on reading from its own memory.
+# A lease relies on followers refusing other candidates for an election timeout after they heard
+# from the leader. A report that the leader's process has ended may be false, so it must not release
+# them. Otherwise they would elect a new leader while the old one, still reachable by clients, keeps
+# serving reads.
 name: lease and false alarms
-story: The leader is cut off from the others and they are told that it is gone, while clients go on reading under its lease. No read may be stale.
+story: The leader is cut off and reported down, while clients keep reading under its lease. No read may be stale.
 cluster:
   {
     voters: 3,

@@ -1,7 +1,7 @@
-# As in lease-and-drift, with a timeout ten times as long: a lease whose length is right for small
-# drift bounds only is 45 ms too long here.
+# Like lease-and-drift, with a timeout ten times as long. A lease whose length is right only for
+# small drift bounds is 45 ms too long here.
 name: lease and much drift
-story: A long lease under clocks that stray far. It is over before the next leader is there, for any bound on drift.
+story: A long lease under clocks with a large drift. For any drift bound, it must expire before the next leader is elected.
 cluster:
   voters: 3
   raft:

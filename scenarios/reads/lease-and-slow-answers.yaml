@@ -1,7 +1,7 @@
-# Everything is fast but the answers to n1, which leads: they take a tenth of a second. Its lease
-# counts from when it asked, not from when it heard, since that is when the others' promises began.
+# Everything is fast except the answers to the leader n1, which take 100 ms. Its lease must start
+# when it sent the round, not when the answers arrived, since the followers' promises began earlier.
 name: lease and slow answers
-story: The leader hears late that its lease was renewed. It counts from when it asked.
+story: The answers that renew a lease arrive late. The lease must count from when the leader asked.
 cluster:
   voters: 3
   raft: { electionTimeout: [1000, 1020], heartbeatInterval: 50, preVote: false, leaseReads: true }

@@ -1,7 +1,8 @@
-# A leader hands over while it holds a lease, and hears nothing of what follows. TimeoutNow lets the
-# heir be elected against everybody's promise, so the lease has to be given up before it is sent.
+# A leader hands over while it holds a lease, and receives nothing afterwards. TimeoutNow lets the
+# successor win despite the voters' promises, so the leader must give up its lease before sending
+# it.
 name: lease and transfer
-story: Leadership is handed over under lease reads, and the old leader does not hear of its success. Its lease is over all the same.
+story: Leadership is transferred under lease reads, and the old leader never learns the result. Its lease must still have ended.
 cluster:
   { voters: 3, raft: { leaseReads: true, electionTimeout: [500, 1000], heartbeatInterval: 50 } }
 network: { latency: 500us }

@@ -1,8 +1,8 @@
-# No clock drifts, but each shows whole milliseconds only: the leader's lease ends when its own
-# clock says so, and the others' promise when theirs do, which show nearly a millisecond more. The
-# network is so fast that the next leader answers a write within that millisecond.
+# No clock drifts, but each shows only whole milliseconds. The lease ends by the leader's clock, and
+# the promises by the followers' clocks, which may be nearly a millisecond ahead. The network is so
+# fast that the next leader answers a write within that millisecond.
 name: lease to the millisecond
-story: Clocks that show whole milliseconds disagree by up to one. The lease is over before the next leader answers anybody.
+story: Clocks that show whole milliseconds disagree by up to one. The lease must expire before the next leader answers a client.
 cluster:
   voters: 3
   raft:
@@ -28,7 +28,7 @@ workload:
   for: 10s
 faults:
   - { at: 1500ms, campaign: n1 }
-  # The last that the others hear is a heartbeat.
+  # The last message that the others receive is a heartbeat.
   - { at: 2840ms, client-storm: 0, for: 1030ms }
   - { at: 2950ms, partition: { around: n1 }, for: 1200ms }
   - { at: 3880ms, client-storm: 100, for: 40ms }

@@ -1,7 +1,7 @@
-# A new leader knows every committed entry but not yet which of them are committed. Until the first
-# entry of its own term is, it may not answer reads (ReadIndex before the term's first commit).
+# A new leader has every committed entry, but does not yet know which are committed. It may not
+# answer reads (ReadIndex) until it has committed the first entry of its own term.
 name: new leader
-story: Leaders change often and readers ask at once. Nobody reads a past that is over.
+story: Leaders change often, and clients read immediately. No read may be stale.
 cluster: { voters: 5 }
 workload: { kind: kv, clients: 12, rate: 150, keys: 2, mix: { get: 6, put: 4 }, for: 14s }
 faults:

@@ -1,10 +1,9 @@
-# Answers to n1, which leads, take a quarter of a second, and no clock protects it: the others may
-# elect n2 in the next moment. A round whose echoes are still under way proves that n1 led when it
-# began, and nothing for a read that came later: by then n2 may have answered a write. Clients reach
-# only n1 for a while before each election. Then the requests of some are lost, so that these ask
-# somebody else in time.
+# Answers to the leader n1 take 250 ms, and without leases the others may elect n2 at any moment. A
+# round proves only that n1 led when the round began. It proves nothing for a later read, since n2
+# may have answered a write by then. Before each election, clients reach only n1 for a while. Then
+# the requests of some are lost, so that they try another member in time.
 name: slow echoes
-story: The echoes of a round are slow. Reads that arrive meanwhile wait for the next round.
+story: The answers to a heartbeat round are slow. Reads that arrive meanwhile must wait for the next round.
 cluster:
   voters: 3
   raft:

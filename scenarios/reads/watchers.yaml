@@ -1,6 +1,6 @@
 # Clients watch the keys that others write, and most of them know only one address at first.
 name: watchers
-story: Members crash and return by snapshots under clients that watch. A watch misses no change, or is told that it has ended.
+story: Members crash and catch up by snapshots while clients watch. A watch misses no change, or is notified that it has ended.
 cluster: { voters: 3, snapshot: { everyEntries: 10, keep: 0 } }
 workload: { kind: kv, clients: 6, rate: 40, watchers: 100%, newcomers: 100%, for: 8s }
 faults:

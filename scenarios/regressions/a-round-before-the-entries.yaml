@@ -1,8 +1,10 @@
-# Found by swarm seed 76 with the state on disk, and shrunk. A follower with its snapshot refuses a
-# round that says nothing of its log, and the answer to the next round follows at once. S22 demanded
-# entries in between. Failed under seeds 76.
+# A follower with its state on disk has installed a snapshot. It refuses a round that says nothing
+# about its log, and its answer to the next round follows at once. The leader need not send entries
+# in between (S22).
+#
+# Seeds: 76
 name: a round before the entries
-story: A member has installed its snapshot and refuses a bare round. The leader sends entries after the next answer, which tells it more.
+story: A member has installed its snapshot and refuses an empty round. The leader sends entries after the next answer.
 cluster:
   {
     learners: 1,

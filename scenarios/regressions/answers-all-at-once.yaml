@@ -1,5 +1,5 @@
-# A newcomer loads a snapshot for a while, acknowledges nothing, and is paused. When it wakes up, it
-# answers all heartbeats that waited. The leader had one new entry by then, and sent it again after
+# A new member acknowledges nothing while it loads a snapshot, and is paused. When it resumes, it
+# answers all waiting heartbeats. The leader has one new entry by then, and must not resend it after
 # each answer.
 name: answers all at once
 story: A member that may not acknowledge yet wakes up and answers many heartbeats at once. The leader sends it the next entries once, and not after each answer.

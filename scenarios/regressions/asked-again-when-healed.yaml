@@ -1,12 +1,10 @@
-# Found by swarm seed 70877 (L4). An operator asks for a joint change that is to be left on request,
-# of a leader that does not live to answer: when the cluster is healed without it, the operator asks
-# its successor again. The liveness phase looked for a joint configuration to leave on the
-# operator's behalf at a moment when the newcomer did not follow yet, so that nobody counted as
-# leader, and never again. The core did what it promises: it leaves such a one when it is told to.
-# The operator asks now whenever one comes into force (sim/src/raft/liveness.ts). Failed under seeds
-# 155.
+# An operator requests a joint change that must be left explicitly, but the leader dies before it
+# answers. After healing, the operator asks its successor, and the joint configuration comes into
+# force late. The liveness phase must ask to leave it whenever that happens (L4).
+#
+# Seeds: 155
 name: asked again when healed
-story: An operator wants a joint change of a leader that does not live to answer. The cluster is healed, the next leader is asked again, and the change begins and ends.
+story: The leader dies before it answers a request for a joint change. After healing the next leader is asked, and the change completes.
 cluster:
   {
     voters: 4,

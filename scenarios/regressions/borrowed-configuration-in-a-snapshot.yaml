@@ -1,6 +1,8 @@
-# A member loses its snapshot, and starts with that one's configuration in place of the first. It
-# gets the log from index 1 on, and took a snapshot before the first change of members, with the
-# configuration that it had borrowed. Failed under seeds 5869.
+# A member loses its snapshot, and starts with that snapshot's configuration instead of the initial
+# one. It receives the log from index 1. A snapshot before the first membership change must not
+# record the borrowed configuration.
+#
+# Seeds: 5869
 name: borrowed configuration in a snapshot
 story: A member takes no snapshot before it knows which configuration was in force there.
 cluster:

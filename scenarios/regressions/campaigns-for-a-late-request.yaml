@@ -1,7 +1,9 @@
-# A voter with an older log and term asks a member that it needs, which therefore campaigns at once.
-# S26 took its new deadline for giving way. Failed under seeds 4551.
+# A voter with an older log and term asks for the vote of a member that it needs, which therefore
+# campaigns at once. That member's new deadline must not count as postponing its election (S26).
+#
+# Seeds: 4551
 name: campaigns for a late request
-story: An election that begins is not put off.
+story: A member that starts an election does not count as postponing it.
 cluster:
   {
     learners: 1,

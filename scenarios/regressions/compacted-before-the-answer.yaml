@@ -1,8 +1,10 @@
-# Members that load a snapshot only say which entries they have. The leader compacted its log while
-# such an answer was on its way, no longer knew its own question, and sent the next snapshot instead
-# of the entries after it. Failed under seeds 18, 35, 49, 70.
+# A member that is loading a snapshot only reports which entries it has. The leader compacts its log
+# while such an answer is in flight. It must then send the entries that follow, not another
+# snapshot.
+#
+# Seeds: 18, 35, 49, 70
 name: compacted before the answer
-story: The leader compacts its log between a question and the answer of a member that may not acknowledge yet. It still understands the answer.
+story: The leader compacts its log between a probe and the answer of a member that may not acknowledge yet. It must still understand the answer.
 cluster:
   voters: 5
   state: mixed

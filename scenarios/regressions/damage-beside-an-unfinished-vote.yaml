@@ -1,10 +1,7 @@
-# Found by swarm (seeds 224, 2171 and 2241 of their day): S10, a member restarted with "an older
-# term than was durable". A member loses power while it writes a vote, and bytes of its older log
-# have rotted: it comes back with a repair to do and without that vote, which nobody was told of.
-# The rule saw that the log was not what it had been, took every write under way for kept, and asked
-# for it.
+# A member loses power while it writes a vote, and older parts of its log are damaged. It restarts
+# under repair and without that vote, which it never sent. The vote must not count as durable (S10).
 name: damage beside an unfinished vote
-story: A member loses power while it writes a vote, and bytes of its log have rotted. The vote was told to nobody and may be missing.
+story: A member with a damaged log loses power while it writes a vote. The vote was never sent, so it may be missing.
 cluster: { voters: 3, raft: { preVote: false, checkQuorum: false } }
 bytes: true
 workload: { kind: kv, clients: 4, rate: 40, for: 16s }

@@ -1,9 +1,8 @@
-# Found by swarm (seed 682 of its day): S11, a member declared its disk damaged, though nothing had
-# been done to it. Here seed 1 shows it. A write fails and leaves half a record. Before the member
-# stops, it gives up an old snapshot, and the store wrote the deletions of its chunks behind that
-# half. A torn end that something intact follows is damage, so the next start began a repair.
+# A failed write leaves half a record, just before the member discards an old snapshot. The store
+# must not write the deletions after that half: a torn record followed by intact ones counts as
+# damage, and would start a needless repair (S11). Seed 1 builds this situation.
 name: deleted after a failed write
-story: A write fails while old snapshots are being deleted. The member must stop without writing again, and find its disk whole.
+story: A write fails while old snapshots are being deleted. The member must stop without writing again, and find its disk intact.
 cluster:
   voters: 3
   raft: { snapshotChunkBytes: 32 }

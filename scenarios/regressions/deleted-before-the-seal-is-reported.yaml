@@ -1,6 +1,8 @@
-# The store deletes entries for a new snapshot before the member hears that it is sealed. A leader
-# that read them for a follower took that for a bad disk, and gave up the log on it (S8). Failed
-# under seeds 12043.
+# The store deletes entries for a new snapshot before the member learns that it is sealed. A leader
+# that reads those entries for a follower must not mistake that for a bad disk and abandon its
+# stored log (S8).
+#
+# Seeds: 12043
 name: deleted before the seal is reported
 story: A leader reads entries for a follower from its disk while its next snapshot is being sealed.
 cluster:

@@ -1,5 +1,7 @@
-# An own snapshot named entries as stored that an earlier snapshot had deleted. A leader then failed
-# to read them, and gave up the log on its disk (S8). Failed under seeds 44~7.
+# A member's own snapshot must not list entries as stored that a received snapshot has deleted. As a
+# leader it would fail to read them, and abandon its stored log (S8).
+#
+# Seeds: 44~7
 name: deleted entries counted on
 story: A member takes a snapshot right after it has received one.
 cluster:

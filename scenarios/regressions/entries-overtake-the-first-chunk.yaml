@@ -1,6 +1,7 @@
 # A member with an empty state on disk commits its first entry while it writes a chunk of a
-# snapshot. It gave the snapshot up, but its core waited for that chunk for ever. Failed under seeds
-# b/676+vary833516.
+# snapshot. It abandons the snapshot, and its core must not keep waiting for that chunk.
+#
+# Seeds: b/676+vary833516
 name: entries overtake the first chunk
 story: A follower answers the chunks that are sent again.
 cluster:

@@ -1,9 +1,10 @@
-# Found by swarm seed 15098 (L1). Timeouts differ by no more than a message takes, and nobody asks
-# for pre-votes. Two of the healed voters do not know the latest configuration, cannot win, and were
-# first to campaign in every term. A member that has voted for a candidate with an older log now
-# gives way to a better one (packages/core/src/election.ts). Failed under seeds 10, 16, 20.
+# Election timeouts differ by less than a message's latency, and PreVote is off. Two healed voters
+# lack the latest configuration and cannot win, but campaign first in every term. A member that
+# voted for a candidate with an older log must give way to a better one (L1).
+#
+# Seeds: 10, 16, 20
 name: first in every term
-story: Two voters miss a change of members. They campaign first in every term, and let the one win that knows of it.
+story: Two voters miss a membership change, and campaign first in every term. The member that knows of the change must still win.
 cluster: { voters: 5, raft: { preVote: false, electionTimeout: [57, 58] } }
 workload: { kind: none, for: 6s }
 faults:

@@ -1,11 +1,9 @@
-# Found by swarm seed 558 (S15) once the drawing of plans left founders unbound. A cluster is begun
-# by flags, and until a leader had bound the ids in the log, each member held the others to the
-# incarnation that it had heard first, in memory. n2 votes for n1, which leads; n3 has heard nothing
-# yet. Then n2 loses its disk, is started with its old flags, and votes again in the same term, for
-# n3: two leaders in term 1 (S1). Now nobody votes before every first member has written down whom
-# it met under every id (packages/replica/src/membership/bootstrap.ts).
+# A cluster is bootstrapped from flags, so no id is bound to a disk yet. n2 votes for n1, loses its
+# disk, restarts with its old flags, and could vote for n3 in the same term (S1, S15). So no member
+# may vote until every initial member has durably recorded the incarnation that it met under each
+# id.
 name: founder forgotten
-story: A first member votes, loses its disk, and starts with its old flags. Whoever met it before says so, and it never votes again.
+story: An initial member votes, loses its disk, and restarts with its old flags. The members that met it before refuse it, and it never votes again.
 cluster:
   voters: 3
   unbound: true

@@ -1,7 +1,7 @@
-# A follower's disk stays full while nothing else happens. It kept one more answer for every
-# heartbeat.
+# A follower's disk stays full while nothing else happens. It must not queue one more answer for
+# every heartbeat.
 name: full through the night
-story: A disk stays full for long. What the member cannot say until it has written does not pile up.
+story: A disk stays full for a long time. Messages that wait for a write must not pile up.
 cluster: { voters: 3 }
 workload: { kind: kv, clients: 2, rate: 20, for: 30s }
 faults:

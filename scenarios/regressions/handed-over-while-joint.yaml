@@ -1,8 +1,8 @@
-# Members change, and leadership is handed over in the same moment. The joint configuration ended by
-# itself after the target had been told to stand for election: one more entry, which the others had
-# first, so that it could not win.
+# Leadership is transferred during a joint change. The leader must not leave the joint configuration
+# after it has told the target to campaign: the others would get that entry first, and the target
+# could not win.
 name: handed over while joint
-story: Leadership is handed over amid a change of members. The target has every entry there is, and wins.
+story: Leadership is transferred during a membership change. The target has every entry, and wins.
 cluster: { voters: 5 }
 network: { latency: 20ms }
 disk: { fsync: 10ms }

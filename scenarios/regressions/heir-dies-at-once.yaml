@@ -1,7 +1,7 @@
-# Leadership is on its way to a member that dies as soon as it has the old leader's vote.
-# "Transferred" was said at the vote, though another member led in the end, or nobody for a while.
+# The target of a leadership transfer dies as soon as it has the old leader's vote. The transfer
+# must not be reported as complete at the vote, since another member, or none, may lead afterwards.
 name: heir dies at once
-story: The member that is to lead next dies as it wins. Nobody is told that it leads.
+story: The target of a transfer dies as it wins. The transfer must not be reported as successful.
 cluster: { voters: 3 }
 network: { latency: 20ms }
 workload: { kind: kv, clients: 4, rate: 60, for: 10s }

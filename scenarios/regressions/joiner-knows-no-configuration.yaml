@@ -1,5 +1,7 @@
-# A new member has applied entries, but has not got one with a configuration. S22 demanded a
-# snapshot, which it cannot take yet. Failed under seeds 1977~37.
+# A new member has applied entries, but none with a configuration. It cannot take a snapshot yet,
+# and S22 must not demand one.
+#
+# Seeds: 1977~37
 name: joiner knows no configuration
 story: A snapshot needs a configuration.
 cluster: { voters: 1, raft: { preVote: false, maxAppendBytes: 64 }, snapshot: { everyEntries: 1 } }

@@ -1,7 +1,9 @@
-# A transfer ends in the step in which a change of members is refused, and the leader leaves its
-# joint configuration. S23 took that entry for the change. Failed under seeds 4107.
+# In one step a transfer ends, a membership change is refused, and the leader leaves its joint
+# configuration. S23 must not mistake that entry for the refused change.
+#
+# Seeds: 4107
 name: joint left while a change is refused
-story: An entry that follows a refusal is not what was asked for.
+story: An entry that follows a refusal is not the change that was requested.
 cluster:
   {
     voters: 6,

@@ -1,8 +1,8 @@
-# n3 has installed a snapshot, and its answer is lost. Each answer to a heartbeat said that it was
-# there, and the leader did not listen: n3 got no entries for an election timeout, and a write that
-# needed it waited.
+# n3 has installed a snapshot, and its answer is lost. Its answers to heartbeats also show that it
+# has the snapshot. The leader must use them, or n3 gets no entries for an election timeout and
+# writes that need it must wait.
 name: last answer to a snapshot
-story: The answers to a snapshot are lost. The leader sees by any other answer that it is there, and goes on with entries.
+story: The answers to a snapshot are lost. Any other answer shows the leader that it is installed, and entries follow.
 cluster: { voters: 3, snapshot: { everyEntries: 200, keep: 0 } }
 network: { latency: 2ms }
 workload: { kind: kv, clients: 8, rate: 100, mix: { put: 1, get: 0 }, for: 12s }

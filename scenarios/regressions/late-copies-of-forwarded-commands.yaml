@@ -1,8 +1,8 @@
-# A follower forwards a command, the leader commits it and loses its office, and a copy of the
-# message arrives late. The former leader, which no longer looked for copies, answered "not the
-# leader", and the client sent its command again, elsewhere.
+# A follower forwards a command. The leader commits it and is deposed, and then a copy of the
+# message arrives. The former leader must not answer "not the leader", or the client would send its
+# command again elsewhere.
 name: late copies of forwarded commands
-story: Copies of forwarded commands reach a member that led until just now. It does not call rejected what it had appended.
+story: Copies of forwarded commands reach a leader that was just deposed. It must not reject a command that it has appended.
 cluster:
   {
     voters: 3,

@@ -1,7 +1,9 @@
-# A TimeoutNow from before the healing arrives seconds after it. L6 blamed an outsider for the
-# change of leader. Failed under seeds d/364+vary137589+vary74282.
+# A TimeoutNow that was sent before healing arrives seconds after it. L6 must not blame an unhealed
+# member for the change of leader.
+#
+# Seeds: d/364+vary137589+vary74282
 name: late order to campaign
-story: A healed core need not keep its leader against messages that were under way.
+story: Messages that were in flight at healing may still change the leader.
 cluster:
   {
     voters: 3,

@@ -1,12 +1,10 @@
-# Found by swarm seeds 87147 and 35596 (S9). n1 leads term 2, and its entry reaches n5 alone; then
-# n1 is paused. n2, without that entry, leads term 3; what it appends reaches nobody but the
-# sleeper's door. n5 leads term 4 and commits n1's entry with n3 and n4. n1 wakes, hears n2 first,
-# and drops its entry, which is committed by now: it was not counted for that, and leader
-# completeness (Figure 3) speaks of the leaders of later terms only. The core did what it promises.
-# The rule was wrong, and now asks of a member only what was committed in a term up to its own
-# (sim/src/properties/s09-committed-stays.ts). Before, every seed failed.
+# n1 leads term 2, gets its entry only to n5, and is paused. n2 leads term 3 without that entry, and
+# its own entries reach only n1's inbox. n5 leads term 4, and commits n1's entry with n3 and n4. n1
+# resumes, reads n2's messages first, and drops the committed entry. That is legal: n1 was not
+# counted for the commit, and leader completeness (Figure 3) concerns only later terms. S9 may
+# demand only what was committed in terms up to the member's own.
 name: late word of an older leader
-story: A member wakes up to the word of a leader whose term is over, and drops an entry that a later leader committed with others. It gets it back from that one.
+story: A member resumes, follows the leader of an outdated term, and drops an entry that a later leader committed without it. That leader sends it again.
 cluster:
   voters: 5
   raft:

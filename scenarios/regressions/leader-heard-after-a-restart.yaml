@@ -2,7 +2,7 @@
 # off. The shorter timeout, which begins with this message, must not end the longer promise that it
 # gave before the restart.
 name: leader heard after a restart
-story: A member restarts with a shorter timeout and hears its leader again. It keeps the longer promise that it gave before.
+story: A member restarts with a shorter timeout and hears from its leader again. It keeps the longer promise that it gave before.
 cluster:
   voters: 3
   raft: { leaseReads: true, heartbeatInterval: 100, preVote: false }

@@ -1,5 +1,7 @@
-# A late request of an operator removed the leader of the healed core, which handed over as it must.
-# The simulator took that for a lost leader (L6). Failed under seeds 17638.
+# An operator's late request removes the leader after healing, and the leader correctly hands over.
+# L6 must not count that as a lost leader.
+#
+# Seeds: 17638
 name: leader removed in the liveness phase
 story: An operator repeats a change that removes the leader, after the faults have ended.
 cluster:

@@ -1,12 +1,9 @@
-# Found by swarm seed 30757 (L1). n1 is cut off from n2 and n3, and makes a voter of n4 that only
-# the two of them hear of. n2 leads next, takes n4 for a learner still, and overwrites that entry in
-# n4's log with its own, which reaches nobody else before n2's disk is lost for good. Three of four
-# members are left, and could elect nobody for ever: by its log n1 needs n4's vote, n4's log is the
-# later one so that it must refuse, and by that log n4 is a learner, who never stands. The core was
-# wrong: a learner that is asked for its vote by somebody with an older log stands itself now
-# (packages/core/src/election.ts). Before, every seed failed.
+# n1 is cut off from n2 and n3, and promotes n4; only n1 and n4 know of it. n2 leads next, and
+# overwrites that entry in n4's log with its own, which reaches no other member before n2's disk is
+# lost. Now n1 needs n4's vote, but n4 must refuse because its log is newer, and by that log n4 is a
+# learner. So a learner must campaign when a candidate with an older log asks for its vote (L1).
 name: learner in the way
-story: A promotion is overwritten where it mattered, by a leader that is lost. The learner with the best log stands, hands over, and the cluster goes on.
+story: A leader overwrites a promotion, and is then lost. The learner with the best log campaigns and hands over, and the cluster continues.
 cluster:
   {
     voters: 3,

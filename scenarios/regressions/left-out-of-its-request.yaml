@@ -1,9 +1,10 @@
-# Found by swarm seed 1056 (LIN). A client gives a write up whose request every member has refused.
-# Its engine then sends the other writes of the request under the same sequence, without that one.
-# The simulator still took the entry for the effect of the write that was left out
-# (sim/src/clients/driver.ts). Failed under seeds 1056.
+# A client gives up a write after every member has refused its request. Its engine then sends the
+# request's other writes under the same sequence number. The simulator must not take that entry for
+# the effect of the abandoned write (LIN).
+#
+# Seeds: 1056
 name: left out of its request
-story: A write is given up after refusals, and its request goes on without it. What happens to the request is not what happened to the write.
+story: A write is given up after refusals, and its request continues without it. The outcome of the request is not that of the write.
 cluster:
   {
     raft: { maxInflightMessages: 3, maxUncommittedBytes: 256, clockDriftBound: 5000ppm },

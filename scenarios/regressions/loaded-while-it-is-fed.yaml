@@ -1,10 +1,8 @@
-# A newcomer installs a snapshot and takes long to load it. Until then it acknowledges nothing, and
-# only says which entries it has. The leader keeps some entries from before the snapshot, offered
-# the first of them, and did not understand the answer, which was about an entry that the newcomer
-# has compacted: it sent the same entries again with every round trip. A member under repair got no
-# others at all.
+# A new member takes long to load a snapshot, and meanwhile only reports which entries it has. The
+# leader offers entries from before the snapshot, which the member has compacted. The leader must
+# understand the answer, instead of resending the same entries with every round trip.
 name: loaded while it is fed
-story: A member that may not acknowledge is offered entries that its snapshot contains. The leader takes its word for them and goes on.
+story: A member that may not acknowledge is offered entries that its snapshot contains. The leader accepts its answer and continues.
 cluster: { voters: 3, raft: { maxAppendEntries: 10 }, snapshot: { everyEntries: 200, keep: 100 } }
 network: { latency: 2ms }
 disk: { read: 20ms }

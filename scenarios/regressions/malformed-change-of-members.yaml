@@ -1,7 +1,7 @@
-# A program asked its own member for a change with a wrong field, which no frame had checked. The
-# leader wrote a configuration that no member could decode, or stopped with a TypeError.
+# A program asks its embedded member for a change with an invalid field, which no frame decoder has
+# checked. The leader must neither write a configuration that cannot be decoded, nor crash.
 name: malformed change of members
-story: A program asks its own member for changes of members with wrong fields. Each is refused, and nothing changes.
+story: A program asks its embedded member for membership changes with invalid fields. Each is refused, and nothing changes.
 bytes: true
 workload: { kind: kv, clients: 2, rate: 20, for: 2s }
 faults:

@@ -1,6 +1,8 @@
-# A follower restarts while it receives a snapshot, and its last answer from before overtakes the
-# news. The leader took every smaller offset for a late answer, and sent the same chunks for ever.
-# Failed under seeds 8857.
+# A follower restarts while it receives a snapshot, and its last answer from before arrives late.
+# The leader must not treat every smaller offset as a late answer, or it would send the same chunks
+# for ever.
+#
+# Seeds: 8857
 name: offset of an earlier start
 story: A leader goes back in a snapshot when the follower says in a new round that it has less.
 cluster:

@@ -1,10 +1,8 @@
-# Found by swarm seeds 400201 and 401261 (L1). n1 is removed, which only n3 has heard of when the
-# leader is lost. n1 stands for election again and again, and n4 takes part. n3, which alone can
-# win, paid no attention to n1's terms, so that it always stood in one that n4 had left. Terms of
-# removed members count now where there is no leader (packages/core/src/election.ts). Before, every
-# seed failed.
+# n1 is removed, but only n3 knows it when the leader is lost. n1 keeps campaigning, and n4 adopts
+# its terms. Only n3 can win, but not if it always campaigns in a term that n4 has left. So the
+# terms of removed members must count while there is no leader (L1).
 name: one term behind
-story: Whoever was removed and not told stands for election all the time. The one member that can win hears its terms, and wins.
+story: A member that does not know of its removal keeps campaigning. The only member that can win adopts its terms, and wins.
 cluster:
   voters: 4
   raft: { preVote: false, checkQuorum: false, heartbeatInterval: 50 }

@@ -1,12 +1,11 @@
-# Found by swarm seed 55432 (S11). Leaders that are cut off append entries which the next leader's
-# overwrite. Much later a bit flips in the write that did so: what recovery reads before the damage
-# ends with the overwritten entries. The member knows how far its log once went, votes for nobody
-# and acknowledges nothing before that much is back, and the leader overwrites the old entries once
-# more. The core did what it promises; the rule took that for the loss of acknowledged entries, and
-# looks now at what was acknowledged there (sim/src/properties/s11-acknowledged-is-durable.ts).
-# Failed under seeds 26, 27, 32, 39.
+# Leaders that are cut off append entries, which the next leader overwrites. Much later a bit flips
+# in the overwriting record, so recovery ends with the old entries. The member neither votes nor
+# acknowledges until its log is as long as it was, and the leader overwrites them again. S11 must
+# not count that as a loss of acknowledged entries.
+#
+# Seeds: 26, 27, 32, 39
 name: overwritten entry returns
-story: Followers whose old leaders' entries were overwritten find that write damaged on their disks, and with it the overwritten entries. They are repaired by the leader.
+story: Damage to a follower's log brings back entries that had been overwritten. The leader repairs it.
 bytes: true
 cluster: { voters: 3 }
 network: { latency: { minimum: 1ms, mean: 3ms } }

@@ -1,9 +1,7 @@
-# Found by swarm (seed 7 of its day): L7, a member owed its client an answer for ever. Here seed 9
-# shows it. A member on its way out is asked to read; its leader names an index, and the member is
-# removed before the entries up to there have reached it. It waited for them until its next start,
-# and so did its client.
+# A member asks its leader for a read index, and is removed before the entries up to that index
+# reach it. It must not leave its client waiting for ever (L7). Seed 9 builds this situation.
 name: promised and removed
-story: A member is promised an index by its leader and removed before it gets there. Whoever asked it must be answered all the same.
+story: A member gets a read index from its leader, and is removed before it reaches that index. Its client must still be answered.
 cluster:
   { voters: 3, raft: { maxAppendEntries: 1, maxInflightMessages: 1, forwardProposals: true } }
 network: { latency: 20ms }

@@ -1,6 +1,6 @@
-# A member restarts with a shorter election timeout just after it answered its leader. It has to
-# keep what it promised with the longer one, or it elects a successor while the lease that rests on
-# its promise still holds.
+# A member restarts with a shorter election timeout just after it answered its leader. It must keep
+# the promise that it gave with the longer one, or it could elect a successor while the lease is
+# still valid.
 name: promises outlive a restart
 story: A member restarts with a shorter timeout. It keeps the longer promise that it gave before.
 cluster:

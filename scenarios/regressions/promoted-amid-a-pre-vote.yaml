@@ -1,11 +1,10 @@
-# Found by swarm seed 67258 (S13). A leader that hands over cannot promote a learner; once the
-# handing over is given up it does so in whatever step comes next, and that was a PreVote. It
-# appended the change in that step, and the rule took that for a PreVote that changes durable state.
-# The core did what it promises: term and vote stayed, and the entry would have been the same in any
-# other step. The rule lets a leader append now (sim/src/properties/s13-disruption.ts). Failed under
-# seeds 19, 35, 42, 47, 48.
+# A leader cannot promote a learner during a transfer. Once the transfer is abandoned it promotes in
+# its next step, which here handles a PreVote. Term and vote do not change, so S13 must allow the
+# append.
+#
+# Seeds: 19, 35, 42, 47, 48
 name: promoted amid a pre-vote
-story: Members that hear nobody ask for pre-votes all the time. Meanwhile leadership is handed over to no avail while a learner catches up, which is promoted after.
+story: Isolated members keep asking for pre-votes. Meanwhile a transfer fails, and a learner that has caught up is promoted afterwards.
 cluster:
   {
     voters: 5,

@@ -1,10 +1,8 @@
-# Found by swarm seed 5421 (L2). The last phase chose whom to heal by the configurations there were,
-# and cut a learner off. The leader, told by it a moment before that it had caught up, then made a
-# voter of it by itself, and waited for it for ever. The demand was wrong: whoever may yet be
-# promoted counts as a voter now when the core is chosen (sim/src/raft/liveness.ts). Before, 6 of 40
-# seeds failed.
+# A learner reports that it has caught up just before the liveness phase chooses the members to
+# heal. The leader then promotes it automatically, and needs it for a quorum. So a member that may
+# still be promoted must count as a voter in that choice (L2).
 name: promoted too late
-story: A learner comes back as the faults end, and the leader makes a voter of it by itself. The core that is healed can live with that.
+story: A learner returns as the faults end, and the leader promotes it automatically. The healed members must still have a quorum.
 cluster: { voters: 1, learners: 1, raft: { autoPromote: true } }
 network: { latency: 30ms }
 workload: { kind: kv, clients: 2, rate: 40, for: 3s }

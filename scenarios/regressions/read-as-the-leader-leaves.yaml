@@ -1,7 +1,7 @@
-# Found by swarm seed 644 with the state on disk. The answer that completes the removal of a leader
-# also confirms its last read. S16 did not count it, and accused a correct leader.
+# The answer that completes a leader's removal also confirms its last read. S16 must count that
+# answer.
 name: read as the leader leaves
-story: A leader removes itself while another member asks it for a read. One answer ends its office and confirms the read, which is served.
+story: A leader removes itself while another member asks it for a read index. One answer ends its leadership and confirms the read, which is served.
 cluster: { voters: 3, raft: { preVote: false } }
 liveness: false
 schedule:

@@ -1,7 +1,7 @@
-# n3's disk is full, and a new term begins that it cannot write down. It could ask nobody for a read
-# index, and left its clients' reads without an answer.
+# n3's disk is full, so it cannot persist a new term or ask the new leader for a read index. It must
+# still answer its clients' reads.
 name: reads beside a full disk
-story: A member cannot write, and leadership changes. Clients that go on reading there are told to ask another member.
+story: A member cannot write, and leadership changes. Clients that read there are referred to another member.
 cluster: { voters: 3 }
 workload: { kind: kv, clients: 12, rate: 60, readers: 80%, reads: { linearizable: 1 }, for: 15s }
 faults:

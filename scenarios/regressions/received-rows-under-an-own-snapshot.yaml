@@ -1,6 +1,8 @@
-# A new member takes a snapshot into its rows, leads before it has applied anything more, and makes
-# a snapshot of its own for a follower. The log then no longer named the received one, and a start
-# took the rows for missing. Failed under seeds 10629.
+# A new member installs a snapshot into its rows, leads before it applies anything more, and makes
+# its own snapshot for a follower. The log then no longer names the received snapshot, but a restart
+# must still accept the rows.
+#
+# Seeds: 10629
 name: received rows under an own snapshot
 story: Rows count if the log has any snapshot at their index.
 cluster:

@@ -1,5 +1,7 @@
-# A client leaves a slow member for its silence, and gets its refusal before it has asked another
-# one. S25 counted this refusal, which the client ignores. Failed under seeds 13147.
+# A client gives up on a slow member, and gets its refusal before it has asked another one. The
+# client ignores that refusal, so S25 must not count it.
+#
+# Seeds: 13147
 name: refusal of a silent member
 story: Only a refusal that the client still waits for counts.
 cluster:

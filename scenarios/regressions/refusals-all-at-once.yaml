@@ -1,6 +1,6 @@
-# n3 misses some entries and then sleeps. When it wakes, it refuses every heartbeat that has waited.
-# The leader had sent the missing entries again after the first refusal, and did so after each of
-# the others, which were about messages from before.
+# n3 misses some entries and is paused. When it resumes, it refuses every waiting heartbeat. The
+# leader must resend the missing entries only after the first refusal, since the others concern
+# older messages.
 name: refusals all at once
 story: A member wakes up and refuses many old messages together. The leader sends what it lacks once.
 cluster: { voters: 3, raft: { heartbeatInterval: 50, electionTimeout: [2000, 4000] } }

@@ -1,6 +1,7 @@
-# A client sends a request to one member after another, since each stays silent, and heeds only the
-# last one's answer. S25 counted the late refusals of the others, and accused a correct client of
-# repeating what was refused. Failed under seeds 11521.
+# A client sends a request to one silent member after another, and waits only for the last one's
+# answer. S25 must not count the late refusals of the others against the client.
+#
+# Seeds: 11521
 name: refused by members that were silent
 story: Answers are so slow that a client asks several members, and all of them refuse.
 cluster:

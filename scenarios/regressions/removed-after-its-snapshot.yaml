@@ -1,5 +1,7 @@
-# The first answer of a follower after its snapshot commits a joint change, and the next entry
-# removes it. S22 demanded that it gets this entry. Failed under seeds 2697.
+# A follower's first answer after its snapshot commits a joint change, and the next entry removes
+# it. S22 must not demand that it receives this entry.
+#
+# Seeds: 2697
 name: removed after its snapshot
 story: A removed member is sent nothing more.
 cluster:

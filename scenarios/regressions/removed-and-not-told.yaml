@@ -1,12 +1,9 @@
-# Found by swarm seed 16794 (L5). The liveness phase began amid a joint change, with a member in its
-# core that the change removes. Nobody sends it the entry that ends the change, so it goes on
-# campaigning, and where PreVote and CheckQuorum are off it deposes the leader about every election
-# timeout, for ever: what the dissertation says of removed servers (section 4.2.3). A newcomer whose
-# snapshot needs longer than that never gets it whole, for each leader sends its own. The core does
-# what it promises under these knobs; the demand was wrong: operators switch removed servers off,
-# which was done for L3 alone (sim/src/raft/liveness.ts).
+# The liveness phase begins during a joint change that removes one of the healed members. That
+# member never receives the final entry, and without PreVote and CheckQuorum it deposes the leader
+# about every election timeout (dissertation 4.2.3). A new member whose snapshot takes longer would
+# never finish it. So the operator must switch removed members off (L5).
 name: removed and not told
-story: A joint change ends once the cluster is healed. Whom it removed is not told, and campaigns on; once the operator switches it off, the newcomer catches up.
+story: A joint change ends after healing, and the removed member keeps campaigning. Once the operator switches it off, the new member catches up.
 cluster:
   {
     voters: 4,

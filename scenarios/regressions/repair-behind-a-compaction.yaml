@@ -1,10 +1,8 @@
-# Found by swarm (seed 1975 of its day): L5, a follower with entries to repair stayed behind for
-# ever. Here seed 7 shows it. A follower that repairs its log acknowledges nothing and is fed one
-# message at a time. One of them is lost, and before the next heartbeat the leader compacts what it
-# was about. Heartbeats then stand at index 0, the follower's refusal of them was taken for a late
-# one, and nothing was sent any more: neither entries nor a snapshot.
+# A follower under repair acknowledges nothing, and is sent one message at a time. One is lost, and
+# the leader compacts its entries before the next heartbeat. Heartbeats then refer to index 0, and
+# the leader must not dismiss their refusal as a late one (L5). Seed 7 builds this situation.
 name: repair behind a compaction
-story: A message to a repairing follower is lost and the log behind it compacted. The leader must go on with a snapshot.
+story: A message to a follower under repair is lost, and its entries are compacted. The leader must continue with a snapshot.
 cluster:
   voters: 3
   raft: { maxAppendEntries: 1, electionTimeout: [400, 800] }

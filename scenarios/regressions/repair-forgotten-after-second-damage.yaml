@@ -1,8 +1,9 @@
-# The newest record of a member under repair is damaged. Only that record said that entries were
-# missing, so the member started as if it had never had them, and could vote. Failed under seeds
-# 6739.
+# The newest record of a member under repair is damaged. If only that record said that entries are
+# missing, the member would restart as if it had never had them, and could vote.
+#
+# Seeds: 6739
 name: repair forgotten after second damage
-story: The witness file remembers a repair too.
+story: The tail marker also records a repair in progress.
 cluster:
   {
     voters: 6,

@@ -1,8 +1,9 @@
-# A follower loses its state and its log, gets a snapshot, and then the entries after it from the
-# leader's disk. S22 still believed what the follower had acknowledged before the damage, and
-# accused a correct leader of sending it nothing. Failed under seeds 1412.
+# A follower loses its state and its log, and gets a snapshot and then entries from the leader's
+# disk. S22 must not rely on what the follower acknowledged before the damage.
+#
+# Seeds: 1412
 name: repaired from the leader's disk
-story: Damage takes the state of a follower. It is sent a snapshot, and then entries that the leader has only on its disk.
+story: Damage destroys the state of a follower. It is sent a snapshot, and then entries that the leader has only on its disk.
 cluster:
   learners: 2
   raft:

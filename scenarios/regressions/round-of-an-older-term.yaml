@@ -1,6 +1,7 @@
-# A refusal of a message from an older term repeated its round under the new term. A leader that had
-# restarted could take it for the answer to a later round, and serve a stale read (S16). Failed
-# under seeds 5~4.
+# The refusal of a message from an older term must not repeat its round number under the new term. A
+# restarted leader could take it for the answer to a later round, and serve a stale read (S16).
+#
+# Seeds: 5~4
 name: round of an older term
 story: A heartbeat of a former term arrives late.
 cluster:

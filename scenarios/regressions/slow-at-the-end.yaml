@@ -1,9 +1,7 @@
-# Found by swarm seed 7187 (L1): the liveness phase healed the disks of its core, but a write that
-# had begun while a disk was a hundred times slower went on for as long as was drawn for it then,
-# and its member could not vote meanwhile. A bug of the simulator: healing did not reach what was
-# under way.
+# Writes begin on very slow disks just before healing, and their members cannot vote until they
+# complete. Healing must also speed up writes that are in progress (L1).
 name: slow at the end
-story: Just before everything heals, every disk becomes a thousand times slower, and each has a write under way. Once healed they must be quick.
+story: Just before healing, every disk becomes a thousand times slower and has a write in progress. Once healed, those writes must complete quickly.
 cluster: { voters: 3 }
 disk: { fsync: 20ms }
 workload: { kind: kv, clients: 4, rate: 100, for: 3s }

@@ -1,8 +1,10 @@
-# Nobody asks for pre-votes, and members have different election timeouts. A voter that does not
-# know the latest configuration cannot win, and gave way to a better candidate for one of its own
-# short timeouts only. So it was first to campaign in every term (L1). Failed under seeds 6643.
+# PreVote is off, and members have different election timeouts. A voter that lacks the latest
+# configuration cannot win. It must give way to a better candidate for longer than its own short
+# timeout, or it would campaign first in every term (L1).
+#
+# Seeds: 6643
 name: slower and better
-story: A voter misses a change of members, and campaigns more often than the one that knows of it. That one must still be elected.
+story: A voter misses a membership change, and campaigns more often than the member that knows of it. That member must still be elected.
 cluster:
   voters: 4
   learners: 1

@@ -1,9 +1,8 @@
-# Found by swarm (seed-301 of its day): S22, the store stopped with "the entries of a persist
-# continue the log". Snapshots are taken often and a stretch of log is kept behind them. Then part
-# of that stretch becomes unreadable: what can be proven of the log ends before the snapshot does.
-# The member starts from its snapshot and goes on after it.
+# Snapshots are frequent, and some entries are kept behind them. Part of those entries becomes
+# unreadable, so the verifiable log ends before the snapshot. The member must start from its
+# snapshot, and append after it (S22).
 name: snapshot ahead of the log
-story: What is left of a member's log ends before its own snapshot. It goes on from the snapshot.
+story: The readable part of a member's log ends before its own snapshot. It continues from the snapshot.
 cluster: { voters: 3, snapshot: { everyEntries: 5, keep: 20 } }
 bytes: true
 workload: { kind: kv, clients: 4, rate: 40, for: 18s }

@@ -1,5 +1,7 @@
-# A member whose state was on disk starts with it in memory, and gets a newer snapshot before it has
-# read its rows. The rows then replaced that snapshot. Failed under seeds 2283.
+# A member whose state was on disk restarts with it in memory, and receives a newer snapshot before
+# it has read its rows. The rows must not replace that snapshot.
+#
+# Seeds: 2283
 name: snapshot arrives while rows are read
 story: Rows that are read late never replace a newer snapshot.
 cluster:

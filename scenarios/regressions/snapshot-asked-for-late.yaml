@@ -1,5 +1,7 @@
-# A member counted entries that it had dropped since as what its last compaction had left, and so
-# asked for the next snapshot too late (S22). Failed under seeds 44~9.
+# A member must not count entries that were overwritten since as left over from its last compaction.
+# It would ask for the next snapshot too late (S22).
+#
+# Seeds: 44~9
 name: snapshot asked for late
 story: A member compacts a log with many uncommitted entries, which the next leader overwrites.
 cluster:

@@ -1,7 +1,8 @@
-# A member under repair got a snapshot, and all entries after it from the leader's disk. S22 did not
-# count those as entries, and took a late copy of an answer for the end of the snapshot. The leader
-# was right: it waited for the answer to its probe. First met by the swarm's seed third-look/94.
-# Failed under seeds 26, 39.
+# A member under repair gets a snapshot, and all later entries from the leader's disk. The leader
+# correctly waits for the answer to its probe. S22 must count those entries, and must not take a
+# late copy of an answer for the end of the snapshot.
+#
+# Seeds: 26, 39
 name: snapshot then entries from the disk
 story: A member whose state is damaged gets a snapshot, then entries from the leader's disk, and its answers arrive twice.
 cluster:

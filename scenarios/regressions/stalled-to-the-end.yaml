@@ -1,7 +1,9 @@
-# Writes that a stalled disk had not completed at the end of the run were taken for a list that only
-# grows (S22). Failed under seeds 1521.
+# A stalled disk still has writes pending at the end of the run. S22 must not mistake them for a
+# list that grows without bound.
+#
+# Seeds: 1521
 name: stalled to the end
-story: A leader is cut off with many entries while its disk does nothing.
+story: A leader is cut off with many entries while its disk is stalled.
 cluster:
   {
     voters: 3,

@@ -1,6 +1,6 @@
-# An election timeout is being changed member by member: the leader has the long one still, the
-# others the short one. The leader, cut off, counted on its own for its lease, and read old data
-# after the others had elected a successor.
+# An election timeout is being changed member by member: the leader still has the long one, and the
+# others the short one. When the leader is cut off, a lease based on its own timeout would outlast
+# the election of a successor.
 name: timeouts changed one by one
 story: Members run with different election timeouts. No lease is longer than what the others promise.
 cluster:

@@ -1,8 +1,8 @@
-# Found by swarm seed 555 (L1): a change of members lay unread at a leader that was paused until
-# everything healed. It was read after the core had been chosen, and came into force with voters
-# outside the core. A bug of the simulator: faults had ended, but this request had not.
+# A request for a membership change waits in the inbox of a leader that is paused until healing. If
+# it were read after the members to heal are chosen, it could add voters that are not healed (L1).
+# So such requests must end with the faults.
 name: unread at the end
-story: The leader is paused when an operator asks it to put a new member in a follower's place, and wakes only when everything heals.
+story: The leader is paused when an operator asks it to replace a follower, and resumes only at healing.
 cluster: { voters: 2, turn: 20ms }
 workload: { kind: kv, clients: 4, rate: 100, for: 3s }
 faults:

@@ -1,5 +1,7 @@
 # When the network is healed, the end of a watch overtakes its first event. The rule for credits
-# went on counting the watch as open. Failed under seeds 11496.
+# must not keep counting the watch as open.
+#
+# Seeds: 11496
 name: watch ends before its first event
 story: Any answer returns the credit of a watch.
 cluster:

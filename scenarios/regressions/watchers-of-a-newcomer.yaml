@@ -1,8 +1,10 @@
-# A new member with its state on disk begins to receive a snapshot, which ends its watchers. Another
-# leader sends it the log from the first entry on instead. Nobody told the watchers, so their
-# clients waited for changes for ever (S20). Failed under seeds 5113~83.
+# A new member with its state on disk begins to receive a snapshot, which ends its watches. Another
+# leader then sends it the log from the first entry instead. The watchers must still be notified, or
+# they would wait for changes for ever (S20).
+#
+# Seeds: 5113~83
 name: watchers of a newcomer
-story: A new member gives up its first snapshot for entries. Its watchers must learn that they have ended.
+story: A new member abandons its first snapshot in favour of entries. Its watchers must learn that their watches have ended.
 cluster:
   voters: 2
   raft: { maxLogBytes: 16384, snapshotChunkBytes: 32 }

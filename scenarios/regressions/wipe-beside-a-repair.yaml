@@ -1,9 +1,8 @@
-# Found by swarm (seed 483 of its day): L1, no leader can be elected any more. Here seed 10 shows
-# it. A member repairs its log and falls behind the leader's commitIndex faster than it catches up:
-# until it has, it does not vote. The fault atlas took it for whole as soon as it had back what was
-# lost, and permitted the loss of another disk: of three voters one was left.
+# A member repairs its log, but falls behind the leader's commitIndex faster than it catches up, and
+# so does not vote. The fault atlas must count it as impaired until it votes again, or the loss of
+# another disk would leave one of three voters (L1). Seed 10 builds this situation.
 name: wipe beside a repair
-story: While one of three members repairs its log and lags, another must not lose its disk, or nobody could ever lead again.
+story: While one of three members repairs its log and lags, another must not lose its disk, or no leader could be elected again.
 cluster: { voters: 3, raft: { maxAppendEntries: 1, electionTimeout: [400, 800] } }
 bytes: true
 workload: { kind: kv, clients: 12, rate: 100, for: 10s }

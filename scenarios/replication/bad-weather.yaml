@@ -1,7 +1,7 @@
-# A network that drops, doubles and reorders one message in ten for the whole run, over links that
-# are not equally fast.
+# For the whole run, the network drops, duplicates and reorders one message in ten, over links of
+# unequal speed.
 name: bad weather
-story: Messages are lost, doubled and out of order all the time. It is slow, and right.
+story: Messages are lost, duplicated and reordered all the time. The cluster may be slow, but must be correct.
 cluster: { voters: 5 }
 network:
   latency: { distribution: exponential, minimum: 500us, mean: 5ms }

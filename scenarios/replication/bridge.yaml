@@ -1,7 +1,7 @@
-# Two halves that hear each other only through one member. Whoever leads in one half keeps meeting
-# the terms of the other one there.
+# Two halves are connected only through one member, where the leader of one half keeps meeting the
+# terms of the other.
 name: bridge
-story: One member hears both halves, which do not hear each other. The bridge must not make two leaders of one term.
+story: One member reaches both halves, which cannot reach each other. No term may have two leaders.
 cluster: { voters: 5 }
 workload: { kind: kv, clients: 5, rate: 60, for: 16s }
 faults:

@@ -1,8 +1,8 @@
-# A leader is cut off with its clients and goes on appending what it can never commit, while the
-# others elect a new one and go on. When it returns, its tail must give way to the new leader's log,
-# and only its tail (Figure 7's leftovers).
+# A leader is cut off with its clients, and keeps appending entries that it can never commit, while
+# the others elect a new leader. When it returns, exactly that tail must be overwritten (as in
+# Figure 7).
 name: conflicting tails
-story: A leader cut off from the others writes on alone. Afterwards its tail is dropped, and nothing that was committed.
+story: A leader that is cut off keeps appending. Afterwards its tail is dropped, but no committed entry.
 cluster: { voters: 5, raft: { checkQuorum: false } }
 workload: { kind: kv, clients: 8, rate: 80, for: 16s }
 faults:

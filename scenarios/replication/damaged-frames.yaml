@@ -1,7 +1,7 @@
-# One frame in a hundred arrives with a flipped bit or cut short. The checksum must refuse every one
-# of them; to Raft they are lost.
+# One frame in a hundred arrives truncated or with a flipped bit. The checksum must refuse each of
+# them, so that Raft sees them as lost.
 name: damaged frames
-story: Frames arrive damaged. None is believed.
+story: Frames arrive damaged. None of them may be accepted.
 cluster: { voters: 3 }
 network: { corrupt: 1%, truncate: 1% }
 bytes: true

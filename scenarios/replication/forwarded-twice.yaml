@@ -1,6 +1,6 @@
-# Whoever is asked forwards to the leader, and the network repeats what it carries. Nothing here has
-# a session, so only the leader's own memory of what each member has forwarded stands between a
-# command and its running twice.
+# Followers forward commands to the leader, and the network duplicates messages. There are no
+# sessions, so only the leader's record of what each member has forwarded prevents a second
+# execution.
 name: forwarded twice
 story: Followers forward commands that have no session, and the network repeats them. Each runs once.
 cluster: { voters: 3, raft: { forwardProposals: true } }

@@ -1,8 +1,8 @@
-# n1 leads, and n2 alone acknowledges a tail of entries that are never committed. n3 leads and
-# overwrites them; then n1 leads again, with a shorter log, while n2 gets nothing of it and its old
-# acknowledgements arrive late. What n2 said to n1 in another term says nothing now.
+# n1 leads, and only n2 acknowledges a tail of entries that are never committed. n3 leads and
+# overwrites them. Then n1 leads again with a shorter log, while n2 receives nothing and its old
+# acknowledgements arrive late. Acknowledgements from an earlier term must not count.
 name: leader again
-story: A leader is deposed and elected again. Nothing that it knew about its followers, or hears from then, counts any more.
+story: A leader is deposed and elected again. Neither its old progress records nor late answers from its old term may count.
 cluster:
   voters: 5
   raft:

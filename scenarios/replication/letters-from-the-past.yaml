@@ -1,6 +1,5 @@
-# All messages of a leader are held while the others elect a new one, and arrive together when two
-# terms have passed. Replies of old terms must change nothing (Figure 2: reply only counts in the
-# term it was asked in).
+# All messages of a leader are held while the others elect a new one, and arrive together two terms
+# later. A reply counts only in the term of its request (Figure 2).
 name: letters from the past
 story: A leader's messages arrive seconds late, all together, in a later term. They change nothing.
 cluster: { voters: 5 }

@@ -1,7 +1,7 @@
-# Every member hears a majority, and no two hear the same one. There must be progress or none, never
-# two truths.
+# Every member reaches a majority, but no two reach the same one. The cluster may stall, but must
+# not diverge.
 name: ring
-story: Everybody hears a majority, but no two the same. One leader at most in each term, one history.
+story: Every member reaches a different majority. Each term has at most one leader, and there is one history.
 cluster: { voters: 5 }
 workload: { kind: kv, clients: 5, rate: 60, for: 16s }
 faults:

@@ -1,8 +1,8 @@
-# Three rings, and nodes that come and go while leaders do. Every answer says who owns which vnode
-# from then on, and which moved: one order of all changes must explain them all, with each vnode
+# Nodes join and leave three rings while leaders change. Every answer says which node owns each
+# vnode and which vnodes moved. One order of all changes must explain every answer, with each vnode
 # owned exactly once.
 name: nodes come and go
-story: Rings are resized by many clients while leaders change. Nobody may see a ring that no order of the changes explains.
+story: Many clients resize rings while leaders change. One order of the changes must explain every ring that a client sees.
 cluster: { voters: 3, snapshot: { everyEntries: 40, keep: 5 } }
 workload:
   {

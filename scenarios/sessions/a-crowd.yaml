@@ -1,4 +1,5 @@
-# A snapshot holds its sessions in pieces of 64, so only a crowd of clients needs a second piece.
+# A snapshot stores sessions in pieces of 64, so only a large number of clients needs a second
+# piece.
 name: a crowd
 story: A hundred clients write while members restart from their snapshots. Every session comes back.
 cluster: { voters: 3, snapshot: { everyEntries: 50, keep: 5 } }

@@ -1,8 +1,8 @@
-# Clients' commands arrive but the answers do not. Clients ask again under the same session, perhaps
-# another leader: each command must take effect exactly once, with the same answer each time
+# Commands arrive, but their answers are lost. Clients retry in the same session, possibly at
+# another leader. Each command must take effect exactly once, with the same answer each time
 # (dissertation 6.3).
 name: answers lost
-story: Answers get lost, clients ask again. Nothing happens twice.
+story: Answers are lost, and clients retry. No command may be executed twice.
 cluster: { voters: 3 }
 workload:
   {

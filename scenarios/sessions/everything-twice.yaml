@@ -1,4 +1,4 @@
-# A third of all commands is sent twice from the start, over a network that doubles messages too.
+# Clients send a third of all commands twice, over a network that also duplicates messages.
 name: everything twice
 story: Commands arrive two and three times. They are executed once.
 cluster: { voters: 3 }

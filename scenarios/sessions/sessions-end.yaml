@@ -1,8 +1,7 @@
-# Sessions that expire after two seconds of cluster time, under leaders that change. A session is
-# over for everybody at the same log index, and a command under a session that is over is refused,
-# never executed.
+# Sessions expire after two seconds of cluster time, while leaders change. A session ends at the
+# same log index on every member, and later commands in it are refused.
 name: sessions end
-story: Sessions run out while leaders change. All members agree when, and nothing is executed after.
+story: Sessions expire while leaders change. All members agree when, and execute nothing in them afterwards.
 cluster: { voters: 3 }
 workload:
   {

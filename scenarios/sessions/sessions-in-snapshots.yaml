@@ -1,7 +1,7 @@
-# Followers that fell behind get a snapshot instead of the log, and then lead. The session table has
-# to be in it, or the new leader executes again what the old one had answered.
+# Followers that fell behind get a snapshot instead of the log, and then lead. The snapshot must
+# contain the session table, or the new leader would execute answered commands again.
 name: sessions in snapshots
-story: A member restored from a snapshot remembers which commands were executed, and what they were answered.
+story: A member restored from a snapshot remembers which commands were executed, and their results.
 cluster: { voters: 3, snapshot: { everyEntries: 5, keep: 0 } }
 workload:
   {

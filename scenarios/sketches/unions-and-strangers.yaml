@@ -1,8 +1,8 @@
-# Counters and filters that many clients add to, unite and delete while leaders change and members
-# come back from snapshots. A sketch may stray from the set it stands for by as much as it says; it
-# may never forget an element, and all members must have the same bytes.
+# Many clients add to, merge and delete HyperLogLogs and Bloom filters while leaders change and
+# members restore snapshots. A sketch may deviate from its set within its stated error. It may never
+# forget an element, and all members must have the same bytes.
 name: unions and strangers
-story: Sketches are added to, united and deleted while leaders change. No order of the changes may leave one without an element that was added.
+story: Sketches are extended, merged and deleted while leaders change. No sketch may lose an element that was added.
 cluster: { voters: 3, snapshot: { everyEntries: 40, keep: 5 } }
 workload:
   {

@@ -1,6 +1,6 @@
-# A copy is read piece by piece, while the member applies more, or ends.
+# A backup is read piece by piece, while the member keeps applying entries or stops.
 name: backups
-story: Operators copy the states of members that go on working. Each copy restores the state of its index.
+story: Operators back up running members. Each backup restores the state at its index.
 cluster: { voters: 3, state: mixed, raft: { snapshotChunkBytes: 64 } }
 workload: { kind: kv, clients: 4, rate: 80, for: 18s }
 faults:

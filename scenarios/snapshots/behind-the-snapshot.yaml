@@ -1,7 +1,7 @@
-# A follower is away so long that the log it needs has been compacted. It can only be helped with a
-# snapshot, in chunks, while writes go on.
+# A follower is away so long that the entries it needs are compacted. It must get a snapshot, in
+# chunks, while writes continue.
 name: behind the snapshot
-story: A follower returns when its place in the log is gone. It gets a snapshot, and then the rest.
+story: A follower returns after its next entries were compacted. It gets a snapshot, and then the rest of the log.
 cluster: { voters: 3, snapshot: { everyEntries: 20, keep: 2 }, raft: { snapshotChunkBytes: 128 } }
 workload: { kind: kv, clients: 5, rate: 80, keys: 20, valueBytes: 64, for: 18s }
 faults:

@@ -1,6 +1,6 @@
-# The same, but the follower crashes while it is behind, and the leader while it is sending. A
-# half-received snapshot must never be taken for a whole one, and a transfer may go on with the next
-# leader.
+# Like behind-the-snapshot, but the follower crashes while it is behind, and the leader while it is
+# sending. A partial snapshot must never be taken for a complete one, and the next leader may
+# continue the transfer.
 name: crash while installing
 story: Snapshots are interrupted by crashes on either side. None is installed in part.
 cluster: { voters: 3, snapshot: { everyEntries: 10, keep: 0 }, raft: { snapshotChunkBytes: 64 } }

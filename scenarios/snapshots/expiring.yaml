@@ -1,8 +1,8 @@
-# Most keys expire, some written again before they do, and members are restored from snapshots all
-# the time. What a restored member holds in memory lies there in another order than with those that
-# were there from the beginning; what expires, and when, must be the same.
+# Most keys expire, some after being rewritten, and members are often restored from snapshots. A
+# restored member holds its keys in a different order in memory, but must expire the same keys at
+# the same index.
 name: expiring
-story: Keys expire on members with different pasts. The same are gone everywhere, at the same index.
+story: Keys expire on members that were restored at different times. The same keys expire everywhere, at the same index.
 cluster: { voters: 3, snapshot: { everyEntries: 10, keep: 0 } }
 workload:
   {

@@ -1,8 +1,7 @@
-# Members fall behind again and again, and whole snapshots travel in one chunk over a network that
-# doubles messages and delivers some of them late. A snapshot that arrives once more when its
-# follower has gone on must not take it back.
+# Members repeatedly fall behind. Each snapshot fits in one chunk, and the network duplicates and
+# delays messages. A late copy of a snapshot must not roll back a follower that has moved on.
 name: late chunks
-story: Snapshots arrive twice and late. What they stand for is there already, and newer entries stay.
+story: Snapshots arrive twice and late. They must not replace newer entries.
 cluster: { voters: 3, snapshot: { everyEntries: 3, keep: 0 } }
 network: { latency: 2ms, duplicate: 30%, reorder: 30%, reorderWindow: 100ms }
 workload:

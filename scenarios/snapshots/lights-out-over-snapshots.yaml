@@ -1,7 +1,7 @@
-# Everybody restarts from a snapshot and the tail after it, several times; snapshots are also
-# ordered at awkward moments.
+# All members restart several times from a snapshot and the entries after it. Snapshots are also
+# requested at awkward moments.
 name: lights out over snapshots
-story: Snapshot and tail together are worth the whole log, whenever the power goes.
+story: A snapshot and the entries after it are equivalent to the whole log, whenever the power fails.
 cluster: { voters: 3, snapshot: { everyEntries: 25, keep: 5 } }
 bytes: true
 workload: { kind: kv, clients: 4, rate: 60, for: 18s }

@@ -1,5 +1,5 @@
-# A snapshot after every entry and nothing kept: whoever misses one message needs a snapshot.
-# Sessions and configurations live in them.
+# Members take a snapshot after every entry and keep no log, so one missed message requires a
+# snapshot. Sessions and configurations must survive in them.
 name: snapshot every entry
 story: Every entry is followed by a snapshot. Nothing depends on how long the log is.
 cluster: { voters: 3, learners: 1, snapshot: { everyEntries: 1, keep: 0 } }

@@ -1,8 +1,8 @@
-# Each start of a member decides whether its state lies in memory or in rows on its disk, and moves
-# it there. Followers fall behind and get snapshots, which a member on disk writes only then;
-# crashes come while rows, batches and snapshots are being written.
+# At each start a member chooses to keep its state in memory or in rows on its disk, and moves it
+# there. Followers fall behind and get snapshots, which a member with its state on disk writes only
+# on demand. Crashes occur while rows, batches and snapshots are being written.
 name: state on disk
-story: Members with their state on disk and in memory form one cluster, and change places. All hold the same at the same index.
+story: Members of one cluster switch between state on disk and in memory. All have the same state at the same index.
 cluster: { voters: 3, state: mixed, snapshot: { everyEntries: 10, keep: 0 } }
 workload: { kind: kv, clients: 6, rate: 80, keys: 20, valueBytes: 64, for: 16s }
 faults:

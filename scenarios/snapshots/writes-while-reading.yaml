@@ -2,7 +2,7 @@
 # meanwhile that the waiting entries leave its memory, and are read back from its disk; some members
 # crash before that.
 name: writes while reading
-story: A follower applies what was written while it read a snapshot from its disk, where a small memory has left it.
+story: A follower reads a snapshot while writes continue, and then applies the waiting entries from its disk.
 cluster:
   voters: 3
   state: mixed

@@ -39,9 +39,9 @@ function load(file: string): Scenario {
 describe('regressions', () => {
   const regressions = FILES.filter((file) => file.startsWith('regressions/'));
 
-  /** Those that a file says it failed under, or some. */
+  /** The seeds on the "Seeds:" line of a file, which build its situation, or else a few others. */
   const seedsOf = (file: string): readonly string[] =>
-    /Failed under seeds (.+)\.$/m.exec(textOf(file))?.[1]?.split(', ') ??
+    /^# Seeds: (.+)$/m.exec(textOf(file))?.[1]?.split(', ') ??
     (isSoak ? ['6', '7', '9', '10'] : ['6']);
 
   test.each(regressions)('%s stays fixed', (file) => {
