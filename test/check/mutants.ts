@@ -104,8 +104,8 @@ export const CHECKERS: readonly Planted[] = [
     id: 'CHECK-EXCUSED-LATE',
     title: 'excused operations may take effect after their return',
     file: 'packages/check/src/search/frontier.ts',
-    find: 'this.note(operation, DROPPED);\n    this.unlink(operation);',
-    replace: 'this.note(operation, DROPPED);',
+    find: 'this.record(operation, DROPPED);\n    this.unlink(operation);',
+    replace: 'this.record(operation, DROPPED);',
   },
   {
     id: 'CHECK-BLIND-READ',

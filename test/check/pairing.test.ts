@@ -82,7 +82,7 @@ test('every breach is an error with its code and position', () => {
       {
         code: 'UNKNOWN_TYPE',
         position: 4,
-        sentence: 'type "done" is none of invoke, ok, fail, info',
+        sentence: 'type "done" is not one of invoke, ok, fail, info',
       },
     ],
   });

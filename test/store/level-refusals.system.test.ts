@@ -128,7 +128,7 @@ describe('whose it is', () => {
     const [code, sentence] = await refusalOf(directory);
     expect(code).toBe('DIRECTORY_DAMAGED');
     expect(sentence).toMatch(
-      /the database and the witness file of member 1 are missing.*`npx seedraft serve --data/,
+      /the database and the tail marker \(WITNESS\) of member 1 are missing.*`npx seedraft serve --data/,
     );
   });
 

@@ -25,7 +25,7 @@ import { ContentFiles } from '../../packages/store/src/level/content-files.ts';
 import { openDatabase } from '../../packages/store/src/level/database.ts';
 import { type LevelRows, openRows } from '../../packages/store/src/level/level-rows.ts';
 import { verifyTable } from '../../packages/store/src/leveldb-reader/table-reader.ts';
-import { joinedPlaces } from '../../packages/store/src/rows/coalesce-reads.ts';
+import { coalesceReads } from '../../packages/store/src/rows/coalesce-reads.ts';
 import type { Page } from '../../packages/store/src/rows/rows.ts';
 import { sealRow } from '../../packages/store/src/rows/sealed-row.ts';
 import { drawFrom } from '../soak/draw.ts';
@@ -288,8 +288,8 @@ it('contents are read in any order, and those that lie together at once, unless 
   await files.close();
 
   const places = Array.from({ length: 512 }, (_, i) => ({ place: 400 * i, length: 400 }));
-  expect(joinedPlaces(places, () => true)).toEqual([{ place: 0, length: 204_800 }]);
+  expect(coalesceReads(places, () => true)).toEqual([{ place: 0, length: 204_800 }]);
   const isInOneFile = (a: number, b: number) => a < 4000 === b < 4000;
-  expect(joinedPlaces(places, isInOneFile)).toHaveLength(2);
-  expect(joinedPlaces([...places, { place: 1e6, length: 9 }], () => true)).toHaveLength(2);
+  expect(coalesceReads(places, isInOneFile)).toHaveLength(2);
+  expect(coalesceReads([...places, { place: 1e6, length: 9 }], () => true)).toHaveLength(2);
 });

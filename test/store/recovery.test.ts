@@ -108,7 +108,7 @@ describe('verdicts', () => {
   });
 
   it('a database without its witness is damaged, not new', () => {
-    expect(damagedSentence(recover({ ...engine.scan(), witness: null }))).toMatch(/witness/);
+    expect(damagedSentence(recover({ ...engine.scan(), witness: null }))).toMatch(/tail marker/);
   });
 
   it('the newest group gone or rotted: the witness bears its hard state and how far it went', () => {

@@ -4,7 +4,7 @@
  */
 import { firstConfiguration } from 'seedraft/core';
 import { expect, test } from 'vitest';
-import { remedyFor, remedyOfRepair } from '../../packages/store/src/level/remedy.ts';
+import { remedyFor, repairRemedy } from '../../packages/store/src/level/remedy.ts';
 
 const cluster = (size: number) =>
   firstConfiguration(
@@ -20,10 +20,10 @@ const cluster = (size: number) =>
   );
 
 test('a member that waits for entries: alone, and among others', () => {
-  expect(remedyOfRepair('my data', 1, cluster(1))).toMatch(
+  expect(repairRemedy('my data', 1, cluster(1))).toMatch(
     /`npx seedraft debug force-configuration 'my data'`.*`npx seedraft restore --help`$/,
   );
-  expect(remedyOfRepair('d', 1, cluster(3))).toMatch(
+  expect(repairRemedy('d', 1, cluster(3))).toMatch(
     /Until a leader .* \(n2, n3 too\) .*`npx seedraft debug force-configuration d --also COPY\.\.\.`$/,
   );
 });

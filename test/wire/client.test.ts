@@ -151,7 +151,7 @@ describe('the vectors in docs/wire-protocol.md', () => {
 
   test('there are some of every frame kind', () => {
     const kinds = new Set(vectors.map(([, , hex]) => Number.parseInt(hex.slice(4, 6), 16)));
-    expect([...kinds].sort((a, b) => a - b)).toEqual(Object.values(FRAME_KIND));
+    expect([...kinds].sort((a, b) => a - b)).toEqual([...new Set(Object.values(FRAME_KIND))]);
   });
 
   test.each(vectors)('%s', (name, json, hex) => {

@@ -30,10 +30,10 @@ function pushInPieces(decoder: FrameDecoder, bytes: Uint8Array, lengths: readonl
     // The chunk belongs to the socket again.
     scratch.fill(0xee);
     frames.push(...pushed.frames);
-    if (pushed.flaw) return { frames, flaw: pushed.flaw };
+    if (pushed.error) return { frames, error: pushed.error };
     from = to;
   }
-  return { frames, flaw: null };
+  return { frames, error: null };
 }
 
 describe('frames', () => {
@@ -50,8 +50,8 @@ describe('frames', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(kind, payload), { maxLength: 6 }), lengths, (sent, cuts) => {
         const stream = concat(sent.map(([k, p]) => encodeFrame(k, p)));
-        const { frames, flaw } = pushInPieces(new FrameDecoder(), stream, cuts);
-        expect(flaw).toBe(null);
+        const { frames, error } = pushInPieces(new FrameDecoder(), stream, cuts);
+        expect(error).toBe(null);
         expect(frames).toEqual(sent.map(([k, p]) => ({ ok: true, kind: k, payload: p })));
       }),
     );
@@ -97,7 +97,7 @@ describe('frames', () => {
   });
 });
 
-describe('flaws', () => {
+describe('errors', () => {
   const sound = encodeFrame(2, Uint8Array.of(1, 2, 3));
   const damaged = (at: number, byte: number) => sound.with(at, byte);
 
@@ -118,17 +118,17 @@ describe('flaws', () => {
 
   test('the cap is told from eight bytes of header, before anything is held', () => {
     const header = encodeFrame(2, new Uint8Array(101)).subarray(0, 8);
-    expect(new FrameDecoder(100).push(header).flaw).toMatchObject({ code: 'TOO_LARGE' });
-    expect(new FrameDecoder(101).push(header).flaw).toBe(null);
+    expect(new FrameDecoder(100).push(header).error).toMatchObject({ code: 'TOO_LARGE' });
+    expect(new FrameDecoder(101).push(header).error).toBe(null);
     expect(MAX_PAYLOAD_BYTES).toBe(16 * 1024 * 1024);
   });
 
-  test('a flaw ends the stream: frames before it count, nothing after it does', () => {
+  test('an error ends the stream: frames before it count, nothing after it does', () => {
     const decoder = new FrameDecoder();
     const pushed = decoder.push(concat([sound, damaged(HEADER_BYTES, 9), sound]));
     expect(pushed.frames.length).toBe(1);
-    expect(pushed.flaw).toMatchObject({ code: 'BAD_CHECKSUM' });
-    expect(decoder.push(sound)).toEqual({ frames: [], flaw: pushed.flaw });
+    expect(pushed.error).toMatchObject({ code: 'BAD_CHECKSUM' });
+    expect(decoder.push(sound)).toEqual({ frames: [], error: pushed.error, flaw: pushed.error });
   });
 
   test('arbitrary bytes never throw', () => {

@@ -1,21 +1,21 @@
 /**
- * One text for each plain value, so that equality of inputs, outputs and states is equality of
- * strings. Plain: null, undefined, booleans, numbers, bigints, strings, byte arrays, arrays, sets
- * of elements and string-keyed objects (keys in code-unit order, undefined members left out). -0 is
- * 0, as it is in JSON.
+ * Gives each plain value one canonical text, so that inputs, outputs and states can be compared as
+ * strings. Plain values are null, undefined, booleans, numbers, bigints, strings, byte arrays,
+ * arrays, ElementSets and objects (keys in code-unit order, undefined members left out). -0 is 0,
+ * as in JSON.
  */
 
-/** A list whose order says nothing: equal to a set with the same elements, and to no list. */
+/** An unordered list. It equals an ElementSet with the same elements, and never an array. */
 export class ElementSet extends Array<unknown> {
-  /** What is mapped or filtered is a list. */
+  /** Makes `map` and `filter` return plain arrays. */
   static override get [Symbol.species]() {
     return Array;
   }
 }
 
 /**
- * Two plain values are equal exactly when their canonical texts are. Throws a TypeError on what is
- * not plain.
+ * The canonical text of a plain value. Two values are equal exactly when their texts are. Throws a
+ * TypeError for a value that is not plain.
  */
 export function canonical(value: unknown): string {
   switch (typeof value) {
@@ -32,7 +32,7 @@ export function canonical(value: unknown): string {
     case 'object':
       return value === null ? 'null' : structure(value);
     default:
-      throw new TypeError(`a ${typeof value} has no place in a history`);
+      throw new TypeError(`a ${typeof value} is not allowed in a history`);
   }
 }
 
@@ -50,7 +50,9 @@ function structure(value: object): string {
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
   if (value instanceof Uint8Array) return `bytes(${value.join(' ')})`;
   if (value instanceof Map || value instanceof Set) {
-    throw new TypeError('a Map or Set has no place in a history: its order would count');
+    throw new TypeError(
+      'a Map or Set is not allowed in a history, since its order would matter; use an array',
+    );
   }
   const members: string[] = [];
   for (const [name, member] of Object.entries(value).sort(byName)) {

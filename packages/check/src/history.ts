@@ -1,18 +1,18 @@
 /**
- * What clients saw: invocations and completions in real-time order, and what a judge may say about
- * it. Usable on any history; there is no Raft in this room. Paper: Herlihy and Wing,
+ * The types of histories, models and verdicts. A history is what clients saw: invocations and
+ * completions in real-time order. Nothing in this package depends on Raft. See Herlihy and Wing,
  * "Linearizability" (1990).
  */
 
 /**
- * `invoke` starts an operation of a process; one of the others ends it: `ok` it happened, `fail` it
- * certainly did not happen, `info` it may have happened or may yet happen, for ever.
+ * `invoke` starts an operation of a process, and one of the others ends it. `ok`: it happened.
+ * `fail`: it certainly did not. `info`: it may have happened, or may happen at any later time.
  */
 export type Phase = 'invoke' | 'ok' | 'fail' | 'info';
 
 /**
- * The place the system itself claims for an operation: a log index, and whether the operation is a
- * read *at* that index (after the write there, before the next) or the write itself.
+ * The position that the system claims for an operation: a log index, and whether the operation is
+ * the write at that index or a read *at* it (after that write, before the next).
  */
 export interface ClaimedOrder {
   readonly index: number;
@@ -20,8 +20,8 @@ export interface ClaimedOrder {
 }
 
 /**
- * One line of a history, Jepsen's shape. `time` is in integer nanoseconds or any monotone unit;
- * order in the array is what counts.
+ * One event of a history, in Jepsen's shape. `time` is in integer nanoseconds or any monotonic
+ * unit; the order in the array is what counts.
  */
 export interface HistoryEvent {
   readonly process: number;
@@ -38,13 +38,13 @@ export interface HistoryEvent {
    */
   readonly key?: unknown;
   readonly time: number;
-  /** On a completion, where the system says it took effect; absent if it does not say. */
+  /** On a completion, the claimed order: where the system says that it took effect. */
   readonly witness?: ClaimedOrder;
 }
 
 /**
- * One operation, paired. `returned` is Infinity when its end was never learned (crashed, `info`, or
- * still open).
+ * An invocation paired with its completion. `returned` is Infinity if the outcome is unknown
+ * (crashed, `info`, or still open).
  */
 export interface Operation {
   readonly process: number;
@@ -52,7 +52,7 @@ export interface Operation {
   readonly key?: unknown;
   readonly f: string;
   readonly input: unknown;
-  /** Undefined when the end was never learned. */
+  /** The result, or undefined if the outcome is unknown. */
   readonly output: unknown;
   /**
    * Positions in the history: invoked < returned. `a` precedes `b` in real time if a.returned <
@@ -60,11 +60,9 @@ export interface Operation {
    */
   readonly invoked: number;
   readonly returned: number;
-  /**
-   * The lines of its events in the file that they were read from; null: its end was never learned.
-   */
+  /** The lines of its events in the source file. `returned` is null if the outcome is unknown. */
   readonly lines?: readonly [invoked: number, returned: number | null];
-  /** The order the system itself claims, if it does: used by the witness check only. */
+  /** The claimed order, if the system reports one. Only `checkClaimedOrder` uses it. */
   readonly witness?: ClaimedOrder;
 }
 
@@ -77,50 +75,48 @@ export interface Model<State = unknown> {
   readonly name: string;
   /** The `f` of every operation that it knows. */
   readonly operations?: readonly string[];
-  /** Of one partition, if they begin differently. */
+  /** The initial state, which may differ by partition. */
   initial(partition?: string | null): State;
   /**
-   * The state after the operation, or null if `output` (undefined: not known) is impossible in this
-   * state.
+   * The state after the operation, or null if its output is impossible in this state. An undefined
+   * output is unknown.
    */
   step(state: State, operation: Operation): State | null;
-  /** Equal states have equal keys, different states different ones. */
+  /** A text that identifies the state: equal exactly for equal states. */
   key(state: State): string;
-  /** A state for people. Default: its key. */
+  /** Formats a state for display. Default: its key. */
   show?(state: State): string;
-  /** Declared read-only: never changes the state whatever its output. */
+  /** Whether the operation never changes the state. */
   isReadOnly(operation: Operation): boolean;
   /**
-   * Declared blind: possible in every state, and the state after it does not depend on the state
-   * before (a write whose output says nothing). Only a hint: it makes histories with many crashed
-   * writes cheap.
+   * Whether the operation is a blind write: possible in every state, with a result that does not
+   * depend on the state before. This is only a hint, which makes histories with many crashed writes
+   * cheap to check.
    */
   isBlind?(operation: Operation): boolean;
-  /** Operations of different partitions are independent; undefined: one partition. */
+  /** The operation's partition. Different partitions are independent. Default: one partition. */
   partition?(operation: Operation): string;
-  /**
-   * A sentence saying why the operation is outside this model's language, or null if it is inside.
-   */
+  /** Validates an operation. Returns why the model does not support it, or null if it does. */
   refuses?(operation: Operation): string | null;
-  /** For people: `put x=3 -> ok`. */
+  /** Formats an operation for display: `put x=3 -> ok`. */
   describe?(operation: Operation): string;
 }
 
-/** An operation with the instant it may be said to take effect: invoked <= point <= returned. */
+/** An operation with its linearization point: invoked <= point <= returned. */
 export interface Linearized {
   readonly operation: Operation;
   readonly point: number;
 }
 
 /**
- * What the black-box search says. `unknown` is not a pass: see `isPass` and `settle` in verdict.ts.
+ * The result of the search for a legal order. `unknown` is not a pass: see `isPass` and `settle`.
  */
 export type Verdict =
   | {
       readonly verdict: 'ok';
       readonly operations: number;
       readonly steps: number;
-      /** On request: one legal order of what took effect, by point. */
+      /** If requested, one legal order of the operations that took effect, sorted by point. */
       readonly linearization?: readonly Linearized[];
     }
   | {
@@ -129,15 +125,15 @@ export type Verdict =
       /** The smallest set of operations that is already illegal, in order of invocation. */
       readonly window: readonly Operation[];
       /**
-       * The states possible before the window, for people: no order of the window is legal from any
-       * of them.
+       * The states possible before the window, formatted for display: no order of the window is
+       * legal from any of them.
        */
       readonly before: readonly string[];
       /**
        * The operation that could not be placed: the first whose return makes the history illegal.
        */
       readonly blocking: Operation;
-      /** The states possible before the blocking operation, for people. */
+      /** The states possible before the blocking operation, formatted for display. */
       readonly states: readonly string[];
       readonly steps: number;
     }

@@ -1,5 +1,5 @@
 /**
- * Checks histories of any system for linearizability, with models of the right answers.
+ * Checks histories of any system for linearizability, against a sequential model.
  *
  * @module seedraft/check
  */

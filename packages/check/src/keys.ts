@@ -1,11 +1,11 @@
 /**
- * Operations that bear their key in the value: `[key value]`, as Jepsen's independent workloads
+ * Operations that carry their key in the value: `[key value]`, as Jepsen's independent workloads
  * write them.
  */
 import { equal } from './canonical.ts';
 import type { Operation } from './history.ts';
 
-/** Their input is null, unless it bears a key. */
+/** Operations whose input is null unless it carries a key. */
 const WITHOUT_INPUT = new Set(['read', 'get', 'dequeue', 'acquire', 'release', 'lock', 'unlock']);
 
 type Pair = readonly [key: unknown, value: unknown];
@@ -29,10 +29,7 @@ export function hasKeys(operations: readonly Operation[]): boolean {
   );
 }
 
-/**
- * Takes keys out of the values, so that each is judged by itself. For operations that
- * `mayHaveKeys`.
- */
+/** Moves keys out of the values, so that each key is checked separately. Requires `mayHaveKeys`. */
 export function splitKeys(operations: readonly Operation[]): readonly Operation[] {
   return operations.map((operation) => {
     const [key, input] = operation.input as Pair;
@@ -43,8 +40,8 @@ export function splitKeys(operations: readonly Operation[]): readonly Operation[
 }
 
 /**
- * Puts keys into the inputs, as the models of key-value stores have them: `{key, value}`, of a cas
- * `{key, expected, value}`.
+ * Moves keys into the inputs, as the key-value models expect: `{key, value}`, or `{key, expected,
+ * value}` for a cas.
  */
 export function joinKeys(operations: readonly Operation[]): readonly Operation[] {
   return operations.map(({ key, ...operation }) => {

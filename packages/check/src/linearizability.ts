@@ -1,8 +1,8 @@
 /**
- * The black-box verdict on a whole history: split by partition (linearizability is local: a history
- * is linearizable exactly when each of its objects is), search each, give up only when the steps
- * are spent. Partitions take turns with budgets that double, so that one hard partition cannot hide
- * an illegal easy one.
+ * Checks a history for linearizability by searching for a legal order. Linearizability is local (a
+ * history is linearizable exactly when each of its objects is), so each partition is searched
+ * separately. Partitions take turns with doubling budgets, so that a hard one cannot hide an easy
+ * illegal one.
  */
 import { canonical } from './canonical.ts';
 import type { HistoryEvent, Linearized, Model, Operation, Verdict } from './history.ts';
@@ -14,15 +14,15 @@ import { explainSearch } from './search/window.ts';
 
 export interface CheckOptions {
   /**
-   * Give up as `unknown` after about so many steps. Default 100 million: some ten seconds, and well
-   * under 1 GB.
+   * Gives up as `unknown` after about this many steps. The limit is not a time, so that verdicts do
+   * not depend on the machine. Default 100 million: some ten seconds, and well under 1 GB.
    */
   readonly maxSteps?: number;
-  /** Steps spent on making the window of an illegal history small. Default 2 million. */
+  /** Steps spent on minimizing the window of an illegal history. Default 2 million. */
   readonly windowSteps?: number;
-  /** Give a legal order with an `ok`. */
+  /** Includes a legal order in an `ok` verdict. */
   readonly linearization?: boolean;
-  /** Default `both`, in turns. */
+  /** The search strategy. Default `both`, which alternates between them. */
   readonly strategy?: StrategyName;
 }
 
@@ -38,7 +38,8 @@ interface Partition {
 }
 
 /**
- * Judges events; a history that cannot be paired is `unknown`, with the first error as the reason.
+ * Pairs and checks events. A history that cannot be paired is `unknown`, with the first error as
+ * the reason.
  */
 export function checkHistory<S>(
   events: readonly HistoryEvent[],
@@ -53,21 +54,22 @@ export function checkHistory<S>(
 }
 
 /**
- * Judges operations: is there one order of them that respects real time and that the model allows?
+ * Checks whether the operations have an order that respects real time and that the model allows.
  */
 export function checkLinearizability<S>(
   operations: readonly Operation[],
   model: Model<S>,
   options: CheckOptions = {},
 ): Verdict {
-  const reason = refusal(operations, model as Model);
+  const reason = validateOperations(operations, model as Model);
   if (reason !== null) return { verdict: 'unknown', steps: 0, reason };
+
   const all = split(operations, model as Model, options.strategy);
   const maxSteps = options.maxSteps ?? MAX_STEPS;
   let open = all;
   let steps = 0;
   for (let slice = FIRST_SLICE; open.length > 0; slice *= 2) {
-    const still: Partition[] = [];
+    const undecided: Partition[] = [];
     for (const partition of open) {
       if (steps >= maxSteps) return exhausted(partition, steps);
       const { search } = partition;
@@ -75,10 +77,11 @@ export function checkLinearizability<S>(
       const progress = search.run(Math.min(slice, maxSteps - steps));
       steps += search.steps - spent;
       if (progress === 'illegal') return illegal(partition, steps, options);
-      if (progress === 'running') still.push(partition);
+      if (progress === 'running') undecided.push(partition);
     }
-    open = still;
+    open = undecided;
   }
+
   const verdict: Verdict = { verdict: 'ok', operations: operations.length, steps };
   return options.linearization ? { ...verdict, linearization: linearize(all) } : verdict;
 }
@@ -92,10 +95,10 @@ export function partitionOf<S>(operation: Operation, model: Model<S>): string | 
 }
 
 /**
- * Why the model cannot judge these operations, or null. An operation it does not know must not look
- * like a violation.
+ * Returns why the model cannot check these operations, or null. An unsupported operation must not
+ * look like a violation.
  */
-export function refusal(operations: readonly Operation[], model: Model): string | null {
+export function validateOperations(operations: readonly Operation[], model: Model): string | null {
   const keyed = operations.find(({ key }) => key !== undefined);
   const keyless = keyed && operations.find(({ key }) => key === undefined);
   if (keyless !== undefined) return `${where(keyless)} has no key, but other operations have one`;
@@ -149,8 +152,8 @@ function exhausted(partition: Partition, steps: number): Verdict {
 }
 
 /**
- * One order over all partitions: each operation at the latest invocation among those before it in
- * its own.
+ * Merges the partitions' orders. An operation's point is the latest invocation up to it in its own
+ * partition.
  */
 function linearize(partitions: readonly Partition[]): Linearized[] {
   const all = partitions.flatMap(({ search }) => {

@@ -1,31 +1,31 @@
 /**
- * The witness check: is the order that the system itself claims a legal one? O(n log n), for every
- * run. Claimed order: by log index, a read at index i after the write at i and before i+1, reads at
- * one index by invocation (they commute). It must respect real time, and the model must allow it,
- * partition by partition.
+ * Checks the order that the system itself claims, in O(n log n), which is cheap enough for every
+ * run. The claimed order is by log index. A read at index i comes after the write at i and before
+ * the one at i + 1; reads at one index commute, and go by invocation. The order must respect real
+ * time, and the model must allow it in each partition.
  *
- * `ok` is a linearization found, so it implies the black-box `ok`. `illegal` says that the claim is
- * false: the history may still be linearizable in another order, but then the system misreports
- * what it did.
+ * `ok` is a linearization, so it implies the `ok` of the search. `illegal` means that the claim is
+ * false: the history may be linearizable in another order, but then the system misreports what it
+ * did.
  */
 import type { ClaimedOrder, Model, Operation } from './history.ts';
-import { partitionOf, refusal } from './linearizability.ts';
+import { partitionOf, validateOperations } from './linearizability.ts';
 import { brief, describe } from './verdict.ts';
 
 export type ClaimedOrderVerdict =
   | { readonly verdict: 'ok'; readonly operations: number }
   | {
       readonly verdict: 'illegal';
-      readonly rule: /** Claimed against real time. */
+      readonly rule: /** The claimed order contradicts real time. */
         | 'real-time'
-        /** Claimed where the model does not allow it. */
+        /** The model does not allow an output at its claimed position. */
         | 'output'
         /** Two writes claim one index. */
         | 'index';
-      /** The pair that contradicts, in claimed order; `first` is null if the initial state does. */
+      /** The contradicting pair, in claimed order. `first` is null for the initial state. */
       readonly first: Operation | null;
       readonly second: Operation;
-      /** For `output`: the key of the state it claims to have met. */
+      /** For `output`: the key of the state at the claimed position. */
       readonly state: string | null;
       readonly sentence: string;
     }
@@ -34,26 +34,28 @@ export type ClaimedOrderVerdict =
 type Claimed = Operation & { readonly witness: ClaimedOrder };
 
 /**
- * Judges operations by the order they claim. Those that never returned and claim nothing are taken
- * not to have happened.
+ * Checks operations in the order that they claim. Those that never returned and claim no position
+ * are assumed not to have happened.
  */
 export function checkClaimedOrder<S>(
   operations: readonly Operation[],
   model: Model<S>,
 ): ClaimedOrderVerdict {
-  const refused = refusal(operations, model as Model);
+  const refused = validateOperations(operations, model as Model);
   if (refused !== null) return { verdict: 'unknown', reason: refused };
+
   const claimed = operations.filter(isClaimed).sort(byClaim);
-  const silent = operations.filter((operation) => !isClaimed(operation));
-  const ended = silent.find((operation) => operation.returned !== Infinity);
+  const unclaimed = operations.filter((operation) => !isClaimed(operation));
+  const ended = unclaimed.find((operation) => operation.returned !== Infinity);
   if (ended !== undefined) {
-    const reason = `${describe(model, ended)} (event ${ended.invoked}) returned but claims no place`;
+    const reason = `${describe(model, ended)} (event ${ended.invoked}) returned but claims no position`;
     return { verdict: 'unknown', reason };
   }
+
   return (
-    sharedIndex(claimed, model) ??
-    againstRealTime(claimed, model) ??
-    againstModel(claimed, silent, model) ?? { verdict: 'ok', operations: operations.length }
+    checkIndexes(claimed, model) ??
+    checkRealTime(claimed, model) ??
+    checkOutputs(claimed, unclaimed, model) ?? { verdict: 'ok', operations: operations.length }
   );
 }
 
@@ -69,19 +71,19 @@ function byClaim(a: Claimed, b: Claimed): number {
   );
 }
 
-function sharedIndex<S>(claimed: readonly Claimed[], model: Model<S>): ClaimedOrderVerdict | null {
+function checkIndexes<S>(claimed: readonly Claimed[], model: Model<S>): ClaimedOrderVerdict | null {
   for (let at = 1; at < claimed.length; at += 1) {
     const first = claimed[at - 1]!;
     const second = claimed[at]!;
     if (second.witness.read || first.witness.read) continue;
     if (first.witness.index !== second.witness.index) continue;
-    const sentence = `${named(model, first)} and ${named(model, second)} both claim to be the entry at index ${first.witness.index}`;
+    const sentence = `${label(model, first)} and ${label(model, second)} both claim to be the entry at index ${first.witness.index}`;
     return { verdict: 'illegal', rule: 'index', first, second, state: null, sentence };
   }
   return null;
 }
 
-function againstRealTime<S>(
+function checkRealTime<S>(
   claimed: readonly Claimed[],
   model: Model<S>,
 ): ClaimedOrderVerdict | null {
@@ -89,8 +91,8 @@ function againstRealTime<S>(
   for (const operation of claimed) {
     if (latest !== null && operation.returned < latest.invoked) {
       const sentence =
-        `${named(model, operation)} returned before ${named(model, latest)} was invoked, ` +
-        `yet claims the later place (${place(operation)} after ${place(latest)})`;
+        `${label(model, operation)} returned before ${label(model, latest)} was invoked, ` +
+        `yet claims the later position (${positionOf(operation)} after ${positionOf(latest)})`;
       return {
         verdict: 'illegal',
         rule: 'real-time',
@@ -105,9 +107,9 @@ function againstRealTime<S>(
   return null;
 }
 
-function againstModel<S>(
+function checkOutputs<S>(
   claimed: readonly Claimed[],
-  silent: readonly Operation[],
+  unclaimed: readonly Operation[],
   model: Model<S>,
 ): ClaimedOrderVerdict | null {
   const partitions = new Map<string | null, { state: S; writer: Claimed | null }>();
@@ -116,7 +118,7 @@ function againstModel<S>(
     const { state, writer } = partitions.get(name) ?? { state: model.initial(name), writer: null };
     const after = model.step(state, operation);
     if (after === null) {
-      const other = silent.find(
+      const other = unclaimed.find(
         (one) =>
           !model.isReadOnly(one) &&
           partitionOf(one, model) === name &&
@@ -125,20 +127,21 @@ function againstModel<S>(
       if (other !== undefined) return undecided(operation, other, model);
       return impossible(operation, writer, model.key(state), model);
     }
+
     const changed = after !== state && model.key(after) !== model.key(state);
     partitions.set(name, { state: after, writer: changed ? operation : writer });
   }
   return null;
 }
 
-/** An operation of unknown fate that claims nothing could explain what was seen. */
+/** The verdict when an operation with unknown outcome and no claim could explain the output. */
 function undecided<S>(
   operation: Operation,
   other: Operation,
   model: Model<S>,
 ): ClaimedOrderVerdict {
   const reason =
-    `${named(model, operation)} does not fit its claimed place, but ${named(model, other)} ` +
+    `${label(model, operation)} does not fit its claimed position, but ${label(model, other)} ` +
     'never returned and claims none: it may have come between';
   return { verdict: 'unknown', reason };
 }
@@ -149,15 +152,15 @@ function impossible<S>(
   state: string,
   model: Model<S>,
 ): ClaimedOrderVerdict {
-  const since = first === null ? 'the initial state' : `left by ${named(model, first)}`;
-  const sentence = `${named(model, second)} at ${place(second)} is impossible in state ${brief(state)} (${since})`;
+  const since = first === null ? 'the initial state' : `left by ${label(model, first)}`;
+  const sentence = `${label(model, second)} at ${positionOf(second)} is impossible in state ${brief(state)} (${since})`;
   return { verdict: 'illegal', rule: 'output', first, second, state, sentence };
 }
 
-function named<S>(model: Model<S>, operation: Operation): string {
+function label<S>(model: Model<S>, operation: Operation): string {
   return `${describe(model, operation)} (process ${operation.client ?? operation.process}, event ${operation.invoked})`;
 }
 
-function place({ witness }: Claimed): string {
+function positionOf({ witness }: Claimed): string {
   return witness.read ? `a read at index ${witness.index}` : `index ${witness.index}`;
 }

@@ -1,9 +1,8 @@
 /**
- * Events to operations. Decides what each completion means: `ok` gives an operation its output and
- * its end; `info`, and an operation still open at the end, leave it without either, so it may take
- * effect at any time after its invocation or never; `fail` takes it out of the history, because it
- * certainly did not happen. A history that breaks the rules below is refused whole, with every
- * breach named: judging its remains could turn a broken recorder into a pass.
+ * Pairs events into operations. `ok` gives an operation its output and its end. After `info`, or
+ * without a completion, it has neither, and may take effect at any time after its invocation, or
+ * never. `fail` removes it from the history. A malformed history is refused as a whole, with all
+ * its errors: checking the rest could turn a broken recorder into a pass.
  */
 import { canonical, equal } from './canonical.ts';
 import type { HistoryEvent, Operation } from './history.ts';
@@ -22,13 +21,13 @@ export type HistoryErrorCode =
   | 'COMPLETION_WITHOUT_INVOKE'
   /** A process begins an operation while another of its own is open. */
   | 'TWO_OPEN_OPERATIONS'
-  /** A completion bears another name or key than its invocation. */
+  /** A completion has a different name or key from its invocation. */
   | 'MISMATCHED_COMPLETION';
 
 export interface HistoryError {
   readonly code: HistoryErrorCode;
   readonly sentence: string;
-  /** Index of the event in the history; null if it concerns no one event. */
+  /** Index of the event in the history, or null if the error concerns no single event. */
   readonly position: number | null;
   /** 1-based, where the history was read from text. */
   readonly line?: number;
@@ -40,17 +39,18 @@ export type Paired =
   | { readonly ok: false; readonly errors: readonly HistoryError[] };
 
 /**
- * Pairs the events of a history; operations come in order of invocation. `places`: where each event
- * stands in its file.
+ * Pairs the events of a history, and returns the operations in order of invocation. `places` gives
+ * the line of each event in its file.
  */
 export function pairHistory(
   events: readonly HistoryEvent[],
   places?: readonly Pick<Place, 'line'>[],
 ): Paired {
-  // A file of one line has no use for its number.
+  // Line numbers do not help if the file has only one line.
   const lines = places?.[0]?.line === places?.at(-1)?.line ? undefined : places;
   const nameOf = (position: number): string =>
     lines === undefined ? `event ${position}` : `line ${lines[position]!.line}`;
+
   const open = new Map<number, number>();
   const completions: (number | undefined)[] = [];
   const errors: HistoryError[] = [];
@@ -66,6 +66,7 @@ export function pairHistory(
     }
   });
   if (errors.length > 0) return { ok: false, errors };
+
   const operations: Operation[] = [];
   events.forEach((event, invoked) => {
     if (event.type !== 'invoke') return;
@@ -75,7 +76,7 @@ export function pairHistory(
   return { ok: true, operations };
 }
 
-/** Null: it certainly did not happen. */
+/** Builds one operation. Returns null if it failed, and so certainly did not happen. */
 function pair(
   events: readonly HistoryEvent[],
   invoked: number,
@@ -85,17 +86,19 @@ function pair(
   const invocation = events[invoked]!;
   const completion = returned === undefined ? undefined : events[returned]!;
   if (completion?.type === 'fail') return null;
+
   const end = completion?.type === 'ok' ? returned! : Infinity;
   const operation: { -readonly [F in keyof Operation]: Operation[F] } = {
     process: invocation.process,
     f: invocation.f,
     input: invocation.value,
-    // An absent value is null, never undefined: undefined would mean that the output was not
-    // learned.
+    // An absent value is null, never undefined: undefined would mean that the output is
+    // unknown.
     output: end === Infinity ? undefined : (completion!.value ?? null),
     invoked,
     returned: end,
   };
+
   const { client, key = completion?.key } = invocation;
   if (client !== undefined) operation.client = client;
   if (key !== undefined) operation.key = key;
@@ -135,7 +138,7 @@ function eventError(
       return { code: 'MISMATCHED_COMPLETION', sentence, position };
     }
     default: {
-      const sentence = `type ${JSON.stringify(type)} is none of invoke, ok, fail, info`;
+      const sentence = `type ${JSON.stringify(type)} is not one of invoke, ok, fail, info`;
       return { code: 'UNKNOWN_TYPE', sentence, position };
     }
   }

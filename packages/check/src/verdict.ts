@@ -1,6 +1,6 @@
 /**
- * Reading a verdict. There are three outcomes and no boolean among them, so that "not illegal"
- * cannot be mistaken for "linearizable": ask `isPass`, or handle all three with `settle`.
+ * Helpers for verdicts. A verdict has three outcomes and is not a boolean, so that "not illegal"
+ * cannot be mistaken for "linearizable". Call `isPass`, or handle all three with `settle`.
  */
 import type { Model, Operation, Verdict } from './history.ts';
 
@@ -30,7 +30,7 @@ export function settle<V extends { readonly verdict: 'ok' | 'illegal' | 'unknown
   }
 }
 
-/** A few lines of plain English. */
+/** Explains a verdict in a few lines. */
 export function explain<S>(verdict: Verdict, model: Model<S>): string {
   return settle(verdict, {
     ok: ({ operations, steps }) => `linearizable: ${operations} operations, ${steps} steps`,
@@ -51,12 +51,12 @@ export function explain<S>(verdict: Verdict, model: Model<S>): string {
   });
 }
 
-/** A large state would bury the sentence that it stands in. */
+/** Shortens a large state, which would bury the message around it. */
 export function brief(state: string): string {
   return state.length <= 300 ? state : `${state.slice(0, 100)} … ${state.slice(-197)}`;
 }
 
-/** An operation for people, by the model's words if it has any. */
+/** Formats an operation for display, with the model's `describe` if it has one. */
 export function describe<S>(model: Model<S>, operation: Operation): string {
   if (model.describe) return model.describe(operation);
   const { f, input, output } = operation;

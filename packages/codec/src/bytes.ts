@@ -1,30 +1,28 @@
 /**
- * Allocation of the byte arrays that this package returns. V8 keeps arrays of up to 64 bytes on its
- * heap; a larger one needs memory from the operating system, which takes a microsecond or two
- * (measured: 1.5 us against 0.1 us for 100 bytes), and most messages and entries are just above
- * that limit. So arrays of medium size are cut from shared blocks, and never overlap. The cost: an
- * array that is kept alive keeps its block of 8 KiB alive.
+ * Allocates the byte arrays that this package returns. V8 keeps arrays of up to 64 bytes on its
+ * heap. A larger one needs memory from the operating system, which is about 15 times slower, and
+ * most messages and entries are just above that limit. So medium arrays are cut from shared blocks,
+ * without overlap. The cost: a live array keeps its 8 KiB block alive, and sending it to a worker
+ * copies the whole block.
  */
 
-const ON_HEAP = 64;
+const MAX_ON_HEAP = 64;
 const BLOCK = 8192;
 /**
  * Above this size a shared block would be mostly waste, and allocating is cheap compared with
  * copying.
  */
-export const LARGEST = 1024;
+export const MAX_POOLED = 1024;
 
-/**
- * From this length on, copying natively is faster than a loop, although a part of an array needs a
- * view first.
- */
-const LOOPED = 40;
-const WHOLE = 8;
+/** Up to this length a loop copies faster than native code, which needs a view first. */
+const MAX_LOOPED = 40;
+/** A whole array needs no view, so native code is faster above this length. */
+const MAX_LOOPED_WHOLE = 8;
 
 let block = new ArrayBuffer(BLOCK);
 let used = 0;
-// Copies have blocks of their own: encoded bytes are often kept (entries, values), copies out of
-// messages seldom, and in common blocks the few would keep the many alive.
+// Copies get their own blocks. Encoded entries and values are long-lived and copies out of messages
+// are not; in one block, the former would keep the latter alive.
 let copies = new ArrayBuffer(BLOCK);
 let usedByCopies = 0;
 
@@ -33,12 +31,12 @@ let usedByCopies = 0;
  * transfer it.
  */
 export function allocate(length: number): Uint8Array {
-  return length <= ON_HEAP ? new Uint8Array(length) : allocateOffHeap(length);
+  return length <= MAX_ON_HEAP ? new Uint8Array(length) : allocateOffHeap(length);
 }
 
 /** Like `allocate`, for bytes that get views: V8 would first move a small array off its heap. */
 export function allocateOffHeap(length: number): Uint8Array {
-  if (length > LARGEST) return new Uint8Array(length);
+  if (length > MAX_POOLED) return new Uint8Array(length);
   if (used + length > BLOCK) {
     block = new ArrayBuffer(BLOCK);
     used = 0;
@@ -48,9 +46,9 @@ export function allocateOffHeap(length: number): Uint8Array {
   return bytes;
 }
 
-/** The same bytes, or a copy of small ones, for native code. */
+/** Returns bytes that native code can use: the same array, or an off-heap copy of a small one. */
 export function offHeap(bytes: Uint8Array): Uint8Array {
-  if (bytes.length > ON_HEAP) return bytes;
+  if (bytes.length > MAX_ON_HEAP) return bytes;
   const copy = allocateForCopy(bytes.length);
   copy.set(bytes);
   return copy;
@@ -62,12 +60,12 @@ export function offHeap(bytes: Uint8Array): Uint8Array {
  */
 export function copyBytes(source: Uint8Array, from = 0, to = source.length): Uint8Array {
   const length = to - from;
-  if (length > LARGEST) {
+  if (length > MAX_POOLED) {
     // Unlike `new Uint8Array(length)`, this does not zero the memory first.
     const at = source.byteOffset + from;
     return new Uint8Array(source.buffer.slice(at, at + length));
   }
-  const copy = length <= ON_HEAP ? new Uint8Array(length) : allocateForCopy(length);
+  const copy = length <= MAX_ON_HEAP ? new Uint8Array(length) : allocateForCopy(length);
   copyInto(copy, 0, source, from, to);
   return copy;
 }
@@ -83,9 +81,8 @@ function allocateForCopy(length: number): Uint8Array {
 }
 
 /**
- * Copies source[from, to) to target[at, ...). Measured: 3 ns per byte in a loop, 35 ns for a whole
- * array, 110 ns for a part, which needs a view; and a view of a small array makes V8 move its bytes
- * off the heap, which takes a microsecond.
+ * Copies source[from, to) to target[at, ...). Short ranges are copied in a loop: a native copy of a
+ * range needs a view, and a view of a small array makes V8 move it off the heap, which is slow.
  */
 export function copyInto(
   target: Uint8Array,
@@ -95,7 +92,8 @@ export function copyInto(
   to: number,
 ): void {
   const length = to - from;
-  if (length === source.length && length > WHOLE) target.set(source, at);
-  else if (length <= LOOPED) for (let i = from, j = at; i < to; i++, j++) target[j] = source[i]!;
+  if (length === source.length && length > MAX_LOOPED_WHOLE) target.set(source, at);
+  else if (length <= MAX_LOOPED)
+    for (let i = from, j = at; i < to; i++, j++) target[j] = source[i]!;
   else target.set(new Uint8Array(source.buffer, source.byteOffset + from, length), at);
 }

@@ -6,7 +6,7 @@
 /** 0x1EDC6F41 in reflected form. */
 export const POLYNOMIAL = 0x82f63b78;
 
-/** One table for each byte of a step of the widest loop (assembled.ts). */
+/** One table for each of the 16 bytes that the widest loop (wasm.wat) takes at a time. */
 export const tables: readonly Uint32Array[] = buildTables();
 
 function buildTables(): Uint32Array[] {

@@ -2,9 +2,9 @@
  * CRC32C (Castagnoli), the checksum of entries, frames, groups and snapshots. It detects every
  * burst of up to 32 bits and every error of up to three bits. TCP's own checksum is a 16-bit sum,
  * which misses reordered and doubly damaged words. A step covers eight bytes with eight tables, or
- * sixteen with sixteen in WebAssembly (assembled.ts).
+ * sixteen with sixteen in WebAssembly (wasm.ts).
  */
-import { assembled, STEP, WORTHWHILE } from './assembled.ts';
+import { MIN_WASM_BYTES, STEP, wasm } from './assembled.ts';
 import { POLYNOMIAL, tables } from './crc-tables.ts';
 
 const [t0, t1, t2, t3, t4, t5, t6, t7] = tables as [
@@ -25,10 +25,12 @@ const [t0, t1, t2, t3, t4, t5, t6, t7] = tables as [
 export function crc32c(bytes: Uint8Array, seed = 0, from = 0, to = bytes.length): number {
   let crc = ~seed;
   let i = from;
-  if (to - from >= WORTHWHILE && assembled !== null) {
+
+  if (to - from >= MIN_WASM_BYTES && wasm !== null) {
     i = to - ((to - from) % STEP);
-    crc = assembled.crc(bytes, from, i, crc);
+    crc = wasm.crc(bytes, from, i, crc);
   }
+
   for (const last = to - 7; i < last; i += 8) {
     crc ^= bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
     crc =

@@ -1,10 +1,11 @@
 /**
- * Decodes bytes into values, strictly and in one pass. Untrusted input is read by this decoder and
- * not by cbor-x, whose decoder would need a validating pass before it (docs/design.md, Encoding);
- * tests compare the two. Invariants: no BigInt, undefined or class instance comes out, nor an
- * object with a prototype chosen by the input; byte strings are copies unless views are asked for;
- * no allocation exceeds what the remaining bytes can fill; the nesting limit is the same on all
- * engines.
+ * Decodes CBOR strictly and in one pass. A general library such as cbor-x would need a validating
+ * pass first, which costs more than it saves: its tags create dates and sets, large integers become
+ * BigInt, and invalid UTF-8 passes. The tests use it as a second implementation.
+ *
+ * Invariants: the result holds no BigInt, undefined, class instance or object whose prototype the
+ * input chose; byte strings are copies unless views are asked for; no allocation exceeds what the
+ * remaining bytes can fill; the nesting limit is the same on all engines.
  */
 import { copyBytes } from './bytes.ts';
 import { MAX_DEPTH } from './encode.ts';
@@ -18,12 +19,12 @@ export type Decoded = { readonly ok: true; readonly value: unknown } | Refused;
  * input may be reused at once.
  */
 export function decode(bytes: Uint8Array, from = 0): Decoded {
-  return attempt(bytes, from, false);
+  return tryReadAll(bytes, from, false);
 }
 
 /** Like `decode`, but byte strings are views of `bytes`, which must never be written to again. */
 export function decodeShared(bytes: Uint8Array, from = 0): Decoded {
-  return attempt(bytes, from, true);
+  return tryReadAll(bytes, from, true);
 }
 
 /**
@@ -34,7 +35,7 @@ export function decodeOrThrow(bytes: Uint8Array): unknown {
   return readAll(bytes, 0, false);
 }
 
-function attempt(bytes: Uint8Array, from: number, shared: boolean): Decoded {
+function tryReadAll(bytes: Uint8Array, from: number, shared: boolean): Decoded {
   try {
     return { ok: true, value: readAll(bytes, from, shared) };
   } catch (thrown) {
@@ -71,17 +72,17 @@ function read(): unknown {
   const low = initial & 0x1f;
   switch (initial >> 5) {
     case 0:
-      return low < 24 ? low : argument(low);
+      return low < 24 ? low : readArgument(low);
     case 1:
-      return negative(low < 24 ? low : argument(low));
+      return negative(low < 24 ? low : readArgument(low));
     case 2:
-      return readBytes(argument(low));
+      return readBytes(readArgument(low));
     case 3:
-      return readText(argument(low));
+      return readText(readArgument(low));
     case 4:
-      return readArray(argument(low));
+      return readArray(readArgument(low));
     case 5:
-      return readObject(argument(low));
+      return readObject(readArgument(low));
     case 6:
       throw new CodecError('UNSUPPORTED', `a tag at offset ${position - 1}`);
     default:
@@ -94,7 +95,7 @@ function byte(): number {
   return source[position++]!;
 }
 
-function need(length: number): number {
+function consume(length: number): number {
   const at = position;
   if (length > source.length - at) throw truncated();
   position = at + length;
@@ -106,16 +107,16 @@ function truncated(): CodecError {
 }
 
 /** Reads the number after the initial byte: a value, a length or a count. */
-function argument(low: number): number {
+function readArgument(low: number): number {
   if (low < 24) return low;
   if (low === 24) return byte();
   if (low === 25) {
-    const at = need(2);
+    const at = consume(2);
     return (source[at]! << 8) | source[at + 1]!;
   }
-  if (low === 26) return uint32(need(4));
+  if (low === 26) return uint32(consume(4));
   if (low === 27) {
-    const at = need(8);
+    const at = consume(8);
     const high = uint32(at);
     if (high > 0x1fffff) throw unsafe();
     return high * 0x1_0000_0000 + uint32(at + 4);
@@ -141,13 +142,13 @@ function negative(encoded: number): number {
 }
 
 function readBytes(length: number): Uint8Array {
-  const at = need(length);
+  const at = consume(length);
   if (sharing) return new Uint8Array(source.buffer, source.byteOffset + at, length);
   return copyBytes(source, at, at + length);
 }
 
 function readText(length: number): string {
-  const at = need(length);
+  const at = consume(length);
   if (length <= 256) {
     const ascii = asciiDecode(source, at, at + length);
     if (ascii !== null) return ascii;
@@ -161,21 +162,21 @@ function readText(length: number): string {
  * Refuses a count beyond the remaining bytes before memory is allocated for it: every element takes
  * at least one byte.
  */
-function enter(count: number, bytesEach: number): void {
+function enterContainer(count: number, bytesEach: number): void {
   if (count * bytesEach > source.length - position) throw truncated();
   if (++depth > MAX_DEPTH) {
     throw new CodecError('TOO_DEEP', `nested deeper than ${MAX_DEPTH} levels`);
   }
 }
 
-/** No tuple of this project is longer. */
-const TUPLE = 16;
+/** Maximum length of the tuples in our messages. */
+const MAX_TUPLE = 16;
 
 function readArray(count: number): unknown[] {
-  enter(count, 1);
+  enterContainer(count, 1);
   // Tuples get their exact length: V8 would give an array that grows by elements room for 17.
   // Longer arrays grow.
-  const array: unknown[] = count <= TUPLE ? new Array(count) : [];
+  const array: unknown[] = count <= MAX_TUPLE ? new Array(count) : [];
   // V8 stores an array that holds only numbers as doubles once one of them is large, and every
   // number read from it (indexes, terms) is then a double wherever it is stored. A non-number
   // element prevents that.
@@ -186,12 +187,12 @@ function readArray(count: number): unknown[] {
 }
 
 function readObject(count: number): Record<string, unknown> {
-  enter(count, 2);
+  enterContainer(count, 2);
   const object: Record<string, unknown> = {};
   for (let i = 0; i < count; i += 1) {
     const initial = byte();
     if (initial >> 5 !== 3) throw new CodecError('BAD_KEY', 'a map key that is not a text');
-    const key = readText(argument(initial & 0x1f));
+    const key = readText(readArgument(initial & 0x1f));
     if (Object.hasOwn(object, key)) throw new CodecError('DUPLICATE_KEY', 'a map key comes twice');
     if (key === '__proto__') defineOwn(object, key, read());
     else object[key] = read();
@@ -213,9 +214,9 @@ function readSimple(low: number): boolean | null | number {
   if (low === 20) return false;
   if (low === 21) return true;
   if (low === 22) return null;
-  if (low === 25) return finite(half(need(2)));
-  if (low === 26) return finite(float(need(4), 4));
-  if (low === 27) return finite(float(need(8), 8));
+  if (low === 25) return finite(readHalfFloat(consume(2)));
+  if (low === 26) return finite(float(consume(4), 4));
+  if (low === 27) return finite(float(consume(8), 8));
   throw new CodecError('UNSUPPORTED', `a simple value at offset ${position - 1}`);
 }
 
@@ -227,7 +228,7 @@ function float(at: number, size: 4 | 8): number {
 }
 
 /** Reads an IEEE 754 half-precision number: 1 sign bit, 5 exponent bits, 10 fraction bits. */
-function half(at: number): number {
+function readHalfFloat(at: number): number {
   const bits = (source[at]! << 8) | source[at + 1]!;
   const exponent = (bits >> 10) & 0x1f;
   const fraction = bits & 0x3ff;

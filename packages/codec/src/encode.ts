@@ -4,8 +4,12 @@
  * indefinite items), with one exception: all numbers other than integers in [-2^32, 2^32) are
  * 64-bit floats. The result is a plain Uint8Array that shares its bytes with nothing else, so it
  * may be kept, sent or compared.
+ *
+ * Values outside the data model are refused, not converted: a replicated value that differs from
+ * the one the client sent would be a silent consistency bug. The key-value store copies these error
+ * messages into replicated answers, so rewording one needs a feature level.
  */
-import { allocate, copyInto, LARGEST } from './bytes.ts';
+import { allocate, copyInto, MAX_POOLED } from './bytes.ts';
 import { CodecError, type Refused, refusalOf } from './error.ts';
 import { isWellFormed, utf8Encode, utf8Length } from './text.ts';
 
@@ -50,13 +54,13 @@ export function encodeBy<T>(
   const slab = target;
   const bytes = copyOut(slab, position);
   // One huge value must not keep its memory allocated for ever.
-  if (slab.length > KEPT) target = new Uint8Array(KEPT);
+  if (slab.length > SLAB_BYTES) target = new Uint8Array(SLAB_BYTES);
   return bytes;
 }
 
 /** Medium sizes are cut from shared blocks; larger ones are allocated without zeroing. */
 function copyOut(slab: Uint8Array<ArrayBuffer>, length: number): Uint8Array {
-  if (length > LARGEST) return new Uint8Array(slab.buffer.slice(0, length));
+  if (length > MAX_POOLED) return new Uint8Array(slab.buffer.slice(0, length));
   const bytes = allocate(length);
   copyInto(bytes, 0, slab, 0, length);
   return bytes;
@@ -73,15 +77,12 @@ export function tryEncode(
   }
 }
 
-/**
- * Large enough for a full batch of entries: allocating it again each time costs more than keeping
- * it.
- */
-const KEPT = 1 << 19;
+/** Size of the slab: large enough for a full batch of entries, so that it rarely has to grow. */
+const SLAB_BYTES = 1 << 19;
 
 // Every value is written to this slab before its bytes are copied out. Encoding is synchronous. A
 // getter or Proxy of the caller that encodes while it is being encoded would corrupt the result.
-let target = new Uint8Array(KEPT);
+let target = new Uint8Array(SLAB_BYTES);
 let position = 0;
 let depth = 0;
 
@@ -271,7 +272,7 @@ function writeRecord(record: Record<string, unknown>): void {
   if (prototype !== Object.prototype && prototype !== null) {
     throw new CodecError('UNSUPPORTED', 'only plain objects, arrays and Uint8Array can be encoded');
   }
-  const keys = inOrder(Object.keys(record));
+  const keys = sortKeys(Object.keys(record));
   writeHead(5, keys.length);
   for (const key of keys) {
     writeText(key);
@@ -280,35 +281,34 @@ function writeRecord(record: Record<string, unknown>): void {
 }
 
 /**
- * An order of keys as it arrived, and sorted. Messages and results have few shapes, so the sorted
- * order is remembered.
+ * The keys of an object, as given and sorted. Messages and results have few shapes, so sorted
+ * orders are cached.
  */
 interface Order {
   readonly given: readonly string[];
   readonly sorted: readonly string[];
 }
 
-/**
- * Number of slots (a power of two), of keys per list and of units per list: this bounds the memory
- * for remembered orders.
- */
+/** Limits of that cache: slots (a power of two), keys per object, and the length of a key. */
 const SLOTS = 32;
 const MAX_KEYS = 16;
-const LONGEST_KEY = 32;
+const MAX_KEY_LENGTH = 32;
 const orders: (Order | null)[] = Array.from({ length: SLOTS }, () => null);
 
-function inOrder(keys: string[]): readonly string[] {
+function sortKeys(keys: string[]): readonly string[] {
   const count = keys.length;
   if (count < 2) return keys;
+
   const slot = (count * 5 + keys[0]!.length * 3 + keys[1]!.length) & (SLOTS - 1);
   const known = orders[slot]!;
   if (known !== null && isSame(known.given, keys)) return known.sorted;
+
   let isSorted = true;
   for (let i = 1; i < count && isSorted; i += 1) isSorted = compareKeys(keys[i - 1]!, keys[i]!) < 0;
-  // JavaScript lists integer-like keys first and the others in order of insertion, so the hash
-  // needs a sorted list.
+  // JavaScript lists integer-like keys first and the others in order of insertion. Neither is the
+  // canonical order.
   const sorted = isSorted ? keys : [...keys].sort(compareKeys);
-  if (count <= MAX_KEYS && keys.every((key) => key.length <= LONGEST_KEY)) {
+  if (count <= MAX_KEYS && keys.every((key) => key.length <= MAX_KEY_LENGTH)) {
     orders[slot] = { given: keys, sorted };
   }
   return sorted;
@@ -331,11 +331,11 @@ export function compareKeys(a: string, b: string): number {
     const y = b.charCodeAt(i);
     // In UTF-8, surrogate pairs (code points above U+FFFF) sort after U+E000..U+FFFF, although
     // their UTF-16 units are smaller.
-    if (x !== y) return x >= 0xd800 && y >= 0xd800 ? lift(x) - lift(y) : x - y;
+    if (x !== y) return x >= 0xd800 && y >= 0xd800 ? codePointRank(x) - codePointRank(y) : x - y;
   }
   return a.length - b.length;
 }
 
-function lift(unit: number): number {
+function codePointRank(unit: number): number {
   return unit < 0xe000 ? unit + 0x2000 : unit - 0x800;
 }

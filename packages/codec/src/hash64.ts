@@ -8,7 +8,7 @@
  * fold is a bijection, so a change of one word changes both lanes. The length of each part is
  * folded in at its end, so that the boundaries between parts matter.
  */
-import { assembled, WORTHWHILE } from './assembled.ts';
+import { MIN_WASM_BYTES, wasm } from './assembled.ts';
 
 export interface Digest {
   readonly hi: number;
@@ -39,10 +39,12 @@ export class Hash64 {
     k = Math.imul((k << 15) | (k >>> 17), 0x2545f491);
     let hi = this.#hi ^ k;
     hi = (Math.imul((hi << 13) | (hi >>> 19), 5) + 0x6ab9d291) | 0;
+
     let j = Math.imul(word, 0x9e3779b1 | 0);
     j = Math.imul((j << 16) | (j >>> 16), 0x85ebca77 | 0);
     let lo = this.#lo ^ j;
     lo = (Math.imul((lo << 17) | (lo >>> 15), 9) + 0x38b34ae5) | 0;
+
     this.#hi = hi;
     this.#lo = lo;
     return this;
@@ -80,10 +82,11 @@ export class Hash64 {
     let hi = this.#hi;
     let lo = this.#lo;
     let i = 0;
-    if (length >= WORTHWHILE && assembled !== null) {
+
+    if (length >= MIN_WASM_BYTES && wasm !== null) {
       i = length - (length % 4);
-      hi = assembled.fold(bytes, 0, i, hi, lo);
-      lo = assembled.lower;
+      hi = wasm.fold(bytes, 0, i, hi, lo);
+      lo = wasm.lower;
     }
     for (; i + 3 < length; i += 4) {
       const word = bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
@@ -98,6 +101,7 @@ export class Hash64 {
     }
     this.#hi = hi;
     this.#lo = lo;
+
     let tail = 0;
     for (let shift = 0; i < length; i++, shift += 8) tail |= bytes[i]! << shift;
     if ((length & 3) !== 0) this.word(tail);

@@ -33,31 +33,33 @@ export function utf8Decode(bytes: Uint8Array): string | null {
  */
 export function asciiDecode(bytes: Uint8Array, from = 0, to = bytes.length): string | null {
   const length = to - from;
-  if (length > MET_BEFORE_LENGTH) return assembled(bytes, from, to);
+  if (length > MAX_CACHED_LENGTH) return buildAscii(bytes, from, to);
+
   let hash = length;
   for (let i = from; i < to; i += 1) hash = Math.imul(hash ^ bytes[i]!, 0x9e3779b1);
-  const slot = hash >>> MET_BEFORE_SHIFT;
-  const known = metBefore[slot]!;
+  const slot = hash >>> CACHE_SHIFT;
+  const known = cache[slot]!;
   if (known.length === length) {
     let i = 0;
     while (i < length && known.charCodeAt(i) === bytes[from + i]) i += 1;
     if (i === length) return known;
   }
-  const text = assembled(bytes, from, to);
-  if (text !== null) metBefore[slot] = text;
+
+  const text = buildAscii(bytes, from, to);
+  if (text !== null) cache[slot] = text;
   return text;
 }
 
 /**
- * Cache of short texts that were decoded last, by the hash of their bytes. Names of commands,
- * fields and keys return with every message; a cached text needs no allocation, and its own hash is
- * already computed for lookups.
+ * Cache of recently decoded short texts, by the hash of their bytes. Names of commands, fields and
+ * keys repeat in every message, and a cached string needs no allocation. A hit is measurable by
+ * timing, so do not decode secrets whose recent use must stay hidden.
  */
-const MET_BEFORE_LENGTH = 32;
-const MET_BEFORE_SHIFT = 22;
-const metBefore: string[] = new Array<string>(1 << (32 - MET_BEFORE_SHIFT)).fill('');
+const MAX_CACHED_LENGTH = 32;
+const CACHE_SHIFT = 22;
+const cache: string[] = new Array<string>(1 << (32 - CACHE_SHIFT)).fill('');
 
-function assembled(bytes: Uint8Array, from: number, to: number): string | null {
+function buildAscii(bytes: Uint8Array, from: number, to: number): string | null {
   let text = '';
   let i = from;
   for (; i + 4 <= to; i += 4) {

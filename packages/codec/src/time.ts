@@ -1,8 +1,6 @@
-/**
- * Times as people write them, `250us` or `1.5h`: the one grammar of flags, settings and scenarios.
- */
+/** Parses durations such as `250us` or `1.5h`, for flags, settings and scenarios. */
 
-/** By unit, from the smallest on. */
+/** Microseconds per unit, smallest unit first. */
 export const MICROS: Readonly<Record<string, number>> = {
   us: 1,
   ms: 1_000,
@@ -14,7 +12,10 @@ export const MICROS: Readonly<Record<string, number>> = {
 
 export const TIME_FORM = /^(\d+(?:\.\d+)?)(us|ms|s|m|h|d)$/;
 
-/** Microseconds; null when the text is no time with its unit, or of centuries. */
+/**
+ * Parses a duration into microseconds. Returns null if it is malformed, has no unit, or exceeds the
+ * safe integers.
+ */
 export function microsOf(text: string): number | null {
   const [, count, unit] = TIME_FORM.exec(text) ?? [];
   const micros = Math.round(Number(count) * (MICROS[unit ?? ''] ?? 0));

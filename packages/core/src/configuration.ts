@@ -12,10 +12,7 @@ export type MemberId = number;
 
 export interface Member {
   readonly id: MemberId;
-  /**
-   * 32 hex digits that identify the data directory of this member; '' until the member is first
-   * heard.
-   */
+  /** 32 hex digits that identify the data directory of this member; '' until its first contact. */
   readonly incarnation: string;
   readonly name: string;
   readonly peerAddress: string;
@@ -42,8 +39,8 @@ export interface Configuration {
    */
   readonly autoLeave: boolean;
   /**
-   * The highest id that this log ever assigned to a member; the next one is above it. The id of a
-   * removed member is never used again.
+   * The highest id that this log ever assigned to a member; the next one is above it. So an id is
+   * never reused, even if the removal of its member was compacted long ago.
    */
   readonly highestId: MemberId;
 }
@@ -140,8 +137,8 @@ export function enterJoint(
   if (typeof next === 'string') return next;
   // A list of changes that demotes and then removes would leave an outgoing voter that receives no
   // entries.
-  const fed = next.outgoing?.every((id) => memberOf(next, id) !== undefined) ?? true;
-  return fed && incomingVoters(next).length > 0 ? next : 'INVALID_CHANGE';
+  const hasAllOutgoing = next.outgoing?.every((id) => memberOf(next, id) !== undefined) ?? true;
+  return hasAllOutgoing && incomingVoters(next).length > 0 ? next : 'INVALID_CHANGE';
 }
 
 /** Enters C-new. */

@@ -18,6 +18,7 @@ export function issuePersist(raft: RaftState): Persist | null {
   const log = raft.log;
   const appended = raft.appendedFrom !== 0;
   const installed = raft.installing === null ? 0 : raft.installing.lastIncludedIndex;
+
   raft.outstanding.push({
     seq: raft.issuedSeq,
     issuedAt: raft.now,
@@ -25,6 +26,7 @@ export function issuePersist(raft: RaftState): Persist | null {
     votedFor: raft.votedFor,
     lastIndex: appended ? log.lastIndex : installed,
   });
+
   const persist = {
     seq: raft.issuedSeq,
     hardState: { term: raft.currentTerm, votedFor: raft.votedFor },
@@ -44,6 +46,7 @@ export function notePersisted(raft: RaftState, seq: number): void {
   if (seq <= raft.persistedSeq) return;
   raft.persistedSeq = seq;
   raft.diskFull = false;
+
   let done = 0;
   while (done < raft.outstanding.length) {
     const write = raft.outstanding[done]!;
@@ -54,6 +57,7 @@ export function notePersisted(raft: RaftState, seq: number): void {
     done += 1;
   }
   dropFirst(raft.outstanding, done);
+
   releaseHeld(raft);
   raft.commitCheckDue = true;
 }
@@ -111,8 +115,8 @@ export function notePersistFailed(raft: RaftState, failure: PersistFailed): void
 }
 
 /**
- * The time at which the oldest outstanding write has taken an election timeout; Infinity: no write
- * is outstanding.
+ * The time at which the oldest outstanding write has taken an election timeout, or Infinity if no
+ * write is outstanding.
  */
 export function slowDiskDeadline(raft: RaftState): number {
   if (raft.outstanding.length === 0) return Infinity;

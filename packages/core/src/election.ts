@@ -60,7 +60,7 @@ export function handleCampaign(raft: RaftState): void {
 }
 
 /**
- * A leader whose process has ended will not be heard again, so followers do not have to wait for
+ * A leader whose process has ended will send nothing more, so followers do not have to wait for
  * the full election timeout. Each waits for about a heartbeat, so that the others can notice it too
  * and the candidacies are spread out. The evidence may be false (a firewall that answers for a
  * leader behind it). Therefore it does not override a lease, and is ignored without PreVote, which
@@ -91,16 +91,19 @@ export function mayCampaign(raft: RaftState): boolean {
   return raft.electable && isFit(raft);
 }
 
-/** False while entries that it acknowledged are missing, or while its disk is full or slow. */
+/**
+ * Whether this member is fit to lead: no acknowledged entries are missing, and its disk is neither
+ * full nor slow.
+ */
 function isFit(raft: RaftState): boolean {
   return raft.repairUntil === 0 && !isDiskSlow(raft) && !raft.diskFull;
 }
 
 /**
- * The sender counts this member among the voters. If this member's own, later log says that it is a
- * learner, it never starts an election by itself, and has to refuse its vote, although perhaps
- * nobody can win without it. In that case it becomes a candidate too. It does not count a vote of
- * its own, and hands over leadership once it has committed.
+ * Whether this member is a learner that blocks an election. The sender counts it among the voters,
+ * but its own, later log says that it is a learner. So it never starts an election by itself and
+ * has to refuse its vote, although perhaps nobody can win without it. In that case it becomes a
+ * candidate too. It does not count its own vote, and hands over leadership once it has committed.
  */
 function isInTheWay(
   raft: RaftState,
@@ -185,11 +188,11 @@ function countPreVote(raft: RaftState, from: MemberId): void {
 }
 
 /**
- * Vote stickiness: a member that heard a leader recently ignores other candidates (dissertation
- * 4.2.3). Only with CheckQuorum, which guarantees that a leader without a majority steps down. It
- * depends on time alone: a lease relies on this promise, and a higher term from another message
- * must not cancel it. It also holds while a lease that this member supported before its restart may
- * still be valid.
+ * Vote stickiness: a member that heard from a leader recently ignores other candidates
+ * (dissertation 4.2.3). Only with CheckQuorum, which guarantees that a leader without a majority
+ * steps down. It depends on time alone: a lease relies on this promise, and a higher term from
+ * another message must not cancel it. It also holds while a lease that this member supported before
+ * its restart may still be valid.
  */
 export function isSticky(raft: RaftState): boolean {
   if (raft.now < raft.refuseVotesUntil) return true;
@@ -198,7 +201,7 @@ export function isSticky(raft: RaftState): boolean {
 
 /**
  * Whether the candidate seems to have been removed. A removed member never receives the entry that
- * removes it, so it starts elections for ever (dissertation 4.2.3). Its log lacks that entry and
+ * removes it, so it starts elections forever (dissertation 4.2.3). Its log lacks that entry and
  * cannot win this member's vote, but without PreVote and CheckQuorum its terms would still depose
  * one leader after another. While there is no leader its terms do count: members that do not know
  * of the removal have adopted them, and refuse candidates of older terms.
@@ -222,7 +225,8 @@ function isBoundToALeader(raft: RaftState): boolean {
 /**
  * Handles a RequestVote of this term (older ones were refused and newer ones adopted before).
  * Stickiness is checked again, since the term may have come with another message, and a promise to
- * the leader of an older term is still binding.
+ * the leader of an older term is still binding. Even a learner grants votes: it may have been
+ * promoted without knowing it yet, and the candidate counts only voters.
  */
 export function handleRequestVote(raft: RaftState, rpc: RequestVote): void {
   const bound = !rpc.transfer && isSticky(raft);
@@ -244,7 +248,7 @@ function hasMore(raft: RaftState, { lastLogIndex, lastLogTerm }: RequestVote): b
 }
 
 /** Elections succeed among members whose timeouts differ by less than this factor. */
-const LONGEST_GIVING_WAY = 8;
+const MAX_GIVE_WAY_TIMEOUTS = 8;
 
 /**
  * If a better candidate is refused because it asks too late, this member waits as if it had voted
@@ -254,7 +258,7 @@ const LONGEST_GIVING_WAY = 8;
  */
 function giveWay(raft: RaftState, rpc: RequestVote): void {
   if (raft.leader !== 0 || !hasMore(raft, rpc)) return;
-  const timeouts = Math.min(Math.max(1, raft.leaderlessTimeouts >> 1), LONGEST_GIVING_WAY);
+  const timeouts = Math.min(Math.max(1, raft.leaderlessTimeouts >> 1), MAX_GIVE_WAY_TIMEOUTS);
   const until = raft.now + timeouts * raft.electionTimeout;
   raft.electionDeadline = Math.max(raft.electionDeadline, until);
 }

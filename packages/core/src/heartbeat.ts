@@ -1,7 +1,7 @@
 /**
  * A leader's heartbeats (section 5.2), and CheckQuorum (dissertation 6.2): a leader that has not
- * heard a majority for an election timeout steps down, so that stickiness does not keep its term
- * alive.
+ * heard from a majority for an election timeout steps down, so that stickiness does not keep its
+ * term alive.
  */
 
 import { beginRound, confirmRounds } from './read.ts';

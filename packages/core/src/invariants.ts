@@ -8,16 +8,16 @@ import type { RaftState } from './state.ts';
 
 export class InvariantError extends Error {
   readonly rule: string;
-  constructor(rule: string, sentence: string) {
-    super(`${rule}: ${sentence}`);
+  constructor(rule: string, message: string) {
+    super(`${rule}: ${message}`);
     this.name = 'InvariantError';
     this.rule = rule;
   }
 }
 
-/** `sentence` is a constant, so that a successful assertion allocates nothing. */
-export function assert(condition: boolean, rule: string, sentence: string): asserts condition {
-  if (!condition) throw new InvariantError(rule, sentence);
+/** `message` is a constant, so that a successful assertion allocates nothing. */
+export function assert(condition: boolean, rule: string, message: string): asserts condition {
+  if (!condition) throw new InvariantError(rule, message);
 }
 
 /** Invariants of the state after a step. */

@@ -6,7 +6,7 @@ import { installSnapshot } from './snapshot.ts';
 import type { RaftState } from './state.ts';
 
 export function handleJump(raft: RaftState, snapshot: SnapshotMetadata): void {
-  // A leader that had jumped already has sent its snapshot.
+  // Already done: a leader that jumped earlier has sent its snapshot.
   if (snapshot.lastIncludedIndex <= raft.commitIndex) return;
 
   const wasLeader = raft.role === 'leader';

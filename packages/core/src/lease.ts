@@ -1,8 +1,8 @@
 /**
- * Leases (dissertation 6.4.1): how long a follower votes for nobody else after it heard its leader,
- * and how long the leader may rely on that. Each member uses its own settings and its own clock, so
- * members may have different timeouts and drift bounds. Invariant: the lease ends before any
- * majority may vote for a successor.
+ * Leases (dissertation 6.4.1): how long a follower votes for nobody else after it heard from its
+ * leader, and how long the leader may rely on that. Each member uses its own settings and its own
+ * clock, so members may have different timeouts and drift bounds. Invariant: the lease ends before
+ * any majority may vote for a successor.
  */
 import type { RaftConfig } from './options.ts';
 import type { Progress } from './progress.ts';
@@ -52,8 +52,8 @@ export function notePromise(
 }
 
 /**
- * Whether no successor can be elected yet. TimeoutNow overrides all promises, so after it there is
- * no lease in this term.
+ * Whether no successor can be elected yet. TimeoutNow overrides all promises, and the vote requests
+ * that it causes may be delayed, so after it there is no lease for the rest of the term.
  */
 export function isLeaseValid(raft: RaftState): boolean {
   if (!raft.config.leaseReads || raft.leaseSurrendered) return false;

@@ -10,7 +10,7 @@ import type { Entry, Index, Term } from './message.ts';
 export interface LogView {
   /** The index of the first entry in memory; lastIndex + 1 if there is none. */
   readonly firstIndex: Index;
-  /** Entries from here on are on the disk, although no longer in memory; 0: none. */
+  /** The first entry that is on the disk although no longer in memory, or 0 if there is none. */
   readonly storedFrom: Index;
   readonly lastIndex: Index;
   readonly lastTerm: Term;
@@ -38,7 +38,7 @@ export class Log implements LogView {
   baseIndex: Index;
   baseTerm: Term;
   entries: Entry[] = [];
-  /** Compacted entries from here on can still be read from the disk; 0: none. */
+  /** The first compacted entry that can still be read from the disk, or 0 if there is none. */
   storedFrom: Index = 0;
   /** Sum of entrySize over `entries`. */
   bytes = 0;
@@ -116,6 +116,7 @@ export class Log implements LogView {
     for (let i = keep; i < this.entries.length; i += 1) {
       this.bytes -= entrySize(this.entries[i]!);
     }
+
     this.entries.length = keep;
     this.#forgetDigests(keep, this.#digests.length / 2 - keep);
     while (this.runStarts.length > 0 && this.runStarts[this.runStarts.length - 1]! >= index) {
@@ -130,11 +131,13 @@ export class Log implements LogView {
     if (index <= this.baseIndex) return;
     const term = this.termAt(index);
     assert(term !== undefined, 'S8', 'compaction past the end of the log');
+
     const dropped = this.entries.splice(0, index - this.baseIndex);
     for (const entry of dropped) this.bytes -= entrySize(entry);
     this.#forgetDigests(0, dropped.length);
     this.baseIndex = index;
     this.baseTerm = term;
+
     let gone = 0;
     while (gone < this.runStarts.length && this.#runEnd(gone) <= index) gone += 1;
     this.runStarts.splice(0, gone);
@@ -166,6 +169,7 @@ export class Log implements LogView {
   lastIndexWithTermAtMost(index: Index, term: Term): Index {
     const bound = Math.min(index, this.lastIndex);
     if (bound < this.baseIndex) return bound;
+
     let low = 0;
     let high = this.runTerms.length;
     while (low < high) {
@@ -191,9 +195,7 @@ export class Log implements LogView {
     return this.#slice;
   }
 
-  /**
-   * `entries`, which were just appended, are an immutable array that `slice` may return as it is.
-   */
+  /** Lets `slice` return `entries`, an immutable array that was just appended, without a copy. */
   shareSlice(entries: readonly Entry[]): void {
     this.#slice = entries;
     this.#sliceFrom = entries[0]!.index;

@@ -35,7 +35,7 @@ export interface Entry {
 /** The persistent state of Figure 2 without the log. */
 export interface HardState {
   readonly term: Term;
-  /** 0 = nobody. */
+  /** The member that got this member's vote in the term, or 0. */
   readonly votedFor: MemberId;
 }
 
@@ -139,7 +139,7 @@ export interface AppendEntriesReply extends Rpc {
   /**
    * Milliseconds of true time, counted from the arrival of the request, for which this member votes
    * for nobody else. It is computed from the member's own settings, and its clock drift is already
-   * subtracted. 0: no promise, so no lease may rely on it.
+   * subtracted. It is 0 if there is no promise.
    */
   readonly promise: number;
 }
@@ -274,7 +274,7 @@ export interface ChangeMembership extends Local {
    */
   readonly mode: 'single' | 'joint' | 'explicit';
 }
-/** Transfers leadership to `target` (0: the best match). */
+/** Transfers leadership to `target`, or to the most up-to-date voter if that is 0. */
 export interface TransferLeadership extends Local {
   readonly type: 'TransferLeadership';
   readonly id: number;
@@ -354,8 +354,8 @@ export interface Compact extends Local {
    */
   readonly unloadTo?: Index;
   /**
-   * The snapshot lies beyond the end of the log and replaces it, as a received one would: a
-   * committed entry has told every member to continue at its index and term.
+   * The snapshot is beyond the end of the log and replaces it, as a received one would: a
+   * committed entry has instructed every member to continue at its index and term.
    */
   readonly replacesLog?: boolean;
 }
@@ -392,8 +392,8 @@ export type Message =
 /**
  * A write that must become durable, in order of `seq`, atomically, and be answered with
  * `Persisted{seq}`. Order inside: install `snapshot` (drop the whole log except for entries after
- * it that are in `entries`), drop entries at or after `truncateFrom` (0: none), append `entries`,
- * set `hardState`.
+ * it that are in `entries`), drop entries at or after `truncateFrom` (unless it is 0), append
+ * `entries`, set `hardState`.
  */
 export interface Persist {
   readonly seq: number;

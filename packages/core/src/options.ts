@@ -61,8 +61,8 @@ export type Limits = Pick<
 export interface Recovered {
   readonly hardState: HardState;
   /**
-   * Replaces everything up to its lastIncludedIndex; null: the log starts at 1, with
-   * `configuration`.
+   * The snapshot that replaces everything up to its lastIncludedIndex. If null, the log starts at
+   * 1, with `configuration`.
    */
   readonly snapshot: SnapshotMetadata | null;
   /**
@@ -130,7 +130,7 @@ export const defaultConfig: RaftConfig = Object.freeze({
  * The time in milliseconds for which a client's request may wait for another member before it is
  * answered anyway.
  */
-export function patience(config: RaftConfig): number {
+export function requestTimeout(config: RaftConfig): number {
   return 2 * config.electionTimeoutMax;
 }
 
@@ -151,25 +151,27 @@ const POSITIVE_INTEGERS = [
   'transferTimeout',
 ] as const;
 
-/** Lists the errors in the settings, one sentence each; empty: valid. */
+/** Validates the settings. Returns one message for each error. */
 export function validateConfig(config: RaftConfig): string[] {
-  const wrong: string[] = [];
+  const errors: string[] = [];
   for (const knob of POSITIVE_INTEGERS) {
     if (!Number.isSafeInteger(config[knob]) || config[knob] < 1) {
-      wrong.push(`${knob} must be an integer of at least 1, not ${config[knob]}.`);
+      errors.push(`${knob} must be an integer of at least 1, not ${config[knob]}.`);
     }
   }
   if (config.electionTimeoutMax < config.electionTimeoutMin) {
-    wrong.push('electionTimeoutMax must not be less than electionTimeoutMin.');
+    errors.push('electionTimeoutMax must not be less than electionTimeoutMin.');
   }
   if (config.heartbeatInterval >= config.electionTimeoutMin) {
-    wrong.push('heartbeatInterval must be less than electionTimeoutMin, or no leader can stay.');
+    errors.push('heartbeatInterval must be less than electionTimeoutMin, or no leader can stay.');
   }
   if (!(config.clockDriftBound >= 0 && config.clockDriftBound < 1)) {
-    wrong.push('clockDriftBound must be at least 0 and less than 1.');
+    errors.push('clockDriftBound must be at least 0 and less than 1.');
   }
   if (config.leaseReads && !config.checkQuorum) {
-    wrong.push('leaseReads needs checkQuorum: a lease rests on the promise that voters keep to.');
+    errors.push(
+      'leaseReads needs checkQuorum: only then do voters keep the promise that a lease relies on.',
+    );
   }
-  return wrong;
+  return errors;
 }

@@ -46,7 +46,7 @@ export function send(raft: RaftState, message: PeerMessage): void {
 
 /**
  * Sends `message` when all writes so far, including the one of this step, are durable, if the term
- * is still the same then. On a full disk a write may wait for ever, so of several held messages
+ * is still the same then. On a full disk a write may wait forever, so of several held messages
  * with the same purpose only the latest is kept.
  */
 export function hold(raft: RaftState, message: PeerMessage): void {
@@ -133,12 +133,14 @@ export function takeEffects(raft: RaftState, persist: Persist | null): Effects {
   const replies = raft.outReplies;
   const events = raft.outEvents;
   const snapshotChunk = raft.outChunk;
+
   raft.hardStateDirty = false;
   raft.appendedFrom = 0;
   raft.truncatedFrom = 0;
   raft.installing = null;
   raft.repairBegins = false;
   raft.commitCheckDue = false;
+
   if (
     messages === null &&
     persist === null &&
@@ -149,6 +151,7 @@ export function takeEffects(raft: RaftState, persist: Persist | null): Effects {
   ) {
     return NO_EFFECTS;
   }
+
   raft.outMessages = null;
   raft.outCommits = null;
   raft.outReplies = null;

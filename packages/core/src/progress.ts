@@ -25,14 +25,13 @@ export class Progress {
   beat: Beat = 'none';
   /** The highest round that the follower has answered. */
   ackedRound = 0;
-  /** The time at which the follower was last heard in this term. */
+  /** The time of the follower's last message in this term. */
   lastContact: number;
-  /**
-   * Leases (lease.ts): the round whose answer is awaited (0: none), the time at which it began, and
-   * the time until which the follower votes for nobody else.
-   */
+  /** For leases (lease.ts): the round whose answer is awaited, or 0. */
   timedRound = 0;
+  /** The time at which that round began. */
   timedAt = 0;
+  /** The time until which the follower votes for nobody else. */
   promisedUntil = 0;
   /**
    * The newest round whose answer made the leader go back or move on in a snapshot: answers to

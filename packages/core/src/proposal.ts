@@ -17,7 +17,7 @@ import type {
   ProposalOutcome,
   RefusalCode,
 } from './message.ts';
-import { patience } from './options.ts';
+import { requestTimeout } from './options.ts';
 import { replyToProposal, send } from './outbox.ts';
 import { requestSnapshot } from './snapshot.ts';
 import { type OpenProposal, type RaftState, REQUESTS_PER_BOOT } from './state.ts';
@@ -92,6 +92,7 @@ function proposeElsewhere(raft: RaftState, id: number, data: Uint8Array, checksu
     reject(raft, id, 0, raft.config.forwardProposals ? 'NOT_READY' : 'NOT_LEADER');
     return;
   }
+
   const request = raft.nextRequest;
   raft.nextRequest += 1;
   raft.forwardTerm = raft.currentTerm;
@@ -99,7 +100,7 @@ function proposeElsewhere(raft: RaftState, id: number, data: Uint8Array, checksu
   raft.forwardedProposals.push({
     id,
     request,
-    expiresAt: raft.now + patience(raft.config),
+    expiresAt: raft.now + requestTimeout(raft.config),
   });
   send(raft, {
     type: 'ForwardProposal',
@@ -196,6 +197,7 @@ export function endCommittedProposals(raft: RaftState): void {
     replyToProposal(raft, id, origin, { outcome, index, term });
     head += 1;
   }
+
   raft.proposalsHead = head;
   if (head === open.length) {
     while (open.length > 0) open.pop();

@@ -83,7 +83,7 @@ export class Raft {
   get votedFor(): MemberId {
     return this.#raft.votedFor;
   }
-  /** 0: unknown. */
+  /** The leader's id, or 0 if unknown. */
   get leader(): MemberId {
     return this.#raft.leader;
   }
@@ -110,19 +110,19 @@ export class Raft {
     return this.#raft.log;
   }
   /**
-   * Above 0: entries that were acknowledged may be missing. This member neither votes nor
+   * The index up to which acknowledged entries may be missing, or 0. This member neither votes nor
    * acknowledges until a leader has restored them.
    */
   get repairUntil(): Index {
     return this.#raft.repairUntil;
   }
-  /** The latest snapshot this member could send; null: none. */
+  /** The latest snapshot this member could send, or null. */
   get snapshot(): SnapshotMetadata | null {
     return this.#raft.snapshot;
   }
   /**
-   * Followers that were heard since `since` still need the entries after this index. Without any:
-   * the end of the log.
+   * The index after which followers that have answered since `since` still need entries. It is the
+   * end of the log if there are no such followers.
    */
   neededAfter(since: number): Index {
     return snapshot.neededAfter(this.#raft, since);
@@ -142,14 +142,14 @@ export class Raft {
     return tracker.configurationAt(this.#raft, index);
   }
 
-  /** The time at which it needs the next Tick, on its own clock in ms; Infinity: never. */
+  /** The time at which it needs the next Tick, on its own clock in ms, or Infinity. */
   get deadline(): number {
     return deadlineOf(this.#raft);
   }
 
   /**
-   * The time at which it starts an election unless it hears a leader before, on its own clock in
-   * ms; Infinity: it leads.
+   * The time at which it starts an election unless it hears from a leader first, on its own clock
+   * in ms. It is Infinity for a leader.
    */
   get electionDeadline(): number {
     return this.#raft.electionDeadline;
@@ -173,7 +173,7 @@ export class Raft {
   state(): unknown {
     return plainState(this.#raft);
   }
-  /** For people and dashboards. */
+  /** A summary for people and dashboards. */
   status(): Status {
     return statusOf(this.#raft);
   }
@@ -252,7 +252,7 @@ function receive(raft: RaftState, rpc: PeerMessage): void {
   else receiveCurrent(raft, rpc);
 }
 
-/** F2 RS.A.2, and its exceptions. False: the message must be ignored. */
+/** F2 RS.A.2, and its exceptions. Returns false if the message must be ignored. */
 function adoptTerm(raft: RaftState, rpc: PeerMessage): boolean {
   // A PreVote has a term that no member has entered yet, and so does a reply that grants it.
   if (rpc.type === 'PreVote' || (rpc.type === 'PreVoteReply' && rpc.voteGranted)) return true;

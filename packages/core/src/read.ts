@@ -8,7 +8,7 @@ import type { MemberId } from './configuration.ts';
 import { isSilenced } from './durability.ts';
 import { isLeaseValid, timeRound } from './lease.ts';
 import type { Index, ReadIndex, ReadIndexReply, RefusalCode } from './message.ts';
-import { patience } from './options.ts';
+import { requestTimeout } from './options.ts';
 import { reply, send } from './outbox.ts';
 import { broadcastBeat } from './replication.ts';
 import type { RaftState } from './state.ts';
@@ -36,7 +36,7 @@ function hasCommittedInTerm(raft: RaftState): boolean {
 }
 
 function queueRead(raft: RaftState, id: number, origin: MemberId): void {
-  const expiresAt = raft.now + patience(raft.config);
+  const expiresAt = raft.now + requestTimeout(raft.config);
   if (!hasCommittedInTerm(raft)) {
     raft.pendingReads.push({ id, origin, index: 0, round: 0, expiresAt });
     return;
@@ -147,8 +147,8 @@ export function rejectPendingReads(raft: RaftState): void {
 }
 
 /**
- * A majority may be silent for ever, or unable to commit. Without CheckQuorum the leader stays in
- * office, so its reads need a time limit.
+ * A majority may be silent forever, or unable to commit. Without CheckQuorum the leader never steps
+ * down, so its reads need a time limit.
  */
 export function expirePendingReads(raft: RaftState): void {
   const reads = raft.pendingReads;
@@ -173,7 +173,7 @@ function readThroughLeader(raft: RaftState, id: number): void {
     rejectRead(raft, id, 0, 'NO_LEADER');
     return;
   }
-  const expiresAt = raft.now + patience(raft.config);
+  const expiresAt = raft.now + requestTimeout(raft.config);
   if (raft.readRequest !== 0) {
     raft.forwardedReads.push({ id, request: 0, expiresAt });
     return;
@@ -226,7 +226,7 @@ function sendWaitingReads(raft: RaftState): void {
   askForReadIndex(raft);
 }
 
-/** The leader that was asked has lost its office, cannot be asked, or does not answer. */
+/** The leader that was asked no longer leads, cannot be asked, or does not answer. */
 export function endForwardedReads(raft: RaftState): void {
   const reads = raft.forwardedReads;
   const changed = raft.forwardTerm !== raft.currentTerm || raft.forwardLeader !== raft.leader;

@@ -21,6 +21,7 @@ export function recover(options: RaftOptions): RaftState {
   raft.durableVotedFor = raft.votedFor;
   raft.snapshot = recovered.snapshot;
   raft.repairUntil = recovered.repairUntil;
+
   raft.log = recoverLog(recovered);
   raft.durableIndex = raft.log.lastIndex;
   raft.commitIndex = Math.max(recovered.snapshot?.lastIncludedIndex ?? 0, recovered.applied);
@@ -28,6 +29,7 @@ export function recover(options: RaftOptions): RaftState {
   raft.lastApplied = raft.commitIndex;
   assert(raft.commitIndex <= raft.log.lastIndex, 'local', 'recovered less log than was applied');
   recoverConfigurations(raft, recovered);
+
   // A promise of the last boot may still support a lease, and its start time is unknown.
   const promised = recovered.promised ?? (config.leaseReads ? config.electionTimeoutMax : 0);
   if (promised > 0) raft.refuseVotesUntil = at + promised;
@@ -37,7 +39,7 @@ export function recover(options: RaftOptions): RaftState {
   return raft;
 }
 
-/** Nobody else can lead, so there is nobody to wait for. */
+/** Whether no other member can lead, so that an election need not wait. */
 function isOnlyVoter({ id, incomingVoters, outgoingVoters }: RaftState): boolean {
   const voters = [...incomingVoters, ...outgoingVoters];
   return voters.length > 0 && voters.every((voter) => voter === id);

@@ -1,4 +1,4 @@
-/** A sentence for each refusal that tells people what to do. */
+/** A message for each refusal, with its cause and remedy. */
 const MESSAGES = {
   NOT_LEADER: 'This member does not lead; send the request to the leader named in the reply.',
   NO_LEADER: 'No leader is known at the moment; retry after an election timeout.',
@@ -28,7 +28,7 @@ const MESSAGES = {
 /** Reason of a refusal; `refusalMessage` names the remedy for each. */
 export type RefusalCode = keyof typeof MESSAGES;
 
-/** A complete sentence with a full stop that names the remedy. */
+/** The message for a refusal: a complete sentence that names the remedy. */
 export function refusalMessage(code: RefusalCode): string {
   return MESSAGES[code];
 }

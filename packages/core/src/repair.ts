@@ -15,7 +15,7 @@ import type { RaftState } from './state.ts';
 /**
  * Detects lost entries: a reply shows a log that ends before an acknowledged index, although the
  * message that it answers was sent after that acknowledgement arrived. The lost entries no longer
- * count as matched. False: nothing is lost.
+ * count as matched. Returns whether any were lost.
  */
 export function noteLoss(raft: RaftState, progress: Progress, rpc: AppendEntriesReply): boolean {
   const { id, matchIndex, matchRound } = progress;

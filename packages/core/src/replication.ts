@@ -22,7 +22,7 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 /**
  * At the end of a step: sends new entries, and continues after acknowledgements, in as few messages
- * as possible.
+ * as possible. No message is sent only to announce commitIndex.
  */
 export function flushAppends(raft: RaftState): void {
   const peers = raft.peers;
@@ -199,6 +199,7 @@ function acceptAcknowledgement(raft: RaftState, progress: Progress, matchIndex: 
     if (progress.nextIndex <= matchIndex) progress.nextIndex = matchIndex + 1;
     raft.commitCheckDue = true;
   }
+
   if (progress.state === 'probe') {
     if (!isNews && progress.paused && raft.log.isStored(progress.nextIndex)) return;
     progress.becomeReplicate(Math.max(progress.nextIndex, progress.matchIndex + 1));
@@ -227,11 +228,13 @@ function acceptRefusal(
     feedUnacknowledging(raft, progress, rpc);
     return;
   }
+
   const isLate =
     rpc.round < progress.refusedRound ||
     rpc.rejectedIndex <= progress.matchIndex ||
     (progress.state === 'probe' && rpc.rejectedIndex !== progress.nextIndex - 1);
   if (isLate && !isLost) return;
+
   const hint = raft.log.lastIndexWithTermAtMost(
     Math.min(rpc.conflictIndex, rpc.rejectedIndex - 1),
     rpc.conflictTerm,
@@ -255,6 +258,7 @@ function feedUnacknowledging(raft: RaftState, progress: Progress, rpc: AppendEnt
   // What it appended came from this leader, so it agrees. Its term may be unknown there, if the
   // member has compacted it.
   const taken = Math.min(rpc.conflictIndex, log.lastIndex);
+
   if (progress.state === 'replicate') {
     // This may be the refusal of a bare round, which refers to matchIndex. Then lastIndex of the
     // reply is a better guess.
@@ -287,9 +291,11 @@ export function handleAppendEntries(raft: RaftState, rpc: AppendEntries): void {
     sendAppendReply(raft, rpc, false, 0);
     return;
   }
+
   const firstNew = firstDifference(raft, rpc);
   if (!deleteConflicting(raft, rpc, firstNew)) return;
   appendNewEntries(raft, rpc, firstNew);
+
   const lastNewIndex = rpc.prevLogIndex + rpc.entries.length;
   if (lastNewIndex > raft.matchedIndex) raft.matchedIndex = lastNewIndex;
   adoptLeaderCommit(raft, rpc.leaderCommit, lastNewIndex);
@@ -383,6 +389,7 @@ function acknowledge(raft: RaftState, rpc: AppendEntries, lastNewIndex: Index): 
     sendAppendReply(raft, rpc, false, lastNewIndex);
     return;
   }
+
   const durable = Math.min(lastNewIndex, raft.durableIndex);
   if (durable === lastNewIndex) {
     sendAppendReply(raft, rpc, true, lastNewIndex);
@@ -393,7 +400,7 @@ function acknowledge(raft: RaftState, rpc: AppendEntries, lastNewIndex: Index): 
 }
 
 /**
- * Dissertation 4.2.1: a new member votes once it has caught up. A leader judges that by
+ * Dissertation 4.2.1: a new member votes once it has caught up. A leader measures that by
  * acknowledgements, so a learner gives none while its state machine has not applied what was
  * committed before this message, as long as it reads a large snapshot.
  */

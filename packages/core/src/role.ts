@@ -62,6 +62,7 @@ export function becomeLeader(raft: RaftState): void {
   raft.electionDeadline = Infinity;
   raft.heartbeatDeadline = raft.now + raft.config.heartbeatInterval;
   raft.leaderlessTimeouts = 0;
+
   adoptPeers(raft);
   raft.confirmedRound = raft.round;
   raft.leaseSurrendered = false;
@@ -71,6 +72,7 @@ export function becomeLeader(raft: RaftState): void {
   raft.nextPreferenceAt = raft.now + raft.config.electionTimeoutMax;
   raft.uncommittedBytes = raft.log.bytesBetween(raft.commitIndex + 1, raft.log.lastIndex);
   raft.aboveHighWater = false;
+
   setLeader(raft, raft.id);
   announce(raft, 'leader', 'elected by a majority');
   raft.termStartIndex = appendNoop(raft);
@@ -111,8 +113,9 @@ function setLeader(raft: RaftState, leader: MemberId): void {
 }
 
 /**
- * F2 RS.C.3 and the timer half of F2 RS.F.2: a message from a leader of this term arrived. False:
- * it must be ignored (a term cannot have two leaders, so a message from a second one is damaged).
+ * F2 RS.C.3 and the timer half of F2 RS.F.2: a message from a leader of this term arrived. Returns
+ * false if it must be ignored (a term cannot have two leaders, so a message from a second one is
+ * damaged).
  */
 export function hearLeader(raft: RaftState, from: MemberId): boolean {
   if (raft.role === 'leader') return false;
@@ -142,8 +145,8 @@ export function resetElectionTimer(raft: RaftState): void {
 }
 
 /**
- * An election by this member would also break what earlier boots promised to a leader, for longer
- * perhaps than the present timeout.
+ * Restarts the election timer. It does not fire before the promises of earlier boots expire, since
+ * this member's own election would break them.
  */
 export function waitForElection(raft: RaftState): void {
   raft.electionDeadline = Math.max(raft.now + raft.electionTimeout, raft.refuseVotesUntil);

@@ -54,6 +54,7 @@ export function sendSnapshotChunks(raft: RaftState, progress: Progress): void {
   const end = windowEnd(raft, progress);
   progress.paused = true;
   progress.sentAt = raft.now;
+
   do {
     const offset = progress.snapshotSent;
     const length = Math.min(snapshotChunkBytes, snapshot.size - offset);
@@ -85,7 +86,7 @@ function windowEnd({ config }: RaftState, { snapshot, snapshotOffset }: Progress
  * little, the log has to grow again first; otherwise snapshots would never stop.
  */
 export function watchLogBytes(raft: RaftState): void {
-  if (hasRoom(raft)) return;
+  if (isLogSmall(raft)) return;
   if ((raft.log.bytes - raft.compactedBytes) * 8 <= raft.config.maxLogBytes) return;
   requestSnapshot(raft, 'bytes');
 }
@@ -116,6 +117,7 @@ export function handleInstallSnapshotReply(
   }
   if (rpc.offset === progress.snapshotOffset || isLate(progress, rpc)) return;
   if (!Number.isSafeInteger(rpc.offset) || rpc.offset < 0 || rpc.offset > snapshot.size) return;
+
   const isInWindow = rpc.offset > progress.snapshotOffset && rpc.offset <= progress.snapshotSent;
   progress.snapshotOffset = rpc.offset;
   progress.refusedRound = Math.max(progress.refusedRound, rpc.round);
@@ -224,6 +226,7 @@ function acceptChunk(raft: RaftState, rpc: InstallSnapshot): void {
     }
     raft.incoming = { snapshot, handedOut: 0, stored: 0 };
   }
+
   const incoming = raft.incoming!;
   const restarts = offset === 0 && incoming.handedOut === 0;
   if (offset === incoming.handedOut && (restarts || offset < snapshot.size)) {
@@ -324,11 +327,13 @@ export function handleCompact(raft: RaftState, compact: Compact): void {
   const isOurs = snapshot.id === known?.id || snapshot.lastIncludedIndex <= raft.lastApplied;
   assert(isOurs, 'local', 'more would be compacted than was applied');
   assert(unloadTo <= raft.deliveredIndex, 'local', 'more would be unloaded than was delivered');
+
   const index = Math.max(snapshot.lastIncludedIndex, unloadTo);
   raft.snapshot = snapshot;
   raft.snapshotRequested = false;
   raft.log.storedFrom = storedFrom;
-  const compactTo = hasRoom(raft) ? Math.min(index - keep, slowestNeed(raft, index)) : index;
+
+  const compactTo = isLogSmall(raft) ? Math.min(index - keep, slowestNeed(raft, index)) : index;
   if (compactTo > raft.log.baseIndex) {
     foldConfigurations(raft, compactTo);
     raft.log.compactTo(compactTo);
@@ -338,13 +343,13 @@ export function handleCompact(raft: RaftState, compact: Compact): void {
 }
 
 /** Keeping entries for others is optional: with the log half full, it would lead to LOG_LIMIT. */
-function hasRoom(raft: RaftState): boolean {
+function isLogSmall(raft: RaftState): boolean {
   return raft.log.bytes * 2 <= raft.config.maxLogBytes;
 }
 
 /**
- * Followers that were heard since `since` lack the entries after this index, or will when they have
- * the snapshot that is on its way.
+ * The index after which followers that have answered since `since` lack entries, or will once they
+ * have the snapshot that is on its way.
  */
 export function neededAfter(raft: RaftState, since: number): Index {
   let need = raft.log.lastIndex;

@@ -42,8 +42,8 @@ export interface HeldMessage {
 }
 
 /**
- * A proposal in the leader's log that is not answered yet. `origin` 0: proposed here; otherwise the
- * member that forwarded it under `id`.
+ * A proposal in the leader's log that is not answered yet. `origin` is the member that forwarded it
+ * under `id`, or 0 if it was proposed here.
  */
 export interface OpenProposal {
   readonly id: number;
@@ -53,8 +53,8 @@ export interface OpenProposal {
 }
 
 /**
- * A read that waits at the leader for a round. `index` 0: it waits for the first commit of the
- * term. `origin` as above.
+ * A read that waits at the leader for a round. `index` is 0 while it waits for the first commit of
+ * the term. `origin` is as above.
  */
 export interface PendingRead {
   readonly id: number;
@@ -105,7 +105,7 @@ export interface Transfer {
   readonly term: Term;
   readonly target: MemberId;
   readonly deadline: number;
-  /** The time at which TimeoutNow was last sent; -1: not yet. */
+  /** The time at which TimeoutNow was last sent, or -1. */
   readonly sentAt: number;
 }
 
@@ -167,7 +167,7 @@ export class RaftState {
   /** The reaction to a slow disk is not repeated before this time. */
   diskCheckAt: number = -Infinity;
   stopped = false;
-  /** While > 0: entries known to have been durable are missing. */
+  /** The index up to which entries that were once durable are missing, or 0. */
   repairUntil: Index = 0;
 
   // ---- time (milliseconds of this member's clock)
@@ -217,7 +217,7 @@ export class RaftState {
   /** The joint change whose last entry is not appended yet. */
   jointChange: OpenProposal | null = null;
   pendingReads: PendingRead[] = [];
-  /** The last term that this member led since its boot; 0: none. */
+  /** The last term that this member led since its boot, or 0. */
   ledTerm: Term = 0;
   forwardSeen: ForwardSeen[] = [];
   forwardedReads: ForwardedRead[] = [];
@@ -226,7 +226,7 @@ export class RaftState {
   forwardTerm: Term = 0;
   forwardLeader: MemberId = 0;
   nextRequest: number;
-  /** The ReadIndex request that is waiting for its reply; 0: none. */
+  /** The ReadIndex request that is waiting for its reply, or 0. */
   readRequest = 0;
   readRetryAt: number = Infinity;
 

@@ -17,7 +17,7 @@ export interface FollowerStatus {
   readonly lastIndex: Index;
   readonly inflightMessages: number;
   readonly inflightBytes: number;
-  /** Milliseconds since the follower was last heard in this term. */
+  /** Milliseconds since the follower's last message in this term. */
   readonly silentFor: number;
   /** The learner's last catch-up round was short enough to promote it. */
   readonly caughtUp: boolean;
@@ -31,7 +31,7 @@ export interface Status {
   readonly reason: string;
   readonly term: Term;
   readonly votedFor: MemberId;
-  /** 0: unknown. */
+  /** The leader's id, or 0 if unknown. */
   readonly leader: MemberId;
   readonly firstIndex: Index;
   readonly lastIndex: Index;
@@ -46,13 +46,13 @@ export interface Status {
   /** Lowest id first; empty unless this member leads. */
   readonly followers: readonly FollowerStatus[];
   readonly transferringTo: MemberId;
-  /** One sentence; '' for the leader. */
+  /** Explains in one sentence why this member does not lead. Empty for the leader. */
   readonly whyNotLeader: string;
   /** Whether it is a voter in a configuration that may be in force. */
   readonly isElectable: boolean;
   /**
-   * The election timeout as drawn, and the part of it that has passed without hearing a leader, in
-   * ms; a leader waits for none.
+   * The election timeout as drawn, and the part of it that has passed without hearing from a
+   * leader, in ms; a leader waits for none.
    */
   readonly electionTimeout: number;
   readonly electionElapsed: number;

@@ -1,4 +1,7 @@
-/** The key-value machine's state on disk: what it reads in order, and its snapshots. */
+/**
+ * Connects the key-value machine to a state on disk: names the rows and ranges that an operation
+ * will read, and converts between rows and snapshots.
+ */
 import type { MachineOnDisk, Row, RowRange, Rows } from 'seedraft/replica';
 import { validateCommand } from './commands/shape.ts';
 import type { KvCommand, KvTransact } from './contract/command.ts';
@@ -34,7 +37,7 @@ export class KvOnDisk implements MachineOnDisk {
 
   ranges(operation: unknown, time: number): readonly RowRange[] {
     if (operation === undefined) return this.#table.rangesDue(time);
-    if (!Array.isArray(operation) || !READING.has(operation[0])) return [];
+    if (!Array.isArray(operation) || !RANGE_READERS.has(operation[0])) return [];
     if (validateCommand(operation) !== null) return [];
     const command = operation as unknown as KvCommand;
     return command[0] === 'transact' ? this.#rangesOfSteps(command[2]) : this.#rangesOf(command);
@@ -78,11 +81,12 @@ export class KvOnDisk implements MachineOnDisk {
   }
 
   /**
-   * Steps may delete or shorten what a later one reads, which then reads further: by as many rows,
-   * and as many bytes.
+   * The ranges that a transaction may read. A step may delete or shorten entries that a later step
+   * scans, so each range is extended by the rows and bytes that earlier steps touch.
    */
   #rangesOfSteps(steps: readonly Step[]): readonly RowRange[] {
-    if (!steps.some(([name]) => READING.has(name))) return [];
+    if (!steps.some(([name]) => RANGE_READERS.has(name))) return [];
+
     const ranges = [this.#table.rangeOfNew];
     let [rows, bytes] = [0, 0];
     for (const step of steps) {
@@ -92,14 +96,14 @@ export class KvOnDisk implements MachineOnDisk {
       }
       for (const key of keysOf(step)) {
         rows += 1;
-        bytes += this.#table.get(step[1], key)?.facts.size ?? 0;
+        bytes += this.#table.get(step[1], key)?.metadata.size ?? 0;
       }
     }
     return ranges;
   }
 }
 
-const READING: ReadonlySet<unknown> = new Set<KvCommand[0]>(['scan', 'keys', 'transact']);
+const RANGE_READERS: ReadonlySet<unknown> = new Set<KvCommand[0]>(['scan', 'keys', 'transact']);
 
 function keysOf([, , named]: Step): readonly string[] {
   if (typeof named === 'string') return [named];

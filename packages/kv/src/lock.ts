@@ -22,7 +22,7 @@ export interface LockClaim {
 
 /** Takes the lock for `ttl` ms of cluster time if it is free. */
 export function takeLock(claim: LockClaim, ttl: number): KvPut {
-  return put(claim.namespace, claim.name, shownAs(claim), { ttl, ifAbsent: true });
+  return put(claim.namespace, claim.name, lockValue(claim), { ttl, ifAbsent: true });
 }
 
 /**
@@ -46,21 +46,21 @@ export function releaseLock(claim: LockClaim): KvTransact {
   return whileHeld(claim, [remove(claim.namespace, claim.name)]);
 }
 
-/** Carries out the commands only if the lock is still held at their place in the log. */
+/** Runs the commands only if the lock is still held when they are applied. */
 export function whileHeld(
   claim: LockClaim,
   commands: readonly Exclude<KvCommand, KvTransact>[],
 ): KvTransact {
-  const guard: KvGuard = [claim.namespace, claim.name, ['value', shownAs(claim)]];
+  const guard: KvGuard = [claim.namespace, claim.name, ['value', lockValue(claim)]];
   return transact([guard], commands);
 }
 
-/** The holder of the lock that this item is; null if it is not a lock. */
+/** Reads the holder from a lock's item. Returns null if the item is not a lock. */
 export function holderOf({ value }: KvItem): Pick<LockClaim, 'holder' | 'value'> | null {
   if (!Array.isArray(value) || value.length !== 2 || typeof value[0] !== 'string') return null;
   return { holder: value[0], value: value[1] as KvValue };
 }
 
-function shownAs({ holder, value }: LockClaim): KvValue {
+function lockValue({ holder, value }: LockClaim): KvValue {
   return [holder, value];
 }

@@ -30,7 +30,7 @@ export interface KvOptions {
   /** Size of keys and values at which a chunk of a snapshot is closed, in bytes. Default 64 KiB. */
   readonly chunkBytes?: number;
   /**
-   * Limit for the items in the answer to one request, in bytes: the same on every member. Default 8
+   * Limit for the items in one answer, in bytes. It must be the same on every member. Default 8
    * MiB.
    */
   readonly answerBytes?: number;
@@ -53,24 +53,27 @@ export class KvMachine implements StateMachine {
 
   /** Applies a KvCommand, and returns a KvResult for any input, also a malformed one. */
   apply(command: unknown, context: ApplyContext): KvResult {
-    const flaw = validateCommand(command);
-    if (flaw !== null) return flaw;
+    const refusal = validateCommand(command);
+    if (refusal !== null) return refusal;
     const answers = this.#answers.forEntry(context.index);
-    return this.#carryOut(command as KvCommand, { keys: this.#keys, answers, context });
+    return this.#execute(command as KvCommand, { keys: this.#keys, answers, context });
   }
 
   /**
-   * Answers a KvQuery, and returns a KvResult for any input. `time`: cluster time, to compute the
-   * time until an expiry.
+   * Answers a KvQuery, and returns a KvResult for any input. `time` is the cluster time, used to
+   * compute the time left until an expiry.
    */
   query(query: unknown, { time }: { readonly time: number } = { time: 0 }): KvResult {
-    const flaw = validateQuery(query);
-    if (flaw !== null) return flaw;
-    const reading = { keys: this.#keys, answers: this.#answers.forQuery(), time };
-    return orRefused(() => answer(query as KvQuery, reading));
+    const refusal = validateQuery(query);
+    if (refusal !== null) return refusal;
+    const env = { keys: this.#keys, answers: this.#answers.forQuery(), time };
+    return orRefused(() => answer(query as KvQuery, env));
   }
 
-  /** Must be read to its end or ended by `return()`: until then, changes are recorded for it. */
+  /**
+   * Starts a snapshot. Read it to its end or call `return()`: until then, changes are recorded for
+   * it.
+   */
   snapshot(): Iterator<unknown> {
     const { table } = this.#keys;
     if (!(table instanceof MemoryTable)) throw new Error('a state on disk has no snapshot');
@@ -123,20 +126,23 @@ export class KvMachine implements StateMachine {
     return neverGrows(command);
   }
 
-  #carryOut(command: KvCommand, bench: writes.Bench): KvResult {
+  #execute(command: KvCommand, env: writes.CommandEnv): KvResult {
     return orRefused(() =>
-      command[0] === 'transact' ? this.#transact(command, bench) : carryOut(command, bench),
+      command[0] === 'transact' ? this.#transact(command, env) : execute(command, env),
     );
   }
 
-  /** Guards and commands are one entry of the log, so nothing can come between them. */
-  #transact([, guards, commands]: KvTransact, bench: writes.Bench): KvResult {
+  /**
+   * Checks all guards before it changes anything, so nothing is ever undone. A transaction is one
+   * log entry, so nothing can come between its guards and its commands.
+   */
+  #transact([, guards, commands]: KvTransact, env: writes.CommandEnv): KvResult {
     for (const [guard, [namespace, key, expected]] of guards.entries()) {
       const current = this.#keys.find(namespace, key);
       if (meets(current, expected)) continue;
-      return { status: 'unmet', guard, current: bench.answers.itemOrNull(current) };
+      return { status: 'unmet', guard, current: env.answers.itemOrNull(current) };
     }
-    return { status: 'done', results: commands.map((command) => this.#carryOut(command, bench)) };
+    return { status: 'done', results: commands.map((command) => this.#execute(command, env)) };
   }
 }
 
@@ -152,42 +158,42 @@ function orRefused(action: () => KvResult): KvResult {
   }
 }
 
-function carryOut(command: Exclude<KvCommand, KvTransact>, bench: writes.Bench): KvResult {
+function execute(command: Exclude<KvCommand, KvTransact>, env: writes.CommandEnv): KvResult {
   switch (command[0]) {
     case 'put':
-      return writes.put(command, bench);
+      return writes.put(command, env);
     case 'cas':
-      return writes.cas(command, bench);
+      return writes.cas(command, env);
     case 'delete':
-      return writes.remove(command, bench);
+      return writes.remove(command, env);
     case 'deleteMany':
-      return writes.removeMany(command, bench);
+      return writes.removeMany(command, env);
     case 'flush':
-      return writes.flush(command, bench);
+      return writes.flush(command, env);
     case 'increment':
-      return writes.increment(command, bench);
+      return writes.increment(command, env);
     case 'append':
-      return writes.append(command, bench);
+      return writes.append(command, env);
     case 'expire':
-      return writes.expire(command, bench);
+      return writes.expire(command, env);
     case 'persist':
-      return writes.persist(command, bench);
+      return writes.persist(command, env);
     case 'ringSize':
-      return sizeRing(command, bench);
+      return sizeRing(command, env);
     case 'ringAdd':
     case 'ringRemove':
-      return changeRing(command, bench);
+      return changeRing(command, env);
     case 'hllAdd':
-      return sketches.addToSketch(command, bench);
+      return sketches.addToSketch(command, env);
     case 'hllMerge':
-      return sketches.mergeSketches(command, bench);
+      return sketches.mergeSketches(command, env);
     case 'bloomReserve':
-      return sketches.reserveBloom(command, bench);
+      return sketches.reserveBloom(command, env);
     case 'bloomAdd':
-      return sketches.addToFilter(command, bench);
+      return sketches.addToFilter(command, env);
     case 'bloomMerge':
-      return sketches.mergeFilters(command, bench);
+      return sketches.mergeFilters(command, env);
     default:
-      return answer(command, { ...bench, time: bench.context.time });
+      return answer(command, { ...env, time: env.context.time });
   }
 }

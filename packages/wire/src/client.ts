@@ -18,7 +18,7 @@ import type {
 import * as field from './field.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
-import { type FrameError, flaw } from './validation.ts';
+import { type FrameError, frameError } from './validation.ts';
 
 /**
  * Client to member, the first frame. An empty `clusterId` accepts any cluster; an empty `token`
@@ -34,8 +34,8 @@ export interface Hello {
   readonly token: string;
 }
 /**
- * Member to client, the first frame. `leader` 0: unknown. `credits`: how many requests the client
- * may have open.
+ * Member to client, the first frame. `leader` is 0 if unknown. `credits` is the number of requests
+ * that the client may have open.
  */
 export interface Welcome {
   readonly type: 'welcome';
@@ -126,7 +126,7 @@ export interface Goodbye {
  * Member to client, unasked, after the welcome: names the leader and the addresses for clients,
  * whenever this member learns of a change.
  *
- * `leader` 0: unknown.
+ * `leader` is 0 if unknown.
  */
 export interface ClusterNews {
   readonly type: 'cluster';
@@ -184,7 +184,7 @@ const CLIENT_REFUSALS: Readonly<Record<ClientOnly, true>> = {
 
 /**
  * Encodes a client message as a whole frame. Throws CodecError if a command, query or result is
- * outside the data model, so that its caller can be told.
+ * outside the data model.
  */
 export function encodeClient(message: ClientFrame): Uint8Array {
   return sealFrame(FRAME_KIND[message.type], encodeAfter(HEADER_BYTES, clientTuple(message)));
@@ -195,7 +195,8 @@ export function readClientFrame(
   frame: Frame,
 ): { readonly ok: true; readonly message: ClientFrame } | FrameError {
   const read = READERS[frame.kind];
-  if (read === undefined) return flaw('WRONG_KIND', `kind ${frame.kind} is no client message`);
+  if (read === undefined)
+    return frameError('WRONG_KIND', `kind ${frame.kind} is not a client message`);
   // A member encodes the parts of a request that it keeps again, so views are safe. A client may
   // keep its answer, which must not keep the whole payload alive.
   if (frame.kind === FRAME_KIND.request) return field.readShared(frame.payload, read);
@@ -399,7 +400,7 @@ function readReply(value: readonly unknown[]): ReplyFrame {
     return { type: 'reply', requestId, reply, reason: '', leaderAddress: '' };
   }
   const code = field.text(t[2], 'refusal');
-  if (!isClientRefusal(code)) field.refuse('refusal is no known code');
+  if (!isClientRefusal(code)) field.refuse('refusal is not a known code');
   const reason = field.text(t[3], 'reason');
   const reply = { type, code, leader: field.natural(t[4], 'leader') } as const;
   const leaderAddress = field.text(t[5], 'leaderAddress');

@@ -1,10 +1,10 @@
 /**
  * Readers for tuples with fixed positions and untrusted contents. Each returns a value of its type
- * or throws BadField, which `readMessage` converts to a flaw. Throwing keeps the readers of
+ * or throws BadField, which `readMessage` converts to a FrameError. Throwing keeps the readers of
  * messages simple.
  */
 import { type Decoded, decode, decodeShared } from 'seedraft/codec';
-import { type FrameError, flaw } from './validation.ts';
+import { type FrameError, frameError } from './validation.ts';
 
 class BadField extends Error {}
 
@@ -14,15 +14,15 @@ export function refuse(reason: string): never {
 }
 
 /**
- * Reads the message in a payload, beginning at `from`, or returns a flaw. Never throws for invalid
- * bytes, and copies byte strings.
+ * Reads the message in a payload, beginning at `from`, or returns an error. Never throws for
+ * invalid bytes, and copies byte strings.
  */
 export function readMessage<M>(
   payload: Uint8Array,
   read: (value: unknown) => M,
   from = 0,
 ): { readonly ok: true; readonly message: M } | FrameError {
-  return judge(decode(payload, from), read);
+  return readDecoded(decode(payload, from), read);
 }
 
 /**
@@ -33,30 +33,30 @@ export function readShared<M>(
   payload: Uint8Array,
   read: (value: unknown) => M,
 ): { readonly ok: true; readonly message: M } | FrameError {
-  return judge(decodeShared(payload), read);
+  return readDecoded(decodeShared(payload), read);
 }
 
-function judge<M>(
+function readDecoded<M>(
   decoded: Decoded,
   read: (value: unknown) => M,
 ): { readonly ok: true; readonly message: M } | FrameError {
-  if (!decoded.ok) return flaw('BAD_PAYLOAD', `${decoded.code}: ${decoded.reason}`);
+  if (!decoded.ok) return frameError('BAD_PAYLOAD', `${decoded.code}: ${decoded.reason}`);
   return readValue(() => read(decoded.value));
 }
 
-/** Reads a value that is already decoded, or returns a flaw. */
+/** Reads a value that is already decoded, or returns an error. */
 export function readValue<M>(
   read: () => M,
 ): { readonly ok: true; readonly message: M } | FrameError {
   try {
     return { ok: true, message: read() };
   } catch (thrown) {
-    if (thrown instanceof BadField) return flaw('BAD_MESSAGE', thrown.message);
+    if (thrown instanceof BadField) return frameError('BAD_MESSAGE', thrown.message);
     throw thrown;
   }
 }
 
-/** Like readValue, but returns null instead of the flaw. */
+/** Like readValue, but returns null instead of the error. */
 export function readOrNull<M>(read: () => M): M | null {
   const found = readValue(read);
   return found.ok ? found.message : null;
@@ -64,19 +64,19 @@ export function readOrNull<M>(read: () => M): M | null {
 
 /** A tuple with exactly this length. */
 export function tuple(value: unknown, length: number, name = 'a value'): readonly unknown[] {
-  if (!Array.isArray(value) || value.length !== length) refuse(`${name} is no ${length}-tuple`);
+  if (!Array.isArray(value) || value.length !== length) refuse(`${name} is not a ${length}-tuple`);
   return value;
 }
 
 export function list(value: unknown, name = 'a value'): readonly unknown[] {
-  if (!Array.isArray(value)) refuse(`${name} is no list`);
+  if (!Array.isArray(value)) refuse(`${name} is not a list`);
   return value;
 }
 
-/** A safe integer >= `least`. */
-export function integer(value: unknown, least: number, name = 'a value'): number {
-  if (!Number.isSafeInteger(value) || (value as number) < least) {
-    refuse(`${name} is no integer >= ${least}`);
+/** A safe integer >= `min`. */
+export function integer(value: unknown, min: number, name = 'a value'): number {
+  if (!Number.isSafeInteger(value) || (value as number) < min) {
+    refuse(`${name} is not an integer >= ${min}`);
   }
   return value as number;
 }
@@ -97,17 +97,17 @@ export function uint32(value: unknown, name = 'a value'): number {
 }
 
 export function flag(value: unknown, name = 'a value'): boolean {
-  if (typeof value !== 'boolean') refuse(`${name} is no boolean`);
+  if (typeof value !== 'boolean') refuse(`${name} is not a boolean`);
   return value;
 }
 
 export function text(value: unknown, name = 'a value'): string {
-  if (typeof value !== 'string') refuse(`${name} is no text`);
+  if (typeof value !== 'string') refuse(`${name} is not a text`);
   return value;
 }
 
 export function bytes(value: unknown, name = 'a value'): Uint8Array {
-  if (!(value instanceof Uint8Array)) refuse(`${name} is no byte string`);
+  if (!(value instanceof Uint8Array)) refuse(`${name} is not a byte string`);
   return value;
 }
 

@@ -2,14 +2,22 @@
  * Frames separate the messages in a stream of bytes, and detect damage. The peer protocol and the
  * client protocol both use them.
  *
- *   0 magic 0x5D | 1 version | 2 kind | 3 reserved, 0 | 4-7 payload length | 8-11 CRC32C of bytes 0-7 and the payload | 12 payload
+ * | bytes | content |
+ * | --- | --- |
+ * | 0 | magic, 0x5D |
+ * | 1 | version |
+ * | 2 | kind |
+ * | 3 | reserved, 0 |
+ * | 4-7 | length of the payload |
+ * | 8-11 | CRC32C of bytes 0-7 and the payload |
+ * | from 12 | payload |
  *
  * All integers are big-endian. The length is checked against the limit before memory is allocated,
  * and the payload is used only after its checksum was verified. No input makes this code throw.
  */
 import { allocate, allocateOffHeap, copyBytes, copyInto, crc32c } from 'seedraft/codec';
 import { foreignProtocol } from './foreign.ts';
-import { type FrameError, flaw } from './validation.ts';
+import { type FrameError, frameError } from './validation.ts';
 
 export const MAGIC = 0x5d;
 /** The version of frames and of every payload in them. */
@@ -24,6 +32,8 @@ export const FRAME_KIND = {
   peer: 2,
   proof: 3,
   refusal: 4,
+  addressUpdate: 5,
+  /** @deprecated Use `addressUpdate`. */
   whereabouts: 5,
   hello: 16,
   welcome: 17,
@@ -74,9 +84,8 @@ export function decodeFrame(bytes: Uint8Array, maxPayload = MAX_PAYLOAD_BYTES): 
 }
 
 /**
- * The reason why `bytes` are not exactly one intact frame, or null. If null, its kind is
- * kindOf(bytes), and its payload begins at HEADER_BYTES. For readers that copy the parts that they
- * keep.
+ * Checks that `bytes` are exactly one intact frame, without copying, and returns the error or null.
+ * A valid frame has the kind `kindOf(bytes)`, and its payload begins at HEADER_BYTES.
  */
 export function validateFrame(
   bytes: Uint8Array,
@@ -85,15 +94,23 @@ export function validateFrame(
   const bad = validateHeader(bytes, 0, bytes.length, maxPayload);
   if (bad !== null) return bad;
   const end = HEADER_BYTES + readUint32(bytes, 4);
-  if (bytes.length < end) return flaw('TRUNCATED', `${end - bytes.length} bytes are missing`);
-  if (bytes.length > end) return flaw('TRAILING', `${bytes.length - end} bytes follow the frame`);
-  return damage(bytes, 0, end);
+  if (bytes.length < end) return frameError('TRUNCATED', `${end - bytes.length} bytes are missing`);
+  if (bytes.length > end)
+    return frameError('TRAILING', `${bytes.length - end} bytes follow the frame`);
+  return verifyChecksum(bytes, 0, end);
 }
 
 export const kindOf = (frame: Uint8Array): number => frame[2]!;
 
+interface Pushed {
+  readonly frames: readonly Frame[];
+  readonly error: FrameError | null;
+  /** @deprecated Use `error`. */
+  readonly flaw: FrameError | null;
+}
+
 /**
- * Splits a stream into frames, however the network divided it. After a flaw all further input is
+ * Splits a stream into frames, however the network divided it. After an error all further input is
  * refused, because the start of the next frame is unknown.
  */
 export class FrameDecoder {
@@ -102,9 +119,9 @@ export class FrameDecoder {
    * Bytes [0, #length) of an unfinished frame. The buffer grows with the bytes received, not with
    * the length in a header.
    */
-  #held: Uint8Array = EMPTY;
+  #buffer: Uint8Array = EMPTY;
   #length = 0;
-  #flaw: FrameError | null = null;
+  #error: FrameError | null = null;
 
   constructor(maxPayload = MAX_PAYLOAD_BYTES) {
     this.#maxPayload = maxPayload;
@@ -116,50 +133,52 @@ export class FrameDecoder {
   }
 
   /**
-   * Returns the frames that `chunk` completed, in order, and the flaw that ended the stream, if
+   * Returns the frames that `chunk` completed, in order, and the error that ended the stream, if
    * any. `chunk` may be reused afterwards.
    */
-  push(chunk: Uint8Array): { readonly frames: readonly Frame[]; readonly flaw: FrameError | null } {
+  push(chunk: Uint8Array): Pushed {
     const frames: Frame[] = [];
-    if (this.#flaw !== null) return { frames, flaw: this.#flaw };
+    if (this.#error !== null) return { frames, error: this.#error, flaw: this.#error };
+
     let bytes = chunk;
     if (this.#length > 0) bytes = this.#append(chunk);
     let from = 0;
     while (from < bytes.length) {
-      this.#flaw = validateHeader(bytes, from, bytes.length, this.#maxPayload);
-      if (this.#flaw?.code === 'TRUNCATED') this.#flaw = null;
-      if (this.#flaw !== null || bytes.length - from < HEADER_BYTES) break;
+      this.#error = validateHeader(bytes, from, bytes.length, this.#maxPayload);
+      if (this.#error?.code === 'TRUNCATED') this.#error = null;
+      if (this.#error !== null || bytes.length - from < HEADER_BYTES) break;
       const end = from + HEADER_BYTES + readUint32(bytes, from + 4);
       if (end > bytes.length) break;
-      this.#flaw = damage(bytes, from, end);
-      if (this.#flaw !== null) break;
+      this.#error = verifyChecksum(bytes, from, end);
+      if (this.#error !== null) break;
       frames.push(openFrame(bytes, from, end));
       from = end;
     }
+
     this.#keep(bytes, from);
-    return { frames, flaw: this.#flaw };
+    return { frames, error: this.#error, flaw: this.#error };
   }
 
   #append(chunk: Uint8Array): Uint8Array {
     const length = this.#length + chunk.length;
-    if (length > this.#held.length) {
+    if (length > this.#buffer.length) {
       // Doubles the size, so that a large frame in many chunks is not copied once per chunk.
-      const larger = allocateOffHeap(Math.max(length, 2 * this.#held.length));
-      copyInto(larger, 0, this.#held, 0, this.#length);
-      this.#held = larger;
+      const larger = allocateOffHeap(Math.max(length, 2 * this.#buffer.length));
+      copyInto(larger, 0, this.#buffer, 0, this.#length);
+      this.#buffer = larger;
     }
-    this.#held.set(chunk, this.#length);
+    this.#buffer.set(chunk, this.#length);
     this.#length = length;
-    return this.#held.subarray(0, length);
+    return this.#buffer.subarray(0, length);
   }
 
   #keep(bytes: Uint8Array, from: number): void {
-    if (this.#flaw !== null || from === bytes.length) {
-      this.#held = EMPTY;
+    if (this.#error !== null || from === bytes.length) {
+      this.#buffer = EMPTY;
       this.#length = 0;
     } else if (from > 0 || this.#length === 0) {
-      this.#held = copyBytes(bytes, from, bytes.length);
-      this.#length = this.#held.length;
+      this.#buffer = copyBytes(bytes, from, bytes.length);
+      this.#length = this.#buffer.length;
     }
   }
 }
@@ -167,7 +186,8 @@ export class FrameDecoder {
 const EMPTY = new Uint8Array(0);
 
 /**
- * The flaw in the header at `from`, as far as it has arrived; TRUNCATED if there is none so far.
+ * Validates as much of the header at `from` as has arrived. Returns TRUNCATED if it is valid but
+ * incomplete.
  */
 function validateHeader(
   bytes: Uint8Array,
@@ -177,30 +197,33 @@ function validateHeader(
 ): FrameError | null {
   const available = to - from;
   if (available >= 1 && bytes[from] !== MAGIC) {
-    const found = flaw('BAD_MAGIC', `a frame begins with ${MAGIC}, not with ${bytes[from]}`);
+    const found = frameError('BAD_MAGIC', `a frame begins with ${MAGIC}, not with ${bytes[from]}`);
     const protocol = foreignProtocol(bytes, from);
     if (protocol === '') return found;
     return { ...found, reason: `the other side speaks ${protocol}`, protocol };
   }
   if (available >= 2 && bytes[from + 1] !== WIRE_VERSION) {
     const version = bytes[from + 1];
-    return flaw('BAD_VERSION', `the sender speaks version ${version}, we speak ${WIRE_VERSION}`);
+    return frameError(
+      'BAD_VERSION',
+      `the sender speaks version ${version}, we speak ${WIRE_VERSION}`,
+    );
   }
   if (available >= 4 && bytes[from + 3] !== 0) {
-    return flaw('BAD_HEADER', 'the reserved byte of the header is set');
+    return frameError('BAD_HEADER', 'the reserved byte of the header is set');
   }
   if (available >= 8 && readUint32(bytes, from + 4) > maxPayload) {
     const length = readUint32(bytes, from + 4);
-    return flaw('TOO_LARGE', `a payload of ${length} bytes exceeds the cap of ${maxPayload}`);
+    return frameError('TOO_LARGE', `a payload of ${length} bytes exceeds the cap of ${maxPayload}`);
   }
-  if (available < HEADER_BYTES) return flaw('TRUNCATED', 'the bytes end inside a header');
+  if (available < HEADER_BYTES) return frameError('TRUNCATED', 'the bytes end inside a header');
   return null;
 }
 
 /** The only check for damage in transit: every frame of both protocols passes through it. */
-function damage(bytes: Uint8Array, from: number, to: number): FrameError | null {
+function verifyChecksum(bytes: Uint8Array, from: number, to: number): FrameError | null {
   if (readUint32(bytes, from + 8) !== checksum(bytes, from, to)) {
-    return flaw('BAD_CHECKSUM', 'the frame was damaged on the way');
+    return frameError('BAD_CHECKSUM', 'the frame was damaged on the way');
   }
   return null;
 }

@@ -12,7 +12,7 @@ import type { MemberId } from 'seedraft/core';
 import * as field from './field.ts';
 import { FRAME_KIND, type Frame, HEADER_BYTES, sealFrame } from './frame.ts';
 import * as shape from './shapes.ts';
-import { type FrameError, flaw } from './validation.ts';
+import { type FrameError, frameError } from './validation.ts';
 
 /**
  * Versions of the peer protocol. Version 2 adds About, and `promise` in AppendEntriesReply. Frames
@@ -70,7 +70,7 @@ export type PeerRefusalCode = (typeof PEER_REFUSALS)[number];
 /** The last frame before its sender closes the connection. */
 export interface PeerRefusal {
   readonly code: PeerRefusalCode;
-  /** For people. */
+  /** The message for people. */
   readonly sentence: string;
 }
 
@@ -88,7 +88,7 @@ export function readHandshakeFrame(
   frame: Frame,
 ): { readonly ok: true; readonly message: Handshake } | FrameError {
   if (frame.kind !== FRAME_KIND.handshake) {
-    return flaw('WRONG_KIND', 'the first frame between members must be a handshake');
+    return frameError('WRONG_KIND', 'the first frame between members must be a handshake');
   }
   return field.readMessage(frame.payload, readHandshake);
 }
@@ -141,7 +141,7 @@ export function readProofFrame(
   frame: Frame,
 ): { readonly ok: true; readonly message: Uint8Array } | FrameError {
   if (frame.kind !== FRAME_KIND.proof) {
-    return flaw('WRONG_KIND', 'a proof of the cluster secret must follow the handshakes');
+    return frameError('WRONG_KIND', 'a proof of the cluster secret must follow the handshakes');
   }
   return field.readMessage(frame.payload, (value) => {
     const mac = field.bytes(field.tuple(value, 1, 'proof')[0], 'proof');
@@ -157,12 +157,13 @@ export function encodeRefusal({ code, sentence }: PeerRefusal): Uint8Array {
 export function readRefusalFrame(
   frame: Frame,
 ): { readonly ok: true; readonly message: PeerRefusal } | FrameError {
-  if (frame.kind !== FRAME_KIND.refusal) return flaw('WRONG_KIND', 'this is no refusal');
+  if (frame.kind !== FRAME_KIND.refusal)
+    return frameError('WRONG_KIND', 'the frame is not a refusal');
   return field.readMessage(frame.payload, (value) => {
     const t = field.tuple(value, 2, 'refusal');
     const code = PEER_REFUSALS.find((known) => known === t[0]);
     return {
-      code: code ?? field.refuse('refusal is no known code'),
+      code: code ?? field.refuse('refusal is not a known code'),
       sentence: field.text(t[1], 'sentence'),
     };
   });

@@ -1,6 +1,6 @@
 /**
  * Encodes a leader's messages. The same entries usually go to all followers at once, in messages
- * that differ only in the receiver's id. They are encoded and summed once, and for the other
+ * that differ only in the receiver's id. They are encoded and checksummed once, and for the other
  * followers that byte and the checksum are changed in a copy. The result equals that of
  * `encodePeer`.
  */
@@ -26,7 +26,8 @@ export class PeerEncoder {
       message.repairUntil === undefined;
     if (!isShared) return encodePeer(message, version);
     const last = this.#last;
-    if (last !== null && areTwins(last, message)) return readdressed(this.#frame, message.to);
+    if (last !== null && differOnlyInReceiver(last, message))
+      return readdressed(this.#frame, message.to);
     this.#last = message;
     this.#frame = encodePeer(message);
     return this.#frame;
@@ -34,7 +35,7 @@ export class PeerEncoder {
 }
 
 /** The core passes the same array of entries for all followers that need the same entries. */
-function areTwins(a: AppendEntries, b: AppendEntries): boolean {
+function differOnlyInReceiver(a: AppendEntries, b: AppendEntries): boolean {
   return (
     a.entries === b.entries &&
     a.prevLogIndex === b.prevLogIndex &&

@@ -1,11 +1,12 @@
 /**
  * The peer protocol: the fourteen messages of the core, and the replica's Meet and About, as tuples
  * [type, from, to, term, ...fields]. Each is one frame of kind `peer`, after the handshake
- * (handshake.ts). docs/wire-protocol.md lists all fields.
+ * (handshake.ts). docs/wire-protocol.md lists all fields. Tuples take half the bytes of maps, and
+ * two versions that disagree about one fail loudly.
  *
  * Whatever the bytes, a decoded message is well-typed and possible: safe integers, ids > 0, entries
  * contiguous from prevLogIndex + 1, terms that never decrease, valid configurations. Whether a
- * *correct* peer would send it is judged by the core.
+ * *correct* peer would send it to this member now is for the core to decide.
  */
 import { encodeBy, putFlag, putList, putNumber, putValue } from 'seedraft/codec';
 import {
@@ -28,7 +29,7 @@ import {
 } from './frame.ts';
 import { NEWEST_PEER_VERSION } from './handshake.ts';
 import * as shape from './shapes.ts';
-import { type FrameError, flaw } from './validation.ts';
+import { type FrameError, frameError } from './validation.ts';
 
 /** The position in this list + 1 is the number of the type in frames: only ever append. */
 export const PEER_TYPES = [
@@ -68,11 +69,11 @@ export type PeerDecoded = { readonly ok: true; readonly message: MemberMessage }
  * that of the connection, from its handshakes.
  */
 export function encodePeer(message: MemberMessage, version = NEWEST_PEER_VERSION): Uint8Array {
-  const put = version === 1 ? putOldPeer : putPeer;
+  const put = version === 1 ? putPeerV1 : putPeer;
   return sealFrame(FRAME_KIND.peer, encodeBy(HEADER_BYTES, put, message));
 }
 
-/** Decodes exactly one frame. Never throws: damaged or malformed input is a flaw. */
+/** Decodes exactly one frame. Never throws: damaged or malformed input returns an error. */
 export function decodePeer(
   bytes: Uint8Array,
   maxPayload = MAX_PAYLOAD_BYTES,
@@ -81,7 +82,7 @@ export function decodePeer(
   const bad = validateFrame(bytes, maxPayload);
   if (bad !== null) return bad;
   if (kindOf(bytes) !== FRAME_KIND.peer) return wrongKind(kindOf(bytes));
-  return field.readMessage(bytes, version === 1 ? readOldPeer : readPeer, HEADER_BYTES);
+  return field.readMessage(bytes, version === 1 ? readPeerV1 : readPeer, HEADER_BYTES);
 }
 
 /**
@@ -93,11 +94,11 @@ export function readPeerFrame(
   version = NEWEST_PEER_VERSION,
 ): PeerDecoded {
   if (kind !== FRAME_KIND.peer) return wrongKind(kind);
-  return field.readShared(payload, version === 1 ? readOldPeer : readPeer);
+  return field.readShared(payload, version === 1 ? readPeerV1 : readPeer);
 }
 
 function wrongKind(kind: number): FrameError {
-  return flaw('WRONG_KIND', `kind ${kind} is no peer message`);
+  return frameError('WRONG_KIND', `kind ${kind} is not a peer message`);
 }
 
 // --- writing
@@ -109,17 +110,17 @@ function putPeer(m: MemberMessage): void {
   else putValue(peerTuple(m));
 }
 
-function putOldPeer(m: MemberMessage): void {
+function putPeerV1(m: MemberMessage): void {
   if (m.type === 'About') throw new InvariantError('local', 'wire version 1 has no About');
-  if (m.type === 'AppendEntriesReply') putOldAppendReply(m, 11);
-  else if (m.type === 'AppendEntries') putOldAppend(m, 9);
+  if (m.type === 'AppendEntriesReply') putAppendReplyV1(m, 11);
+  else if (m.type === 'AppendEntries') putAppendV1(m, 9);
   else if (m.type === 'InstallSnapshot') putValue(installTuple(m).slice(0, 9));
   else putPeer(m);
 }
 
 type Frequent = AppendEntries | AppendEntriesReply;
 
-function putBeginning(length: number, { type, from, to, term }: Frequent): void {
+function putCommonFields(length: number, { type, from, to, term }: Frequent): void {
   putList(length);
   putNumber(type === 'AppendEntries' ? NUMBER.AppendEntries : NUMBER.AppendEntriesReply);
   putNumber(from);
@@ -129,13 +130,13 @@ function putBeginning(length: number, { type, from, to, term }: Frequent): void 
 
 function putAppend(m: AppendEntries): void {
   const { repairUntil } = m;
-  putOldAppend(m, repairUntil === undefined ? 9 : 10);
+  putAppendV1(m, repairUntil === undefined ? 9 : 10);
   if (repairUntil !== undefined) putNumber(repairUntil);
 }
 
-function putOldAppend(m: AppendEntries, length: number): void {
+function putAppendV1(m: AppendEntries, length: number): void {
   const { prevLogIndex, entries } = m;
-  putBeginning(length, m);
+  putCommonFields(length, m);
   putNumber(prevLogIndex);
   putNumber(m.prevLogTerm);
   putNumber(m.leaderCommit);
@@ -153,12 +154,12 @@ function putOldAppend(m: AppendEntries, length: number): void {
 }
 
 function putAppendReply(m: AppendEntriesReply): void {
-  putOldAppendReply(m, 12);
+  putAppendReplyV1(m, 12);
   putNumber(m.promise);
 }
 
-function putOldAppendReply(m: AppendEntriesReply, length: number): void {
-  putBeginning(length, m);
+function putAppendReplyV1(m: AppendEntriesReply, length: number): void {
+  putCommonFields(length, m);
   putFlag(m.success);
   putNumber(m.matchIndex);
   putNumber(m.rejectedIndex);
@@ -238,11 +239,11 @@ function installTuple(m: InstallSnapshot): unknown[] {
  * and lengths.
  */
 const LENGTHS: readonly number[] = [7, 5, 6, 5, 9, 12, 9, 9, 4, 5, 5, 7, 8, 6, 6, 10];
-const OLD_LENGTHS: readonly number[] = LENGTHS.slice(0, 15).with(5, 11);
+const LENGTHS_V1: readonly number[] = LENGTHS.slice(0, 15).with(5, 11);
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 const readPeer = (value: unknown): MemberMessage => readTuple(value, LENGTHS);
-const readOldPeer = (value: unknown): MemberMessage => readTuple(value, OLD_LENGTHS);
+const readPeerV1 = (value: unknown): MemberMessage => readTuple(value, LENGTHS_V1);
 
 function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
   const all = field.list(value, 'message');
@@ -250,9 +251,11 @@ function readTuple(value: unknown, lengths: readonly number[]): MemberMessage {
   const type = field.choice(field.identity(first, 'message type') - 1, PEER_TYPES, 'message type');
   const length = lengths[NUMBER[type] - 1];
   if (length === undefined) field.refuse(`this version of the protocol has no ${type}`);
+
   const mayBeLonger = type === 'AppendEntries' || type === 'InstallSnapshot' || type === 'About';
   const isLonger = mayBeLonger && lengths === LENGTHS && all.length === length + 1;
   const t = isLonger ? all : field.tuple(value, length, type);
+
   const from = field.identity(t[1], 'from');
   const to = field.identity(t[2], 'to');
   const term = field.natural(t[3], 'term');
@@ -353,13 +356,14 @@ function readLimit(value: unknown): NonNullable<About['limit']> {
 
 /** A position in a log: only index 0 has term 0, and no term exceeds that of the message. */
 function position(index: unknown, logTerm: unknown, term: number) {
-  const place = {
+  const result = {
     index: field.natural(index, 'log index'),
     logTerm: field.natural(logTerm, 'log term'),
   };
-  if ((place.index === 0) !== (place.logTerm === 0)) field.refuse('a log place that cannot be');
-  if (place.logTerm > term) field.refuse('a log term beyond the term of its message');
-  return place;
+  if ((result.index === 0) !== (result.logTerm === 0))
+    field.refuse('a log position with only one of index and term 0');
+  if (result.logTerm > term) field.refuse('a log term beyond the term of its message');
+  return result;
 }
 
 function readAppend(t: readonly unknown[], from: number, to: number, term: number): AppendEntries {
@@ -380,7 +384,7 @@ function readAppend(t: readonly unknown[], from: number, to: number, term: numbe
   return withRepair(message, t);
 }
 
-/** At the end of both messages by which a leader feeds a follower, or absent. */
+/** Adds `repairUntil`, the optional last field of AppendEntries and InstallSnapshot. */
 function withRepair<M extends AppendEntries | InstallSnapshot>(
   message: M,
   t: readonly unknown[],

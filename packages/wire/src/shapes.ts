@@ -25,7 +25,10 @@ export const ENTRY_KINDS = ['command', 'noop', 'configuration'] as const;
 const CHANGES = ['add', 'promote', 'demote', 'remove', 'update'] as const;
 const OUTCOMES = ['committed', 'rejected', 'superseded', 'unknown'] as const;
 
-/** Sent by name. As a record, it fails to compile when a code of the core is missing. */
+/**
+ * Refusals are sent by name, so that logs and clients in other languages need no table. As a
+ * record, this fails to compile when a code of the core is missing.
+ */
 const REFUSALS: Readonly<Record<RefusalCode, true>> = {
   NOT_LEADER: true,
   NO_LEADER: true,
@@ -55,7 +58,7 @@ export function isRefusal(code: string): code is RefusalCode {
 
 export function readRefusal(value: unknown): RefusalCode {
   const code = field.text(value, 'refusal');
-  return isRefusal(code) ? code : field.refuse('refusal is no known code');
+  return isRefusal(code) ? code : field.refuse('refusal is not a known code');
 }
 
 /** 32 hex digits, or empty while the id is unbound. */
@@ -107,7 +110,8 @@ export function readConfiguration(value: unknown): Configuration {
   assertAscending(members.map((member) => member.id));
   const outgoing = t[1] === null ? null : readOutgoing(t[1], members);
   for (const { id, role } of members) {
-    if (role === 'leaving' && !outgoing?.includes(id)) field.refuse(`member ${id} leaves nothing`);
+    if (role === 'leaving' && !outgoing?.includes(id))
+      field.refuse(`member ${id} is leaving but not outgoing`);
   }
   const autoLeave = field.flag(t[2], 'autoLeave');
   const highestId = field.natural(t[3], 'highestId');
@@ -119,7 +123,7 @@ function readOutgoing(value: unknown, members: readonly Member[]): number[] {
   const ids = field.list(value, 'outgoing').map((id) => field.identity(id, 'outgoing id'));
   assertAscending(ids);
   for (const id of ids) {
-    if (!members.some((member) => member.id === id)) field.refuse(`outgoing ${id} is no member`);
+    if (!members.some((member) => member.id === id)) field.refuse(`outgoing ${id} is not a member`);
   }
   return ids;
 }
@@ -161,7 +165,7 @@ export function readEntry(value: unknown, index: number): Entry {
     return { index, term, kind, data: EMPTY, checksum, configuration: readConfiguration(t[3]) };
   }
   const data = field.bytes(t[3], 'entry data');
-  if (kind === 'noop' && data.length > 0) field.refuse('a noop bears data');
+  if (kind === 'noop' && data.length > 0) field.refuse('a noop has data');
   return { index, term, kind, data, checksum, configuration: null };
 }
 
@@ -189,7 +193,7 @@ export function readSnapshot(value: unknown): SnapshotMetadata {
     checksum: field.uint32(t[6], 'snapshot checksum'),
   };
   if (snapshot.configurationIndex > snapshot.lastIncludedIndex) {
-    field.refuse('the configuration of a snapshot comes from after it');
+    field.refuse('the configuration of a snapshot is newer than the snapshot');
   }
   return snapshot;
 }

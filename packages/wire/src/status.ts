@@ -13,7 +13,7 @@ export interface Problem {
    * Distinguishes problems with the same code: the id of a member, a file; '' if there is only one.
    */
   readonly subject: string;
-  /** The cause, then the remedy. */
+  /** The message: the cause, then the remedy. */
   readonly sentence: string;
   /** ms since 1970, by the member's clock. */
   readonly since: number;
@@ -32,13 +32,16 @@ export interface MemberStatus {
   readonly level?: number;
   /** The highest feature level that this member's version supports. */
   readonly highestLevel?: number;
-  /** The members that keep the level from rising, with the reasons, in a sentence; null: none. */
+  /**
+   * A message that names the members that keep the level from rising, and why. Null if there are
+   * none.
+   */
   readonly heldBack?: string | null;
   readonly role: 'follower' | 'pre-candidate' | 'candidate' | 'leader';
   readonly term: Term;
-  /** 0: unknown. */
+  /** The leader's id, or 0 if unknown. */
   readonly leader: MemberId;
-  /** The leader's address for clients; empty: unknown. */
+  /** The leader's address for clients, or '' if unknown. */
   readonly leaderAddress: string;
   readonly commitIndex: Index;
   readonly appliedIndex: Index;
@@ -51,14 +54,16 @@ export interface MemberStatus {
   /** 16 hex digits, over state machine, sessions and cluster time at appliedIndex. */
   readonly stateDigest: string;
   readonly stateBytes: number;
-  /** Describes damage to this member's data; null: none. */
+  /** Describes damage to this member's data. Null if there is none. */
   readonly damaged: string | null;
   /**
-   * Explains why this first member may not vote yet; null: the founding of the cluster does not
-   * prevent it.
+   * Explains why this initial member may not vote until the cluster has bootstrapped. Null if it is
+   * not waiting for that.
    */
   readonly founding: string | null;
-  /** Address of its status page, `host:port`; '' or undefined: none, or a member of 0.1.0. */
+  /**
+   * Address of its status page, `host:port`. Empty if it has none, undefined for a member of 0.1.0.
+   */
   readonly httpAddress?: string;
   /**
    * Its problems, the oldest first; undefined for a member of 0.1.0, which reports only `damaged`
@@ -70,7 +75,7 @@ export interface MemberStatus {
   readonly configurationIndex?: Index;
   /** On the leader, one for each other member; elsewhere empty. */
   readonly progress: readonly MemberProgress[];
-  /** The member is a voter in a configuration that may be in force. */
+  /** True if the member is a voter in a configuration that may be in force. */
   readonly isElectable: boolean;
   /**
    * The current random election timeout, and the time since a leader was last heard, ms; 0 on the

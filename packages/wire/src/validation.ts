@@ -31,6 +31,6 @@ export interface FrameError {
   readonly protocol?: string;
 }
 
-export function flaw(code: FrameErrorCode, reason: string): FrameError {
+export function frameError(code: FrameErrorCode, reason: string): FrameError {
   return { ok: false, code, reason };
 }

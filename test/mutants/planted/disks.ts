@@ -5,7 +5,7 @@ export const disks: readonly Mutant[] = [
     id: 'M30',
     title: 'a corrupt tail is taken for a torn one',
     file: 'packages/store/src/recovery/recovery.ts',
-    find: '      head === this.#found.newestSeq && head >= base.firstSeq && head >= witness.seq;',
+    find: '      head === this.#found.newestSeq && head >= base.firstSeq && head >= marker.seq;',
     replace: '      head === this.#found.newestSeq && head >= base.firstSeq;',
     expectedRule: 'S11',
     scenarios: ['disks/rotten-tail'],
@@ -16,9 +16,9 @@ export const disks: readonly Mutant[] = [
     id: 'M31',
     title: 'a failed fsync is tried again',
     file: 'packages/store/src/log/member-store.ts',
-    find: "'a write fails once, in order');\n    this.#flight = null;\n    if (code !== 'NO_SPACE') this.#broken = code;",
+    find: "'a write fails once, in order');\n    this.#inFlight = null;\n    if (code !== 'NO_SPACE') this.#broken = code;",
     replace:
-      "'a write fails once, in order');\n    code = 'NO_SPACE';\n    this.#flight = null;\n    if (code !== 'NO_SPACE') this.#broken = code;",
+      "'a write fails once, in order');\n    code = 'NO_SPACE';\n    this.#inFlight = null;\n    if (code !== 'NO_SPACE') this.#broken = code;",
     expectedRule: 'S11',
     scenarios: ['disks/fsync-tried-again'],
     source:
@@ -38,8 +38,8 @@ export const disks: readonly Mutant[] = [
     id: 'FALSE-DAMAGE',
     title: 'recovery declares damage where the bytes are intact',
     file: 'packages/store/src/recovery/recovery.ts',
-    find: '    if (!this.#agrees(witness)) {',
-    replace: '    if (!this.#agrees(witness) || this.#scan.cut !== null) {',
+    find: '    if (!this.#matchesMarker(marker)) {',
+    replace: '    if (!this.#matchesMarker(marker) || this.#scan.cut !== null) {',
     expectedRule: 'S11',
     scenarios: ['disks/torn-tails'],
     source:

@@ -138,8 +138,9 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'NOTHING-AFTER-A-GAP',
     title: 'recovery gives up what follows the first damaged group, though a snapshot covers that',
     file: 'packages/store/src/recovery/recovery.ts',
-    find: '        entries: isGrounded ? lowest!.entries : [],',
-    replace: '        entries: isGrounded && isWhole && missing.length > 0 ? lowest!.entries : [],',
+    find: '        entries: reachesSnapshot ? lowest!.entries : [],',
+    replace:
+      '        entries: reachesSnapshot && isWhole && missing.length > 0 ? lowest!.entries : [],',
     test: {
       file: 'test/store/recovery.test.ts',
       name: 'a group that the snapshot covers: nothing is missing, and everything after it is kept',

@@ -1,8 +1,8 @@
 import type { OperationRule } from './define.ts';
 
 /**
- * Text is joined to text; anything else becomes the last element of a list. From null, text becomes
- * that text, and anything else a list of one. Null if there is neither text nor a list.
+ * Appends a value to a state: text to a text, or an element to a list. An empty (null) state
+ * becomes the text, or a list of one. Returns null if the value cannot be appended.
  */
 export function appended(state: unknown, value: unknown): unknown {
   const isText = typeof value === 'string';
@@ -11,7 +11,7 @@ export function appended(state: unknown, value: unknown): unknown {
   return isText && typeof state === 'string' ? state + value : null;
 }
 
-/** `append`, its output ignored. `pick` takes the value from the input. */
+/** The rule for `append`, whose output is ignored. `pick` takes the value from the input. */
 export function append(pick: (input: never) => unknown): OperationRule<unknown> {
   return {
     silent: true,

@@ -3,13 +3,13 @@ import { canonical } from '../canonical.ts';
 import type { Model } from '../history.ts';
 
 /**
- * By the canonical text of a key, what it begins as: `initial` itself, or its member if it is an
- * object.
+ * Returns a function from a key's canonical text to its initial state: the member of `initial` if
+ * that is an object, otherwise `initial` itself.
  */
-export function beginningOf(initial: unknown): (key: string) => unknown {
+export function initialStateLookup(initial: unknown): (key: string) => unknown {
   if (typeof initial !== 'object' || initial === null || Array.isArray(initial))
     return () => initial;
-  // A number is a key, too, but the name of a member is always text.
+  // Keys may be numbers, but property names are always strings, so both forms are stored.
   const members = Object.entries(initial).flatMap(([name, value]) => [
     [name, value] as const,
     [canonical(name), value] as const,
@@ -19,16 +19,17 @@ export function beginningOf(initial: unknown): (key: string) => unknown {
 }
 
 /**
- * A model whose partitions begin differently: those that `initial` does not name begin as usual.
+ * Builds a model with an initial state per partition. Partitions that `initial` does not name keep
+ * the model's default.
  */
 export function beginningBy<S>(
   make: (initial?: unknown) => Model<S>,
   initial: Readonly<Record<string, unknown>>,
 ): Model<S> {
-  const beginning = beginningOf(initial);
+  const initialOf = initialStateLookup(initial);
   return {
     ...make(),
     initial: (partition = null) =>
-      make((partition === null ? null : beginning(partition)) ?? undefined).initial(partition),
+      make((partition === null ? null : initialOf(partition)) ?? undefined).initial(partition),
   };
 }

@@ -1,8 +1,8 @@
 /**
- * A counter. Conventions:
- *   read                  output the value
- *   add                   input a number                  output ignored
- *   increment, decrement  input a number, or null for 1   output the new value, or null if it was not recorded
+ * A counter. Its operations, as input -> output:
+ * - read: ignored -> the value
+ * - add: a number -> ignored
+ * - increment, decrement: a number, or null for 1 -> the new value, or null if not recorded
  */
 import type { Model } from '../history.ts';
 import { type Box, defineModel, type OperationRule } from './define.ts';
@@ -14,7 +14,7 @@ function step(sign: 1 | -1): OperationRule<number> {
       return { state, output: state };
     },
     matches: (observed, answered) => observed === null || observed === answered,
-    refuses: (by) => (by === null ? null : notNumber(by)),
+    refuses: (by) => (by === null ? null : validateNumber(by)),
   };
 }
 
@@ -25,13 +25,13 @@ export function counter(initial = 0): Model<Box<number>> {
     initial,
     operations: {
       read: { readOnly: true, apply: (state) => ({ state, output: state }), show: () => '' },
-      add: { ...step(1), silent: true, refuses: notNumber },
+      add: { ...step(1), silent: true, refuses: validateNumber },
       increment: step(1),
       decrement: step(-1),
     },
   });
 }
 
-function notNumber(by: unknown): string | null {
+function validateNumber(by: unknown): string | null {
   return Number.isFinite(by) ? null : 'the input must be a number that a double holds';
 }

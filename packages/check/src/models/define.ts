@@ -1,84 +1,83 @@
 /**
- * A model from a plain sequential machine: for each operation, what it answers and what it leaves
- * behind. All models of this room are written this way, and a user's own can be. A history's output
- * is legal when it equals the machine's answer (or `matches` it); an output that was never learned
- * is legal in any state. A specification with several legal answers implements `Model` itself.
+ * Builds a model from a sequential specification: for each operation, its output and the next
+ * state. All built-in models are written this way. An output in a history is legal if it equals (or
+ * `matches`) the specified one; an unknown output is legal in any state. A specification with
+ * several legal outputs implements `Model` directly.
  */
 import { canonical, equal } from '../canonical.ts';
 import type { Model, Operation } from '../history.ts';
 
-/** What an operation answers in a state, and the state after it. */
+/** The output of an operation, and the state after it. */
 export interface Outcome<S> {
   readonly state: S;
   readonly output: unknown;
 }
 
 export interface OperationRule<S> {
-  /** Pure; never changes `state` in place. Null: impossible in this state, whatever its output. */
+  /**
+   * Applies the operation without changing `state` in place. Returns null if it is impossible in
+   * this state, whatever its output.
+   */
   apply(state: S, input: never): Outcome<S> | null;
   /**
-   * Never changes the state, or not when this is its learned output. Wrongly declared, verdicts are
-   * wrong.
+   * Whether the operation leaves the state unchanged: always, or given this output. Declaring this
+   * wrongly gives wrong verdicts.
    */
   readonly readOnly?: boolean | ((output: unknown) => boolean);
-  /** Leaves a state that depends on the input alone. */
+  /** True if the next state depends on the input alone. */
   readonly overwrites?: boolean;
-  /** Its answer says nothing: whatever output the history gives is legal. */
+  /** True if the output is ignored, so that any output is legal. */
   readonly silent?: boolean;
-  /**
-   * Whether what the history says agrees with what the machine answers. Default: equal plain
-   * values.
-   */
+  /** Whether the observed output agrees with the specified one. Default: deep equality. */
   matches?(observed: unknown, answered: unknown): boolean;
-  /** Why this input, or learned output, is outside the model's language; null if it is inside. */
+  /** Validates the input and the output, if known. Returns an error message, or null. */
   refuses?(input: unknown, output: unknown): string | null;
-  /** For people: the input. Default: its canonical text. */
+  /** Formats the input for display. Default: its canonical text. */
   show?(input: never): string;
 }
 
 export interface Definition<S> {
   readonly name: string;
   readonly initial: S;
-  /** By `f`. */
+  /** The rule for each operation, by its `f`. */
   readonly operations: Readonly<Record<string, OperationRule<S>>>;
   /**
-   * Operations whose inputs give different texts touch independent states, each starting as
+   * Names the partition of an operation. Each partition has its own state, which starts as
    * `initial`.
    */
   partition?(input: never, f: string): string;
-  /** Default: the canonical text of the state. */
+  /** A text that identifies a state. Default: its canonical text. */
   key?(state: S): string;
-  /** For people: a state. Default: its key. */
+  /** Formats a state for display. Default: its key. */
   show?(state: S): string;
 }
 
-/**
- * The state is boxed, because null is a fine state of a machine and means "impossible" in
- * `Model.step`.
- */
+/** Wraps a state, because null is a valid state but means "impossible" in `Model.step`. */
 export interface Box<S> {
   readonly state: S;
 }
 
-/** A mistake in a model. The message names the model and the operation. */
+/** A bug in a model. The message names the model and the operation. */
 export class ModelError extends Error {
-  constructor(model: string, where: string, flaw: string, cause?: unknown) {
-    super(`model ${model}, ${where}: ${flaw}`, { cause });
+  constructor(model: string, where: string, problem: string, cause?: unknown) {
+    super(`model ${model}, ${where}: ${problem}`, { cause });
     this.name = 'ModelError';
   }
 }
 
 /**
- * A model that follows the definition. Operations with an `f` it does not name are refused, not
- * illegal. Whatever the functions of the definition throw comes out as a ModelError.
+ * Builds a model from a definition. An operation whose `f` it does not name makes the verdict
+ * `unknown`, not `illegal`. Errors thrown by the definition's functions are wrapped in a
+ * ModelError.
  */
 export function defineModel<S>(definition: Definition<S>): Model<Box<S>> {
   const rules = new Map(Object.entries(definition.operations));
   const { name, partition, show, key = canonical } = definition;
-  // Also shows whether a state was changed after it was first seen.
+  // Caches keys, which also reveals a state that was mutated after it was first seen.
   const keys = new WeakMap<Box<S>, string>();
   const isChanged = (box: Box<S>): boolean =>
     typeof box.state === 'object' && keys.has(box) && keys.get(box) !== key(box.state);
+
   return {
     name,
     operations: [...rules.keys()],
@@ -88,15 +87,17 @@ export function defineModel<S>(definition: Definition<S>): Model<Box<S>> {
         const rule = rules.get(operation.f)!;
         const outcome = rule.apply(before.state, operation.input as never);
         if (outcome === null) return null;
-        const flaw = isChanged(before)
+
+        const problem = isChanged(before)
           ? 'apply changes the state in place; it must return a new one'
-          : flawOf(outcome);
-        if (flaw !== null) throw new ModelError(name, `operation ${operation.f}`, flaw);
+          : validateOutcome(outcome);
+        if (problem !== null) throw new ModelError(name, `operation ${operation.f}`, problem);
+
         // In a history, too, an absent output is null.
         const answer = outcome.output ?? null;
         const agrees = operation.output === undefined || matches(rule, operation, answer);
         if (!agrees) return null;
-        // An operation that only reads leaves the very box.
+        // An operation that only reads returns the same box.
         return Object.is(outcome.state, before.state) ? before : { state: outcome.state };
       }),
     key: (box) => {
@@ -115,7 +116,7 @@ export function defineModel<S>(definition: Definition<S>): Model<Box<S>> {
       return rule?.overwrites === true && (rule.silent === true || output === undefined);
     },
     refuses: (operation) =>
-      guarded(name, `operation ${operation.f}`, () => refusal(name, rules, operation)),
+      guarded(name, `operation ${operation.f}`, () => validateOperation(name, rules, operation)),
     describe: (operation) => describe(rules.get(operation.f), operation),
     ...(show && { show: ({ state }: Box<S>) => show(state) }),
     ...(partition && {
@@ -127,20 +128,20 @@ export function defineModel<S>(definition: Definition<S>): Model<Box<S>> {
   };
 }
 
-function guarded<T>(model: string, where: string, ask: () => T): T {
+function guarded<T>(model: string, where: string, call: () => T): T {
   try {
-    return ask();
+    return call();
   } catch (error) {
     if (error instanceof ModelError) throw error;
     throw new ModelError(model, where, `it throws ${error}`, error);
   }
 }
 
-/** Why this is no outcome; users write models in JavaScript, too. */
-function flawOf(outcome: unknown): string | null {
+/** Validates the result of `apply`, since users also write models in JavaScript. */
+function validateOutcome(outcome: unknown): string | null {
   if (typeof outcome === 'object' && outcome !== null) {
     if ('state' in outcome) return null;
-    if ('then' in outcome) return 'apply is asynchronous; it must return at once';
+    if ('then' in outcome) return 'apply is asynchronous; it must return synchronously';
   }
   const given = outcome === undefined ? 'nothing' : 'something else';
   return `apply returns ${given}; it must return {state, output}, or null for an impossible operation`;
@@ -152,7 +153,7 @@ function matches<S>(rule: OperationRule<S>, { output }: Operation, answered: unk
   return equal(output, answered);
 }
 
-function refusal<S>(
+function validateOperation<S>(
   model: string,
   rules: ReadonlyMap<string, OperationRule<S>>,
   operation: Operation,

@@ -1,15 +1,15 @@
 /**
- * A key-value store whose keys expire, one partition per key. Absence is null, so null is never a
- * stored value. Every input bears `time`: the clock that all replicas share (cluster time, ms) at
- * the place where the operation took effect. A key is there before its deadline, and gone from it
- * on. Conventions:
- *   get      input {key, time}               output the value, or null
- *   put      input {key, value, ttl, time}   output null (ignored); ttl null: it stays
- *   create   input {key, value, ttl, time}   output whether the key was absent, and is now there
- *   delete   input {key, time}               output whether the key existed
- *   expire   input {key, ttl, time}          output whether the key existed; its deadline is time + ttl then
- *   persist  input {key, time}               output whether the key existed; it stays then
- *   left     input {key, time}               output ms until the deadline, -1 if it stays, null if it is absent
+ * A key-value store whose keys expire, one partition per key. Null means absent, and is never a
+ * stored value. Every input carries `time`, the cluster time (ms) at which the operation took
+ * effect, so the model needs no clock. A key exists until just before its deadline. Operations, as
+ * input -> output:
+ * - get: {key, time} -> the value, or null
+ * - put: {key, value, ttl, time} -> ignored. A null ttl means no expiry.
+ * - create: {key, value, ttl, time} -> whether the key was absent and is now created
+ * - delete: {key, time} -> whether the key existed
+ * - expire: {key, ttl, time} -> whether the key existed. Sets the deadline to time + ttl.
+ * - persist: {key, time} -> whether the key existed. Removes the deadline.
+ * - left: {key, time} -> ms until the deadline, -1 if it has none, null if the key is absent
  */
 import { canonical } from '../canonical.ts';
 import type { Model } from '../history.ts';
@@ -37,7 +37,7 @@ const isFalse = (output: unknown): boolean => output === false;
 const RULES: Readonly<Record<string, OperationRule<State>>> = {
   get: {
     readOnly: true,
-    apply: (state, input: KeyInput) => ({ state, output: there(state, input)?.value ?? null }),
+    apply: (state, input: KeyInput) => ({ state, output: liveCell(state, input)?.value ?? null }),
   },
   put: {
     overwrites: true,
@@ -47,14 +47,14 @@ const RULES: Readonly<Record<string, OperationRule<State>>> = {
   create: {
     readOnly: isFalse,
     apply: (state, input: PutInput) =>
-      there(state, input) === null
+      liveCell(state, input) === null
         ? { state: cellOf(input), output: true }
         : { state, output: false },
   },
   delete: {
     readOnly: isFalse,
     overwrites: true,
-    apply: (state, input: KeyInput) => ({ state: null, output: there(state, input) !== null }),
+    apply: (state, input: KeyInput) => ({ state: null, output: liveCell(state, input) !== null }),
   },
   expire: {
     readOnly: isFalse,
@@ -67,7 +67,7 @@ const RULES: Readonly<Record<string, OperationRule<State>>> = {
   left: {
     readOnly: true,
     apply: (state, input: KeyInput) => {
-      const cell = there(state, input);
+      const cell = liveCell(state, input);
       if (cell === null) return { state, output: null };
       return { state, output: cell.deadline === null ? -1 : cell.deadline - input.time };
     },
@@ -78,7 +78,7 @@ const RULES: Readonly<Record<string, OperationRule<State>>> = {
 export function expiringKv(): Model<Box<State>> {
   const timed = Object.entries(RULES).map(([f, rule]): [string, OperationRule<State>] => [
     f,
-    { ...rule, refuses: (input) => lacksTime(input) },
+    { ...rule, refuses: (input) => validateInput(input) },
   ]);
   return defineModel<State>({
     name: 'kv with expiry',
@@ -88,12 +88,12 @@ export function expiringKv(): Model<Box<State>> {
   });
 }
 
-function there(state: State, { time }: KeyInput): State {
+function liveCell(state: State, { time }: KeyInput): State {
   return state !== null && (state.deadline === null || time < state.deadline) ? state : null;
 }
 
 function withDeadline(state: State, input: KeyInput, deadline: number | null): Outcome<State> {
-  const cell = there(state, input);
+  const cell = liveCell(state, input);
   return cell === null ? { state, output: false } : { state: { ...cell, deadline }, output: true };
 }
 
@@ -105,7 +105,7 @@ function deadlineOf({ ttl, time }: TtlInput): number | null {
   return ttl === null ? null : time + ttl;
 }
 
-function lacksTime(input: unknown): string | null {
+function validateInput(input: unknown): string | null {
   const { key, time } = (input ?? {}) as Partial<KeyInput>;
   if (key === undefined || key === null) return 'the input lacks key';
   return Number.isFinite(time) ? null : 'the input lacks time';

@@ -1,16 +1,16 @@
 /**
- * A key-value store, one partition per key. Absence is null, so null is never a stored value.
- * Conventions:
- *   get     input {key}                   output the value, or null
- *   put     input {key, value}            output null (ignored)
- *   append  input {key, value}            output ignored; see append.ts
- *   delete  input {key}                   output whether the key existed
- *   cas     input {key, expected, value}  output whether it swapped; expected null: only if the key is absent
- *   transact  as cas: a transaction whose one guard and one write are about the same key
- *   increment  input {key, by}            output the sum; the value is a safe integer, absence counts as 0
- * With namespaces every input also bears `namespace`; the same key in two namespaces is two keys.
- * Expiry is not in this model: a history with keys that expire needs one that is told cluster time
- * (expiry.ts).
+ * A key-value store, one partition per key. Null means absent, and is never a stored value.
+ * Operations, as input -> output:
+ * - get: {key} -> the value, or null
+ * - put: {key, value} -> ignored
+ * - append: {key, value} -> ignored; see append.ts
+ * - delete: {key} -> whether the key existed
+ * - cas: {key, expected, value} -> whether it swapped. A null `expected` requires an absent key.
+ * - transact: like cas; a transaction with one guard and one write on the same key
+ * - increment: {key, by} -> the sum, a safe integer. An absent key counts as 0.
+ *
+ * With namespaces every input also carries `namespace`, which is part of the key. For keys that
+ * expire, see expiry.ts.
  */
 import { canonical, equal } from '../canonical.ts';
 import type { Model } from '../history.ts';
@@ -35,26 +35,26 @@ const RULES: Readonly<Record<string, OperationRule<unknown>>> = {
   get: {
     readOnly: true,
     apply: (state) => ({ state, output: state }),
-    show: where,
+    show: showKey,
   },
   put: {
     overwrites: true,
     silent: true,
     apply: (_state, { value }: PutInput) => ({ state: value, output: null }),
-    refuses: (input) => lacks(input, ['value']),
-    show: (input: PutInput) => `${where(input)}=${canonical(input.value)}`,
+    refuses: (input) => requireFields(input, ['value']),
+    show: (input: PutInput) => `${showKey(input)}=${canonical(input.value)}`,
   },
   append: {
     ...append(({ value }: PutInput) => value),
-    refuses: (input) => lacks(input, ['value']),
-    show: (input: PutInput) => `${where(input)}+${canonical(input.value)}`,
+    refuses: (input) => requireFields(input, ['value']),
+    show: (input: PutInput) => `${showKey(input)}+${canonical(input.value)}`,
   },
   delete: {
     readOnly: (output) => output === false,
     overwrites: true,
     apply: (state) => ({ state: null, output: state !== null }),
-    refuses: (_input, output) => notBoolean(output),
-    show: where,
+    refuses: (_input, output) => validateBoolean(output),
+    show: showKey,
   },
   cas: swap(),
   transact: swap(),
@@ -63,8 +63,8 @@ const RULES: Readonly<Record<string, OperationRule<unknown>>> = {
       const sum = Number(state ?? 0) + by;
       return { state: sum, output: sum };
     },
-    refuses: (input) => lacks(input, ['by']),
-    show: (input: IncrementInput) => `${where(input)} by ${input.by}`,
+    refuses: (input) => requireFields(input, ['by']),
+    show: (input: IncrementInput) => `${showKey(input)} by ${input.by}`,
   },
 };
 
@@ -75,9 +75,10 @@ function swap(): OperationRule<unknown> {
       const swapped = equal(state, expected);
       return { state: swapped ? value : state, output: swapped };
     },
-    refuses: (input, output) => lacks(input, ['expected', 'value']) ?? notBoolean(output),
+    refuses: (input, output) =>
+      requireFields(input, ['expected', 'value']) ?? validateBoolean(output),
     show: (input: CasInput) =>
-      `${where(input)}=${canonical(input.expected)} -> ${canonical(input.value)}`,
+      `${showKey(input)}=${canonical(input.expected)} -> ${canonical(input.value)}`,
   };
 }
 
@@ -107,18 +108,19 @@ function store(
 ): Model<Box<unknown>> {
   const addressed = (rule: OperationRule<unknown>): OperationRule<unknown> => ({
     ...rule,
-    refuses: (input, output) => lacks(input, fields) ?? rule.refuses?.(input, output) ?? null,
+    refuses: (input, output) =>
+      requireFields(input, fields) ?? rule.refuses?.(input, output) ?? null,
   });
   const rules = Object.entries(RULES).map(([f, rule]) => [f, addressed(rule)] as const);
   return defineModel({ name, initial, operations: Object.fromEntries(rules), partition });
 }
 
-function where({ namespace, key }: KeyInput): string {
+function showKey({ namespace, key }: KeyInput): string {
   return namespace === undefined ? canonical(key) : `${canonical(namespace)}/${canonical(key)}`;
 }
 
-/** Every field must be there; only `expected` may be null. */
-function lacks(input: unknown, fields: readonly string[]): string | null {
+/** Checks that every field is present. Only `expected` may be null. */
+function requireFields(input: unknown, fields: readonly string[]): string | null {
   const given = (typeof input === 'object' ? input : null) as Record<string, unknown> | null;
   for (const field of fields) {
     const value = given !== null && Object.hasOwn(given, field) ? given[field] : undefined;
@@ -128,7 +130,7 @@ function lacks(input: unknown, fields: readonly string[]): string | null {
   return null;
 }
 
-function notBoolean(output: unknown): string | null {
+function validateBoolean(output: unknown): string | null {
   if (output === undefined || typeof output === 'boolean') return null;
   return `the output is true or false, not ${canonical(output)}`;
 }

@@ -1,11 +1,12 @@
 /**
- * Locks that expire, with fencing tokens; one partition per lock. Every input bears `time`: the
- * cluster time (ms) at which the operation took effect. A lock is held until its deadline, and free
- * from it on. Conventions:
- *   take     input {lock, holder, ttl, time}    output the fencing token; null: the lock was not free
- *   keep     input {lock, holder, ttl, time}    output whether this holder had it; its deadline is time + ttl then
- *   release  input {lock, holder, time}         output whether this holder had it; it is free then
- *   write    input {lock, holder, token, time}  output whether this holder had it, and wrote; never with a smaller token than somebody before
+ * Locks that expire, with fencing tokens; one partition per lock. Every input carries `time`, the
+ * cluster time (ms) at which the operation took effect. A lock is held until just before its
+ * deadline. Operations, as input -> output:
+ * - take: {lock, holder, ttl, time} -> the fencing token, or null if the lock was held
+ * - keep: {lock, holder, ttl, time} -> whether this holder had it. Sets the deadline to time + ttl.
+ * - release: {lock, holder, time} -> whether this holder had it. Frees the lock.
+ * - write: {lock, holder, token, time} -> whether this holder had it and wrote. A token smaller
+ *   than that of an earlier write never succeeds.
  */
 import { canonical } from '../canonical.ts';
 import type { Model } from '../history.ts';
@@ -65,7 +66,7 @@ const RULES: Readonly<Record<string, OperationRule<State>>> = {
 export function locks(): Model<Box<State>> {
   const operations = Object.entries(RULES).map(([f, rule]): [string, OperationRule<State>] => [
     f,
-    { ...rule, refuses: (input) => flawOf(input) },
+    { ...rule, refuses: (input) => validateInput(input) },
   ]);
   return defineModel<State>({
     name: 'locks',
@@ -88,7 +89,7 @@ function whileHeld(state: State, input: LockInput, next: () => State): Outcome<S
   return isOwn ? { state: next(), output: true } : { state, output: false };
 }
 
-function flawOf(input: unknown): string | null {
+function validateInput(input: unknown): string | null {
   const { lock, holder, time } = (input ?? {}) as Partial<LockInput>;
   if (lock === undefined || lock === null) return 'the input lacks lock';
   if (typeof holder !== 'string') return 'the input lacks holder';

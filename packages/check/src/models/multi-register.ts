@@ -1,16 +1,15 @@
 /**
- * Registers by key, and transactions over several of them that take effect in one step (strict
- * serializability). Conventions:
- *   txn  input [[f, key, value], ...]   output the same, with what was read
- * where f is `read` or `r` (value null in the input), `write` or `w`, or `append`.
+ * Registers by key, with atomic transactions over several of them (strict serializability). The
+ * input of `txn` is [[f, key, value], ...], where f is `read` or `r` (with a null value), `write`
+ * or `w`, or `append`. Its output is the same list with the values that were read.
  */
 import { canonical, equal } from '../canonical.ts';
 import type { Model } from '../history.ts';
 import { appended } from './append.ts';
-import { beginningOf } from './beginnings.ts';
+import { initialStateLookup } from './beginnings.ts';
 import { type Box, defineModel } from './define.ts';
 
-/** By the canonical text of the key. */
+/** The values, by the canonical text of their key. */
 type State = Readonly<Record<string, unknown>>;
 type Transaction = readonly (readonly [f: string, key: unknown, value: unknown])[];
 
@@ -19,7 +18,7 @@ const isRead = (f: string): boolean => f === 'r' || f === 'read';
 
 /** Registers by key: txn. `initial`: a value for each key, or one for all. */
 export function multiRegister(initial: unknown = null): Model<Box<State>> {
-  const beginning = beginningOf(initial);
+  const initialOf = initialStateLookup(initial);
   return defineModel<State>({
     name: 'multi-register',
     initial: {},
@@ -30,7 +29,7 @@ export function multiRegister(initial: unknown = null): Model<Box<State>> {
           const output: unknown[] = [];
           for (const [f, key, value] of transaction) {
             const name = canonical(key);
-            const old = Object.hasOwn(state, name) ? state[name] : beginning(name);
+            const old = Object.hasOwn(state, name) ? state[name] : initialOf(name);
             const after = isRead(f) ? old : f === 'append' ? appended(old, value) : value;
             if (f === 'append' && after === null) return null;
             if (!isRead(f)) state[name] = after;

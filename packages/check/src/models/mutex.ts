@@ -1,13 +1,12 @@
 /**
- * One lock, whoever holds it. Conventions:
- *   acquire, lock    output ignored; false: it was held, and nothing changed
- *   release, unlock  output ignored; false: it was free, and nothing changed
- * Locks that expire, with fencing tokens: locks.ts.
+ * One lock without an owner. Its operations are acquire (or lock) and release (or unlock). The
+ * output false means that nothing changed, because the lock was already in that state; any other
+ * output means success. For locks with expiry and fencing tokens, see locks.ts.
  */
 import type { Model } from '../history.ts';
 import { type Box, defineModel, type OperationRule } from './define.ts';
 
-function turn(wanted: boolean): OperationRule<boolean> {
+function setHeld(wanted: boolean): OperationRule<boolean> {
   return {
     readOnly: (output) => output === false,
     apply: (held) => ({ state: wanted, output: held !== wanted }),
@@ -18,7 +17,7 @@ function turn(wanted: boolean): OperationRule<boolean> {
 
 /** A lock: acquire, release. */
 export function mutex(initial = false): Model<Box<boolean>> {
-  const [acquire, release] = [turn(true), turn(false)];
+  const [acquire, release] = [setHeld(true), setHeld(false)];
   const operations = { acquire, release, lock: acquire, unlock: release };
   return defineModel({ name: 'mutex', initial, operations });
 }

@@ -1,7 +1,7 @@
 /**
- * A queue, first in, first out. Conventions:
- *   enqueue  input the element   output ignored
- *   dequeue  input ignored       output the element; null: the queue was empty
+ * A FIFO queue. Its operations, as input -> output:
+ * - enqueue: the element -> ignored
+ * - dequeue: ignored -> the element, or null if the queue was empty
  */
 import type { Model } from '../history.ts';
 import { type Box, defineModel } from './define.ts';

@@ -1,11 +1,12 @@
 /**
- * One register. Conventions, which are also Jepsen's:
- *   read   input ignored        output the value
- *   write  input the value      output ignored (Jepsen echoes the value)
- *   append input the value      output ignored; see append.ts
- *   cas    input {expected, value}, or [expected, value]; output true or false; an echo of the input means true
- * A `cas` that mismatched may also be recorded as `fail`: it then leaves the history, which only
- * weakens the verdict.
+ * One register, with Jepsen's conventions. Its operations, as input -> output:
+ * - read: ignored -> the value
+ * - write: the value -> ignored (Jepsen echoes the value)
+ * - append: the value -> ignored; see append.ts
+ * - cas: {expected, value} or [expected, value] -> true or false. An echo of the input means true.
+ *
+ * A `cas` that did not match may also be recorded as `fail`. It is then left out of the history,
+ * which only weakens the check.
  */
 import { canonical, equal } from '../canonical.ts';
 import type { Model } from '../history.ts';
@@ -24,7 +25,7 @@ const write: OperationRule<unknown> = {
   apply: (_state, value: unknown) => ({ state: value, output: null }),
 };
 
-const WHOLE = append((value) => value);
+const appendInput = append((value) => value);
 
 type Swap = { readonly expected: unknown; readonly value: unknown } | readonly [unknown, unknown];
 
@@ -56,7 +57,11 @@ function pairOf(input: Swap): readonly [unknown, unknown] {
 
 /** A register with read, write and append. */
 export function register(initial: unknown = null): Model<Box<unknown>> {
-  return defineModel({ name: 'register', initial, operations: { read, write, append: WHOLE } });
+  return defineModel({
+    name: 'register',
+    initial,
+    operations: { read, write, append: appendInput },
+  });
 }
 
 /** A register with read, write, append and cas. */
@@ -64,6 +69,6 @@ export function casRegister(initial: unknown = null): Model<Box<unknown>> {
   return defineModel({
     name: 'cas register',
     initial,
-    operations: { read, write, append: WHOLE, cas },
+    operations: { read, write, append: appendInput, cas },
   });
 }

@@ -1,19 +1,21 @@
 /**
- * Rings of vnodes, one partition per ring. Conventions; nodes are [id, ascending vnodes] in the
- * order in which they were added:
- *   size    input {ring, size, strategy}   output whether it made the ring; false: there is one already
- *   add     input {ring, node}             output {nodes, moves} after it, or null: there is no such ring
- *   remove  input {ring, node}             likewise
- *   nodes   input {ring}                   output the nodes, or null
- * Of a system that does not tell moves the output of add and remove is the nodes alone. `moves` are
- * [from, to, ascending vnodes], by source in the order of the nodes before, then by first vnode.
- * Adding who is there and removing who is not moves nothing.
+ * Rings of vnodes, one partition per ring. Nodes are [id, ascending vnodes], in the order in which
+ * they were added. Operations, as input -> output:
+ * - size: {ring, size, strategy} -> whether it created the ring; false if it exists
+ * - add, remove: {ring, node} -> {nodes, moves} afterwards, or null if there is no such ring
+ * - nodes: {ring} -> the nodes, or null
  *
- * Placement is done one vnode at a time, as it is told to people. `continuous` (uring's): each node
- * in order gives from its tail to the next until it is within its quota, floor(size / n), one more
- * for the first size mod n; a leaver's vnodes go back to the first node before that. `minimal`: to
- * a newcomer one after the other, from whoever has most (the last of these) its highest; from a
- * leaver to whoever has least.
+ * A system that does not report moves returns only the nodes from add and remove. `moves` are
+ * [from, to, ascending vnodes], sorted by the source's old position, then by first vnode. Adding an
+ * existing node or removing an absent one moves nothing.
+ *
+ * The model demands the exact placement: one that accepted any even distribution would miss a
+ * member that breaks ties differently. It moves one vnode at a time, as documented:
+ * - `continuous` (uring's): each node in turn passes its highest vnodes to the next until it is
+ *   within its quota, floor(size / n), plus one for the first size mod n nodes. On a removal, all
+ *   vnodes first return to the first node.
+ * - `minimal`: a new node repeatedly takes the highest vnode of the most loaded node (the last on a
+ *   tie). A removed node's vnodes go to the least loaded node.
  */
 import { canonical, equal } from '../canonical.ts';
 import type { Model } from '../history.ts';
@@ -51,12 +53,12 @@ const RULES: Readonly<Record<string, OperationRule<State>>> = {
   add: {
     readOnly: isNull,
     apply: (state, { node }: NodeInput) => changed(state, node, 'add'),
-    matches: asFarAsTold,
+    matches: matchesReported,
   },
   remove: {
     readOnly: isNull,
     apply: (state, { node }: NodeInput) => changed(state, node, 'remove'),
-    matches: asFarAsTold,
+    matches: matchesReported,
   },
   nodes: {
     readOnly: true,
@@ -80,22 +82,22 @@ function changed(state: State, node: string, how: 'add' | 'remove') {
   return { state: { ...state, nodes }, output: { nodes, moves } };
 }
 
-function asFarAsTold(observed: unknown, answered: unknown): boolean {
+function matchesReported(observed: unknown, answered: unknown): boolean {
   if (!Array.isArray(observed)) return equal(observed, answered);
   return answered !== null && equal(observed, (answered as { nodes: RingNodes }).nodes);
 }
 
-/** What a ring becomes, and which vnodes move, when a node comes or goes. */
+/** Computes the nodes of a ring, and the vnodes that move, after a node is added or removed. */
 export function placeAnew(
   state: RingState,
   node: string,
   how: 'add' | 'remove',
 ): { readonly nodes: RingNodes; readonly moves: RingMoves } {
-  const isThere = state.nodes.some(([id]) => id === node);
-  if (isThere === (how === 'add')) return { nodes: state.nodes, moves: [] };
+  const exists = state.nodes.some(([id]) => id === node);
+  if (exists === (how === 'add')) return { nodes: state.nodes, moves: [] };
   const lists: Lists = state.nodes.map(([id, vnodes]) => [id, [...vnodes]]);
   if (how === 'add') add(state, lists, node);
-  else takeOut(state, lists, node);
+  else removeNode(state, lists, node);
   for (const [, vnodes] of lists) ascending(vnodes);
   return { nodes: lists, moves: movesBetween(state.nodes, lists) };
 }
@@ -116,28 +118,28 @@ function add({ size, strategy }: RingState, lists: Lists, node: string): void {
   }
 }
 
-function takeOut({ size, strategy }: RingState, lists: Lists, node: string): void {
-  const place = lists.findIndex(([id]) => id === node);
-  const homeless = lists[place]![1];
-  lists.splice(place, 1);
+function removeNode({ size, strategy }: RingState, lists: Lists, node: string): void {
+  const position = lists.findIndex(([id]) => id === node);
+  const orphans = lists[position]![1];
+  lists.splice(position, 1);
   if (lists.length === 0) return;
   if (strategy === 'continuous') {
     for (const [, vnodes] of lists.slice(1)) lists[0]![1].push(...vnodes.splice(0));
-    lists[0]![1].push(...homeless);
+    lists[0]![1].push(...orphans);
     shift(size, lists);
     return;
   }
-  for (const vnode of homeless) {
+  for (const vnode of orphans) {
     const least = Math.min(...lists.map(([, vnodes]) => vnodes.length));
     lists.find(([, vnodes]) => vnodes.length === least)![1].push(vnode);
   }
 }
 
 function shift(size: number, lists: Lists): void {
-  lists.forEach(([, vnodes], place) => {
-    const quota = Math.floor(size / lists.length) + (place < size % lists.length ? 1 : 0);
+  lists.forEach(([, vnodes], position) => {
+    const quota = Math.floor(size / lists.length) + (position < size % lists.length ? 1 : 0);
     ascending(vnodes);
-    while (vnodes.length > quota) lists[place + 1]![1].push(vnodes.pop()!);
+    while (vnodes.length > quota) lists[position + 1]![1].push(vnodes.pop()!);
   });
 }
 

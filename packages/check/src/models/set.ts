@@ -1,7 +1,7 @@
 /**
- * A set. Conventions:
- *   add, remove  input the element   output ignored
- *   read         input ignored       output all elements in any order, each once
+ * A set. Its operations, as input -> output:
+ * - add, remove: the element -> ignored
+ * - read: ignored -> all elements in any order, each once
  */
 import { canonical, ElementSet } from '../canonical.ts';
 import type { Model } from '../history.ts';
@@ -23,8 +23,9 @@ export function set(initial: readonly unknown[] = []): Model<Box<bigint>> {
     }
     return bit;
   };
+
   const seen = new WeakMap<object, bigint>();
-  /** -1 if an element is there twice. */
+  /** The bits of a list of elements, or -1 if it has a duplicate. */
   const stateOf = (output: readonly unknown[]): bigint => {
     let state = seen.get(output) ?? 0n;
     if (state !== 0n) return state;
@@ -35,10 +36,12 @@ export function set(initial: readonly unknown[] = []): Model<Box<bigint>> {
     seen.set(output, state);
     return state;
   };
+
   const change = (apply: (state: bigint, bit: bigint) => bigint): OperationRule<bigint> => ({
     silent: true,
     apply: (state, element: unknown) => ({ state: apply(state, bitOf(element)), output: null }),
   });
+
   return defineModel<bigint>({
     name: 'set',
     initial: stateOf(initial),

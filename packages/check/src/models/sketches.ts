@@ -1,28 +1,30 @@
 /**
- * HyperLogLogs and Bloom filters as the sets that they stand for, and how far a sketch may stray
- * from its set. One partition for the counters, one for the filters: a union takes from several. An
- * absent sketch is an empty one that is not there. Conventions:
- *   pfadd      input {key, elements}                output whether it changed
- *   pfcount    input {keys}                         output how many elements their union has, about
- *   pfmerge    input {key, from: keys}              output whether `key` changed
- *   pfdel      input {key}                          output whether it was there
- *   bfreserve  input {key}                          output whether it was absent, and is now a filter that does not grow
- *   bfadd      input {key, elements}                output for each whether it was certainly not there before; an absent filter becomes one that grows
- *   bfexists   input {key, elements}                output for each whether it may be there
- *   bfmerge    input {key, from: keys}              output 'merged'; 'missing': none is there; 'mismatch': one of several grows
- *   bfdel      input {key}                          output whether it was there
- * What is in the set is there in any answer, always. What a sketch may get wrong is small beside
- * what a broken one gets wrong: a count may be 5 % off (six standard errors of 2^14 registers) or
- * 1; a new element may change no register; one stranger in an answer may be taken for a member.
+ * HyperLogLogs and Bloom filters, modelled as exact sets with an error bound. All counters are one
+ * partition and all filters another, because a union reads several keys. An absent sketch counts as
+ * empty. Operations, as input -> output:
+ * - pfadd: {key, elements} -> whether it changed
+ * - pfcount: {keys} -> the approximate size of their union
+ * - pfmerge: {key, from: keys} -> whether `key` changed
+ * - pfdel, bfdel: {key} -> whether it existed
+ * - bfreserve: {key} -> whether it was absent. Creates a filter that does not grow.
+ * - bfadd: {key, elements} -> for each, whether it was certainly new. An absent filter is created
+ *   as one that grows.
+ * - bfexists: {key, elements} -> for each, whether it may be present
+ * - bfmerge: {key, from: keys} -> 'merged'; 'missing' if none exists; 'mismatch' if one of several
+ *   grows
+ *
+ * False negatives are never allowed. The allowed errors are small compared with those of a broken
+ * sketch: a count may be off by 5% (six standard errors of 2^14 registers) or by 1; a new element
+ * may change no register; an answer may have one false positive.
  */
 import { equal } from '../canonical.ts';
 import type { Model } from '../history.ts';
 import { type Box, defineModel, type OperationRule } from './define.ts';
 
 interface Sketch {
-  /** Ascending. */
+  /** The elements, sorted. */
   readonly elements: readonly string[];
-  /** Of a filter: it was reserved. */
+  /** True for a filter that was reserved. */
   readonly fixed: boolean;
 }
 type State = Readonly<Record<string, Sketch>>;
@@ -38,8 +40,8 @@ interface MergeInput extends KeyInput {
 }
 
 /**
- * What is said of a change: a sketch may not notice that an element is new, but it always notices
- * that it was not there itself.
+ * The expected answer to "did it change?". A sketch may not notice that an element is new, but
+ * always reports its own creation.
  */
 type Changed = 'yes' | 'perhaps' | 'no';
 
@@ -57,19 +59,19 @@ const remove: OperationRule<State> = {
 
 const RULES: Readonly<Record<string, OperationRule<State>>> = {
   pfadd: {
-    apply: (state, { key, elements }: ElementsInput) => counted(state, key, elements),
+    apply: (state, { key, elements }: ElementsInput) => addToCounter(state, key, elements),
     matches: mayHaveChanged,
   },
   pfcount: {
     readOnly: true,
     apply: (state, { keys }: { readonly keys: readonly string[] }) => ({
       state,
-      output: united(state, keys).length,
+      output: unionOf(state, keys).length,
     }),
     matches: isAbout,
   },
   pfmerge: {
-    apply: (state, { key, from }: MergeInput) => counted(state, key, united(state, from)),
+    apply: (state, { key, from }: MergeInput) => addToCounter(state, key, unionOf(state, from)),
     matches: mayHaveChanged,
   },
   pfdel: remove,
@@ -83,30 +85,32 @@ const RULES: Readonly<Record<string, OperationRule<State>>> = {
   bfadd: {
     apply: (state, { key, elements }: ElementsInput) => {
       const old = state[key] ?? EMPTY;
-      const there = new Set(old.elements);
-      const output = elements.map((element) => !there.has(element) && there.add(element) !== null);
-      return { state: { ...state, [key]: { ...old, elements: ascending(there) } }, output };
+      const present = new Set(old.elements);
+      const output = elements.map(
+        (element) => !present.has(element) && present.add(element) !== null,
+      );
+      return { state: { ...state, [key]: { ...old, elements: ascending(present) } }, output };
     },
-    matches: (observed, answered) => hasFewStrangers(inverted(observed), inverted(answered)),
+    matches: (observed, answered) => hasFewFalsePositives(inverted(observed), inverted(answered)),
   },
   bfexists: {
     readOnly: true,
     apply: (state, { key, elements }: ElementsInput) => {
-      const there = new Set(state[key]?.elements);
-      return { state, output: elements.map((element) => there.has(element)) };
+      const present = new Set(state[key]?.elements);
+      return { state, output: elements.map((element) => present.has(element)) };
     },
-    matches: hasFewStrangers,
+    matches: hasFewFalsePositives,
   },
   bfmerge: {
     readOnly: (output) => output !== 'merged',
     apply: (state, { key, from }: MergeInput) => {
-      const there = [key, ...from].flatMap((name) => state[name] ?? []);
-      if (there.length === 0) return { state, output: 'missing' };
-      if (there.length > 1 && !there.every(({ fixed }) => fixed)) {
+      const present = [key, ...from].flatMap((name) => state[name] ?? []);
+      if (present.length === 0) return { state, output: 'missing' };
+      if (present.length > 1 && !present.every(({ fixed }) => fixed)) {
         return { state, output: 'mismatch' };
       }
-      const elements = ascending(there.flatMap((one) => one.elements));
-      const fixed = there.every((one) => one.fixed);
+      const elements = ascending(present.flatMap((one) => one.elements));
+      const fixed = present.every((one) => one.fixed);
       return { state: { ...state, [key]: { elements, fixed } }, output: 'merged' };
     },
   },
@@ -123,7 +127,7 @@ export function sketches(): Model<Box<State>> {
   });
 }
 
-function counted(state: State, key: string, more: readonly string[]) {
+function addToCounter(state: State, key: string, more: readonly string[]) {
   const old = state[key];
   const elements = ascending([...(old ?? EMPTY).elements, ...more]);
   const grew = elements.length > (old?.elements.length ?? 0);
@@ -131,7 +135,7 @@ function counted(state: State, key: string, more: readonly string[]) {
   return { state: { ...state, [key]: { ...EMPTY, elements } }, output };
 }
 
-function united(state: State, keys: readonly string[]): readonly string[] {
+function unionOf(state: State, keys: readonly string[]): readonly string[] {
   return ascending(keys.flatMap((key) => state[key]?.elements ?? []));
 }
 
@@ -151,12 +155,12 @@ function isAbout(observed: unknown, answered: unknown): boolean {
   );
 }
 
-function hasFewStrangers(observed: unknown, answered: unknown): boolean {
+function hasFewFalsePositives(observed: unknown, answered: unknown): boolean {
   const truth = answered as readonly boolean[];
   if (!Array.isArray(observed) || observed.length !== truth.length)
     return equal(observed, answered);
-  const strangers = truth.filter((there, place) => !there && observed[place] === true).length;
-  return strangers <= 1 && truth.every((there, place) => !there || observed[place] === true);
+  const falsePositives = truth.filter((present, i) => !present && observed[i] === true).length;
+  return falsePositives <= 1 && truth.every((present, i) => !present || observed[i] === true);
 }
 
 function inverted(answers: unknown): unknown {

@@ -1,12 +1,12 @@
 /**
- * A model turned into numbers: equal states are one id, operations that the model cannot tell apart
- * (same f, input and output) are one class, and a transition (state, class) is computed once. The
- * search above it never touches a state or an operation, only small integers.
+ * Compiles a model to small integers. Equal states share an id, operations with the same f, input
+ * and output share a class, and each transition (state, class) is computed once. The search works
+ * only on these integers.
  */
 import { canonical } from '../canonical.ts';
 import type { Model, Operation } from '../history.ts';
 
-/** What `next` gives for a transition that the model forbids. */
+/** The result of `next` for a transition that the model forbids. */
 export const IMPOSSIBLE = -1;
 
 const EMPTY = -1;
@@ -20,7 +20,7 @@ export class Automaton<S = unknown> {
   private readonly stateIds = new Map<string, number>();
   private readonly classIds = new Map<string, number>();
   private readonly representatives: Operation[] = [];
-  /** Open-addressed: (state, class, successor) in a row; state EMPTY means free. */
+  /** Open-addressed table of (state, class, successor). A free cell has the state EMPTY. */
   private cells = new Int32Array(64 * STRIDE).fill(EMPTY);
   private mask = 63;
   private cached = 0;
@@ -30,8 +30,8 @@ export class Automaton<S = unknown> {
     this.initial = this.stateId(model.initial(partition));
   }
 
-  /** A state for people. */
-  shown(state: number): string {
+  /** Formats a state for display. */
+  show(state: number): string {
     return this.model.show?.(this.states[state]!) ?? this.keys[state]!;
   }
 
@@ -65,17 +65,16 @@ export class Automaton<S = unknown> {
       if (this.cells[at] === EMPTY) break;
       cell = (cell + 1) & this.mask;
     }
+
     const after = this.model.step(this.states[state]!, this.representatives[kind]!);
     const successor = after === null ? IMPOSSIBLE : this.stateId(after);
     if (this.cached * 2 > this.mask) this.grow();
-    this.place(state, kind, successor);
+    this.insert(state, kind, successor);
     this.cached += 1;
     return successor;
   }
 
-  /**
-   * Whether a transition is possible; unlike `next` it remembers nothing, for questions asked once.
-   */
+  /** Whether a transition is possible. Unlike `next` it caches nothing, for one-off queries. */
   allows(state: number, kind: number): boolean {
     return this.model.step(this.states[state]!, this.representatives[kind]!) !== null;
   }
@@ -92,7 +91,7 @@ export class Automaton<S = unknown> {
     return id;
   }
 
-  private place(state: number, kind: number, successor: number): void {
+  private insert(state: number, kind: number, successor: number): void {
     let cell = hash(state, kind) & this.mask;
     while (this.cells[cell * STRIDE] !== EMPTY) cell = (cell + 1) & this.mask;
     this.cells[cell * STRIDE] = state;
@@ -105,7 +104,7 @@ export class Automaton<S = unknown> {
     this.mask = this.mask * 2 + 1;
     this.cells = new Int32Array((this.mask + 1) * STRIDE).fill(EMPTY);
     for (let at = 0; at < old.length; at += STRIDE) {
-      if (old[at] !== EMPTY) this.place(old[at]!, old[at + 1]!, old[at + 2]!);
+      if (old[at] !== EMPTY) this.insert(old[at]!, old[at + 1]!, old[at + 2]!);
     }
   }
 }

@@ -1,11 +1,12 @@
 /**
- * Operations whose end was never learned: each may take effect at any time after its invocation, or
- * never. They live in a bit space of their own, apart from the window of pending operations,
- * because they stay candidates for ever. Three facts keep them affordable: operations of one class
- * are interchangeable, so a set of them is a bag of counts per class, used in order of invocation;
- * a configuration that has used fewer of them can do all that one with more can; and a crashed
- * operation is worth taking only just before one that needs it (search.ts), so for blind ones the
- * search asks which of them *enable* that one.
+ * Crashed operations: those with an unknown outcome. Each may take effect at any time after its
+ * invocation, or never. They stay candidates forever, so they are tracked apart from pending
+ * operations. Three facts keep them cheap:
+ * - Operations of one class are interchangeable, so a set of them is a bag (multiset) of counts per
+ *   class, used in order of invocation.
+ * - A configuration that has used fewer of them can do everything that one with more can.
+ * - One is worth taking only just before an operation that needs it (moves.ts), so for blind writes
+ *   the search asks which of them *enable* that operation.
  */
 import type { Operation } from '../history.ts';
 import { type Automaton, IMPOSSIBLE } from './automaton.ts';
@@ -26,12 +27,12 @@ export class Crashes {
   private readonly enablers = new Map<number, readonly number[]>();
   private readonly effective = new Map<number, readonly number[]>();
   private pairs: readonly (readonly [number, number])[] | null = null;
-  /** Bags as (class, count) pairs in a row, ascending by class. */
+  /** Each bag is a flat list of (class, count) pairs, ascending by class. */
   private readonly bags: Int32Array[] = [new Int32Array(0)];
   private readonly bagIds = new Map<number, number[]>();
   private readonly additions = new Map<number, number>();
 
-  /** `operations` in order of invocation. */
+  /** `operations` must be in order of invocation. */
   constructor(automaton: Automaton, operations: readonly Operation[]) {
     this.automaton = automaton;
     const byKind = new Map<number, Operation[]>();
@@ -42,6 +43,7 @@ export class Crashes {
       if (members) members.push(operation);
       else byKind.set(kind, [operation]);
     }
+
     this.kinds = [...byKind.keys()];
     this.members = [...byKind.values()];
     this.count = this.members.reduce((sum, members) => sum + members.length, 0);
@@ -59,7 +61,7 @@ export class Crashes {
     let found = this.enablers.get(kind);
     if (found === undefined) {
       found = this.blind.filter((index) => this.automaton.allows(this.writtenBy(index), kind));
-      // Long lists would cost the square of the history; the search filters again anyway.
+      // Long lists would take quadratic memory; the search filters again anyway.
       if (found.length * 2 > this.blind.length) found = this.blind;
       this.enablers.set(kind, found);
     }
@@ -103,7 +105,7 @@ export class Crashes {
     return larger;
   }
 
-  /** Whether all that `smaller` has used is also used in `larger`. */
+  /** Whether the bag `smaller` is a subset of `larger`. */
   isWithin(smaller: number, larger: number): boolean {
     if (smaller === larger || smaller === NOTHING_USED) return true;
     const a = this.bags[smaller]!;

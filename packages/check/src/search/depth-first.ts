@@ -1,7 +1,6 @@
 /**
- * Wing and Gong's depth-first search for a legal order, with Lowe's memory of configurations
- * ("Testing for linearizability", 2017): quick to find an order where there is one and few
- * operations crashed.
+ * Wing and Gong's depth-first search for a legal order, with Lowe's memoization ("Testing for
+ * linearizability", 2017). It finds an order quickly if there is one and few operations crashed.
  */
 import type { Operation } from '../history.ts';
 import type { Automaton } from './automaton.ts';
@@ -53,6 +52,7 @@ export class DepthFirst implements Strategy {
       if (start === undefined) return 'illegal';
       moves.begin(start);
     }
+
     this.deepest = Math.max(this.deepest, moves.frontier.rank);
     if (moves.frontier.isComplete) return 'legal';
     if (this.memo.enter(moves, 0) === KNOWN) moves.close();

@@ -1,13 +1,18 @@
 /**
- * How far one path of the search has come with the completed operations. Each is
+ * The progress of one search path through the completed operations. Each operation is in one of
+ * three states:
  * - required: it must still be placed before it returns;
  * - placed: it has taken effect;
- * - excused: it *could* have been placed already without any effect that shows, so it need not be,
- *   though it still may, until it returns. Two things excuse: the present state allows the
- *   operation and does not change by it (every legal read), or a blind operation took effect while
- *   it, blind too, was a candidate (placed just before, its effect would have been overwritten
- *   unseen). The rank is that of the first return not yet satisfied. Candidates were invoked no
- *   later than that. Everything is undone by a trail, in reverse.
+ * - excused: it *could* have been placed already without a visible effect, so it need not be,
+ *   though it still may be until it returns.
+ *
+ * An operation is excused if the current state allows it and is not changed by it (every legal
+ * read). A blind write is also excused when another one takes effect while it is a candidate:
+ * placed just before, it would have been overwritten unseen. This collapses most of the 2^clients
+ * orders of concurrent writes into one.
+ *
+ * The rank is that of the first return not yet satisfied. Candidates are the operations invoked no
+ * later than that. Every change is logged on a trail, so that it can be undone.
  */
 import type { Operation } from '../history.ts';
 import type { Problem } from './problem.ts';
@@ -26,15 +31,18 @@ const KINDS = 8;
 
 export class Frontier {
   rank = 0;
-  /** A bit per slot, for candidates that are: placed and not blind; placed and blind; excused. */
+  /** Bit sets by slot: candidates that are placed and not blind, placed and blind, and excused. */
   readonly placed: Int32Array;
   readonly placedBlind: Int32Array;
   readonly excused: Int32Array;
-  /** The trail's length: give it back to `undo`. */
+  /** The trail's length, to pass to `undo` later. */
   trailLength = 0;
   private readonly problem: Problem;
   private readonly size: number;
-  /** Operations neither placed nor passed, linked by invocation; number `size` is the anchor. */
+  /**
+   * A linked list of the operations neither placed nor passed, by invocation. `size` is its
+   * sentinel.
+   */
   private readonly next: Int32Array;
   private readonly previous: Int32Array;
   private readonly status: Uint8Array;
@@ -57,7 +65,7 @@ export class Frontier {
     this.excused = new Int32Array(problem.words);
   }
 
-  /** All returns are satisfied. */
+  /** True when all returns are satisfied. */
   get isComplete(): boolean {
     return this.rank === this.size;
   }
@@ -81,19 +89,19 @@ export class Frontier {
     return this.status[operation] === REQUIRED;
   }
 
-  /** A candidate takes effect. */
+  /** Lets a candidate take effect. */
   place(operation: number): void {
     const wasExcused = this.status[operation] === EXCUSED;
     if (wasExcused) toggle(this.excused, this.problem.slots[operation]!);
-    this.note(operation, wasExcused ? PLACED_EXCUSED : PLACED_REQUIRED);
+    this.record(operation, wasExcused ? PLACED_EXCUSED : PLACED_REQUIRED);
     this.status[operation] = PLACED;
     toggle(this.placedBits(operation), this.problem.slots[operation]!);
     this.unlink(operation);
   }
 
   /**
-   * Excuses all required blind candidates, as a blind operation is about to take effect; whether
-   * there were any.
+   * Excuses all required blind candidates, because a blind write is about to take effect. Returns
+   * whether there were any.
    */
   cover(): boolean {
     let any = false;
@@ -115,14 +123,14 @@ export class Frontier {
     return false;
   }
 
-  /** Excuses a candidate that the present state satisfies. */
+  /** Excuses a candidate that the current state satisfies. */
   satisfy(operation: number): void {
     this.excuse(operation, SATISFIED);
   }
 
   /**
-   * Moves the rank over every satisfied return that nothing is lost by: of what was placed, or only
-   * reads.
+   * Advances the rank past every return that rules out no order: those of placed operations and of
+   * excused reads.
    */
   pass(): void {
     const { byRank, readOnly, slots } = this.problem;
@@ -144,15 +152,15 @@ export class Frontier {
     return this.status[this.problem.byRank[this.rank]!] === EXCUSED;
   }
 
-  /** Lets the excused operation to return next return: from now on it cannot take effect. */
+  /** Lets the next operation, which is excused, return. It can no longer take effect. */
   drop(): void {
     const operation = this.problem.byRank[this.rank++]!;
     toggle(this.excused, this.problem.slots[operation]!);
-    this.note(operation, DROPPED);
+    this.record(operation, DROPPED);
     this.unlink(operation);
   }
 
-  /** Passes the rank for good: whatever became of its operation, it has returned. */
+  /** Advances past the current rank, whatever became of its operation. */
   advance(): void {
     this.place(this.problem.byRank[this.rank]!);
     this.pass();
@@ -169,7 +177,7 @@ export class Frontier {
     }
   }
 
-  /** Takes everything back to when the rank and the trail's length were these. */
+  /** Undoes all changes back to this rank and trail length. */
   undo(rank: number, trailLength: number): void {
     const { byRank, slots } = this.problem;
     while (this.rank > rank) {
@@ -181,9 +189,9 @@ export class Frontier {
   }
 
   /**
-   * The operations between two lengths of the trail that were excused and never placed (as far as
-   * the path goes now): by a covering operation, which they come before, or by the state, which
-   * they come in.
+   * The operations that were excused between two trail positions and are not placed on the current
+   * path. `covered` selects those excused by a blind write, which they precede; otherwise those
+   * excused by the state.
    */
   excusedBetween(from: number, to: number, covered: boolean): Operation[] {
     const kind = covered ? COVERED : SATISFIED;
@@ -201,7 +209,7 @@ export class Frontier {
   }
 
   private excuse(operation: number, kind: number): void {
-    this.note(operation, kind);
+    this.record(operation, kind);
     this.status[operation] = EXCUSED;
     toggle(this.excused, this.problem.slots[operation]!);
   }
@@ -232,7 +240,7 @@ export class Frontier {
     this.previous[this.next[operation]!] = this.previous[operation]!;
   }
 
-  private note(operation: number, kind: number): void {
+  private record(operation: number, kind: number): void {
     this.trail[this.trailLength++] = operation * KINDS + kind;
   }
 }

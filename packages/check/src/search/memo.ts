@@ -1,11 +1,10 @@
 /**
- * The configurations the search has been in. A key is exact, never a hash alone: (rank, state, a
- * bit per slot for the operations placed), a few integers whatever the length of the history. All
- * live in two typed arrays: records in a row, and an open-addressed table of record numbers.
+ * The configurations that the search has visited. A key is exact, never just a hash: (rank, state,
+ * one bit per slot for the placed operations), a few integers whatever the length of the history.
+ * They are stored in two typed arrays: the records, and an open-addressed table of record numbers.
  *
- * Under one key there may be several records, none able to do all that another can. One can do all
- * that another can if it used no crashed operation that the other kept, and each blind operation is
- * excused in it (placed or not as it likes) or stands as it does in the other.
+ * A key may have several records, of which none subsumes another. A subsumes B if A used no crashed
+ * operation that B has left, and each blind write is excused in A or has the same status in both.
  */
 import type { Crashes } from './crashes.ts';
 import type { Moves } from './moves.ts';
@@ -21,16 +20,17 @@ const BEFORE = 5;
 const LAST = 6;
 const BEFORE_RANK = 7;
 const LEAVABLE = 8;
-/** Whether its moves have been tried, or need not be; and a number of the user's. */
+/** 1 if its moves have been tried, or need not be. */
 const SPENT = 9;
+/** A number for the caller's use. */
 const TAG = 10;
 const BITS = 11;
 
-/** What `enter` gives for a configuration that needs no visit. */
+/** The result of `enter` for a configuration that needs no visit. */
 export const KNOWN = -1;
 
 export class Memo {
-  /** Records compared so far: what entering costs beyond the look-up. */
+  /** Number of records compared so far: the cost of `enter` beyond the lookup. */
   comparisons = 0;
   private readonly crashes: Crashes;
   private readonly words: number;
@@ -50,8 +50,7 @@ export class Memo {
   }
 
   /**
-   * Notes a configuration and gives its record; KNOWN if one that can do all it can was here
-   * before.
+   * Records a configuration and returns its record number, or KNOWN if an earlier one subsumes it.
    */
   enter(moves: Moves, tag: number): number {
     const { frontier, state } = moves;
@@ -80,9 +79,7 @@ export class Memo {
     return [...states];
   }
 
-  /**
-   * For each record its state, with the ranks at which it began to hold and at which it was noted.
-   */
+  /** Visits the state of each record, with the ranks at which it began to hold and was recorded. */
   eachState(visit: (state: number, since: number, rank: number) => void): void {
     const { records, stride } = this;
     for (let at = 0; at < this.count * stride; at += stride) {
@@ -90,7 +87,7 @@ export class Memo {
     }
   }
 
-  /** Marks a record as spent; false if it was. */
+  /** Marks a record as spent. Returns false if it already was. */
   spend(record: number): boolean {
     const at = record * this.stride;
     if (this.records[at + SPENT] === 1) return false;
@@ -99,8 +96,8 @@ export class Memo {
   }
 
   /**
-   * Puts a record's configuration back; the frontier must stand at its rank, with nothing placed.
-   * Gives its tag.
+   * Restores a record's configuration and returns its tag. The frontier must be at the record's
+   * rank, with nothing placed.
    */
   load(record: number, moves: Moves): number {
     const { records, words } = this;
@@ -131,19 +128,21 @@ export class Memo {
     for (let link = first; link !== 0; link = this.records[(link - 1) * stride + NEXT]!) {
       const at = (link - 1) * stride;
       this.comparisons += 1;
-      if (replaced === KNOWN && this.covers(at, moves)) {
+      if (replaced === KNOWN && this.subsumes(at, moves)) {
         if (moves.since < this.records[at + SINCE]!) this.records[at + SINCE] = moves.since;
         return KNOWN;
       }
-      if (!this.isCovered(at, moves)) continue;
+      if (!this.isSubsumed(at, moves)) continue;
       this.records[at + SPENT] = 1;
       if (replaced === KNOWN) replaced = link - 1;
     }
+
     if (replaced === KNOWN) {
       const record = this.append(moves, tag, first);
       this.table[cell] = record + 1;
       return record;
     }
+
     const at = replaced * stride;
     const since = Math.min(moves.since, this.records[at + SINCE]!);
     this.write(replaced, moves, tag, this.records[at + NEXT]!);
@@ -151,8 +150,8 @@ export class Memo {
     return replaced;
   }
 
-  /** Whether the record can do all that the configuration can. */
-  private covers(at: number, { frontier, bag }: Moves): boolean {
+  /** Whether the record subsumes the configuration. */
+  private subsumes(at: number, { frontier, bag }: Moves): boolean {
     const { records, words } = this;
     const bits = at + BITS + words;
     for (let word = 0; word < words; word += 1) {
@@ -164,8 +163,8 @@ export class Memo {
     return this.crashes.isWithin(records[at + BAG]!, bag);
   }
 
-  /** Whether the configuration can do all that the record can. */
-  private isCovered(at: number, { frontier, bag }: Moves): boolean {
+  /** Whether the configuration subsumes the record. */
+  private isSubsumed(at: number, { frontier, bag }: Moves): boolean {
     const { records, words } = this;
     const bits = at + BITS + words;
     for (let word = 0; word < words; word += 1) {

@@ -1,19 +1,22 @@
 /**
- * A configuration of the search and its moves. A configuration: how far the completed operations
- * have come (frontier.ts), the state, the bag of crashed operations used (crashes.ts). A move
- * places one operation, and only one that changes the state or hides another: what the state allows
- * without changing it is excused at once, which linearizes legal reads greedily. Or it lets an
- * excused operation return.
+ * A configuration of the search, and its moves. A configuration is the progress through the
+ * completed operations (frontier.ts), the state, and the bag of crashed operations used
+ * (crashes.ts). A move either lets an excused operation return, or places one that changes the
+ * state or hides another. An operation that the state allows without changing is excused at once,
+ * which linearizes legal reads greedily.
  *
- * After a move, a next one is left out if another order that is tried anyway does as much
+ * Partial-order reduction: a move is skipped if another order, tried anyway, does as much
  * (test/check compares with brute force). Let `p` be the configuration before the last move `m`,
- * and `n` a next move that was open in `p` already, with nothing between them that needed `m`:
- * - blind `n`, completed, after blind `m`: placing `n` in `p` excuses `m` (and all that `n` excuses
- *   now);
- * - `m` crashed or excused, covering nothing, and `n` from `p` leads to the same state: leave `m`
- *   out;
- * - `m` and completed `n` commute, and `m` crashed, or required and the later invoked: place `n`
- *   first. Crashed operations come last, and only those that `n` could need.
+ * and `n` a next move that was already possible in `p`, with nothing between them that needed `m`.
+ * Then `n` is skipped if:
+ * - `n` is completed and both are blind: placing `n` in `p` excuses `m`, and all that `n` excuses
+ *   now;
+ * - `m` is crashed or excused and covers nothing, and `n` leads to the same state from `p`: `m` can
+ *   be left out;
+ * - `m` commutes with the completed `n`, and is crashed, or is required and was invoked later: `n`
+ *   can be placed first.
+ *
+ * Crashed operations are tried last, and only those that `n` could need.
  */
 import type { Operation } from '../history.ts';
 import { type Automaton, IMPOSSIBLE } from './automaton.ts';
@@ -21,17 +24,18 @@ import { NOTHING_USED } from './crashes.ts';
 import { Frontier } from './frontier.ts';
 import type { Problem } from './problem.ts';
 
-/** For `before`: no last move that matters to the next one. */
+/** The value of `before` when the last move does not matter to the next one. */
 export const NONE = -1;
 /**
- * Cursors beyond the completed operations: to list crashed ones, and to take the listed; and before
- * them.
+ * Special cursors. DROP comes before the completed operations. After them, LIST lists the crashed
+ * ones, and LISTED takes them from that list.
  */
 const LIST = -1;
 const LISTED = -2;
 const DROP = -3;
 /**
- * The move that lets an excused operation return. Other moves: an operation, or ~ a crashed class.
+ * The move that lets an excused operation return. Any other move is an operation's number, or the
+ * complement (~) of a crashed class.
  */
 export const DROPPED = -0x80000000;
 
@@ -54,20 +58,20 @@ const SINCE = 11;
 const FRAME = 12;
 
 export class Moves {
-  /** Operations looked at so far: the measure of work. */
+  /** Number of operations examined so far: the measure of work. */
   steps = 0;
   readonly frontier: Frontier;
   state = 0;
   bag = NOTHING_USED;
   /** The rank at which the state began to hold. */
   since = 0;
-  /**
-   * The state in `p`, NONE if the last move does not matter; the move; the rank in `p`; whether it
-   * may be left out.
-   */
+  /** The state in `p`, or NONE if the last move does not matter. */
   before = NONE;
+  /** The last move, `m`. */
   last = 0;
+  /** The rank in `p`. */
   beforeRank = 0;
+  /** 1 if the last move may be left out. */
   leavable = 0;
   /** Moves made since the start, less those undone. */
   depth = 0;
@@ -75,7 +79,7 @@ export class Moves {
   private readonly problem: Problem;
   /** Members used of each crashed class. */
   private readonly used: Int32Array;
-  /** Stamps: in which listing a crashed class was listed. */
+  /** For each crashed class, the last listing that included it. */
   private readonly stamps: Int32Array;
   private stamp = 0;
   /** Crashed classes still to be tried, of all configurations on the path. */
@@ -102,19 +106,21 @@ export class Moves {
     this.arrive();
   }
 
-  /** Makes the next move not yet tried in the present configuration; false if there is none. */
+  /** Makes the next move not yet tried in the current configuration; false if there is none. */
   next(): boolean {
     this.steps += 1;
     if (this.cursor === DROP) {
       this.cursor = this.frontier.first();
       return this.make(DROPPED);
     }
+
     while (this.cursor >= 0) {
       const operation = this.cursor;
       this.cursor = this.frontier.after(operation);
       this.steps += 1;
       if (this.isWorthwhile(operation)) return this.make(operation);
     }
+
     if (this.cursor === LIST) {
       this.listedFrom = this.listed.length;
       if (this.used.length > 0) this.listCrashes();
@@ -124,7 +130,7 @@ export class Moves {
     return this.make(~this.listed.pop()!);
   }
 
-  /** Makes a move. */
+  /** Makes a move. Returns true, for `next` to pass on. */
   make(move: number): true {
     this.save(move);
     if (move === DROPPED) this.frontier.drop();
@@ -139,13 +145,13 @@ export class Moves {
     return this.frames[(this.depth - 1) * FRAME + MOVE]!;
   }
 
-  /** Leaves nothing to be tried in the present configuration. */
+  /** Leaves nothing to be tried in the current configuration. */
   close(): void {
     this.cursor = LISTED;
     this.listedFrom = this.listed.length;
   }
 
-  /** Takes the last move back. */
+  /** Undoes the last move. */
   undo(): void {
     const { frames } = this;
     const at = --this.depth * FRAME;
@@ -164,8 +170,7 @@ export class Moves {
   }
 
   /**
-   * Begins to try moves in a configuration whose fields and frontier have been set; `bag` is set
-   * here.
+   * Starts to try moves in a configuration whose frontier and fields, except `bag`, have been set.
    */
   resume(bag: number): void {
     const { crashes } = this.problem;
@@ -188,6 +193,7 @@ export class Moves {
     const trailAt = (depth: number) =>
       depth < this.depth ? frames[depth * FRAME + TRAIL]! : frontier.trailLength;
     const order = frontier.excusedBetween(0, trailAt(0), false);
+
     for (let depth = 0; depth < this.depth; depth += 1) {
       const move = frames[depth * FRAME + MOVE]!;
       const [from, to] = [trailAt(depth), trailAt(depth + 1)];
@@ -216,13 +222,13 @@ export class Moves {
       }
       const following = frontier.after(operation);
       if (excused) frontier.pass();
-      // New candidates may have come within reach behind the last one.
-      operation = following >= 0 ? following : excused ? this.unseen(operation) : -1;
+      // Passing may have added candidates after the last one.
+      operation = following >= 0 ? following : excused ? this.firstAfter(operation) : -1;
     }
     this.open();
   }
 
-  /** Going on in time comes first; what a dropped operation could have done is tried after that. */
+  /** Resets the cursor. Dropping an excused operation is tried before placing it. */
   private open(): void {
     const { frontier } = this;
     this.cursor = frontier.isDroppable ? DROP : frontier.first();
@@ -230,7 +236,7 @@ export class Moves {
   }
 
   /** The first candidate invoked after `operation`, or -1. */
-  private unseen(operation: number): number {
+  private firstAfter(operation: number): number {
     let next = this.frontier.first();
     while (next >= 0 && next <= operation) next = this.frontier.after(next);
     return next;
@@ -245,10 +251,12 @@ export class Moves {
     const after = automaton.next(this.state, kind);
     if (after === IMPOSSIBLE) return false;
     if (after === this.state && !(isBlind && frontier.hides(operation, -Infinity))) return false;
+
     if (!this.wasOpen(invoked[operation]!)) return true;
     // In `p` it could not hide what was invoked since.
     if (isBlind && frontier.hides(operation, this.beforeLimit)) return true;
     if (isBlind && (last >= 0 ? blind[last] === 1 : crashes.isBlind(~last))) return false;
+
     const without = automaton.next(this.before, kind);
     if (without === IMPOSSIBLE) return true;
     if (this.leavable === 1 && without === after) return false;
@@ -280,10 +288,12 @@ export class Moves {
       if (this.isAvailable(index) && this.changes(index)) this.listed.push(index);
     }
     if (crashes.blind.length === 0) return;
+
     for (let operation = frontier.first(); operation >= 0; operation = frontier.after(operation)) {
       const needsNothing = readOnly[operation] === 1 && !frontier.isRequired(operation);
       if (blind[operation] === 0 && !needsNothing) this.listEnabling(kinds[operation]!);
     }
+
     for (const [index, other] of crashes.preparing) {
       this.steps += 1;
       if (this.isAvailable(index) && this.isAvailable(other)) {
@@ -359,7 +369,7 @@ export class Moves {
     this.used[index] = this.used[index]! + 1;
   }
 
-  /** The present configuration becomes `p`. */
+  /** The current configuration becomes `p`. */
   private remember(move: number): void {
     this.before = this.state;
     this.last = move;

@@ -1,7 +1,7 @@
 /**
  * The operations of one partition laid out for the search. Completed operations are numbered in
  * order of invocation and *ranked* in order of return. Each holds a *slot* from its invocation to
- * its return, never shared with one it overlaps, so that at a given rank a bit per slot tells
+ * its return, never shared with one it overlaps, so that at a given rank a bit per slot says
  * exactly which of the pending operations have been placed: there are as many slots as operations
  * were ever open at once.
  */
@@ -29,12 +29,14 @@ export function layOut(automaton: Automaton, operations: readonly Operation[]): 
   const sorted = [...operations].sort((a, b) => a.invoked - b.invoked);
   const completed = sorted.filter((operation) => operation.returned !== Infinity);
   const crashed = sorted.filter((operation) => operation.returned === Infinity);
+
   const size = completed.length;
   const kinds = new Int32Array(size);
   const readOnly = new Uint8Array(size);
   const blind = new Uint8Array(size);
   const invoked = new Float64Array(size);
   const returned = new Float64Array(size);
+
   const ranking = Array.from({ length: size }, (_, number) => number);
   ranking.sort((a, b) => completed[a]!.returned - completed[b]!.returned || a - b);
   for (let number = 0; number < size; number += 1) {
@@ -46,6 +48,7 @@ export function layOut(automaton: Automaton, operations: readonly Operation[]): 
     invoked[number] = operation.invoked;
     returned[number] = completed[ranking[number]!]!.returned;
   }
+
   const byRank = new Int32Array(ranking);
   const { slots, width } = assignSlots(invoked, byRank, returned);
   const words = Math.max(1, Math.ceil(width / 32));

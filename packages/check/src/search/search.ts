@@ -1,7 +1,8 @@
 /**
- * The black-box search over one partition: is there an order of its operations that respects real
- * time and that the model allows? Depth first while that may find one soon, then in turns with a
- * sweep over all configurations. It can be run in slices.
+ * Searches one partition for an order that respects real time and that the model allows.
+ * Depth-first search runs first, since it finds a legal order quickly. Then it alternates with a
+ * breadth-first sweep, which proves quickly that there is none. The search can be paused and
+ * resumed.
  */
 import type { Operation } from '../history.ts';
 import type { Automaton } from './automaton.ts';
@@ -12,11 +13,11 @@ import { Sweep } from './sweep.ts';
 export type Progress = 'legal' | 'illegal' | 'running';
 
 export interface Strategy {
-  /** Work done so far, in operations or records looked at. */
+  /** Work done so far, in operations or records examined. */
   readonly steps: number;
   /** The furthest rank reached: when illegal, that of the operation that blocks. */
   readonly deepest: number;
-  /** Goes on for about `budget` steps. */
+  /** Continues for about `budget` steps. */
   run(budget: number): Progress;
   /**
    * Once illegal: all states that can have held just before the operation of this rank returned.
@@ -27,21 +28,21 @@ export interface Strategy {
 }
 
 /**
- * The sweep begins after so many steps of depth-first search, and so many per operation. Legal
- * histories of ten clients need some 20 each.
+ * The sweep starts after this many depth-first steps, plus this many per operation. Legal histories
+ * of ten clients need about 20 per operation.
  */
-const TIMEOUT = 4096;
-const TIMEOUT_EACH = 256;
+const HEAD_START = 4096;
+const HEAD_START_PER_OPERATION = 256;
 
 /** Which strategies a search may use. They differ in speed only; tests compare them. */
 export type StrategyName = 'both' | 'depth-first' | 'sweep';
 
 export class Search implements Strategy {
-  private readonly patience: number;
+  private readonly headStart: number;
   private readonly depthFirst: DepthFirst;
   private readonly beginSweep: () => Sweep;
   private sweep: Sweep | null = null;
-  /** The one that went on last: once decided, the one that decided. */
+  /** The strategy that ran last. Once there is a verdict, it is the one that found it. */
   private latest: Strategy;
 
   /** Looks for a legal order from any of the states `starts`. */
@@ -51,8 +52,8 @@ export class Search implements Strategy {
     starts: readonly number[],
     strategy: StrategyName = 'both',
   ) {
-    const patience = TIMEOUT + TIMEOUT_EACH * problem.completed.length;
-    this.patience = strategy === 'both' ? patience : strategy === 'sweep' ? 0 : Infinity;
+    const headStart = HEAD_START + HEAD_START_PER_OPERATION * problem.completed.length;
+    this.headStart = strategy === 'both' ? headStart : strategy === 'sweep' ? 0 : Infinity;
     this.depthFirst = new DepthFirst(automaton, problem, starts);
     this.beginSweep = () => new Sweep(automaton, problem, starts);
     this.latest = this.depthFirst;
@@ -71,7 +72,8 @@ export class Search implements Strategy {
     let progress: Progress = 'running';
     while (progress === 'running' && this.steps < limit) {
       const left = limit - this.steps;
-      progress = this.depthFirst.steps < this.patience ? this.goOn(left) : this.takeTurns(left);
+      progress =
+        this.depthFirst.steps < this.headStart ? this.runDepthFirst(left) : this.takeTurns(left);
     }
     return progress;
   }
@@ -84,19 +86,19 @@ export class Search implements Strategy {
     return this.latest.order();
   }
 
-  private goOn(budget: number): Progress {
+  private runDepthFirst(budget: number): Progress {
     this.latest = this.depthFirst;
-    return this.depthFirst.run(Math.min(budget, this.patience - this.depthFirst.steps));
+    return this.depthFirst.run(Math.min(budget, this.headStart - this.depthFirst.steps));
   }
 
   /**
-   * Either may be quick where the other is hopeless, so both go on, and the cost is twice the
-   * lesser at most.
+   * Alternates the strategies. Either may be quick where the other is hopeless, and together they
+   * cost at most twice the faster one.
    */
   private takeTurns(budget: number): Progress {
     this.sweep ??= this.beginSweep();
-    const isSweepBehind = this.patience === 0 || this.sweep.steps < this.depthFirst.steps;
+    const isSweepBehind = this.headStart === 0 || this.sweep.steps < this.depthFirst.steps;
     this.latest = isSweepBehind ? this.sweep : this.depthFirst;
-    return this.latest.run(Math.min(budget, this.patience || budget));
+    return this.latest.run(Math.min(budget, this.headStart || budget));
   }
 }

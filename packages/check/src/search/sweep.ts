@@ -1,9 +1,9 @@
 /**
- * All configurations, rank by rank, and within a rank those first that used fewer crashed
- * operations. Where depth-first search tries a large bag before it learns that a smaller one does
- * as much, and follows both to the end, here the smaller one is always known first. So this is the
- * way to prove that there is no order, and to find one among many crashed operations; it forgets
- * each rank when it leaves it.
+ * A breadth-first search over all configurations, rank by rank. Within a rank, those that used
+ * fewer crashed operations come first. Depth-first search may follow a large bag to the end before
+ * it learns that a smaller one does as much; here the smaller one is always known first. So the
+ * sweep is good at proving that target is no order, and at finding one among many crashed
+ * operations. It frees each rank when it leaves it.
  */
 import type { Operation } from '../history.ts';
 import type { Automaton } from './automaton.ts';
@@ -13,14 +13,16 @@ import type { Problem } from './problem.ts';
 import type { Progress, Strategy } from './search.ts';
 
 /**
- * Fields of a node of the tree of moves: the node it was made from (-1: a start), and the move (or
- * start state).
+ * Number of fields of a node in the tree of moves: its parent and the move, or -1 and a start
+ * state.
  */
 const NODE = 2;
-/** Fields of a span: a state, and the ranks at which it began to hold and was noted. */
+/**
+ * Number of fields of a span: a state, and the ranks at which it began to hold and was recorded.
+ */
 const SPAN = 3;
 
-/** The configurations noted at one rank, by how many crashed operations they used. */
+/** The configurations recorded at one rank, by how many crashed operations they used. */
 interface Rank {
   readonly memo: Memo;
   readonly waiting: number[][];
@@ -37,7 +39,7 @@ export class Sweep implements Strategy {
   private compared = 0;
   private progress: Progress = 'running';
   private rank = 0;
-  /** The trail with all ranks below passed, and nothing else. */
+  /** The trail's length when all lower ranks are passed and nothing else is placed. */
   private base = 0;
   /** The node of the configuration whose moves are being tried, or -1. */
   private node = -1;
@@ -47,7 +49,7 @@ export class Sweep implements Strategy {
     this.moves = new Moves(automaton, problem);
     for (const start of starts) {
       this.moves.begin(start);
-      if (this.progress === 'running') this.progress = this.note(-1, start);
+      if (this.progress === 'running') this.progress = this.visit(-1, start);
     }
     this.moves.frontier.undo(0, 0);
   }
@@ -81,18 +83,18 @@ export class Sweep implements Strategy {
 
   private advance(): Progress {
     const { moves } = this;
-    if (this.node < 0 && !this.take()) return this.leave();
+    if (this.node < 0 && !this.take()) return this.nextRank();
     if (!moves.next()) {
       this.node = -1;
       moves.frontier.undo(this.rank, this.base);
       return 'running';
     }
-    const progress = this.note(this.node, moves.move);
+    const progress = this.visit(this.node, moves.move);
     moves.undo();
     return progress;
   }
 
-  /** Takes up the next configuration of this rank; false if there is none. */
+  /** Loads the next configuration of this rank. Returns false if target is none. */
   private take(): boolean {
     const here = this.ranks.get(this.rank);
     const level = here?.waiting.find((records) => records.length > 0);
@@ -103,8 +105,8 @@ export class Sweep implements Strategy {
     return true;
   }
 
-  /** Goes on to the next rank. */
-  private leave(): Progress {
+  /** Frees this rank and moves to the next. */
+  private nextRank(): Progress {
     const here = this.ranks.get(this.rank);
     if (here !== undefined) {
       const earliest = new Map<number, number>();
@@ -116,6 +118,7 @@ export class Sweep implements Strategy {
       this.free.push(here.memo);
       this.ranks.delete(this.rank);
     }
+
     if (this.ranks.size === 0) return 'illegal';
     this.moves.frontier.advance();
     this.rank = this.moves.frontier.rank;
@@ -123,8 +126,8 @@ export class Sweep implements Strategy {
     return 'running';
   }
 
-  /** Notes the present configuration, reached from `parent` by `move`. */
-  private note(parent: number, move: number): Progress {
+  /** Records the current configuration, reached from `parent` by `move`. */
+  private visit(parent: number, move: number): Progress {
     const { moves, problem } = this;
     const { rank } = moves.frontier;
     this.deepest = Math.max(this.deepest, rank);
@@ -133,25 +136,28 @@ export class Sweep implements Strategy {
       this.nodes.add(parent, move);
       return 'legal';
     }
-    let there = this.ranks.get(rank);
-    if (there === undefined) {
+
+    let target = this.ranks.get(rank);
+    if (target === undefined) {
       const memo = this.free.pop() ?? new Memo(problem.crashes, problem.words);
-      there = { memo, waiting: [] };
-      this.ranks.set(rank, there);
+      target = { memo, waiting: [] };
+      this.ranks.set(rank, target);
     }
-    const before = there.memo.comparisons;
-    const record = there.memo.enter(moves, node);
-    this.compared += there.memo.comparisons - before;
+
+    const before = target.memo.comparisons;
+    const record = target.memo.enter(moves, node);
+    this.compared += target.memo.comparisons - before;
     if (record === KNOWN) return 'running';
+
     this.nodes.add(parent, move);
     const size = problem.crashes.sizeOf(moves.bag);
-    while (there.waiting.length <= size) there.waiting.push([]);
-    there.waiting[size]!.push(record);
+    while (target.waiting.length <= size) target.waiting.push([]);
+    target.waiting[size]!.push(record);
     return 'running';
   }
 }
 
-/** The tree of moves, kept whole so that the way to a legal order can be told. */
+/** The tree of moves, kept whole so that a legal order can be reconstructed. */
 class Nodes {
   length = 0;
   private cells = new Int32Array(64 * NODE);

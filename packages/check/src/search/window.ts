@@ -1,13 +1,13 @@
 /**
- * From "illegal" to the few operations a person has to look at. Only sound relaxations are used, so
- * what is left is a proof and not an artefact: a read may be dropped; any other operation may be
- * turned into one that may have happened at any time after its invocation, or never; what came
- * before a cut may be replaced by the states that every order of it could have left. (Dropping a
- * write would make its readers guilty.)
+ * Reduces an illegal history to a minimal counterexample, the window. Only sound relaxations are
+ * used, so what is left is still a proof:
+ * - a read may be dropped;
+ * - any other operation may be relaxed, so that it takes effect at any time after its invocation,
+ *   or never (dropping a write would make correct reads look wrong);
+ * - everything before a cut may be replaced by the states that it could have left.
  *
- * The window is what must keep its full weight for the contradiction to stand (1-minimal, by delta
- * debugging), and beside it the relaxed operations without which some of it would be guilty on its
- * own.
+ * The window holds the operations that cannot be relaxed (1-minimal, by delta debugging), plus the
+ * relaxed ones without which a part of it would be illegal by itself.
  */
 import type { Operation } from '../history.ts';
 import type { Automaton } from './automaton.ts';
@@ -22,17 +22,17 @@ export interface Contradiction {
 }
 
 /**
- * Prefixes of this many returns are explained from the initial state; longer ones from a cut near
- * the end.
+ * Histories with fewer returns than this are explained from the initial state; longer ones from a
+ * cut near the end.
  */
-const WHOLE_STORY = 48;
+const MIN_RETURNS_TO_CUT = 48;
 const FIRST_CUT = 8;
 const CUT_FACTOR = 4;
 
-/** Sets of operations to try, with what they may have started from. */
+/** A part of the history, with the states that it may start from. */
 interface Cut {
   readonly starts: readonly number[];
-  /** In order of invocation. */
+  /** The operations that are not relaxed, in order of invocation. */
   readonly full: readonly Operation[];
   readonly relaxed: readonly Operation[];
 }
@@ -49,7 +49,7 @@ export function explainSearch(
   const cut = chooseCut(automaton, problem, search, trial);
   const full = shrink(cut, blocking, trial);
   const needed = background(cut, full, trial);
-  const keys = (states: readonly number[]) => states.map((state) => automaton.shown(state)).sort();
+  const keys = (states: readonly number[]) => states.map((state) => automaton.show(state)).sort();
   return {
     window: [...full, ...needed].sort((a, b) => a.invoked - b.invoked),
     before: keys(cut.starts),
@@ -59,7 +59,8 @@ export function explainSearch(
 }
 
 /**
- * Small searches under one budget; when it is spent, nothing is proven any more and shrinking ends.
+ * Runs small searches under a shared budget. Once it is spent, nothing more is proven and shrinking
+ * ends.
  */
 class Trial {
   private readonly automaton: Automaton;
@@ -110,7 +111,7 @@ class Trial {
 
 function chooseCut(automaton: Automaton, problem: Problem, search: Search, trial: Trial): Cut {
   const deepest = search.deepest;
-  if (deepest >= WHOLE_STORY) {
+  if (deepest >= MIN_RETURNS_TO_CUT) {
     for (let distance = FIRST_CUT; distance < deepest; distance *= CUT_FACTOR) {
       const rank = deepest - distance;
       const cut = cutAt(problem, rank, deepest, search.statesAt(rank));
@@ -121,7 +122,8 @@ function chooseCut(automaton: Automaton, problem: Problem, search: Search, trial
 }
 
 /**
- * The history from just before the return of rank `from` (-1: all of it) to that of rank `last`.
+ * The history from just before the return of rank `from` to that of rank `last`. A `from` of -1
+ * starts at the beginning.
  */
 function cutAt(problem: Problem, from: number, last: number, starts: readonly number[]): Cut {
   const { completed, returned, crashes } = problem;
@@ -139,7 +141,7 @@ function cutAt(problem: Problem, from: number, last: number, starts: readonly nu
   return { starts, full, relaxed };
 }
 
-/** Delta debugging: the operations that must keep their full weight. `blocking` always does. */
+/** Finds the operations that cannot be relaxed, by delta debugging. `blocking` is always one. */
 function shrink(cut: Cut, blocking: Operation, trial: Trial): readonly Operation[] {
   let full = cut.full;
   let chunk = Math.ceil(full.length / 2);
@@ -162,22 +164,23 @@ function shrink(cut: Cut, blocking: Operation, trial: Trial): readonly Operation
   return full;
 }
 
-/** The relaxed operations that the window needs so that it is guilty only as a whole. */
+/** The relaxed operations that the window needs so that it is illegal only as a whole. */
 function background(cut: Cut, full: readonly Operation[], trial: Trial): readonly Operation[] {
   const pool = without(cut, full);
   const needed = new Set<Operation>();
   const parts = full.map((one) => ({ one, rest: full.filter((other) => other !== one) }));
-  const innocent = parts.filter(({ one, rest }) => {
+  const legalParts = parts.filter(({ one, rest }) => {
     const taken = trial.takenWhenLegal(cut.starts, rest, [...pool, one]);
     for (const operation of taken ?? []) if (operation !== one) needed.add(operation);
     return taken !== null;
   });
+
   for (const operation of [...needed]) {
     needed.delete(operation);
-    const stands = innocent.every(
+    const isStillLegal = legalParts.every(
       ({ one, rest }) => trial.takenWhenLegal(cut.starts, rest, [...needed, one]) !== null,
     );
-    if (!stands) needed.add(operation);
+    if (!isStillLegal) needed.add(operation);
   }
   return [...needed];
 }

@@ -1,10 +1,10 @@
 /**
- * EDN, as much of it as Jepsen writes: nil, booleans, strings, characters, numbers, keywords,
- * symbols, lists, vectors, sets, maps, comments and discards. The tag of a collection is skipped,
- * so `#jepsen.history.Op{...}` is the map.
+ * Reads and prints the part of EDN that Jepsen writes: nil, booleans, strings, characters, numbers,
+ * keywords, symbols, lists, vectors, sets, maps, comments and discards. The tag of a collection is
+ * skipped, so `#jepsen.history.Op{...}` reads as the map.
  */
 import { ElementSet } from '../canonical.ts';
-import { faultIn, type Node, type ReadResult, type SyntaxFault } from './node.ts';
+import { catchParseError, type Node, type ParseError, type ReadResult } from './node.ts';
 import { characters, Scanner } from './scanner.ts';
 
 const SPACE = characters(' \t\r\n\f,');
@@ -26,17 +26,17 @@ const SYMBOLIC: Readonly<Record<string, number>> = {
 export function readEdn(text: string): ReadResult {
   const nodes: Node[] = [];
   const scanner = new Scanner(text);
-  const fault = faultIn(scanner, () => {
+  const error = catchParseError(scanner, () => {
     for (skip(scanner); scanner.peek() !== ''; skip(scanner)) nodes.push(form(scanner));
   });
-  if (fault === null) return { ok: true, nodes };
-  return { ok: false, sentence: fault.message, place: fault.place };
+  if (error === null) return { ok: true, nodes };
+  return { ok: false, sentence: error.message, place: error.place };
 }
 
-/** Gives each form to `visit`; of a vector or list, its elements. */
-export function visitEdn(text: string, visit: (node: Node) => void): SyntaxFault | null {
+/** Passes each top-level form to `visit`, or its elements if it is a vector or list. */
+export function visitEdn(text: string, visit: (node: Node) => void): ParseError | null {
   const scanner = new Scanner(text);
-  return faultIn(scanner, () => {
+  return catchParseError(scanner, () => {
     for (skip(scanner); scanner.peek() !== ''; skip(scanner)) {
       const close = CLOSING[scanner.peek()];
       if (close === undefined) visit(form(scanner));
@@ -45,7 +45,7 @@ export function visitEdn(text: string, visit: (node: Node) => void): SyntaxFault
   });
 }
 
-/** Space, comments and discarded forms. */
+/** Skips whitespace, comments and discarded forms. */
 function skip(scanner: Scanner): void {
   for (;;) {
     scanner.skip(SPACE);
@@ -119,7 +119,7 @@ function dispatch(scanner: Scanner): Node {
     scanner.take();
     const name = word(scanner, 'a symbolic value');
     const value = SYMBOLIC[name];
-    if (value === undefined) throw scanner.fault(`##${name} is no symbolic value`, place);
+    if (value === undefined) throw scanner.fault(`##${name} is not a symbolic value`, place);
     return { kind: 'literal', value, place };
   }
   const tag = word(scanner, 'a tag');
@@ -133,7 +133,7 @@ function character(scanner: Scanner): Node {
   scanner.take();
   const name = scanner.take() + scanner.takeUntil(DELIMITERS);
   const value = CHARACTERS[name] ?? (/^u[0-9a-fA-F]{4}$/.test(name) ? unicode(name) : name);
-  if (value.length !== 1) throw scanner.fault(`\\${name} is no character`, place);
+  if (value.length !== 1) throw scanner.fault(`\\${name} is not a character`, place);
   return { kind: 'character', text: value, place };
 }
 
@@ -163,7 +163,7 @@ function word(scanner: Scanner, what: string): string {
 }
 
 /**
- * A keyword or string, as EDN; what is no fine keyword is a string, so that reading gives the same
+ * Prints a name as a keyword, or as a string if it is not a valid keyword. Both read back as the
  * name.
  */
 export function printKeyword(name: string): string {
@@ -171,8 +171,8 @@ export function printKeyword(name: string): string {
 }
 
 /**
- * A plain value as EDN: objects are maps with keyword keys, arrays are vectors. Throws a TypeError
- * on what is not plain.
+ * Prints a plain value as EDN: objects as maps with keyword keys, arrays as vectors. Throws a
+ * TypeError for a value that is not plain.
  */
 export function printEdn(value: unknown): string {
   if (value === null || value === undefined) return 'nil';

@@ -1,17 +1,17 @@
-/** Nodes to events. A field that is not judged never refuses an event. */
+/** Converts parsed nodes to events. A field that the check does not use never causes an error. */
 import type { ClaimedOrder, HistoryEvent, Phase } from '../history.ts';
 import type { HistoryError, HistoryErrorCode } from '../pairing.ts';
-import { type Node, type Place, SyntaxFault } from './node.ts';
+import { type Node, ParseError, type Place } from './node.ts';
 import { plain, Spelling } from './plain.ts';
 import { exactTime, type Time } from './time.ts';
 
 export interface Events {
   readonly events: readonly HistoryEvent[];
-  /** Where each event stood. */
+  /** The position of each event in the text. */
   readonly places: readonly Place[];
-  /** Null: not understood. Undefined: the event has none. */
+  /** The time of each event: null if it is malformed, undefined if it is absent. */
   readonly times: readonly (Time | null | undefined)[];
-  /** How many events no client produced, by process. */
+  /** Number of events of processes that are not clients, by process. */
   readonly others: ReadonlyMap<string, number>;
   readonly errors: readonly HistoryError[];
 }
@@ -23,7 +23,7 @@ type Event = { -readonly [F in keyof HistoryEvent]: HistoryEvent[F] };
 interface Line {
   readonly place: Place;
   readonly time: Time | null | undefined;
-  /** Of an event with simple values, whose nodes need not be kept. */
+  /** Set instead of `fields` if the event has simple values, so that its nodes can be freed. */
   readonly event: Event | null;
   readonly fields: Fields | null;
 }
@@ -42,7 +42,7 @@ const PHASES: ReadonlySet<unknown> = new Set<Phase>(['invoke', 'ok', 'fail', 'in
 /** Jepsen's process that injects faults. */
 const NEMESIS = 'nemesis';
 
-/** `add` every node, then `end`. */
+/** Call `add` for every node, then `end`. */
 export class EventReader implements Events {
   readonly events: HistoryEvent[] = [];
   readonly places: Place[] = [];
@@ -53,7 +53,7 @@ export class EventReader implements Events {
   private readonly spelling = new Spelling(() => this.values());
   /** Numbers for clients that have names. */
   private readonly numbers = new Map<string, number>();
-  private free = 0;
+  private nextNumber = 0;
   private position = -1;
   private readonly isJson: boolean;
 
@@ -68,19 +68,21 @@ export class EventReader implements Events {
     this.lines.push({ place: node.place, time, event, fields: event === null ? fields : null });
   }
 
-  end(fault: SyntaxFault | null): Events {
-    if (fault !== null) {
-      const { message: sentence, place } = fault;
-      this.errors.push({ code: 'SYNTAX', sentence, position: null, ...place });
+  end(error: ParseError | null): Events {
+    if (error !== null) {
+      const { message, place } = error;
+      this.errors.push({ code: 'SYNTAX', sentence: message, position: null, ...place });
       return this;
     }
-    const idle = this.idle();
+
+    const nonClients = this.nonClients();
     for (const line of this.lines) {
       const process = line.fields?.process && processOf(line.fields.process);
-      if (typeof process === 'string' && idle.has(process)) {
+      if (typeof process === 'string' && nonClients.has(process)) {
         this.others.set(process, (this.others.get(process) ?? 0) + 1);
         continue;
       }
+
       this.position += 1;
       const event = line.event ?? this.event(line);
       if (event === null) continue;
@@ -93,25 +95,25 @@ export class EventReader implements Events {
   }
 
   /**
-   * Names of processes that are no clients: they have nothing but `info` events. Finds the first
-   * free number, too.
+   * Finds the named processes that are not clients: those with only `info` events. Also sets the
+   * first nextNumber process number.
    */
-  private idle(): ReadonlySet<string> {
-    const idle = new Set([NEMESIS]);
-    const busy = new Set<string>();
+  private nonClients(): ReadonlySet<string> {
+    const nonClients = new Set([NEMESIS]);
+    const clients = new Set<string>();
     for (const { event, fields } of this.lines) {
       const process = event?.process ?? (fields?.process && processOf(fields.process));
-      if (typeof process === 'number') this.free = Math.max(this.free, process + 1);
+      if (typeof process === 'number') this.nextNumber = Math.max(this.nextNumber, process + 1);
       else if (process !== undefined && process !== NEMESIS) {
-        if (fields?.type && textOf(fields.type) === 'info') idle.add(process);
-        else busy.add(process);
+        if (fields?.type && textOf(fields.type) === 'info') nonClients.add(process);
+        else clients.add(process);
       }
     }
-    for (const process of busy) idle.delete(process);
-    return idle;
+    for (const process of clients) nonClients.delete(process);
+    return nonClients;
   }
 
-  /** Null after a complaint. */
+  /** Builds an event. Returns null after recording an error. */
   private event({ fields, place }: Line): Event | null {
     const before = this.errors.length;
     if (fields === null) {
@@ -121,6 +123,7 @@ export class EventReader implements Events {
     if (fields.twice !== undefined) {
       this.refuse('BAD_FIELD', `the event has ${fields.twice} twice`, place);
     }
+
     const event: Event = {
       ...this.process(fields, place),
       type: this.phase(fields, place),
@@ -129,7 +132,7 @@ export class EventReader implements Events {
       time: 0,
     };
     if (fields.key !== undefined) event.key = this.value(fields.key);
-    if (fields.witness !== undefined) event.witness = this.witness(fields.witness);
+    if (fields.witness !== undefined) event.witness = this.claimedOrder(fields.witness);
     return this.errors.length > before ? null : event;
   }
 
@@ -142,7 +145,7 @@ export class EventReader implements Events {
       this.refuse('BAD_FIELD', 'process must be an integer or a name', node.place);
       return { process: 0 };
     }
-    const number = this.numbers.get(process) ?? this.free + this.numbers.size;
+    const number = this.numbers.get(process) ?? this.nextNumber + this.numbers.size;
     this.numbers.set(process, number);
     return { process: number, client: process };
   }
@@ -151,8 +154,8 @@ export class EventReader implements Events {
     const type = this.name(fields, 'type', place);
     if (PHASES.has(type)) return type as Phase;
     if (type !== '') {
-      const sentence = `type ${JSON.stringify(type)} is none of invoke, ok, fail, info`;
-      this.refuse('UNKNOWN_TYPE', sentence, fields.type!.place);
+      const message = `type ${JSON.stringify(type)} is not one of invoke, ok, fail, info`;
+      this.refuse('UNKNOWN_TYPE', message, fields.type!.place);
     }
     return 'invoke';
   }
@@ -161,23 +164,23 @@ export class EventReader implements Events {
     if (node === undefined) return null;
     try {
       return plain(node, this.spelling);
-    } catch (fault) {
-      if (!(fault instanceof SyntaxFault)) throw fault;
-      this.refuse('BAD_FIELD', fault.message, fault.place);
+    } catch (error) {
+      if (!(error instanceof ParseError)) throw error;
+      this.refuse('BAD_FIELD', error.message, error.place);
       return null;
     }
   }
 
-  private witness(node: Node): ClaimedOrder {
+  private claimedOrder(node: Node): ClaimedOrder {
     const { index, read } = (this.value(node) ?? {}) as ClaimedOrder;
     if (!Number.isSafeInteger(index) || typeof read !== 'boolean') {
-      const sentence = 'witness must be {index, read}: an integer, and true or false';
-      this.refuse('BAD_FIELD', sentence, node.place);
+      const message = 'witness must be {index, read}: an integer, and true or false';
+      this.refuse('BAD_FIELD', message, node.place);
     }
     return { index, read };
   }
 
-  /** '' after a complaint. */
+  /** Reads a field that holds a name. Returns '' after recording an error. */
   private name(fields: Fields, field: 'type' | 'f', place: Place): string {
     const found = this.required(fields, field, place);
     if (found === undefined) return '';
@@ -192,8 +195,8 @@ export class EventReader implements Events {
     return found;
   }
 
-  private refuse(code: HistoryErrorCode, sentence: string, place: Place): void {
-    this.errors.push({ code, sentence, position: this.position, ...place });
+  private refuse(code: HistoryErrorCode, message: string, place: Place): void {
+    this.errors.push({ code, sentence: message, position: this.position, ...place });
   }
 
   private *values(): Iterable<Node> {
@@ -240,8 +243,8 @@ function simpleEvent(
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
 /**
- * Of a literal, or of a JSON object that holds only such; its names need no spelling. Undefined:
- * the value is another one, or has a name twice.
+ * Fast path for a literal, or a JSON object of literals, whose names need no Spelling. Returns
+ * undefined for any other value, or one with a duplicate name.
  */
 function simpleValue(node: Node, isJson: boolean): unknown {
   if (node.kind === 'literal') return node.value;
@@ -256,18 +259,18 @@ function simpleValue(node: Node, isJson: boolean): unknown {
   return value;
 }
 
-/** A number, or a name; undefined if it is neither. */
+/** Reads a process as a number or a name. Returns undefined if it is neither. */
 function processOf(node: Node): number | string | undefined {
   if (node.kind === 'number' && /^-?\d+$/.test(node.text)) return node.text;
   if (node.kind === 'literal' && typeof node.value === 'number') {
     return Number.isSafeInteger(node.value) ? node.value : undefined;
   }
   const text = textOf(node);
-  // A table turned into JSON has its numbers as texts.
+  // Tables exported as JSON often have their numbers as strings.
   return text && /^\d{1,15}$/.test(text) ? Number(text) : text || undefined;
 }
 
-/** Of a text, keyword or symbol. */
+/** The text of a string, keyword or symbol. */
 function textOf(node: Node): string | undefined {
   if (node.kind === 'keyword' || node.kind === 'symbol') return node.name;
   return node.kind === 'literal' && typeof node.value === 'string' ? node.value : undefined;

@@ -1,7 +1,8 @@
 /**
- * Histories in and out of text: JSON (one array), NDJSON (an object per line), Jepsen's EDN (one
- * vector, or a map per line). Values cross as plain data: an EDN keyword in a value becomes a
- * string. Every error names line and column.
+ * Parses and prints histories: JSON (one array), NDJSON (an object per line) and Jepsen's EDN (one
+ * vector, or a map per line). Values become plain data, so an EDN keyword becomes a string. Every
+ * error names line and column. The parsers are our own for that reason, and because a rounded
+ * integer could hide a violation (number.ts).
  */
 import type { HistoryEvent, Operation } from '../history.ts';
 import { type HistoryError, pairHistory } from '../pairing.ts';
@@ -12,16 +13,16 @@ import type { Place } from './node.ts';
 import { type ByTime, firstUntimed, otherOrder, pairByTime, rank } from './order.ts';
 import type { Time } from './time.ts';
 
-/** For reading, `json` and `ndjson` are one, and so are `edn` and `edn-lines`. */
+/** When reading, `json` and `ndjson` are the same, and so are `edn` and `edn-lines`. */
 export type HistoryFormat = 'json' | 'ndjson' | 'edn' | 'edn-lines';
 
 export type ParsedHistory =
   | {
       readonly ok: true;
       readonly events: readonly HistoryEvent[];
-      /** Where each event stood. */
+      /** The position of each event in the text. */
       readonly places: readonly Place[];
-      /** Events left out because their process is no client. */
+      /** Number of events left out because their process is not a client. */
       readonly skipped: number;
     }
   | { readonly ok: false; readonly errors: readonly HistoryError[] };
@@ -30,12 +31,12 @@ export type ParsedOperations =
   | {
       readonly ok: true;
       readonly operations: readonly Operation[];
-      /** `time` if only the times make a history of the events. */
+      /** `time` if the events form a valid history only when sorted by time. */
       readonly order: 'lines' | 'time';
       readonly skipped: number;
-      /** How many were not given as operations, by what they are. */
+      /** Counts of what was left out, by description. */
       readonly leftOut: Readonly<Record<string, number>>;
-      /** If the times contradict the lines. */
+      /** The order by time, if it contradicts that of the lines. */
       readonly byTime: ByTime | null;
       /**
        * The first event whose time is absent or not comparable: the order of the lines could not be
@@ -46,17 +47,18 @@ export type ParsedOperations =
     }
   | { readonly ok: false; readonly errors: readonly HistoryError[] };
 
-/** Reads a history; without a format it looks at the first characters. */
+/** Parses a history. The format is guessed from the first characters unless it is given. */
 export function parseHistory(text: string, format?: HistoryFormat): ParsedHistory {
   const { events, places, others, errors } = read(text, format);
   if (errors.length > 0) return { ok: false, errors };
   return { ok: true, events, places, skipped: sum(others.values()) };
 }
 
-/** Reads a history and pairs it; errors of pairing, too, name line and column. */
+/** Parses a history and pairs its events. Pairing errors name line and column too. */
 export function parseOperations(text: string, format?: HistoryFormat): ParsedOperations {
   const { events, places, others, errors, times } = read(text, format);
   if (errors.length > 0) return { ok: false, errors };
+
   const untimed = firstUntimed(times);
   const ranks = untimed === -1 ? rank(times as readonly Time[]) : null;
   const byLines = pairHistory(events, places);
@@ -66,6 +68,7 @@ export function parseOperations(text: string, format?: HistoryFormat): ParsedOpe
     const located = errors.map((one) => ({ ...one, ...places[one.position ?? -1] }));
     return { ok: false, errors: located };
   }
+
   const { operations } = paired;
   const failed = events.filter(({ type }) => type === 'invoke').length - operations.length;
   return {
@@ -90,7 +93,9 @@ function read(text: string, format: HistoryFormat = guessFormat(text)): Events {
   return reader.end(visit(text, (node) => reader.add(node)));
 }
 
-/** EDN if the first map begins with a keyword, or there is something only EDN has. */
+/**
+ * Guesses EDN if the first map begins with a keyword, or the text with syntax that only EDN has.
+ */
 export function guessFormat(text: string): 'json' | 'edn' {
   const begin = /^[\s\uFEFF,([]*(.?)\s*(.?)/s.exec(text.slice(0, 4096));
   const [, first = '', second = ''] = begin ?? [];

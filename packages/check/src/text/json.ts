@@ -1,14 +1,14 @@
 /**
- * JSON (RFC 8259) with places: a reader of our own, because the engine's tells no line and column.
- * Several values may follow one another, so that one JSON document and NDJSON are read alike.
+ * Parses JSON (RFC 8259) with line and column, which JSON.parse does not report. Several values may
+ * follow one another, so that a JSON document and NDJSON are read alike.
  */
-import { faultIn, type Node, type SyntaxFault } from './node.ts';
+import { catchParseError, type Node, type ParseError } from './node.ts';
 import { characters, Scanner } from './scanner.ts';
 
 const SPACE = characters(' \t\r\n');
 const WORD_ENDS = characters(' \t\r\n,:]}[{"');
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?$/;
-/** The last three are no JSON, but Python writes them. */
+/** The last three are not JSON, but Python writes them. */
 const WORDS: Readonly<Record<string, null | boolean | number>> = {
   null: null,
   true: true,
@@ -18,10 +18,10 @@ const WORDS: Readonly<Record<string, null | boolean | number>> = {
   '-Infinity': -Infinity,
 };
 
-/** Gives each value to `visit`; of an array, its elements. */
-export function visitJson(text: string, visit: (node: Node) => void): SyntaxFault | null {
+/** Passes each top-level value to `visit`, or its elements if it is an array. */
+export function visitJson(text: string, visit: (node: Node) => void): ParseError | null {
   const scanner = new Scanner(text);
-  return faultIn(scanner, () => {
+  return catchParseError(scanner, () => {
     for (scanner.skip(SPACE); scanner.peek() !== ''; scanner.skip(SPACE)) {
       if (scanner.peek() === '[') {
         scanner.nested(() =>
@@ -74,10 +74,7 @@ function members(scanner: Scanner): (readonly [Node, Node])[] {
   });
 }
 
-/**
- * What stands between an opening character, which is taken, and the closing one, separated by
- * commas.
- */
+/** Reads comma-separated items, from the opening character at the cursor to the closing one. */
 function sequence<T>(scanner: Scanner, close: string, inside: string, read: () => T): T[] {
   const items: T[] = [];
   scanner.take();
@@ -90,7 +87,7 @@ function sequence<T>(scanner: Scanner, close: string, inside: string, read: () =
       const comma = scanner.place;
       scanner.take();
       scanner.skip(SPACE);
-      if (scanner.peek() === close) throw scanner.fault(`a comma too many before ${close}`, comma);
+      if (scanner.peek() === close) throw scanner.fault(`a trailing comma before ${close}`, comma);
     }
   }
   scanner.expect(close, inside);

@@ -1,10 +1,10 @@
 /**
- * The tree that JSON and EDN are read into. Each part knows its place, so that a complaint can name
- * line and column.
+ * The syntax tree of JSON and EDN. Each node has its position, so that an error can name line and
+ * column.
  */
 import type { Scanner } from './scanner.ts';
 
-/** 1-based; columns count UTF-16 code units. */
+/** A position in a text, 1-based. Columns count UTF-16 code units. */
 export interface Place {
   readonly line: number;
   readonly column: number;
@@ -12,9 +12,9 @@ export interface Place {
 
 export type Node = { readonly place: Place } & (
   | { readonly kind: 'literal'; readonly value: null | boolean | number | string }
-  /** `name` is without its colon, for a keyword. */
+  /** The name of a keyword is without its colon. */
   | { readonly kind: 'keyword' | 'symbol'; readonly name: string }
-  /** A number that no double holds is text. */
+  /** A number that does not fit a double exactly is kept as text. */
   | { readonly kind: 'character' | 'number'; readonly text: string }
   /** `#inst "2026-01-01"` */
   | { readonly kind: 'tagged'; readonly tag: string; readonly text: string }
@@ -23,11 +23,11 @@ export type Node = { readonly place: Place } & (
 );
 
 /** Thrown by the readers and by `plain`. */
-export class SyntaxFault extends Error {
+export class ParseError extends Error {
   readonly place: Place;
 
-  constructor(sentence: string, place: Place) {
-    super(sentence);
+  constructor(message: string, place: Place) {
+    super(message);
     this.place = place;
   }
 }
@@ -36,14 +36,14 @@ export type ReadResult =
   | { readonly ok: true; readonly nodes: readonly Node[] }
   | { readonly ok: false; readonly sentence: string; readonly place: Place };
 
-/** Runs `read` to the end of the text, and gives its fault as a value. */
-export function faultIn(scanner: Scanner, read: () => void): SyntaxFault | null {
+/** Runs `read`, and returns its ParseError, or null. */
+export function catchParseError(scanner: Scanner, read: () => void): ParseError | null {
   try {
     read();
     return null;
-  } catch (fault) {
-    if (fault instanceof SyntaxFault) return fault;
-    throw fault;
+  } catch (error) {
+    if (error instanceof ParseError) return error;
+    throw error;
   } finally {
     scanner.release();
   }

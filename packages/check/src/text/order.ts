@@ -1,21 +1,21 @@
-/** Which order events happened in: that of their lines, or that of their times. */
+/** Decides whether events are ordered by their lines or by their times. */
 import type { HistoryEvent, Operation } from '../history.ts';
 import { type Paired, pairHistory } from '../pairing.ts';
 import type { Events } from './events.ts';
 import type { Place } from './node.ts';
 import { comparable, type Time } from './time.ts';
 
-/** The times give operations another order in real time than the lines. */
+/** The order by time, where it differs from the order of the lines. */
 export interface ByTime {
   readonly operations: readonly Operation[];
-  /** A completion and an invocation that change places, in order of the lines. */
+  /** A completion and an invocation that are swapped, in order of the lines. */
   readonly events: readonly [Place, Place];
 }
 
 const INVOKED = 1;
 const RETURNED = 2;
 
-/** By event its place among all times, from 0. Equal times share one. */
+/** The rank of each event's time, from 0. Equal times share a rank. */
 export type Ranks = Int32Array;
 
 /** The first event whose time cannot be compared with that of the first, or -1. */
@@ -24,11 +24,12 @@ export function firstUntimed(times: Events['times']): number {
   return times.findIndex((time) => !time || time.kind !== kind);
 }
 
-/** Null if the times never go back. */
+/** Ranks the times. Returns null if they never decrease. */
 export function rank(times: readonly Time[]): Ranks | null {
   const values = comparable(times);
   const isLess = (a: number, b: number) => values[a]! < values[b]!;
   if (!times.some((_, at) => at > 0 && isLess(at, at - 1))) return null;
+
   const ranks = new Int32Array(times.length);
   const sorted = Int32Array.from(times.keys()).sort((a, b) =>
     isLess(a, b) ? -1 : isLess(b, a) ? 1 : a - b,
@@ -40,7 +41,7 @@ export function rank(times: readonly Time[]): Ranks | null {
   return ranks;
 }
 
-/** Null if the times agree with the lines. */
+/** Orders the operations by time. Returns null if the times agree with the lines. */
 export function otherOrder(
   operations: readonly Operation[],
   ranks: Ranks,
@@ -51,7 +52,8 @@ export function otherOrder(
     marks[invoked] = INVOKED;
     if (returned !== Infinity) marks[returned] = RETURNED;
   }
-  // The latest by time so far, and one that the next may have overtaken.
+
+  // The latest invocation and the latest return so far, by time, indexed by their mark.
   const latest = [-1, -1, -1];
   for (const [at, mark] of marks.entries()) {
     if (mark === 0) continue;
@@ -64,7 +66,10 @@ export function otherOrder(
   return null;
 }
 
-/** For lines that are no history, such as those of a log with the newest first. */
+/**
+ * Pairs events in order of time, for lines that are not a valid history, such as a log with the
+ * newest first.
+ */
 export function pairByTime(
   events: readonly HistoryEvent[],
   ranks: Ranks,
@@ -88,7 +93,9 @@ export function pairByTime(
   };
 }
 
-/** Events of one time are simultaneous: a clock that ticks in milliseconds does not order them. */
+/**
+ * Events with equal times are concurrent: a clock that ticks in milliseconds does not order them.
+ */
 function timed(operations: readonly Operation[], ranks: Ranks): readonly Operation[] {
   return operations.map((operation) => ({
     ...operation,

@@ -1,12 +1,13 @@
 /**
- * Texts for what plain data lacks. In EDN `:a`, `a`, `\a` and `"a"` are four values. Each reads as
- * "a" as long as a history holds only one of them; otherwise one keeps that name (among values the
- * text, among keys the keyword), and the others become their EDN spelling, such as ":a".
+ * Converts nodes to plain data, and names the EDN values that plain data lacks. In EDN `:a`, `a`,
+ * `\a` and `"a"` are four values. Each reads as "a" if a history holds only one of them. Otherwise
+ * one keeps that name (the string among values, the keyword among keys), and the others get their
+ * EDN spelling, such as ":a".
  */
 import { canonical, ElementSet } from '../canonical.ts';
-import { type Node, SyntaxFault } from './node.ts';
+import { type Node, ParseError } from './node.ts';
 
-/** By text, the value that it stands for. */
+/** Maps each text to the EDN value that it represents. */
 type Owners = Map<string, string>;
 
 type Atom = Exclude<Node, { kind: 'literal' | 'vector' | 'list' | 'set' | 'map' }>;
@@ -17,7 +18,7 @@ export class Spelling {
   private readonly nodes: () => Iterable<Node>;
   private owners: { readonly values: Owners; readonly keys: Owners } | null = null;
 
-  /** `nodes` are all that may be compared with one another. */
+  /** `nodes` yields all nodes that may be compared with one another. */
   constructor(nodes: () => Iterable<Node>) {
     this.nodes = nodes;
   }
@@ -59,7 +60,7 @@ export class Spelling {
   }
 }
 
-/** Plain text, and EDN. */
+/** An atom's plain text and its EDN spelling. */
 function spelled(atom: Atom): [text: string, edn: string] {
   switch (atom.kind) {
     case 'keyword':
@@ -75,7 +76,7 @@ function spelled(atom: Atom): [text: string, edn: string] {
   }
 }
 
-/** The first of `text`, `edn`, `#edn`, `##edn` and so on that stands for nothing else. */
+/** Claims the first of `text`, `edn`, `#edn`, `##edn` and so on that no other value has. */
 function claim(owners: Owners, text: string, edn: string): string {
   for (let [name, next] = [text, edn]; ; [name, next] = [next, `#${next}`]) {
     const owner = owners.get(name);
@@ -85,9 +86,9 @@ function claim(owners: Owners, text: string, edn: string): string {
 }
 
 /**
- * The plain value of a node: keywords, symbols and characters become texts, lists arrays, keys
- * texts. Nodes that differ give values that differ, if they share a spelling. Throws a SyntaxFault
- * if a map has a key twice.
+ * The plain value of a node. Keywords, symbols, characters and keys become strings, and lists
+ * become arrays. Different nodes give different values if they share a Spelling. Throws a
+ * ParseError if a map has a duplicate key.
  */
 export function plain(node: Node, spelling: Spelling = new Spelling(() => [node])): unknown {
   switch (node.kind) {
@@ -106,8 +107,8 @@ export function plain(node: Node, spelling: Spelling = new Spelling(() => [node]
       if (Object.keys(value).length === members.length) return value;
       const names = members.map(([name]) => name);
       const twice = names.findIndex((name, at) => names.indexOf(name) < at);
-      const sentence = `this map has the key ${JSON.stringify(names[twice])} twice`;
-      throw new SyntaxFault(sentence, node.entries[twice]![0].place);
+      const message = `this map has the key ${JSON.stringify(names[twice])} twice`;
+      throw new ParseError(message, node.entries[twice]![0].place);
     }
     default:
       return spelling.ofValue(node);

@@ -1,9 +1,9 @@
 /**
- * A cursor over text for both readers: its place, and the syntax that JSON and EDN share (strings
- * with escapes, numbers).
+ * A cursor over text for both parsers. It tracks the position, and reads the syntax that JSON and
+ * EDN share: strings with escapes, and numbers.
  */
 
-import { type Node, type Place, SyntaxFault } from './node.ts';
+import { type Node, ParseError, type Place } from './node.ts';
 import { exactNumber } from './number.ts';
 
 /** Deeper nesting is refused, before it can exhaust the stack. */
@@ -91,8 +91,8 @@ export class Scanner {
     this.take();
   }
 
-  fault(sentence: string, place: Place = this.place): SyntaxFault {
-    return new SyntaxFault(sentence, place);
+  fault(message: string, place: Place = this.place): ParseError {
+    return new ParseError(message, place);
   }
 
   /** Runs `read` one level deeper. */
@@ -103,7 +103,7 @@ export class Scanner {
     return result;
   }
 
-  /** A string in double quotes; the cursor stands on the first. */
+  /** Reads a string in double quotes. The cursor must be on the opening quote. */
   string(): string {
     const place = this.place;
     this.take();
@@ -112,7 +112,7 @@ export class Scanner {
       value += this.takeUntil(STRING_ENDS);
       const character = this.take();
       if (character === '"') return value;
-      if (character === '') throw this.fault('this string has no end', place);
+      if (character === '') throw this.fault('this string is not terminated', place);
       value += this.escape();
     }
   }
@@ -124,7 +124,7 @@ export class Scanner {
     return { kind: 'number', text: value, place };
   }
 
-  /** Lets go of the text. */
+  /** Drops the reference to the text, so that it can be freed. */
   release(): void {
     this.text = '';
   }
@@ -139,12 +139,12 @@ export class Scanner {
     const character = this.take();
     if (character === 'u') {
       const digits = this.text.slice(this.at, this.at + 4);
-      if (!/^[0-9a-fA-F]{4}$/.test(digits)) throw this.fault('\\u wants four hex digits', place);
+      if (!/^[0-9a-fA-F]{4}$/.test(digits)) throw this.fault('\\u needs four hex digits', place);
       this.at += 4;
       return String.fromCharCode(Number.parseInt(digits, 16));
     }
     const value = ESCAPES[character];
-    if (value === undefined) throw this.fault(`\\${character} is no escape`, place);
+    if (value === undefined) throw this.fault(`\\${character} is not a valid escape`, place);
     return value;
   }
 }

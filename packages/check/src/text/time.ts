@@ -2,7 +2,9 @@
 import type { Node } from './node.ts';
 
 export interface Time {
-  /** Of a date in nanoseconds since the year 0, of a time of day since midnight. */
+  /**
+   * A number as given. For a date, nanoseconds since the year 0; for a time of day, since midnight.
+   */
   readonly value: number | bigint;
   /** Only times of one kind can be compared. */
   readonly kind: 'number' | 'date' | 'time of day';
@@ -13,8 +15,8 @@ const DATE =
   /^(?:(\d{4})-(\d\d)-(\d\d)[T ])?(\d\d):(\d\d):(\d\d)(?:[.,](\d{1,9}))?\d* ?(?:Z|([-+])(\d\d):(\d\d))?$/;
 
 /**
- * A number, 2026-01-31T12:00:00.123456789Z (without a zone: UTC), or 12:00:00.123 alone; null if it
- * is none of them.
+ * Parses a number, a date (2026-01-31T12:00:00.123456789Z, UTC by default) or a time of day
+ * (12:00:00.123). Returns null for anything else.
  */
 export function exactTime(node: Node): Time | null {
   if (node.kind === 'number') return integer(node.text);

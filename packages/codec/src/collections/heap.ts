@@ -1,7 +1,4 @@
-/**
- * A binary heap: the item that comes before all others is at hand, and adding or removing one takes
- * O(log n).
- */
+/** A binary min-heap: reading the first item takes O(1), adding or removing one O(log n). */
 export class Heap<T> {
   readonly #isBefore: (a: T, b: T) => boolean;
   #items: T[] = [];
@@ -21,10 +18,10 @@ export class Heap<T> {
     const items = this.#items;
     let at = items.length;
     while (at > 0) {
-      const above = (at - 1) >> 1;
-      if (!this.#isBefore(item, items[above]!)) break;
-      items[at] = items[above]!;
-      at = above;
+      const parent = (at - 1) >> 1;
+      if (!this.#isBefore(item, items[parent]!)) break;
+      items[at] = items[parent]!;
+      at = parent;
     }
     items[at] = item;
   }
@@ -36,23 +33,23 @@ export class Heap<T> {
     this.settleFirst();
   }
 
-  /** To be called when the first item has changed and may belong further down. */
+  /** Sifts the first item down. Call it after that item has changed. */
   settleFirst(): void {
     const items = this.#items;
     const item = items[0]!;
     let at = 0;
     for (;;) {
-      let below = 2 * at + 1;
-      if (below >= items.length) break;
-      if (below + 1 < items.length && this.#isBefore(items[below + 1]!, items[below]!)) below += 1;
-      if (!this.#isBefore(items[below]!, item)) break;
-      items[at] = items[below]!;
-      at = below;
+      let child = 2 * at + 1;
+      if (child >= items.length) break;
+      if (child + 1 < items.length && this.#isBefore(items[child + 1]!, items[child]!)) child += 1;
+      if (!this.#isBefore(items[child]!, item)) break;
+      items[at] = items[child]!;
+      at = child;
     }
     items[at] = item;
   }
 
-  /** Drops all other items. */
+  /** Keeps only the items that pass the test. */
   keep(isKept: (item: T) => boolean): void {
     const order = (a: T, b: T): number =>
       Number(this.#isBefore(b, a)) - Number(this.#isBefore(a, b));

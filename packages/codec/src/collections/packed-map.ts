@@ -1,33 +1,33 @@
 /**
- * A map from names to short arrays of bytes, in one array: it takes a quarter of the memory of a
- * Map, and the garbage collector has no work with it. The units of names are bytes; other names are
- * not kept. Space of what is deleted, or replaced by something longer, is free again after `clear`.
+ * A hash map from strings to short byte arrays, packed into one array. It takes a quarter of the
+ * memory of a Map and gives the garbage collector no work. Names with characters above U+00FF are
+ * not stored. The space of deleted or outgrown values is reclaimed only by `clear`.
  */
-import type { Half } from './two-generation-cache.ts';
+import type { BoundedMap } from './two-generation-cache.ts';
 
 /**
- * Words before the name: the next item with the same slot (0: none), the hash, the lengths of name
- * and value, and the space for both.
+ * Length of an item's header, in words: the next item in its bucket (or 0), the hash, the lengths
+ * of name and value, and the space reserved for both.
  */
 const HEADER = 4;
 const MAX_BYTES = 0xffff;
-/** Words of an item, roughly. */
-const USUAL = 16;
+/** Typical size of an item in words, which sets the number of buckets. */
+const TYPICAL_WORDS = 16;
 
-export class PackedMap implements Half<Uint8Array> {
+export class PackedMap implements BoundedMap<Uint8Array> {
   readonly #words: Int32Array;
   readonly #bytes: Uint8Array;
-  /** The first item of each slot. */
-  readonly #slots: Int32Array;
-  /** Word 0 is no item. */
+  /** The first item of each bucket. */
+  readonly #buckets: Int32Array;
+  /** The first free word. Word 0 is unused, so that 0 can mean "no item". */
   #end = 1;
-  /** Of the name that was looked for last. */
+  /** Hash of the name last passed to `#find`. */
   #hash = 0;
 
   constructor(bytes: number) {
     this.#words = new Int32Array(bytes >>> 2);
     this.#bytes = new Uint8Array(this.#words.buffer);
-    this.#slots = new Int32Array(1 << (32 - Math.clz32(this.#words.length / USUAL)));
+    this.#buckets = new Int32Array(1 << (32 - Math.clz32(this.#words.length / TYPICAL_WORDS)));
   }
 
   get(name: string): Uint8Array | undefined {
@@ -44,26 +44,28 @@ export class PackedMap implements Half<Uint8Array> {
   set(name: string, value: Uint8Array): boolean {
     const words = this.#words;
     let item = this.#find(name);
-    const isKept = this.#hash !== NOT_BYTES && Math.max(name.length, value.length) <= MAX_BYTES;
+    const isStorable = this.#hash !== NOT_BYTES && Math.max(name.length, value.length) <= MAX_BYTES;
     const space = name.length + value.length;
-    if (item !== 0 && (!isKept || words[item + 3]! < space)) {
+    if (item !== 0 && (!isStorable || words[item + 3]! < space)) {
       this.#unlink(item);
       item = 0;
     }
-    if (!isKept) return true;
+    if (!isStorable) return true;
+
     if (item === 0) {
       item = this.#end;
       const end = item + HEADER + ((space + 3) >>> 2);
       if (end > words.length) return false;
       this.#end = end;
-      const slot = this.#hash & (this.#slots.length - 1);
-      words[item] = this.#slots[slot]!;
+      const bucket = this.#hash & (this.#buckets.length - 1);
+      words[item] = this.#buckets[bucket]!;
       words[item + 1] = this.#hash;
       words[item + 3] = (end - item - HEADER) * 4;
-      this.#slots[slot] = item;
+      this.#buckets[bucket] = item;
       const start = (item + HEADER) * 4;
       for (let at = 0; at < name.length; at += 1) this.#bytes[start + at] = name.charCodeAt(at);
     }
+
     words[item + 2] = (name.length << 16) | value.length;
     this.#bytes.set(value, this.#startOfValue(item));
     return true;
@@ -75,7 +77,7 @@ export class PackedMap implements Half<Uint8Array> {
   }
 
   clear(): void {
-    this.#slots.fill(0);
+    this.#buckets.fill(0);
     this.#end = 1;
   }
 
@@ -83,11 +85,11 @@ export class PackedMap implements Half<Uint8Array> {
     return (item + HEADER) * 4 + (this.#words[item + 2]! >>> 16);
   }
 
-  /** 0: it is not here. */
+  /** Returns the position of the item, or 0 if there is none. */
   #find(name: string): number {
     this.#hash = hashOf(name);
     const words = this.#words;
-    let item = this.#slots[this.#hash & (this.#slots.length - 1)]!;
+    let item = this.#buckets[this.#hash & (this.#buckets.length - 1)]!;
     while (item !== 0 && !(words[item + 1] === this.#hash && this.#isNamed(item, name))) {
       item = words[item]!;
     }
@@ -105,10 +107,10 @@ export class PackedMap implements Half<Uint8Array> {
 
   #unlink(item: number): void {
     const words = this.#words;
-    const slot = words[item + 1]! & (this.#slots.length - 1);
-    let before = this.#slots[slot]!;
+    const bucket = words[item + 1]! & (this.#buckets.length - 1);
+    let before = this.#buckets[bucket]!;
     if (before === item) {
-      this.#slots[slot] = words[item]!;
+      this.#buckets[bucket] = words[item]!;
       return;
     }
     while (words[before] !== item) before = words[before]!;
@@ -116,7 +118,7 @@ export class PackedMap implements Half<Uint8Array> {
   }
 }
 
-/** The hash of names with other units than bytes. */
+/** The hash of every name that has a character above U+00FF. */
 const NOT_BYTES = 0;
 
 function hashOf(name: string): number {
@@ -127,7 +129,7 @@ function hashOf(name: string): number {
     units |= unit;
     hash = Math.imul(hash ^ unit, 0x01000193);
   }
-  // The lower bits choose a slot.
+  // The lower bits choose a bucket.
   hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
   hash ^= hash >>> 13;
   return units > 0xff ? NOT_BYTES : hash || 1;

@@ -1,29 +1,29 @@
-/** Of the items that are new to a full map, one of so many is kept. */
-const KEPT = 8;
+/** A full cache admits one new item in eight. */
+const ADMIT_ONE_IN = 8;
 
 /** A map with a limit in bytes. */
-export interface Half<T> {
+export interface BoundedMap<T> {
   get(key: string): T | undefined;
   has(key: string): boolean;
-  /** False: there is no space for the item until `clear`. */
+  /** Stores the item. Returns false if there is no space for it until `clear`. */
   set(key: string, item: T): boolean;
   delete(key: string): void;
   clear(): void;
 }
 
 /**
- * A map with a limit in bytes. When half of it is used, the items that were not used since the last
- * time are given up.
+ * A cache with a limit in bytes, made of a young and an old generation. When the young one is full
+ * it becomes the old one, and the items that were not used since the previous swap are evicted.
  */
 export class Recent<T> {
-  #young: Half<T>;
-  #old: Half<T>;
+  #young: BoundedMap<T>;
+  #old: BoundedMap<T>;
   #isFull = false;
   #added = 0;
 
-  constructor(half: () => Half<T>) {
-    this.#young = half();
-    this.#old = half();
+  constructor(createGeneration: () => BoundedMap<T>) {
+    this.#young = createGeneration();
+    this.#old = createGeneration();
   }
 
   get(key: string): T | undefined {
@@ -40,27 +40,26 @@ export class Recent<T> {
 
   set(key: string, item: T): void {
     if (this.#young.set(key, item)) return;
+
     const old = this.#old;
     this.#old = this.#young;
     this.#young = old;
     this.#isFull = true;
     old.clear();
-    // It may be too large for half of the map. Then no earlier value may stay.
+    // The item may be too large for a generation. Then its previous value must go too.
     if (!old.set(key, item)) this.#old.delete(key);
   }
 
   /**
-   * Keeps a new item if there is space, and otherwise seldom: so items that are used once hardly
-   * displace others, and cost nothing.
+   * Adds a new item. Once the cache is full it admits only a few, so that items used once rarely
+   * evict others.
    */
   add(key: string, item: T): void {
     this.#added += 1;
-    if (!this.#isFull || this.#added % KEPT === 0) this.set(key, item);
+    if (!this.#isFull || this.#added % ADMIT_ONE_IN === 0) this.set(key, item);
   }
 
-  /**
-   * Replaces an item that is here: those that are only written would displace those that are read.
-   */
+  /** Updates an item only if it is cached, so that writes do not evict items that are read. */
   replace(key: string, item: T): void {
     if (this.#young.has(key) || this.#old.has(key)) this.set(key, item);
   }
@@ -77,15 +76,15 @@ export class Recent<T> {
   }
 }
 
-/** Items of any kind; `bytesOf` tells what each takes. */
-export class SizedMap<T> implements Half<T> {
-  readonly #most: number;
+/** A bounded map for items of any type. `bytesOf` gives the size of an item. */
+export class SizedMap<T> implements BoundedMap<T> {
+  readonly #maxBytes: number;
   readonly #bytesOf: (key: string, item: T) => number;
   readonly #items = new Map<string, T>();
   #bytes = 0;
 
   constructor(bytes: number, bytesOf: (key: string, item: T) => number) {
-    this.#most = bytes;
+    this.#maxBytes = bytes;
     this.#bytesOf = bytesOf;
   }
 
@@ -101,7 +100,7 @@ export class SizedMap<T> implements Half<T> {
     const before = this.#items.get(key);
     const freed = before === undefined ? 0 : this.#bytesOf(key, before);
     const bytes = this.#bytes - freed + this.#bytesOf(key, item);
-    if (bytes > this.#most) return false;
+    if (bytes > this.#maxBytes) return false;
     this.#bytes = bytes;
     this.#items.set(key, item);
     return true;

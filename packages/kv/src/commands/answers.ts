@@ -15,12 +15,12 @@ export const MAX_ANSWER_BYTES = 8 * 1024 * 1024;
 const ITEM_BYTES = 64;
 
 export class Answers {
-  readonly #most: number;
+  readonly #maxBytes: number;
   #index = 0;
   #spent = 0;
 
-  constructor(most: number) {
-    this.#most = most;
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
   }
 
   /** Starts the answer to the entry at `index`; the commands of one batch share its limit. */
@@ -33,11 +33,11 @@ export class Answers {
   }
 
   forQuery(): this {
-    return this.forEntry(0).#anew();
+    return this.forEntry(0).#reset();
   }
 
   hasRoomFor(entry: Entry): boolean {
-    return this.#spent === 0 || this.#spent + costOf(entry) <= this.#most;
+    return this.#spent === 0 || this.#spent + costOf(entry) <= this.#maxBytes;
   }
 
   /**
@@ -48,7 +48,7 @@ export class Answers {
     if (!this.hasRoomFor(entry)) {
       throw new Refusal(
         'TOO_LARGE',
-        `the answer to one request holds at most ${this.#most} bytes of items: ask for fewer at a time`,
+        `the answer to one request holds at most ${this.#maxBytes} bytes of items: ask for fewer at a time`,
       );
     }
     this.#spent += costOf(entry);
@@ -59,7 +59,7 @@ export class Answers {
     return entry === undefined ? null : this.item(entry);
   }
 
-  #anew(): this {
+  #reset(): this {
     this.#spent = 0;
     return this;
   }

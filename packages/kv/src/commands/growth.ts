@@ -1,6 +1,6 @@
 /**
- * Tells which commands can never make the state larger. They are accepted while the state is at its
- * limit, so that clients can free space: deletions, expiries, reads (which are commands inside
+ * Lists the commands that can never make the state larger. They are accepted while the state is at
+ * its limit, so that clients can free space: deletions, expiries, reads (which are commands inside
  * batches), and transactions of only these. Compare-and-delete is such a transaction.
  */
 import type { KvCommand } from '../contract/command.ts';

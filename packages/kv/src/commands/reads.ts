@@ -15,14 +15,15 @@ import { bytesOfText, plainValue } from '../values/value.ts';
 import type { Answers } from './answers.ts';
 import { MISSING } from './writes.ts';
 
-export interface Reading {
+/** Everything that a query needs. */
+export interface QueryEnv {
   readonly keys: Keyspace;
   readonly answers: Answers;
   readonly time: number;
 }
 
-export function answer(query: KvQuery, reading: Reading): KvResult {
-  const { keys, answers } = reading;
+export function answer(query: KvQuery, env: QueryEnv): KvResult {
+  const { keys, answers } = env;
   const [name, namespace] = query;
   switch (name) {
     case 'get': {
@@ -32,41 +33,43 @@ export function answer(query: KvQuery, reading: Reading): KvResult {
       return { status: 'found', item: answers.item(entry) };
     }
     case 'getMany':
-      return getMany(query, reading);
+      return getMany(query, env);
     case 'exists': {
-      const there = query[2].filter((key) => keys.find(namespace, key) !== undefined);
-      return { status: 'counted', count: there.length };
+      const present = query[2].filter((key) => keys.find(namespace, key) !== undefined);
+      return { status: 'counted', count: present.length };
     }
     case 'describe':
-      return describe(query, reading);
+      return describe(query, env);
     case 'scan':
-      return scan(query, reading);
+      return scan(query, env);
     case 'keys':
-      return pageOfKeys(query, reading);
+      return pageOfKeys(query, env);
     case 'count':
       return { status: 'counted', count: keys.table.count(namespace) };
     default:
-      return answerTyped(query, reading);
+      return answerTyped(query, env);
   }
 }
 
 /** Answers queries on keys that do not hold plain values. */
 function answerTyped(
   query: Extract<KvQuery, readonly ['ring' | 'hllCount' | 'bloomHas' | 'bloomInfo', ...unknown[]]>,
-  { keys }: Reading,
+  { keys }: QueryEnv,
 ): KvResult {
   const [name, namespace] = query;
   if (name === 'hllCount') {
     const entries = query[2].map((key) => keys.find(namespace, key));
-    const there = entries.filter((entry) => entry !== undefined);
-    for (const entry of there) assertType(entry, 'hyperloglog');
-    return { status: 'counted', count: countHlls(there) };
+    const present = entries.filter((entry) => entry !== undefined);
+    for (const entry of present) assertType(entry, 'hyperloglog');
+    return { status: 'counted', count: countHlls(present) };
   }
+
   const entry = keys.find(namespace, query[2]);
   if (name === 'bloomHas' && entry === undefined) {
     return { status: 'contained', contained: query[3].map(() => false) };
   }
   if (entry === undefined) return MISSING;
+
   assertType(entry, name === 'ring' ? 'ring' : 'bloom');
   switch (name) {
     case 'ring':
@@ -83,7 +86,7 @@ export function ringAnswer(entry: Entry): KvResult {
 }
 
 /** Keys of other types count as absent, as in MGET of Redis. */
-function getMany([, namespace, names]: KvGetMany, { keys, answers }: Reading): KvResult {
+function getMany([, namespace, names]: KvGetMany, { keys, answers }: QueryEnv): KvResult {
   const items = names.map((key) => {
     const entry = keys.find(namespace, key);
     return entry?.type === 'value' ? answers.item(entry) : null;
@@ -91,7 +94,7 @@ function getMany([, namespace, names]: KvGetMany, { keys, answers }: Reading): K
   return { status: 'items', items };
 }
 
-function describe([, namespace, key]: KvDescribe, { keys, time }: Reading): KvResult {
+function describe([, namespace, key]: KvDescribe, { keys, time }: QueryEnv): KvResult {
   const entry = keys.find(namespace, key);
   if (entry === undefined) return MISSING;
   const { type, revision } = entry;
@@ -106,7 +109,7 @@ function describe([, namespace, key]: KvDescribe, { keys, time }: Reading): KvRe
   };
 }
 
-function scan(query: KvScan, { keys, answers }: Reading): KvResult {
+function scan(query: KvScan, { keys, answers }: QueryEnv): KvResult {
   const [, namespace, prefix, limit, after] = query;
   const items: KvItem[] = [];
   for (const entry of keys.table.inOrder(namespace, prefix, after, limit)) {
@@ -120,7 +123,7 @@ function scan(query: KvScan, { keys, answers }: Reading): KvResult {
 }
 
 /** A cursor is a hash, and a page never ends between two keys with the same hash. */
-function pageOfKeys([, namespace, cursor, limit]: KvKeys, { keys }: Reading): KvResult {
+function pageOfKeys([, namespace, cursor, limit]: KvKeys, { keys }: QueryEnv): KvResult {
   const page: string[] = [];
   let last = cursor;
   for (const { key, hash } of keys.table.byHash(namespace, cursor, limit)) {

@@ -1,10 +1,11 @@
 /**
- * Checks that a command, query or watch has the form that command.ts defines. The check is part of
- * the deterministic state machine: a malformed command is a committed entry like any other, so each
- * member must give the same answer and never throw.
+ * Validates commands, queries and watches against the forms in contract/command.ts. Validation is
+ * part of the deterministic state machine: a malformed command is committed like any other, so
+ * every member must give the same answer and never throw. The messages are replicated too; see
+ * values/refusal.ts before rewording one.
  *
- * A tuple is a name and its fields in order; a Field is a function that describes what is wrong
- * with a value, or returns null.
+ * A tuple is a name followed by its fields. A Field validates one value and returns an error
+ * message, or null.
  */
 import { isWellFormed } from 'seedraft/codec';
 import {
@@ -26,53 +27,58 @@ interface Shape {
 }
 
 /**
- * Describes what is wrong with a command. Null: it is a KvCommand, except that its values are
- * checked when they are encoded.
+ * Validates a command and returns its refusal, or null if it is a KvCommand. Values are checked
+ * later, when they are encoded.
  */
 export function validateCommand(command: unknown): KvRefused | null {
-  return refusalOf(flawOf(command, [COMMANDS, QUERIES]));
+  return refusalOf(validateTuple(command, [COMMANDS, QUERIES]));
 }
 
 /** Like `validateCommand`, for queries. */
 export function validateQuery(query: unknown): KvRefused | null {
-  return refusalOf(flawOf(query, [QUERIES]));
+  return refusalOf(validateTuple(query, [QUERIES]));
 }
 
 export function isWatch(query: unknown): query is KvWatch {
-  return flawOf(query, [WATCHES]) === null;
+  return validateTuple(query, [WATCHES]) === null;
 }
 
-function refusalOf(flaw: string | null): KvRefused | null {
-  return flaw === null ? null : { status: 'refused', code: 'BAD_COMMAND', reason: flaw };
+function refusalOf(error: string | null): KvRefused | null {
+  return error === null ? null : { status: 'refused', code: 'BAD_COMMAND', reason: error };
 }
 
-function flawOf(tuple: unknown, known: readonly ReadonlyMap<unknown, Shape>[]): string | null {
+function validateTuple(
+  tuple: unknown,
+  known: readonly ReadonlyMap<unknown, Shape>[],
+): string | null {
   if (!Array.isArray(tuple)) return 'a command is a tuple';
   const name = tuple[0] as unknown;
   let shape: Shape | undefined;
   for (const shapes of known) shape ??= shapes.get(name);
-  if (shape === undefined) return `no such word here; known are ${wordsOf(known)}`;
+  if (shape === undefined) return `no such word here; known are ${namesOf(known)}`;
+
   const { fields, required } = shape;
   if (tuple.length <= required || tuple.length > fields.length + 1) {
-    const most = fields.length + 1;
-    const lengths = most === required + 1 ? String(most) : `${required + 1} to ${most}`;
+    const max = fields.length + 1;
+    const lengths = max === required + 1 ? String(max) : `${required + 1} to ${max}`;
     return `${String(name)} is a tuple of ${lengths}`;
   }
+
   for (let i = 1; i < tuple.length; i += 1) {
-    const flaw = fields[i - 1]!(tuple[i]);
-    if (flaw !== null) return `${String(name)}: ${flaw}`;
+    const error = fields[i - 1]!(tuple[i]);
+    if (error !== null) return `${String(name)}: ${error}`;
   }
   return null;
 }
 
-function wordsOf(known: readonly ReadonlyMap<unknown, Shape>[]): string {
+function namesOf(known: readonly ReadonlyMap<unknown, Shape>[]): string {
   return known.flatMap((shapes) => [...shapes.keys()]).join(', ');
 }
 
 // --- fields
 
-function field(flaw: string, is: (value: unknown) => boolean): Field {
-  return (value) => (is(value) ? null : flaw);
+function field(error: string, is: (value: unknown) => boolean): Field {
+  return (value) => (is(value) ? null : error);
 }
 
 function isKey(value: unknown): boolean {
@@ -83,10 +89,10 @@ function isElement(value: unknown): boolean {
   return value instanceof Uint8Array || (typeof value === 'string' && isWellFormed(value));
 }
 
-function integer(flaw: string, least: number, most: number): Field {
-  const isIt = (value: unknown): boolean =>
-    Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most;
-  return field(flaw, isIt);
+function integer(error: string, min: number, max: number): Field {
+  const isInRange = (value: unknown): boolean =>
+    Number.isSafeInteger(value) && (value as number) >= min && (value as number) <= max;
+  return field(error, isInRange);
 }
 
 function listOf(what: string, is: (value: unknown) => boolean): Field {
@@ -131,7 +137,7 @@ const EXPECTED = field(
  */
 function options(
   known: Readonly<Record<string, Field>>,
-  also: (given: Readonly<Record<string, unknown>>) => string | null = () => null,
+  validateAll: (given: Readonly<Record<string, unknown>>) => string | null = () => null,
 ): Field {
   const fields = new Map(Object.entries(known));
   return (given) => {
@@ -141,10 +147,10 @@ function options(
     for (const [name, value] of Object.entries(given)) {
       const check = fields.get(name);
       if (check === undefined) return `the option ${name} is not known`;
-      const flaw = check(value);
-      if (flaw !== null) return `${name}: ${flaw}`;
+      const error = check(value);
+      if (error !== null) return `${name}: ${error}`;
     }
-    return also(given as Readonly<Record<string, unknown>>);
+    return validateAll(given as Readonly<Record<string, unknown>>);
   };
 }
 
@@ -179,8 +185,8 @@ const STEPS: Field = (steps) => {
   }
   for (const step of steps) {
     if (Array.isArray(step) && step[0] === 'transact') return 'transactions do not nest';
-    const flaw = flawOf(step, [COMMANDS, QUERIES]);
-    if (flaw !== null) return flaw;
+    const error = validateTuple(step, [COMMANDS, QUERIES]);
+    if (error !== null) return error;
   }
   return null;
 };

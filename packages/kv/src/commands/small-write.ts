@@ -6,19 +6,19 @@
 const COMMAND_BYTES = 64;
 
 /**
- * Approximate size in the log, in bytes. Infinity for any other command; the input may be
- * malformed, because it has not been validated yet.
+ * Estimates the bytes that a small write takes in the log. Returns Infinity for any other command.
+ * The input has not been validated yet and may be malformed.
  */
 export function smallWriteBytes(command: unknown): number {
   if (!Array.isArray(command)) return Infinity;
   const [name, namespace, key, value, options] = command as unknown[];
-  const isSmall = name === 'increment' || (name === 'put' && isAnsweredByLittle(options));
+  const isSmall = name === 'increment' || (name === 'put' && hasSmallAnswer(options));
   if (!isSmall) return Infinity;
   return lengthOf(namespace) + lengthOf(key) + lengthOf(value) + COMMAND_BYTES;
 }
 
-/** False for a put that returns the previous item. */
-function isAnsweredByLittle(options: unknown): boolean {
+/** Whether a put with these options has a small answer, one that cannot contain an item. */
+function hasSmallAnswer(options: unknown): boolean {
   if (options === undefined) return true;
   if (typeof options !== 'object' || options === null) return false;
   const { previous, ifAbsent, ifPresent } = options as Readonly<Record<string, unknown>>;

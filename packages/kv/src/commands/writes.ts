@@ -27,7 +27,7 @@ import { bytesOfText, contentOf, meets, plainValue } from '../values/value.ts';
 import type { Answers } from './answers.ts';
 
 /** Everything that a command needs. */
-export interface Bench {
+export interface CommandEnv {
   readonly keys: Keyspace;
   readonly answers: Answers;
   readonly context: ApplyContext;
@@ -35,16 +35,18 @@ export interface Bench {
 
 export const MISSING: KvResult = Object.freeze({ status: 'missing' });
 
-export function put(command: KvPut, bench: Bench): KvResult {
+export function put(command: KvPut, env: CommandEnv): KvResult {
   const [, namespace, key, value, options = NO_OPTIONS] = command;
-  const { keys, answers, context } = bench;
+  const { keys, answers, context } = env;
   const old = keys.find(namespace, key);
+
   if (old === undefined ? options.ifPresent === true : options.ifAbsent === true) {
     return { status: 'conflict', current: answers.itemOrNull(old) };
   }
   if (old !== undefined && (options.anyType !== true || options.previous === true)) {
     assertType(old, 'value');
   }
+
   const content = contentOf(value);
   const expires =
     options.keepTtl === true ? (old?.expires ?? NEVER) : deadline(options.ttl, context.time);
@@ -52,22 +54,24 @@ export function put(command: KvPut, bench: Bench): KvResult {
   return stored(keys.write('put', namespace, key, content, expires, context.index), previous);
 }
 
-export function cas(command: KvCas, bench: Bench): KvResult {
+export function cas(command: KvCas, env: CommandEnv): KvResult {
   const [, namespace, key, expected, value, options] = command;
-  const { keys, answers, context } = bench;
+  const { keys, answers, context } = env;
   const current = keys.find(namespace, key);
   const content = contentOf(value);
+
   if (!meets(current, expected)) {
     const conflict = { status: 'conflict', current: answers.itemOrNull(current) } as const;
-    keys.tellConflict(namespace, key, value, context.index);
+    keys.notifyConflict(namespace, key, value, context.index);
     return conflict;
   }
+
   if (current !== undefined) assertType(current, 'value');
   const expires = deadline(options?.ttl, context.time);
   return stored(keys.write('cas', namespace, key, content, expires, context.index), null);
 }
 
-export function remove(command: KvDelete, { keys, answers, context }: Bench): KvResult {
+export function remove(command: KvDelete, { keys, answers, context }: CommandEnv): KvResult {
   const entry = keys.find(command[1], command[2]);
   if (entry === undefined) return MISSING;
   if (command[3]?.valueOnly === true) assertType(entry, 'value');
@@ -76,7 +80,7 @@ export function remove(command: KvDelete, { keys, answers, context }: Bench): Kv
   return { status: 'deleted', previous };
 }
 
-export function removeMany(command: KvDeleteMany, { keys, context }: Bench): KvResult {
+export function removeMany(command: KvDeleteMany, { keys, context }: CommandEnv): KvResult {
   let count = 0;
   for (const key of command[2]) {
     const entry = keys.find(command[1], key);
@@ -87,30 +91,32 @@ export function removeMany(command: KvDeleteMany, { keys, context }: Bench): KvR
   return { status: 'counted', count };
 }
 
-export function flush(command: KvFlush, { keys, context }: Bench): KvResult {
+export function flush(command: KvFlush, { keys, context }: CommandEnv): KvResult {
   return { status: 'counted', count: keys.flush(command[1], context.index) };
 }
 
-export function increment(command: KvIncrement, bench: Bench): KvResult {
+export function increment(command: KvIncrement, env: CommandEnv): KvResult {
   const [, namespace, key, by] = command;
-  const old = plain(bench, namespace, key);
+  const old = findPlain(env, namespace, key);
   const value = old === undefined ? null : plainValue(old);
   const before = old === undefined ? 0n : integerOf(value);
   if (before === null) {
     throw new Refusal('NOT_AN_INTEGER', 'the value is no integer of 64 bits, and stays as it is');
   }
+
   const sum = sumOf(before, integerOf(by)!);
   if (sum === null) {
     throw new Refusal('OVERFLOW', 'the sum has no place in 64 bits, and the value stays as it is');
   }
+
   const content = contentOf(storedAs(value, sum));
-  const { revision } = replace(bench, namespace, key, content, old);
+  const { revision } = replace(env, namespace, key, content, old);
   return { status: 'incremented', value: String(sum), revision };
 }
 
-export function append(command: KvAppend, bench: Bench): KvResult {
+export function append(command: KvAppend, env: CommandEnv): KvResult {
   const [, namespace, key, tail] = command;
-  const old = plain(bench, namespace, key);
+  const old = findPlain(env, namespace, key);
   const joined = old === undefined ? tail : joinedWith(plainValue(old), tail);
   const content = contentOf(joined);
   if (content.bytes.length > MAX_APPENDED_BYTES) {
@@ -119,24 +125,26 @@ export function append(command: KvAppend, bench: Bench): KvResult {
       `what is appended to grows up to ${MAX_APPENDED_BYTES} bytes: use several keys`,
     );
   }
-  const { revision } = replace(bench, namespace, key, content, old);
+  const { revision } = replace(env, namespace, key, content, old);
   return { status: 'appended', length: bytesOfText(joined)!.length, revision };
 }
 
-export function expire(command: KvExpire, bench: Bench): KvResult {
+export function expire(command: KvExpire, env: CommandEnv): KvResult {
   const [, namespace, key, ttl, when] = command;
-  const { keys, answers, context } = bench;
+  const { keys, answers, context } = env;
   const entry = keys.find(namespace, key);
   if (entry === undefined) return MISSING;
+
   const expires = deadline(ttl, context.time);
-  if (when !== undefined && !mayMove(entry.expires, expires, when)) {
+  if (when !== undefined && !canChangeExpiry(entry.expires, expires, when)) {
     return { status: 'conflict', current: answers.item(entry) };
   }
+
   const { revision } = keys.write('deadline', namespace, key, entry, expires, context.index);
   return { status: 'lives', expires, revision };
 }
 
-export function persist(command: KvPersist, { keys, context }: Bench): KvResult {
+export function persist(command: KvPersist, { keys, context }: CommandEnv): KvResult {
   const [, namespace, key] = command;
   const entry = keys.find(namespace, key);
   if (entry === undefined) return MISSING;
@@ -163,7 +171,7 @@ function deadline(ttl: number | undefined, time: number): number {
   throw new Refusal('BAD_COMMAND', 'ttl reaches beyond the last millisecond there is');
 }
 
-function mayMove(from: number, to: number, when: KvExpireWhen): boolean {
+function canChangeExpiry(from: number, to: number, when: KvExpireWhen): boolean {
   switch (when) {
     case 'unset':
       return from === NEVER;
@@ -176,7 +184,7 @@ function mayMove(from: number, to: number, when: KvExpireWhen): boolean {
   }
 }
 
-function plain({ keys }: Bench, namespace: string, key: string): Entry | undefined {
+function findPlain({ keys }: CommandEnv, namespace: string, key: string): Entry | undefined {
   const entry = keys.find(namespace, key);
   if (entry !== undefined) assertType(entry, 'value');
   return entry;
@@ -184,7 +192,7 @@ function plain({ keys }: Bench, namespace: string, key: string): Entry | undefin
 
 /** Replaces the value, and keeps the expiry. */
 function replace(
-  { keys, context }: Bench,
+  { keys, context }: CommandEnv,
   namespace: string,
   key: string,
   content: Content,

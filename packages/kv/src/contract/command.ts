@@ -1,7 +1,7 @@
 /**
  * The commands, queries and watches of the built-in state machine. They are tuples, because every
  * byte of them is replicated; builders.ts builds them by name, result.ts defines the answers,
- * shape.ts checks the form.
+ * commands/shape.ts validates them.
  *
  * A key holds a plain value, a ring, a HyperLogLog or a Bloom filter. A command on a key of another
  * type is refused (WRONG_TYPE) and changes nothing; `delete`, `expire`, `persist` and conditions on
@@ -130,10 +130,7 @@ interface Writes {
   hllMerge: [namespace: string, key: string, sources: readonly string[]];
   /** Creates a Bloom filter; conflict if the key exists. */
   bloomReserve: [namespace: string, key: string, options: BloomOptions];
-  /**
-   * Adds elements. An absent key is created as a growing filter for 100 elements with an error of 1
-   * %.
-   */
+  /** Adds elements. An absent key becomes a growing filter for 100 elements at 1% error. */
   bloomAdd: [namespace: string, key: string, elements: readonly KvElement[]];
   /**
    * Stores in `key` the union of itself, if it exists, and the sources. All must have the same
@@ -151,7 +148,7 @@ interface Queries {
   exists: [namespace: string, keys: readonly string[]];
   /**
    * Returns everything about a key but its value. The remaining time is counted from the cluster
-   * time of the last applied entry, which stands still while nobody writes; sent as a command
+   * time of the last applied entry, which does not advance while nobody writes; sent as a command
    * instead of a query, it is exact.
    */
   describe: [namespace: string, key: string];
@@ -178,7 +175,7 @@ interface Queries {
 
 export interface KvOperands extends Writes, Queries {
   /**
-   * Carries out the commands if all guards hold, and otherwise none: optimistic transactions (WATCH
+   * Runs the commands if all guards hold, and otherwise none: optimistic transactions (WATCH
    * ... EXEC) as one command. Commands run in order, and each sees the changes of those before it.
    * One that is refused or conflicts changes nothing, and does not undo the others.
    */

@@ -11,7 +11,7 @@ export interface KvItem {
   readonly value: KvValue;
   /** The log index of the last modification. */
   readonly revision: number;
-  /** Cluster time at which the key expires, ms; null: never. */
+  /** Cluster time at which the key expires, in ms, or null if it never does. */
   readonly expires: number | null;
   /** Absent for a plain value. */
   readonly type?: Exclude<KvType, 'value'>;
@@ -101,7 +101,7 @@ export interface KvDescribed {
   readonly type: KvType;
   readonly revision: number;
   readonly expires: number | null;
-  /** Milliseconds until the key expires; null: never. */
+  /** Milliseconds until the key expires, or null if it never does. */
   readonly remaining: number | null;
   /** Length in bytes of a text (UTF-8) or of bytes; null for other values. */
   readonly length: number | null;
@@ -164,9 +164,11 @@ export interface KvChange {
   readonly kind: KvChangeKind;
   readonly namespace: string;
   readonly key: string;
-  /** The new item; null: deleted. */
+  /** The new item, or null if it was deleted. */
   readonly item: KvItem | null;
-  /** The previous item; null: there was none. Present only if asked for, and never for a flush. */
+  /**
+   * The previous item, or null if there was none. Present only if asked for, and never for a flush.
+   */
   readonly previous?: KvItem | null;
   readonly wanted?: KvValue;
   readonly ring?: KvRingChange;

@@ -1,8 +1,9 @@
 /**
  * All keys of all namespaces, with their watchers. Every change of the state goes through the few
- * methods here, whether the table lies in memory or on disk.
+ * methods here, whether the table is in memory or on disk.
  *
- * Invariants: watchers hear of every change, once, in order; only `expire` removes expired keys.
+ * Invariants: watchers are notified of every change, once, in order; only `expire` removes expired
+ * keys.
  */
 import type { KvValue } from '../contract/command.ts';
 import type { KvChangeKind, KvRingChange } from '../contract/result.ts';
@@ -18,7 +19,7 @@ export class Keyspace {
     return this.#table;
   }
 
-  /** Watchers end, since they have missed changes. */
+  /** Replaces the table and ends all watches, since they have missed changes. */
   replaceBy(table: Table): void {
     this.#table = table;
     this.watchers.clear();
@@ -38,35 +39,35 @@ export class Keyspace {
     index: number,
     ring?: KvRingChange,
   ): Entry {
-    const old = this.watchers.isEmpty ? undefined : whole(this.find(namespace, key));
+    const old = this.watchers.isEmpty ? undefined : preload(this.find(namespace, key));
     const entry = this.#table.put(namespace, key, content, index, expires);
     if (!this.watchers.isEmpty) {
-      this.watchers.tell(index, { kind, namespace, key, item: entry, previous: old, ring });
+      this.watchers.notify(index, { kind, namespace, key, item: entry, previous: old, ring });
     }
     return entry;
   }
 
   remove(entry: Entry, index: number, kind: 'delete' | 'expire' = 'delete'): void {
-    if (!this.watchers.isEmpty) whole(entry);
+    if (!this.watchers.isEmpty) preload(entry);
     this.#table.remove(entry);
     if (this.watchers.isEmpty) return;
     const { namespace, key } = entry;
-    this.watchers.tell(index, { kind, namespace: namespace.name, key, previous: entry });
+    this.watchers.notify(index, { kind, namespace: namespace.name, key, previous: entry });
   }
 
   /** Deletes every key of the namespace, in constant time. Returns their number. */
   flush(namespace: string, index: number): number {
     const count = this.#table.drop(namespace);
     if (count === 0) return 0;
-    this.watchers.tellFlush(index, namespace);
+    this.watchers.notifyFlush(index, namespace);
     return count;
   }
 
   /** Reports to watchers that a cas expected `wanted` and found something else. */
-  tellConflict(namespace: string, key: string, wanted: KvValue, index: number): void {
+  notifyConflict(namespace: string, key: string, wanted: KvValue, index: number): void {
     if (this.watchers.isEmpty) return;
     const item = this.find(namespace, key);
-    this.watchers.tell(index, { kind: 'conflict', namespace, key, item, previous: item, wanted });
+    this.watchers.notify(index, { kind: 'conflict', namespace, key, item, previous: item, wanted });
   }
 
   /** Removes keys that expire at or before `time`: all, or a limited number from disk. */
@@ -76,8 +77,8 @@ export class Keyspace {
   }
 }
 
-/** Reads the content of an entry on disk, before it changes. */
-function whole<T extends Entry | undefined>(entry: T): T {
+/** Loads the content of an entry on disk, which must happen before the key changes. */
+function preload<T extends Entry | undefined>(entry: T): T {
   entry?.bytes;
   return entry;
 }

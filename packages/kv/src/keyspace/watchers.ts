@@ -3,9 +3,8 @@
  * digest, and without influence on answers.
  *
  * Invariant: a watcher receives each change of a key with its prefix exactly once, in log order.
- * Without watchers, a change costs one comparison. Watchers are found by the prefixes of the
- * changed key, of only those lengths that are watched, so that thousands of watchers of single keys
- * cost no more than one.
+ * Without watchers, a change costs one comparison. A changed key is looked up once for each prefix
+ * length that is watched, so thousands of watchers of single keys cost no more than one.
  */
 import type { KvValue, WatchOptions } from '../contract/command.ts';
 import type { KvChange, KvChangeKind, KvItem, KvRingChange } from '../contract/result.ts';
@@ -15,7 +14,7 @@ import { itemOf } from '../values/item.ts';
 export type Notify = (index: number, change: KvChange) => void;
 
 /** A change as the table reports it; values are decoded only if somebody watches. */
-export interface Happening {
+export interface TableChange {
   readonly kind: KvChangeKind;
   readonly namespace: string;
   readonly key: string;
@@ -41,7 +40,7 @@ interface Watched {
 export class Watchers {
   readonly #namespaces = new Map<string, Watched>();
 
-  /** Without watchers, `tell` need not be called. */
+  /** Without watchers, `notify` need not be called. */
   get isEmpty(): boolean {
     return this.#namespaces.size === 0;
   }
@@ -53,12 +52,14 @@ export class Watchers {
       watched = { watchers: new Map(), lengths: new Map() };
       this.#namespaces.set(namespace, watched);
     }
+
     let group = watched.watchers.get(prefix);
     if (group === undefined) {
       group = new Set();
       watched.watchers.set(prefix, group);
       watched.lengths.set(prefix.length, (watched.lengths.get(prefix.length) ?? 0) + 1);
     }
+
     // A new object each time, because one function may watch twice.
     const { previous = false, conflicts = false } = options;
     const watcher = { notify, previous, conflicts };
@@ -69,24 +70,25 @@ export class Watchers {
     };
   }
 
-  tell(index: number, happening: Happening): void {
-    const { namespace, key, kind } = happening;
+  notify(index: number, change: TableChange): void {
+    const { namespace, key, kind } = change;
     const watched = this.#namespaces.get(namespace);
     if (watched === undefined) return;
-    const telling = new Telling(happening);
+
+    const views = new ChangeViews(change);
     for (const length of watched.lengths.keys()) {
       if (length > key.length) continue;
       const group = watched.watchers.get(key.slice(0, length));
       if (group === undefined) continue;
       for (const { notify, previous, conflicts } of group) {
         if (kind === 'conflict' && !conflicts) continue;
-        notify(index, previous ? telling.whole : telling.brief);
+        notify(index, previous ? views.withPrevious : views.brief);
       }
     }
   }
 
   /** Notifies all watchers of the namespace, whatever their prefix. */
-  tellFlush(index: number, namespace: string): void {
+  notifyFlush(index: number, namespace: string): void {
     const watched = this.#namespaces.get(namespace);
     if (watched === undefined) return;
     const change: KvChange = { kind: 'flush', namespace, key: '', item: null };
@@ -114,33 +116,33 @@ export class Watchers {
 }
 
 /** The two forms of one change, each created once and only if needed. */
-class Telling {
-  readonly #happening: Happening;
+class ChangeViews {
+  readonly #change: TableChange;
   #brief: KvChange | null = null;
-  #whole: KvChange | null = null;
+  #withPrevious: KvChange | null = null;
 
-  constructor(happening: Happening) {
-    this.#happening = happening;
+  constructor(change: TableChange) {
+    this.#change = change;
   }
 
   get brief(): KvChange {
-    this.#brief ??= this.#told();
+    this.#brief ??= this.#build();
     return this.#brief;
   }
 
-  get whole(): KvChange {
-    this.#whole ??= { ...this.brief, previous: shown(this.#happening.previous) };
-    return this.#whole;
+  get withPrevious(): KvChange {
+    this.#withPrevious ??= { ...this.brief, previous: itemOrNull(this.#change.previous) };
+    return this.#withPrevious;
   }
 
-  #told(): KvChange {
-    const { kind, namespace, key, item, wanted, ring } = this.#happening;
-    const change = { kind, namespace, key, item: shown(item) };
+  #build(): KvChange {
+    const { kind, namespace, key, item, wanted, ring } = this.#change;
+    const change = { kind, namespace, key, item: itemOrNull(item) };
     if (ring !== undefined) return { ...change, ring };
     return wanted === undefined ? change : { ...change, wanted };
   }
 }
 
-function shown(entry: Entry | undefined): KvItem | null {
+function itemOrNull(entry: Entry | undefined): KvItem | null {
   return entry === undefined ? null : itemOf(entry);
 }

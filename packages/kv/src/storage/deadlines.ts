@@ -14,7 +14,7 @@ const NOTHING = new Uint8Array(0);
 
 export interface Deadline {
   readonly expires: number;
-  /** The namespace's number, as it stands in row keys. */
+  /** The namespace's number, encoded as in row keys. */
   readonly namespace: string;
   readonly key: string;
 }
@@ -24,22 +24,22 @@ export class Deadlines {
   /** Number of deadlines that are read at a time. At most three times as many are in memory. */
   readonly #page: number;
   /** All rows before `#horizon`, in order. */
-  readonly #near: string[] = [];
+  readonly #loaded: string[] = [];
   #horizon: string;
 
-  /** `first`: as an earlier object gave it; undefined: there are no rows. */
+  /** `first` is the saved value of the getter of that name; omit it if there are no rows. */
   constructor(rows: Rows, page: number, first = END) {
     this.#rows = rows;
     this.#page = page;
     this.#horizon = first;
   }
 
-  /** No row comes before this one. */
+  /** A lower bound for the keys of all deadline rows. */
   get first(): string {
-    return this.#near[0] ?? this.#horizon;
+    return this.#loaded[0] ?? this.#horizon;
   }
 
-  /** No key expires earlier. */
+  /** A lower bound for the next expiry. */
   get next(): number {
     return timeOf(this.first);
   }
@@ -48,16 +48,16 @@ export class Deadlines {
     const row = rowOf(deadline);
     this.#rows.put(row, NOTHING);
     if (row >= this.#horizon) return;
-    this.#near.splice(this.#placeOf(row), 0, row);
-    if (this.#near.length <= 3 * this.#page) return;
-    this.#horizon = this.#near[this.#page]!;
-    this.#near.length = this.#page;
+    this.#loaded.splice(this.#indexOf(row), 0, row);
+    if (this.#loaded.length <= 3 * this.#page) return;
+    this.#horizon = this.#loaded[this.#page]!;
+    this.#loaded.length = this.#page;
   }
 
   delete(deadline: Deadline): void {
     const row = rowOf(deadline);
     this.#rows.delete(row);
-    if (row < this.#horizon) this.#near.splice(this.#placeOf(row), 1);
+    if (row < this.#horizon) this.#loaded.splice(this.#indexOf(row), 1);
   }
 
   /** What `load(time)` reads. */
@@ -66,26 +66,26 @@ export class Deadlines {
     return [{ from: this.#horizon, before: END, limit: this.#page }];
   }
 
-  /** Must come before `due`, once for each time. */
+  /** Loads the next page if it is due. Call it once for each time, before `due`. */
   load(time: number): void {
     for (const range of this.ranges(time)) {
       const rows = this.#rows.range(range);
-      for (const { key } of rows) this.#near.push(key);
+      for (const { key } of rows) this.#loaded.push(key);
       this.#horizon = rows.length < this.#page ? END : `${rows.at(-1)!.key}\0`;
     }
   }
 
   /** The first deadline, if it is at or before `time` and was loaded. */
   due(time: number): Deadline | null {
-    const row = this.#near[0];
+    const row = this.#loaded[0];
     if (row === undefined || timeOf(row) > time) return null;
     const namespace = endOfNumber(row, 1);
     const key = endOfNumber(row, namespace);
     return { expires: timeOf(row), namespace: row.slice(namespace, key), key: textAt(row, key) };
   }
 
-  #placeOf(row: string): number {
-    return firstFrom(this.#near.length, (at) => this.#near[at]! < row);
+  #indexOf(row: string): number {
+    return firstFrom(this.#loaded.length, (at) => this.#loaded[at]! < row);
   }
 }
 

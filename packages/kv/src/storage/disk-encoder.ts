@@ -6,7 +6,7 @@ import { AFTER_TEXT, endOfNumber, numberAt, textAt } from './row-keys.ts';
 import { FIRST_CHUNK, rowOf } from './snapshot.ts';
 
 export class DiskEncoder {
-  #begun = false;
+  #hasStarted = false;
   /** Name of the namespace whose rows follow. */
   #namespace = '';
   /** The sketch whose pages follow, and how many of them are in the snapshot already. */
@@ -14,8 +14,8 @@ export class DiskEncoder {
 
   /** Returns the first chunk, and one for each page of rows. */
   encode(page: readonly Row[]): unknown[] {
-    const chunks: unknown[] = this.#begun ? [] : [FIRST_CHUNK];
-    this.#begun = true;
+    const chunks: unknown[] = this.#hasStarted ? [] : [FIRST_CHUNK];
+    this.#hasStarted = true;
     const rows: unknown[] = [];
     for (const row of page) this.#take(row, rows);
     if (rows.length > 0) chunks.push(rows);
@@ -26,14 +26,15 @@ export class DiskEncoder {
     if (this.#sketch !== null) {
       const { prefix, count, done } = this.#sketch;
       if (row.startsWith(prefix)) {
-        const place = numberAt(row, prefix.length);
-        rows.push([[...zeros(place - done), value]]);
-        this.#sketch.done = place + 1;
+        const pageIndex = numberAt(row, prefix.length);
+        rows.push([[...zeros(pageIndex - done), value]]);
+        this.#sketch.done = pageIndex + 1;
         return;
       }
       if (done < count) rows.push([zeros(count - done)]);
       this.#sketch = null;
     }
+
     if (!row.startsWith('s')) return;
     const at = endOfNumber(row, 1);
     if (at === row.length) this.#namespace = decodeOrThrow(value) as string;
@@ -50,7 +51,10 @@ export class DiskEncoder {
   }
 }
 
-/** A namespace has a name, then other rows, and then those with the contents of its keys. */
+/**
+ * The smallest key after `row` that a snapshot needs. It skips the rows between a namespace's name
+ * and its entries.
+ */
 export function encodedAfter(row: string): string {
   if (row < 's') return 's';
   const at = row.startsWith('s') ? endOfNumber(row, 1) : row.length;

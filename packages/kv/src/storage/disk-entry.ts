@@ -1,17 +1,17 @@
 /**
- * An entry on disk is one row. Its value has the facts, all that a write of the key needs of the
- * old entry: [revision, expiry or 0, hash (2), size], then the type unless it is a plain value, and
- * the length and sums of the pages. Its content is the entry's bytes.
+ * An entry on disk is one row, whose content is the entry's bytes. The row's value holds the
+ * metadata, so that a write never reads the old content: [revision, expiry or 0, hash (2), size],
+ * then the type unless it is a plain value, then the length and sums of the pages.
  *
- * Rows of earlier layouts have the bytes in the value, either in place of the size (1d06e8b) or
- * after the expiry (d32d940, where a row of its own has hash and size).
+ * Two legacy layouts have the bytes in the value: in place of the size, or after the expiry, with
+ * hash and size in a separate row.
  */
 import { decodeShared, encodeBy, putList, putNumber } from 'seedraft/codec';
 import type { KvType } from '../contract/command.ts';
 import { type Pages, pagesIn } from './pages.ts';
 import { NEVER, TYPES } from './table.ts';
 
-export interface Facts {
+export interface Metadata {
   readonly type: KvType;
   readonly revision: number;
   readonly expires: number;
@@ -21,19 +21,19 @@ export interface Facts {
   /** What the entry adds to the size of the table. */
   readonly size: number;
   readonly pages: Pick<Pages, 'length' | 'sums' | 'count'> | null;
-  /** Its row has an earlier layout. */
-  readonly isOlder?: boolean;
+  /** True if its row has a legacy layout. */
+  readonly isLegacy?: boolean;
 }
 
-export interface StoredEntry extends Facts {
+export interface StoredEntry extends Metadata {
   readonly bytes: Uint8Array;
 }
 
-export function encodeFacts(facts: Facts): Uint8Array {
-  return encodeBy(0, writeFacts, facts);
+export function encodeMetadata(metadata: Metadata): Uint8Array {
+  return encodeBy(0, writeMetadata, metadata);
 }
 
-function writeFacts({ type, revision, expires, hi, lo, size, pages }: Facts): void {
+function writeMetadata({ type, revision, expires, hi, lo, size, pages }: Metadata): void {
   if (type === 'value') putList(5);
   else putList(pages === null ? 6 : 10);
   putNumber(revision);
@@ -50,7 +50,7 @@ function writeFacts({ type, revision, expires, hi, lo, size, pages }: Facts): vo
   putNumber(pages.sums.size);
 }
 
-type FactsTuple = [
+type MetadataTuple = [
   ...[revision: number, expires: number, hi: number, lo: number, size: number, type?: number],
   ...[length?: number, pagesHi?: number, pagesLo?: number, pagesSize?: number],
 ];
@@ -58,17 +58,19 @@ type FactsTuple = [
 const NOT_READ: Uint8Array = new Uint8Array(0);
 
 /**
- * The bytes are a view of the row, which never changes. An entry of an earlier layout has the size
- * 0.
+ * Decodes a row. The bytes are a view of the row, which never changes. An entry in a legacy layout
+ * has size 0.
  */
 export function decodeEntry(value: Uint8Array, content = NOT_READ): StoredEntry {
   const decoded = decodeShared(value);
   if (!decoded.ok) throw new Error(`invariant broken: a row is malformed: ${decoded.reason}`);
+
   const tuple = decoded.value as unknown[];
   let bytes = content;
   if (tuple[2] instanceof Uint8Array) [bytes] = tuple.splice(2, 1, 0, 0, 0) as [Uint8Array];
   else if (tuple[4] instanceof Uint8Array) [bytes] = tuple.splice(4, 1, 0) as [Uint8Array];
-  const [revision, expires, hi, lo, size, type = 0, length, ...sums] = tuple as FactsTuple;
+
+  const [revision, expires, hi, lo, size, type = 0, length, ...sums] = tuple as MetadataTuple;
   return {
     type: TYPES[type]!,
     revision,

@@ -8,19 +8,20 @@
  * | `s`, number | the name again |
  * | `s`, number, `h`, hash | the keys with this hash |
  * | `s`, number, `k`, key | an entry (disk-entry.ts) |
- * | `s`, number, `p`, key | a sketch: the entry again, so that it stands beside its pages |
- * | `s`, number, `p`, key, place | a page of a sketch, unless it is all zeros |
+ * | `s`, number, `p`, key | a sketch: the entry again, so that it is next to its pages |
+ * | `s`, number, `p`, key, index | a page of a sketch, unless it is all zeros |
  * | `t` | totals |
  *
- * All rows of a namespace but the first two kinds begin with its number, and a number is used once:
- * so a namespace can be dropped at once. The totals and the namespaces that were used last are in
- * memory; `save` writes them.
+ * Rows are in the order that scans, cursors and expiry need, so only snapshots read all keys. All
+ * rows of a namespace but the first two kinds begin with its number, which is never reused, so a
+ * namespace can be dropped at once. The totals and the recently used namespaces are in memory;
+ * `save` writes them.
  */
 import { type Digest, decodeOrThrow, encode, Recent, SizedMap } from 'seedraft/codec';
 import type { RowRange, Rows } from 'seedraft/replica';
 import type { KvType } from '../contract/command.ts';
 import { Deadlines } from './deadlines.ts';
-import { decodeEntry, encodeFacts, type Facts, type StoredEntry } from './disk-entry.ts';
+import { decodeEntry, encodeMetadata, type Metadata, type StoredEntry } from './disk-entry.ts';
 import { HashFilter } from './hash-filter.ts';
 import { Pages } from './pages.ts';
 import { AFTER_TEXT, LAST, numberAt, numberPart, textAt, textPart } from './row-keys.ts';
@@ -38,14 +39,15 @@ import {
 
 /** Bytes that an entry takes besides its key and value, with its part of the index by hash. */
 const ENTRY_OVERHEAD = 100;
-/** Largest entry that is kept in memory, and what its objects take there. */
-const MAX_RECENT = 4096;
-const OBJECTS = 400;
+/** Size of the largest entry that is cached. */
+const MAX_CACHED_BYTES = 4096;
+/** Heap bytes of a cached entry's objects. */
+const CACHE_OVERHEAD = 400;
 
 export interface DiskTablePolicy {
-  /** Most namespaces that are in memory. */
+  /** Maximum number of namespaces in memory. */
   readonly namespaces: number;
-  /** Deadlines that are read at a time. */
+  /** Number of deadlines that are read at a time. */
   readonly deadlines: number;
 }
 
@@ -53,7 +55,7 @@ const DEFAULTS: DiskTablePolicy = { namespaces: 1000, deadlines: 512 };
 
 interface Namespace extends Seed {
   readonly name: string;
-  /** As it stands in row keys. */
+  /** Its number, encoded as in row keys. */
   readonly number: string;
   count: number;
   /** Its share of digest and size. */
@@ -63,44 +65,42 @@ interface Namespace extends Seed {
   isSaved: boolean;
 }
 
-/**
- * Its bytes and pages are read when they are first asked for, which must be before the key changes.
- */
+/** An entry whose bytes and pages are loaded on first use, which must be before the key changes. */
 class DiskEntry implements Entry {
   readonly namespace: Namespace;
   readonly key: string;
-  readonly facts: Facts;
+  readonly metadata: Metadata;
   readonly #rows: Rows;
-  readonly #kept: Recent<DiskEntry>;
+  readonly #cache: Recent<DiskEntry>;
   #bytes: Uint8Array | null;
   #pages: Pages | null = null;
 
   constructor(
     rows: Rows,
-    kept: Recent<DiskEntry>,
+    cache: Recent<DiskEntry>,
     namespace: Namespace,
     key: string,
-    facts: Facts,
+    metadata: Metadata,
     bytes: Uint8Array | null,
   ) {
     this.#rows = rows;
-    this.#kept = kept;
+    this.#cache = cache;
     this.namespace = namespace;
     this.key = key;
-    this.facts = facts;
+    this.metadata = metadata;
     this.#bytes = bytes;
   }
 
   get type(): KvType {
-    return this.facts.type;
+    return this.metadata.type;
   }
 
   get revision(): number {
-    return this.facts.revision;
+    return this.metadata.revision;
   }
 
   get expires(): number {
-    return this.facts.expires;
+    return this.metadata.expires;
   }
 
   get bytes(): Uint8Array {
@@ -115,18 +115,18 @@ class DiskEntry implements Entry {
    * larger buffer.
    */
   keep(bytes: Uint8Array): void {
-    const { type, size } = this.facts;
-    const isSmall = type === 'value' && size <= MAX_RECENT;
+    const { type, size } = this.metadata;
+    const isSmall = type === 'value' && size <= MAX_CACHED_BYTES;
     this.#bytes = isSmall ? bytes.slice() : bytes;
-    if (isSmall) this.#kept.set(this.key, this);
-    else this.#kept.delete(this.key);
+    if (isSmall) this.#cache.set(this.key, this);
+    else this.#cache.delete(this.key);
   }
 
   get pages(): Pages | null {
-    if (this.facts.pages === null) return null;
-    const { length, sums } = this.facts.pages;
+    if (this.metadata.pages === null) return null;
+    const { length, sums } = this.metadata.pages;
     const prefix = sketchRow(this.namespace, this.key) + AFTER_TEXT;
-    const read = (place: number) => this.#rows.get(prefix + numberPart(place)) ?? null;
+    const read = (index: number) => this.#rows.get(prefix + numberPart(index)) ?? null;
     this.#pages ??= Pages.stored(length, sums, { prefix, read });
     return this.#pages;
   }
@@ -136,18 +136,18 @@ export class DiskTable implements Table {
   readonly #rows: Rows;
   readonly #policy: DiskTablePolicy;
   /**
-   * Ends a scan when its answer is full for certain: even if the last value, which came in one
-   * frame, has no place in it.
+   * Bytes after which a scan stops reading: enough to fill an answer, even if the last value read,
+   * which may be as large as a frame, does not fit.
    */
   readonly #scanBytes: number;
   readonly #deadlines: Deadlines;
   readonly #namespaces = new Map<string, Namespace>();
   /**
-   * Values that were read, by key, each of one namespace. Those that are only written would
-   * displace them.
+   * Entries that were read, by key, for one namespace per key. Writes add nothing to it, or they
+   * would evict what is read.
    */
-  readonly #kept: Recent<DiskEntry>;
-  /** Most commands read a key, and then write it. */
+  readonly #cache: Recent<DiskEntry>;
+  /** The entry that was used last. Most commands read a key and then write it. */
   #last: DiskEntry | null = null;
   /** Number of the newest namespace. */
   #newest = 0;
@@ -155,8 +155,9 @@ export class DiskTable implements Table {
   #lo = 0;
   #size = 0;
   /**
-   * The hashes of all keys, so that new ones are written without reading. Null: there were keys
-   * when this object was made.
+   * A filter of all keys' hashes, so that a new key is written without a read: LevelDB would search
+   * several tables for it in vain, and then merge them. It is null if the table was not empty when
+   * opened.
    */
   readonly #hashes: HashFilter | null;
 
@@ -164,8 +165,10 @@ export class DiskTable implements Table {
     this.#rows = rows;
     this.#scanBytes = 3 * answerBytes;
     this.#policy = { ...DEFAULTS, ...policy };
-    const sizeOfKept = (_: string, { facts }: DiskEntry): number => facts.size + OBJECTS;
-    this.#kept = new Recent(() => new SizedMap(rows.cacheBytes / 2, sizeOfKept));
+    const cachedSize = (_: string, { metadata }: DiskEntry): number =>
+      metadata.size + CACHE_OVERHEAD;
+    this.#cache = new Recent(() => new SizedMap(rows.cacheBytes / 2, cachedSize));
+
     const totals = rows.get('t');
     this.#hashes = totals === undefined ? new HashFilter() : null;
     let first: string | undefined;
@@ -200,25 +203,28 @@ export class DiskTable implements Table {
   get(name: string, key: string): DiskEntry | undefined {
     const namespace = this.#namespace(name);
     if (namespace === undefined) return undefined;
+
     if (this.#last?.key === key && this.#last.namespace === namespace) return this.#last;
-    const kept = this.#kept.get(key);
-    if (kept?.namespace === namespace) return kept;
+    const cached = this.#cache.get(key);
+    if (cached?.namespace === namespace) return cached;
     if (this.#hashes?.mayHave(hashOfKey(key)) === false) return undefined;
+
     const value = this.#rows.get(entryRow(namespace, key));
     if (value === undefined) return undefined;
     const entry = decodeEntry(value);
-    if (entry.size > 0) return this.#found(namespace, key, entry, null);
-    const row = this.#rows.get(olderRow(namespace, key));
+    if (entry.size > 0) return this.#setLast(namespace, key, entry, null);
+
+    const row = this.#rows.get(legacyRow(namespace, key));
     const { hi, lo, size } =
       row === undefined ? { ...entry, size: sizeOf(key, entry) } : decodeEntry(row);
-    const facts = { ...entry, hi, lo, size, isOlder: true };
-    return this.#found(namespace, key, facts, entry.bytes);
+    const metadata = { ...entry, hi, lo, size, isLegacy: true };
+    return this.#setLast(namespace, key, metadata, entry.bytes);
   }
 
   /** The row that `get` would read; none if memory has the answer, or lacks the namespace. */
   rowsOfKey(name: string, key: string): readonly string[] {
     const namespace = this.#namespaces.get(name);
-    if (namespace === undefined || this.#kept.has(key)) return [];
+    if (namespace === undefined || this.#cache.has(key)) return [];
     return this.#hashes?.mayHave(hashOfKey(key)) === false ? [] : [entryRow(namespace, key)];
   }
 
@@ -228,22 +234,25 @@ export class DiskTable implements Table {
     const { type, bytes, pages } = content;
     const hash = hashOfEntry(namespace, key, content, revision, expires);
     const size = sizeOf(key, content);
-    const facts = { type, revision, expires, hi: hash.hi | 0, lo: hash.lo | 0, size, pages };
-    if (old === undefined) this.#changeHashed(namespace, key, (keys) => [...keys, key].sort());
-    else this.#account(namespace, old.facts, -1);
-    this.#account(namespace, facts, 1);
+    const metadata = { type, revision, expires, hi: hash.hi | 0, lo: hash.lo | 0, size, pages };
+
+    if (old === undefined) this.#updateHashIndex(namespace, key, (keys) => [...keys, key].sort());
+    else this.#account(namespace, old.metadata, -1);
+    this.#account(namespace, metadata, 1);
     if (old?.expires !== expires) {
       if (old !== undefined) this.#forgetDeadline(old);
       if (expires !== NEVER) this.#deadlines.add({ expires, namespace: namespace.number, key });
     }
-    const value = encodeFacts(facts);
+
+    const value = encodeMetadata(metadata);
     this.#rows.put(entryRow(namespace, key), value, bytes);
-    if (old?.facts.isOlder) this.#rows.delete(olderRow(namespace, key));
+    if (old?.metadata.isLegacy) this.#rows.delete(legacyRow(namespace, key));
     if (pages !== null || old?.pages) {
       this.#putPages(sketchRow(namespace, key), value, content, old?.pages ?? null);
     }
-    const entry = this.#found(namespace, key, facts, bytes);
-    if (this.#kept.get(key)?.namespace === namespace) entry.keep(bytes);
+
+    const entry = this.#setLast(namespace, key, metadata, bytes);
+    if (this.#cache.get(key)?.namespace === namespace) entry.keep(bytes);
     return entry;
   }
 
@@ -251,13 +260,15 @@ export class DiskTable implements Table {
     const namespace = this.#namespace(name)!;
     const entry = this.get(name, key)!;
     this.#last = null;
-    this.#kept.delete(key);
-    this.#account(namespace, entry.facts, -1);
+    this.#cache.delete(key);
+
+    this.#account(namespace, entry.metadata, -1);
     if (entry.pages !== null) this.#deletePages(sketchRow(namespace, key), entry.pages);
     this.#rows.delete(entryRow(namespace, key));
-    if (entry.facts.isOlder) this.#rows.delete(olderRow(namespace, key));
-    this.#changeHashed(namespace, key, (keys) => keys.filter((other) => other !== key));
+    if (entry.metadata.isLegacy) this.#rows.delete(legacyRow(namespace, key));
+    this.#updateHashIndex(namespace, key, (keys) => keys.filter((other) => other !== key));
     this.#forgetDeadline(entry);
+
     if (namespace.count > 0) return;
     this.#forget(namespace);
     this.#rows.delete(`s${namespace.number}`);
@@ -287,7 +298,7 @@ export class DiskTable implements Table {
         const entry = decodeEntry(value, content);
         yield new DiskEntry(
           this.#rows,
-          this.#kept,
+          this.#cache,
           namespace,
           textAt(key, start),
           entry,
@@ -340,15 +351,19 @@ export class DiskTable implements Table {
   }
 
   /**
-   * Where rows of namespaces will lie that do not exist yet: a transaction may create one, and read
-   * it.
+   * The range where new namespaces will have their rows. A transaction may create one and read it.
    */
   get rangeOfNew(): RowRange {
     return { from: `s${numberPart(this.#newest + 1)}`, before: 't', limit: 1 };
   }
 
-  #found(namespace: Namespace, key: string, facts: Facts, bytes: Uint8Array | null): DiskEntry {
-    this.#last = new DiskEntry(this.#rows, this.#kept, namespace, key, facts, bytes);
+  #setLast(
+    namespace: Namespace,
+    key: string,
+    metadata: Metadata,
+    bytes: Uint8Array | null,
+  ): DiskEntry {
+    this.#last = new DiskEntry(this.#rows, this.#cache, namespace, key, metadata, bytes);
     return this.#last;
   }
 
@@ -359,21 +374,21 @@ export class DiskTable implements Table {
     if (old !== null && !isChanged) this.#deletePages(row, old);
     if (pages === null) return;
     this.#rows.put(row, value, bytes);
-    for (const place of isChanged ? pages.changed : Array(pages.count).keys()) {
-      const bytes = pages.page(place);
-      if (bytes !== null) this.#rows.put(prefix + numberPart(place), bytes);
+    for (const index of isChanged ? pages.changed : Array(pages.count).keys()) {
+      const bytes = pages.page(index);
+      if (bytes !== null) this.#rows.put(prefix + numberPart(index), bytes);
     }
   }
 
   #deletePages(row: string, { count }: Pages): void {
     this.#rows.delete(row);
-    for (let place = 0; place < count; place += 1) {
-      this.#rows.delete(row + AFTER_TEXT + numberPart(place));
+    for (let index = 0; index < count; index += 1) {
+      this.#rows.delete(row + AFTER_TEXT + numberPart(index));
     }
   }
 
   /** Changes the list of keys that have the hash of `key`: nearly always this key alone. */
-  #changeHashed(
+  #updateHashIndex(
     namespace: Namespace,
     key: string,
     change: (keys: readonly string[]) => readonly string[],
@@ -392,7 +407,7 @@ export class DiskTable implements Table {
   }
 
   /** Adds an entry to the sums (1), or subtracts it (-1). */
-  #account(namespace: Namespace, { hi, lo, size }: Facts, sign: 1 | -1): void {
+  #account(namespace: Namespace, { hi, lo, size }: Metadata, sign: 1 | -1): void {
     namespace.count += sign;
     namespace.hi = (namespace.hi + sign * hi) | 0;
     namespace.lo = (namespace.lo + sign * lo) | 0;
@@ -409,7 +424,7 @@ export class DiskTable implements Table {
     const saved = this.#rows.get(namespaceRow(name));
     if (saved === undefined) return undefined;
     const [number, count, hi, lo, size] = decodeOrThrow(saved) as SavedNamespace;
-    return this.#keep({ name, number, ...seedOf(name), count, hi, lo, size, isSaved: true });
+    return this.#remember({ name, number, ...seedOf(name), count, hi, lo, size, isSaved: true });
   }
 
   #create(name: string): Namespace {
@@ -417,10 +432,10 @@ export class DiskTable implements Table {
     const number = numberPart(this.#newest);
     this.#rows.put(`s${number}`, encode(name));
     const sums = { count: 0, hi: 0, lo: 0, size: 0 };
-    return this.#keep({ name, number, ...seedOf(name), ...sums, isSaved: false });
+    return this.#remember({ name, number, ...seedOf(name), ...sums, isSaved: false });
   }
 
-  #keep(namespace: Namespace): Namespace {
+  #remember(namespace: Namespace): Namespace {
     const [oldest] = this.#namespaces.values();
     if (this.#namespaces.size >= this.#policy.namespaces) {
       this.#save(oldest!);
@@ -459,8 +474,8 @@ function sizeOf(key: string, { bytes, pages }: Pick<StoredEntry, 'bytes' | 'page
   return ENTRY_OVERHEAD + 2 * key.length + bytes.length + (pages?.sums.size ?? 0);
 }
 
-/** The row in which an earlier layout has hash and size. */
-function olderRow({ number }: Namespace, key: string): string {
+/** The row in which a legacy layout has hash and size. */
+function legacyRow({ number }: Namespace, key: string): string {
   return `s${number}f${textPart(key)}`;
 }
 

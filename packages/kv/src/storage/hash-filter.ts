@@ -1,13 +1,12 @@
 /**
- * A Bloom filter for hashes of 32 bits, of at most 16 MiB. The bits of a hash lie in one word, so
- * that a test waits for the memory once. With 10 million hashes, it takes less than 2 % of others
- * for known.
+ * A Bloom filter of at most 16 MiB for 32-bit hashes. All bits of a hash are in one word, so a test
+ * costs one cache miss. With 10 million hashes, under 2% of tests are false positives.
  */
 export class HashFilter {
-  /** By the 12 highest bits of the hash. */
+  /** Parts of the filter, by the top 12 bits of the hash. */
   readonly #parts = new Map<number, Int32Array>();
 
-  /** False: it was never added. */
+  /** Whether the hash may have been added. False is certain. */
   mayHave(hash: number): boolean {
     const word = this.#parts.get(hash >>> 20)?.[wordOf(hash)] ?? 0;
     return (bitsOf(hash) & ~word) === 0;

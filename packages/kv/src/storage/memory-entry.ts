@@ -1,4 +1,4 @@
-/** Entries of the table in memory, and what they take there. */
+/** Entries of the table in memory, and estimates of their size. */
 import type { Entry, HashedKey, Seed } from './table.ts';
 
 export interface Namespace extends Seed {
@@ -33,11 +33,11 @@ export interface MemoryEntry extends Entry {
    * `isLive`.
    */
   live: boolean;
-  /** Null: the key does not expire. */
+  /** Its item in the expiry queue, or null if the key does not expire. */
   deadline: Deadline | null;
 }
 
-/** A place in the expiry queue, which may outlive the entry. */
+/** An item of the expiry queue, which may outlive the entry. */
 export interface Deadline {
   readonly expires: number;
   /** Null once the entry was replaced. */

@@ -1,5 +1,7 @@
 /**
- * The table in memory: a Map for each namespace.
+ * The table in memory: a Map for each namespace, so that a write is one Map operation. Scans and
+ * cursors sort a namespace's keys again after any key was added or removed, which is slow for large
+ * namespaces that change all the time.
  *
  * Apart from `live` and `deadline`, an entry never changes: a put creates a new one. So freezing a
  * version costs nothing: it walks the live maps and takes the entries that are older than itself,
@@ -68,10 +70,11 @@ export class MemoryTable implements Table {
     const old = namespace.entries.get(key);
     if (old === undefined) forgetOrder(namespace);
     else this.#displace(old);
+
     const hash = hashOfEntry(namespace, key, content, revision, expires);
     const entry: MemoryEntry = {
       namespace,
-      // The old text has left the young generation already.
+      // Reuses the old string, which has already left V8's young generation.
       key: old?.key ?? key,
       type,
       bytes,
@@ -85,6 +88,7 @@ export class MemoryTable implements Table {
       live: true,
       deadline: null,
     };
+
     namespace.entries.set(key, entry);
     this.#account(entry, 1);
     if (expires !== NEVER) this.#expiry.add(entry);
@@ -110,7 +114,7 @@ export class MemoryTable implements Table {
     this.#size -= namespace.size;
     this.#heapBytes -= namespace.heapBytes;
     for (const version of this.#versions) version.dropped(namespace);
-    this.#expiry.shed();
+    this.#expiry.scheduleCleanup();
     return namespace.entries.size;
   }
 
@@ -124,7 +128,7 @@ export class MemoryTable implements Table {
     namespace.sorted ??= [...namespace.entries.keys()].sort();
     const { entries, sorted } = namespace;
     const from = after !== null && after > prefix ? after : prefix;
-    let at = firstFrom(sorted.length, (place) => sorted[place]! < from);
+    let at = firstFrom(sorted.length, (i) => sorted[i]! < from);
     if (sorted[at] === after) at += 1;
     for (; at < sorted.length && sorted[at]!.startsWith(prefix); at += 1) {
       yield entries.get(sorted[at]!)!;
@@ -138,7 +142,7 @@ export class MemoryTable implements Table {
       .map((key) => ({ key, hash: hashOfKey(key) }))
       .sort((a, b) => a.hash - b.hash || (a.key < b.key ? -1 : 1));
     const { hashed } = namespace;
-    let at = firstFrom(hashed.length, (place) => hashed[place]!.hash < cursor);
+    let at = firstFrom(hashed.length, (i) => hashed[i]!.hash < cursor);
     for (; at < hashed.length; at += 1) yield hashed[at]!;
   }
 

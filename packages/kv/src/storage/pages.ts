@@ -1,5 +1,5 @@
 /**
- * Long byte arrays that change in a few places at a time, for sketches. They are immutable and
+ * Long byte arrays that change in a few bytes at a time, for sketches. They are immutable and
  * consist of pages that versions share, so that one changed byte copies a page and not megabytes.
  * Pages of zeros take no memory. The digest is a sum over pages, updated with each change, so equal
  * bytes have equal digests whatever their history.
@@ -16,12 +16,12 @@ interface Page {
 
 const hash = new Hash64();
 
-function pageOf(bytes: Uint8Array, place: number): Page {
-  hash.reset().word(place).bytes(bytes);
+function pageOf(bytes: Uint8Array, index: number): Page {
+  hash.reset().word(index).bytes(bytes);
   return { bytes, hi: hash.hi | 0, lo: hash.lo | 0 };
 }
 
-const NO_PLACES: ReadonlySet<number> = new Set();
+const NO_INDEXES: ReadonlySet<number> = new Set();
 
 /** Sums over all pages. */
 interface Sums {
@@ -32,10 +32,10 @@ interface Sums {
 
 /** Pages on disk, which are read when they are needed. */
 export interface StoredPages {
-  /** What the keys of their rows begin with. */
+  /** The common prefix of their row keys. */
   readonly prefix: string;
   /** Returns null for a page of zeros. */
-  read(place: number): Uint8Array | null;
+  read(index: number): Uint8Array | null;
 }
 
 export class Pages {
@@ -43,11 +43,9 @@ export class Pages {
   /** Null stands for a page of zeros, undefined for one that was not read yet. */
   readonly #pages: (Page | null | undefined)[];
   readonly sums: Sums;
-  /**
-   * The pages from which this version was made, and the places where it differs. Null: all pages
-   * are in memory.
-   */
+  /** The pages on disk that this version derives from, or null if all pages are in memory. */
   readonly stored: StoredPages | null;
+  /** Indexes of the pages that differ from those on disk. */
   readonly changed: ReadonlySet<number>;
 
   private constructor(
@@ -55,7 +53,7 @@ export class Pages {
     pages: (Page | null | undefined)[],
     sums: Sums,
     stored: StoredPages | null = null,
-    changed = NO_PLACES,
+    changed = NO_INDEXES,
   ) {
     this.length = length;
     this.#pages = pages;
@@ -77,15 +75,15 @@ export class Pages {
    * Restores an array from the results of `page`, in order. Throws if they do not fit the length.
    */
   static from(length: number, pages: readonly unknown[]): Pages {
-    if (pages.length !== pagesIn(length)) throw new Error('pages: their number is not right');
+    if (pages.length !== pagesIn(length)) throw new Error('pages: wrong number of pages');
     const restored = new Map<number, Uint8Array>();
-    pages.forEach((bytes, place) => {
+    pages.forEach((bytes, index) => {
       if (bytes === null) return;
-      const expected = Math.min(PAGE_BYTES, length - place * PAGE_BYTES);
+      const expected = Math.min(PAGE_BYTES, length - index * PAGE_BYTES);
       if (!(bytes instanceof Uint8Array) || bytes.length !== expected) {
-        throw new Error('pages: one is malformed');
+        throw new Error('pages: a page is malformed');
       }
-      restored.set(place, bytes);
+      restored.set(index, bytes);
     });
     return Pages.zeros(length).replaced(length, restored);
   }
@@ -95,8 +93,8 @@ export class Pages {
   }
 
   /** The bytes of one page, read-only; null for a page of zeros. */
-  page(place: number): Uint8Array | null {
-    return this.#at(place)?.bytes ?? null;
+  page(index: number): Uint8Array | null {
+    return this.#at(index)?.bytes ?? null;
   }
 
   get(at: number): number {
@@ -113,26 +111,29 @@ export class Pages {
    */
   replaced(length: number, changed: ReadonlyMap<number, Uint8Array>): Pages {
     const pages = this.#pages.slice();
-    for (let place = pages.length; place < pagesIn(length); place += 1) pages.push(null);
+    for (let index = pages.length; index < pagesIn(length); index += 1) pages.push(null);
+
     let { hi, lo, size } = this.sums;
-    for (const [place, bytes] of changed) {
-      const [old, page] = [this.#at(place), pageOf(bytes, place)];
-      pages[place] = page;
+    for (const [index, bytes] of changed) {
+      const [old, page] = [this.#at(index), pageOf(bytes, index)];
+      pages[index] = page;
       hi = (hi + page.hi - (old?.hi ?? 0)) | 0;
       lo = (lo + page.lo - (old?.lo ?? 0)) | 0;
       size += bytes.length - (old?.bytes.length ?? 0);
     }
-    const places = this.stored === null ? NO_PLACES : new Set([...this.changed, ...changed.keys()]);
-    return new Pages(length, pages, { hi, lo, size }, this.stored, places);
+
+    const indexes =
+      this.stored === null ? NO_INDEXES : new Set([...this.changed, ...changed.keys()]);
+    return new Pages(length, pages, { hi, lo, size }, this.stored, indexes);
   }
 
-  #at(place: number): Page | null {
-    const known = this.#pages[place];
+  #at(index: number): Page | null {
+    const known = this.#pages[index];
     if (known !== undefined) return known;
-    if (this.stored === null || place >= this.count) return null;
-    const bytes = this.stored.read(place);
-    const page = bytes === null ? null : pageOf(bytes, place);
-    this.#pages[place] = page;
+    if (this.stored === null || index >= this.count) return null;
+    const bytes = this.stored.read(index);
+    const page = bytes === null ? null : pageOf(bytes, index);
+    this.#pages[index] = page;
     return page;
   }
 }
@@ -170,8 +171,8 @@ export class PagesDraft {
   }
 
   set(at: number, value: number): void {
-    const place = Math.floor(at / PAGE_BYTES);
-    const bytes = this.#changed.get(place) ?? this.#open(place);
+    const index = Math.floor(at / PAGE_BYTES);
+    const bytes = this.#changed.get(index) ?? this.#open(index);
     bytes[at % PAGE_BYTES] = value;
   }
 
@@ -179,11 +180,11 @@ export class PagesDraft {
     return this.isChanged ? this.#from.replaced(this.#length, this.#changed) : this.#from;
   }
 
-  #open(place: number): Uint8Array {
-    const bytes = new Uint8Array(Math.min(PAGE_BYTES, this.#length - place * PAGE_BYTES));
-    const old = this.#from.page(place);
+  #open(index: number): Uint8Array {
+    const bytes = new Uint8Array(Math.min(PAGE_BYTES, this.#length - index * PAGE_BYTES));
+    const old = this.#from.page(index);
     if (old !== null) bytes.set(old);
-    this.#changed.set(place, bytes);
+    this.#changed.set(index, bytes);
     return bytes;
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Parts of the keys of rows. Rows are ordered by the bytes of their keys; numbers and texts are
- * written here so that this is their own order, and so that none is the beginning of another
- * number.
+ * Order-preserving encodings for the parts of row keys. Rows sort by the bytes of their keys, so
+ * numbers and texts are encoded to sort in their natural order. No encoded number is a prefix of
+ * another.
  */
 
-/** An integer from 0 on: the number of its bytes, then the bytes. */
+/** Encodes a non-negative integer: its length in bytes, then its bytes. */
 export function numberPart(value: number): string {
   let bytes = '';
   for (let rest = value; rest > 0; rest = Math.floor(rest / 256)) {
@@ -25,21 +25,20 @@ export function numberAt(row: string, from: number): number {
   return value;
 }
 
-/**
- * No text contains these bytes; after a text, they come before any other text that begins with it.
- */
+/** Terminates a text. No text contains these bytes, and they sort before any continuation of it. */
 export const AFTER_TEXT = '\0\0';
 /** Comes after all texts. */
 export const LAST = '\xff';
 
 /**
- * A text in the order of its UTF-16 units: each unit as UTF-8 writes a code point, and zero as 00
- * 01. Texts in ASCII, nearly all keys, are their own parts.
+ * Encodes a text so that it sorts by its UTF-16 units: each unit like a code point in UTF-8, and
+ * zero as 00 01. ASCII texts, which nearly all keys are, stay as they are.
  */
 export function textPart(text: string): string {
   let at = 0;
   while (at < text.length && isPlain(text.charCodeAt(at))) at += 1;
   if (at === text.length) return text;
+
   let part = text.slice(0, at);
   for (; at < text.length; at += 1) {
     const unit = text.charCodeAt(at);

@@ -25,13 +25,13 @@ export const CHUNK_BYTES = 64 * 1024;
 const CHUNK_ROWS = 512;
 
 /**
- * A class and not a generator: a generator that is never started cannot be ended, and changes would
- * be recorded for it for ever.
+ * Yields the chunks of a snapshot. It is a class because a generator that was never started cannot
+ * be ended, and changes would be recorded for it forever.
  */
 export class ChunkIterator implements Iterator<unknown> {
   readonly #version: Iterator<Entry>;
   readonly #chunkBytes: number;
-  #begun = false;
+  #hasStarted = false;
   /** Pages that did not fit into the previous chunk. */
   #pages: Pages | null = null;
   #nextPage = 0;
@@ -42,10 +42,11 @@ export class ChunkIterator implements Iterator<unknown> {
   }
 
   next(): IteratorResult<unknown, undefined> {
-    if (!this.#begun) {
-      this.#begun = true;
+    if (!this.#hasStarted) {
+      this.#hasStarted = true;
       return { done: false, value: FIRST_CHUNK };
     }
+
     const rows: unknown[] = [];
     let bytes = 0;
     while (rows.length < CHUNK_ROWS && bytes < this.#chunkBytes) {
@@ -72,12 +73,12 @@ export class ChunkIterator implements Iterator<unknown> {
     return { done: true, value: undefined };
   }
 
-  #takePages(pages: Pages, room: number): (Uint8Array | null)[] {
+  #takePages(pages: Pages, maxBytes: number): (Uint8Array | null)[] {
     const taken: (Uint8Array | null)[] = [];
     do {
       taken.push(pages.page(this.#nextPage));
       this.#nextPage += 1;
-    } while (taken.length * PAGE_BYTES < room && this.#nextPage < pages.count);
+    } while (taken.length * PAGE_BYTES < maxBytes && this.#nextPage < pages.count);
     if (this.#nextPage === pages.count) this.#pages = null;
     return taken;
   }
@@ -112,29 +113,29 @@ export function heapBytesOfChunk(chunk: unknown): number {
 }
 
 function assertHeader([name, format]: readonly unknown[]): void {
-  if (name !== 'seedraft-kv') throw new Error('this is no kv snapshot');
+  if (name !== 'seedraft-kv') throw new Error('this is not a kv snapshot');
   if (format !== 1 && format !== FORMAT) {
     throw new Error(`kv snapshot of format ${format}; this version reads up to ${FORMAT}`);
   }
 }
 
-interface Restored {
+interface ParsedRow {
   readonly namespace: string;
   readonly key: string;
   readonly bytes: Uint8Array;
   readonly revision: number;
   readonly expires: number;
   readonly type: KvType;
-  /** Length of its pages in bytes; null: it has none. */
+  /** Length of its pages in bytes, or null if it has none. */
   readonly length: number | null;
 }
 
 /** Fills an empty table with the chunks of a snapshot. Throws if they are malformed. */
 export class Restorer {
   readonly #table: Table;
-  #begun = false;
+  #hasStarted = false;
   /** The row whose pages are not complete yet. */
-  #open: Restored | null = null;
+  #open: ParsedRow | null = null;
   #pages: unknown[] = [];
 
   constructor(table: Table) {
@@ -142,14 +143,14 @@ export class Restorer {
   }
 
   take(chunk: unknown): void {
-    if (!Array.isArray(chunk)) throw new Error('a kv snapshot has a chunk that is no list');
-    if (this.#begun) for (const row of chunk) this.#takeRow(row);
+    if (!Array.isArray(chunk)) throw new Error('a kv snapshot has a chunk that is not a list');
+    if (this.#hasStarted) for (const row of chunk) this.#takeRow(row);
     else assertHeader(chunk);
-    this.#begun = true;
+    this.#hasStarted = true;
   }
 
   end(): void {
-    if (!this.#begun) throw new Error('a kv snapshot without a first chunk');
+    if (!this.#hasStarted) throw new Error('a kv snapshot without a first chunk');
     this.#close();
   }
 
@@ -158,7 +159,7 @@ export class Restorer {
     if (row.length === 1 && this.#open !== null) this.#takePages(row[0]);
     else {
       this.#close();
-      this.#open = restored(row);
+      this.#open = parseRow(row);
       if (row.length === 8) this.#takePages(row[7]);
     }
   }
@@ -182,7 +183,7 @@ export class Restorer {
   }
 }
 
-function restored(row: readonly unknown[]): Restored {
+function parseRow(row: readonly unknown[]): ParsedRow {
   const [namespace, key, bytes, revision, expires, type = 'value', length = null] = row;
   if (
     typeof namespace !== 'string' ||

@@ -1,7 +1,9 @@
 /**
- * The table of all keys. It lies in memory (memory-table.ts) or on disk (disk-table.ts); both give
- * the same answers and the same digests, which are sums of the hashes of all entries: independent
- * of order and history, and updated by subtraction when an entry is removed.
+ * The table of all keys, in memory (memory-table.ts) or on disk (disk-table.ts). All data types
+ * share it, so expiry, deletion, watches, revisions and snapshots exist once. Both tables give the
+ * same answers and the same digest. The digest is the sum of all entries' hashes: it is independent
+ * of order and history and takes constant time to update, but does not show where two members
+ * differ.
  */
 import { type Digest, Hash64 } from 'seedraft/codec';
 import type { KvType } from '../contract/command.ts';
@@ -52,13 +54,14 @@ export interface Table {
   drop(namespace: string): number;
   count(namespace: string): number;
   /**
-   * The entries that begin with `prefix` and come after the key `after`, in order of UTF-16 units:
-   * at least `limit` and one more, if there are.
+   * The entries that begin with `prefix` and come after the key `after`, in order of UTF-16 units.
+   * Yields at least `limit + 1` if that many exist.
    */
   inOrder(namespace: string, prefix: string, after: string | null, limit: number): Iterable<Entry>;
   /**
-   * The keys in order of their hashes, from the hash `cursor` on: those of at least `limit` hashes
-   * and one more, if there are.
+   * The keys in order of their hashes, from the hash `cursor` on. Yields the keys of at least
+   * `limit + 1` hashes if that many exist. Insertion order would differ on a member that was
+   * restored from a snapshot.
    */
   byHash(namespace: string, cursor: number, limit: number): Iterable<HashedKey>;
   /**
@@ -74,7 +77,7 @@ export interface Seed {
   readonly seedLo: number;
 }
 
-/** Their numbers mark entries in the digest and on disk. */
+/** The index in this list identifies a type in the digest and on disk. */
 export const TYPES: readonly KvType[] = ['value', 'ring', 'hyperloglog', 'bloom'];
 
 const hash = new Hash64();
@@ -88,7 +91,7 @@ export function hashOfKey(key: string): number {
   return hash.reset().text(key).lo;
 }
 
-/** The result is valid until the next hash is computed. */
+/** Hashes an entry. The result is valid until the next hash is computed. */
 export function hashOfEntry(
   { seedHi, seedLo }: Seed,
   key: string,

@@ -1,5 +1,5 @@
 /**
- * Bloom filters (Bloom, 1970): they tell whether an element may have been added, or certainly was
+ * Bloom filters (Bloom, 1970): they report whether an element may have been added, or certainly was
  * not, with a chosen rate of false positives. Filters that grow consist of layers (Almeida et al.,
  * "Scalable Bloom Filters", 2007): each layer is twice as large as the one before and has half its
  * error, so that all together stay below the chosen rate.
@@ -57,7 +57,7 @@ export function emptyBloom(options: BloomOptions): Content {
 }
 
 /**
- * Adds elements, and tells for each whether it was new. Throws a Refusal (FULL), and changes
+ * Adds elements, and returns for each whether it was new. Throws a Refusal (FULL), and changes
  * nothing, if one does not fit.
  */
 export function addToBloom(
@@ -66,10 +66,11 @@ export function addToBloom(
 ): { readonly content: Content; readonly added: readonly boolean[] } {
   const filter = filterOf(content);
   const hashes = elements.map(hashOf);
+
   let draft = content.pages!.edit();
   const added: boolean[] = [];
   for (const hash of hashes) {
-    const isNew = !filter.layers.some((layer) => holds(draft, layer, hash));
+    const isNew = !filter.layers.some((layer) => contains(draft, layer, hash));
     added.push(isNew);
     if (!isNew) continue;
     if (isFull(filter.layers.at(-1)!)) {
@@ -84,12 +85,12 @@ export function addToBloom(
   return { content: added.includes(true) ? contentOf(filter, draft.done()) : content, added };
 }
 
-/** Tells for each element whether the filter may contain it. */
+/** Returns for each element whether the filter may contain it. */
 export function bloomHas(content: Content, elements: readonly KvElement[]): boolean[] {
   const { layers } = filterOf(content);
   return elements.map((element) => {
     const hash = hashOf(element);
-    return layers.some((layer) => holds(content.pages!, layer, hash));
+    return layers.some((layer) => contains(content.pages!, layer, hash));
   });
 }
 
@@ -178,6 +179,7 @@ function merge({ options, layers }: Filter, pages: Pages, other: Content): Pages
       'only filters that were reserved alike, and fixed, can be merged',
     );
   }
+
   const [mine, layer] = [layers[0]!, theirs.layers[0]!];
   const draft = pages.edit();
   mine.set += unite(draft, other.pages!, layer);
@@ -193,14 +195,14 @@ function merge({ options, layers }: Filter, pages: Pages, other: Content): Pages
 }
 
 /**
- * Upper estimate of the elements in a union, whose bits `mine` already holds. Elements that both
- * had must not count twice, or a filter that is merged repeatedly would become full. At its
- * capacity, half of a filter's bits are set; the fewer are set, the more bits each element sets. So
- * the elements are at most the same share of the capacity as the set bits are of that half.
+ * Upper estimate of the elements in a union, whose bits `mine` already holds. It follows from the
+ * bits, since common elements must not count twice, or repeated merges would fill a filter. At
+ * capacity half of the bits are set, and early elements set more new bits than late ones. So
+ * elements / capacity is at most set bits / (bits / 2).
  */
 function unitedItems(mine: Layer, other: Layer): number {
-  const shown = Math.ceil((2 * mine.set * mine.capacity) / mine.bits);
-  return Math.max(mine.items, other.items, Math.min(mine.items + other.items, shown));
+  const estimate = Math.ceil((2 * mine.set * mine.capacity) / mine.bits);
+  return Math.max(mine.items, other.items, Math.min(mine.items + other.items, estimate));
 }
 
 /** Merges all bits of a layer, and returns how many were not set before. */
@@ -239,7 +241,7 @@ function bitOf({ hi, lo }: Digest, i: number, bits: number): number {
   return Math.floor(((x >>> 0) * bits) / 0x1_0000_0000);
 }
 
-function holds(from: Bits, { hashes, bits, offset }: Layer, hash: Digest): boolean {
+function contains(from: Bits, { hashes, bits, offset }: Layer, hash: Digest): boolean {
   for (let i = 0; i < hashes; i += 1) {
     const bit = bitOf(hash, i, bits);
     if ((from.get(offset + (bit >>> 3)) & (1 << (bit & 7))) === 0) return false;

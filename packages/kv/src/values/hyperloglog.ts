@@ -5,10 +5,10 @@
  * roots, so the estimate is the same on every engine.
  *
  * There are 2^14 registers and a 64-bit hash: 14 bits select a register, which keeps the longest
- * run of leading zeros (plus one) in the other
- * 50. The standard error is 1.04 / sqrt(2^14) = 0.81 %. Few registers are stored as a sorted list,
- *     many as pages with one byte each. The choice depends on the registers alone, so that equal
- *     sets have equal bytes whatever their history.
+ * run of leading zeros (plus one) in the remaining 50 bits. The standard error is 1.04 / sqrt(2^14)
+ * = 0.81%. A sparse sketch is stored as a sorted list, a dense one as pages with one byte per
+ * register. The choice depends on the registers alone, so equal sets have equal bytes whatever
+ * their history.
  */
 import type { KvElement } from '../contract/command.ts';
 import { Pages } from '../storage/pages.ts';
@@ -19,7 +19,7 @@ const INDEX_BITS = 14;
 const REGISTERS = 1 << INDEX_BITS;
 /** Bits of the hash that remain after the register is selected; a rank is at most one more. */
 const RANK_BITS = 64 - INDEX_BITS;
-/** Most registers that are stored as a list: 3 KiB. */
+/** Maximum number of registers that are stored as a list: 3 KiB. */
 const MAX_LISTED = 1024;
 /** A record is 24 bits: register << 8 | rank. */
 const RECORD_BYTES = 3;
@@ -30,7 +30,7 @@ const NO_BYTES = new Uint8Array(0);
 
 export const EMPTY_HLL: Content = { type: 'hyperloglog', bytes: NO_BYTES, pages: null };
 
-/** Returns the same object if nothing changed. */
+/** Adds elements. Returns the same object if nothing changed. */
 export function addToHll(content: Content, elements: readonly KvElement[]): Content {
   const raised = new Map<number, number>();
   const current = registersOf(content);

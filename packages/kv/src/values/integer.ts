@@ -6,8 +6,8 @@
 import { asciiDecode } from 'seedraft/codec';
 import type { KvValue } from '../contract/command.ts';
 
-const LEAST = -0x8000_0000_0000_0000n;
-const MOST = 0x7fff_ffff_ffff_ffffn;
+const INT64_MIN = -0x8000_0000_0000_0000n;
+const INT64_MAX = 0x7fff_ffff_ffff_ffffn;
 /** Plain decimal: no plus sign, leading zeros or minus zero. */
 const DECIMAL = /^(?:0|-?[1-9][0-9]{0,18})$/;
 
@@ -29,11 +29,11 @@ export function isInteger64(value: unknown): boolean {
 /** The sum; null if it does not fit into 64 bits. */
 export function sumOf(left: bigint, right: bigint): bigint | null {
   const sum = left + right;
-  return sum < LEAST || sum > MOST ? null : sum;
+  return sum < INT64_MIN || sum > INT64_MAX ? null : sum;
 }
 
 /**
- * Converts the sum to the type of `like` (null: the key was absent). A number that a double cannot
+ * Converts the sum to the type of `like` (null for an absent key). A number that a double cannot
  * hold exactly becomes a text.
  */
 export function storedAs(like: KvValue, sum: bigint): KvValue {
@@ -47,5 +47,5 @@ export function storedAs(like: KvValue, sum: bigint): KvValue {
 function parsed(text: string): bigint | null {
   if (!DECIMAL.test(text)) return null;
   const integer = BigInt(text);
-  return integer < LEAST || integer > MOST ? null : integer;
+  return integer < INT64_MIN || integer > INT64_MAX ? null : integer;
 }

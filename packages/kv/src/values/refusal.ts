@@ -2,8 +2,8 @@
  * Refusal of a command: code anywhere in this package throws a Refusal before it changes anything,
  * and `KvMachine` turns it into an answer.
  *
- * Sessions remember answers, so each sentence is part of the replicated state. If one version
- * changes a sentence, members of different versions get different digests. So a new wording needs a
+ * Sessions remember answers, so each message is part of the replicated state. If one version
+ * rewords a message, members of different versions get different digests. So a new wording needs a
  * feature level (replica's levels.ts); test/released/state.system.test.ts fails without one.
  */
 import type { KvType } from '../contract/command.ts';
@@ -24,7 +24,7 @@ export class Refusal extends Error {
   }
 }
 
-const HOLDS: Readonly<Record<KvType, string>> = {
+const TYPE_NAMES: Readonly<Record<KvType, string>> = {
   value: 'a plain value',
   ring: 'a ring',
   hyperloglog: 'a HyperLogLog',
@@ -36,6 +36,6 @@ export function assertType({ type }: Content, wanted: KvType): void {
   if (type === wanted) return;
   throw new Refusal(
     'WRONG_TYPE',
-    `the key holds ${HOLDS[type]}, and this is for ${HOLDS[wanted]}: use another key, or delete this one first`,
+    `the key holds ${TYPE_NAMES[type]}, and this is for ${TYPE_NAMES[wanted]}: use another key, or delete this one first`,
   );
 }

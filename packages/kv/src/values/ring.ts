@@ -55,8 +55,8 @@ function continuous({ size }: KvRing, ids: readonly string[]): Placement {
   const placement: Placement = new Map();
   const [least, more] = [Math.floor(size / ids.length), size % ids.length];
   let vnode = 0;
-  ids.forEach((id, place) => {
-    const count = least + (place < more ? 1 : 0);
+  ids.forEach((id, position) => {
+    const count = least + (position < more ? 1 : 0);
     placement.set(
       id,
       Array.from({ length: count }, (_, i) => vnode + i),
@@ -67,9 +67,8 @@ function continuous({ size }: KvRing, ids: readonly string[]): Placement {
 }
 
 /**
- * The new node, last in `ids`, gets floor(size / n) vnodes, the fewest that are even. Each comes
- * from the node that has the most, the later one of equals; since loads were even before, this
- * keeps them even.
+ * Gives the new node, last in `ids`, floor(size / n) vnodes: the fewest that keep the ring
+ * balanced. Each is taken from the most loaded node, the later one on a tie.
  */
 function addMinimal({ size, nodes }: KvRing, ids: readonly string[]): Placement {
   const newcomer: number[] = [];
@@ -88,19 +87,19 @@ function addMinimal({ size, nodes }: KvRing, ids: readonly string[]): Placement 
 }
 
 /**
- * Only the vnodes of the removed node move, each to the node that has the fewest then, the earlier
- * one of equals.
+ * Moves only the vnodes of the removed node, each to the least loaded node, the earlier one on a
+ * tie.
  */
 function removeMinimal({ nodes }: KvRing, ids: readonly string[]): Placement {
   const staying = new Set(ids);
   const placement: Placement = new Map();
-  let homeless: readonly number[] = [];
+  let orphans: readonly number[] = [];
   for (const { id, vnodes } of nodes) {
     if (staying.has(id)) placement.set(id, [...vnodes]);
-    else homeless = vnodes;
+    else orphans = vnodes;
   }
   if (ids.length === 0) return placement;
-  for (const vnode of homeless) leastLoaded(placement).push(vnode);
+  for (const vnode of orphans) leastLoaded(placement).push(vnode);
   for (const vnodes of placement.values()) vnodes.sort((a, b) => a - b);
   return placement;
 }

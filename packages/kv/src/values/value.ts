@@ -1,17 +1,14 @@
 /**
- * Encodes plain values for the table. Stored values return in answers, which are nested a few
- * levels deeper and are encoded too. So the depth of stored values is limited further than that of
- * the codec.
+ * Encodes plain values for the table. They are stored as canonical bytes: a later change to the
+ * client's object cannot reach the state, equality is a comparison of bytes, and snapshots need no
+ * encoding. Each read decodes the value.
  */
 import { decodeOrThrow, tryEncode, utf8Encode } from 'seedraft/codec';
 import type { KvExpectation, KvValue } from '../contract/command.ts';
 import type { Content, Entry } from '../storage/table.ts';
 import { Refusal } from './refusal.ts';
 
-/**
- * Half of the codec's limit: an item in the result of a transaction in a batch lies some ten levels
- * down.
- */
+/** Half of the codec's limit, because an answer nests a value up to some ten levels deeper. */
 export const MAX_VALUE_DEPTH = 32;
 
 export function contentOf(value: KvValue): Content {

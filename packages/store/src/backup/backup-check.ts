@@ -32,7 +32,7 @@ export interface CheckedBackup {
 
 export interface BackupError {
   readonly code: 'NOT_A_BACKUP' | 'FORMAT_NEWER' | 'BACKUP_DAMAGED';
-  /** Names the backup and the remedy, for people. */
+  /** The message, which names the backup and the remedy. */
   readonly sentence: string;
 }
 
@@ -49,29 +49,29 @@ export class BackupCheck {
   #offset = 0;
   #bytes = 0;
   #about: BackupAbout | null = null;
-  #flaw: BackupError | null = null;
+  #error: BackupError | null = null;
 
   constructor(name: string) {
     this.#name = name;
   }
 
   /**
-   * Checks the next bytes, which are not kept afterwards. Null: no flaw so far. A flaw is final.
+   * Checks the next bytes without keeping them. Returns the first error, which is final, or null.
    */
   push(bytes: Uint8Array): BackupError | null {
     this.#bytes += bytes.length;
     if (bytes.length > 0) this.#parts.push(bytes);
     this.#held += bytes.length;
-    while (this.#flaw === null && this.#held >= this.#wanted) {
-      this.#flaw = this.#take(this.#next());
+    while (this.#error === null && this.#held >= this.#wanted) {
+      this.#error = this.#take(this.#next());
     }
-    return this.#flaw;
+    return this.#error;
   }
 
   /** Called after the last bytes. */
   end(): CheckedBackup | BackupError {
-    if (this.#flaw !== null) return this.#flaw;
-    if (this.#expects === 'magic') return this.#foreign();
+    if (this.#error !== null) return this.#error;
+    if (this.#expects === 'magic') return this.#notABackup();
     if (this.#expects !== 'nothing') return this.#damaged('it ends before its last record');
     const [chunks, places, bytes] = [this.#chunks, this.#places, this.#bytes];
     return { about: this.#about!, chunks, places, bytes };
@@ -80,7 +80,7 @@ export class BackupCheck {
   /** Takes exactly as many bytes as are needed for the next step. */
   #next(): Uint8Array {
     const [first] = this.#parts;
-    const all = this.#parts.length === 1 ? first! : joined(this.#parts, this.#held);
+    const all = this.#parts.length === 1 ? first! : concat(this.#parts, this.#held);
     const rest = all.subarray(this.#wanted);
     this.#parts = rest.length === 0 ? [] : [rest];
     this.#held = rest.length;
@@ -90,7 +90,7 @@ export class BackupCheck {
   #take(bytes: Uint8Array): BackupError | null {
     switch (this.#expects) {
       case 'magic':
-        if (String.fromCharCode(...bytes) !== BACKUP_MAGIC) return this.#foreign();
+        if (String.fromCharCode(...bytes) !== BACKUP_MAGIC) return this.#notABackup();
         this.#offset = bytes.length;
         return this.#expect('length', BACKUP_LENGTH_BYTES);
       case 'length': {
@@ -120,8 +120,10 @@ export class BackupCheck {
       return { code: 'FORMAT_NEWER', sentence };
     }
     if (opened.status === 'damaged') return this.#damaged(`the record ${opened.reason}`);
-    const flaw = this.#admit(opened.record);
-    if (flaw !== null) return this.#damaged(flaw);
+
+    const error = this.#admit(opened.record);
+    if (error !== null) return this.#damaged(error);
+
     const offset = this.#offset + BACKUP_LENGTH_BYTES;
     this.#places.push({ ordinal, offset, length: bytes.length });
     this.#offset = offset + bytes.length;
@@ -129,7 +131,7 @@ export class BackupCheck {
     return isLast ? this.#expect('nothing', 1) : this.#expect('length', BACKUP_LENGTH_BYTES);
   }
 
-  /** Checks that the record may follow those before it; null if so. */
+  /** Checks that the record may follow those before it. Returns the reason if not, or null. */
   #admit(record: BackupRecord): string | null {
     const chunks = this.#chunks;
     if (record.kind === 'header') {
@@ -147,7 +149,7 @@ export class BackupCheck {
     return null;
   }
 
-  #foreign(): BackupError {
+  #notABackup(): BackupError {
     return { code: 'NOT_A_BACKUP', sentence: `${this.#name} is not a backup of seedraft` };
   }
 
@@ -157,7 +159,7 @@ export class BackupCheck {
   }
 }
 
-function joined(parts: readonly Uint8Array[], length: number): Uint8Array {
+function concat(parts: readonly Uint8Array[], length: number): Uint8Array {
   const all = allocate(length);
   let at = 0;
   for (const part of parts) {

@@ -19,8 +19,8 @@ export interface Base {
   /** Last index of the log before the first group; no group holds entries up to here any more. */
   readonly floor: Index;
   /**
-   * The snapshot in force when this base was written; it covers everything up to `floor` and
-   * possibly more. Null only while floor is 0.
+   * The current snapshot when this base was written. It covers at least everything up to `floor`,
+   * and is null only while floor is 0.
    */
   readonly snapshot: SnapshotMetadata | null;
   /** The bootstrap configuration (index 0). */
@@ -41,7 +41,7 @@ export function encodeBase(base: Base): Uint8Array {
   return encodeRecord(baseKey(firstSeq), body, versionFor(snapshot));
 }
 
-/** Null if this is not the tuple of a base. */
+/** Decodes a base. Returns null if the tuple is malformed. */
 export function decodeBase(body: unknown): Base | null {
   return field.readOrNull(() => {
     const [firstSeq, hi, lo, incarnation, floor, snapshot, configuration] = field.tuple(body, 7);

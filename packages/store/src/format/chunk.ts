@@ -63,7 +63,7 @@ export class ChunkIndex {
 
   /** The chunks that overlap [offset, end). */
   covering(offset: number, end: number): ChunkExtent[] {
-    // A snapshot of gigabytes has tens of thousands.
+    // Binary search: a snapshot of gigabytes has tens of thousands of chunks.
     const first = firstFrom(this.extents.length, (at) => endOf(this.extents[at]!) <= offset);
     const after = firstFrom(this.extents.length, (at) => this.extents[at]!.offset < end);
     return this.extents.slice(first, after);

@@ -30,13 +30,13 @@ export interface Engine {
    */
   write(token: number, batch: Batch): void;
   /**
-   * Replaces both copies of one slot in place, with an fsync if `sync`. Ends with
-   * `store.witnessWritten(token)` or `store.witnessFailed(token, code)`.
+   * Writes the tail marker: replaces both copies of one slot in place, with an fsync if `sync`.
+   * Ends with `store.witnessWritten(token)` or `store.witnessFailed(token, code)`.
    */
   writeWitness(token: number, slot: Slot, bytes: Uint8Array, sync: boolean): void;
   /**
-   * Reads the current value of a key from the disk. Ends with `store.valueRead(token, value)`
-   * (null: none) or `store.readFailed(token, code)`.
+   * Reads the current value of a key from the disk. Ends with `store.valueRead(token, value)`, with
+   * null for an absent key, or `store.readFailed(token, code)`.
    */
   read(token: number, key: string): void;
   /**
@@ -58,12 +58,12 @@ export interface FoundRecord extends Put, Place {}
 
 /** Bytes that are missing or differ from those that were written. */
 export interface Defect extends Place {
-  /** Continues a sentence such as "WITNESS, offset 0: ". */
+  /** The rest of a message that begins like "WITNESS, offset 0: ". */
   readonly reason: string;
   /**
-   * `torn`: at the end of the last written bytes, with nothing intact after it. A crash causes
-   * this, and so does damage to the last record; only the witness file tells them apart. `damage`:
-   * cannot be caused by a crash.
+   * A `torn` defect is at the end of the last written bytes, with nothing intact after it. A crash
+   * causes this, and so does damage to the last record; only the tail marker tells them apart.
+   * `damage` cannot be caused by a crash.
    */
   readonly kind: 'torn' | 'damage';
 }
@@ -75,13 +75,13 @@ export interface Scan {
   /** Live records in order of their keys. */
   readonly records: readonly FoundRecord[];
   readonly defects: readonly Defect[];
-  /** The copies in each slot of the witness file; null if the file is missing. */
+  /** The copies in each slot of the tail marker, or null if its file (WITNESS) is missing. */
   readonly witness: readonly [SlotCopies, SlotCopies] | null;
-  /** Neither a witness file nor a database exists. */
+  /** True if neither a tail marker nor a database exists. */
   readonly empty: boolean;
   /**
-   * The engine must not open these files, even if nothing is missing (a damaged MANIFEST): they
-   * must be written again.
+   * True if the engine must not open these files, even if nothing is missing (a damaged MANIFEST):
+   * they must be written again.
    */
   readonly rewrite: boolean;
   /** Start of a torn tail, at which the file must be truncated before the engine opens it. */

@@ -15,7 +15,7 @@ import { isWithoutBytes } from './without-bytes.ts';
 
 /** Changes of the log by a group, in order. */
 export type Step =
-  /** Drops entries from truncateFrom on (0: none), then appends. */
+  /** Drops the entries from truncateFrom on, unless that is 0, then appends. */
   | {
       readonly kind: 'append';
       readonly truncateFrom: Index;
@@ -23,7 +23,7 @@ export type Step =
     }
   /** A received snapshot replaces the whole log. */
   | { readonly kind: 'install'; readonly snapshot: SnapshotMetadata }
-  /** An own snapshot is complete; entries up to compactTo are no longer needed. */
+  /** A local snapshot is complete; entries up to compactTo are no longer needed. */
   | { readonly kind: 'seal'; readonly snapshot: SnapshotMetadata; readonly compactTo: Index };
 
 export interface Group {
@@ -67,7 +67,7 @@ export function hashOfGroup(record: Uint8Array): Digest {
   return hash64(record);
 }
 
-/** Null if this is not the tuple of a group. */
+/** Decodes a group. Returns null if the tuple is malformed. */
 export function decodeGroup(body: unknown): Group | null {
   return field.readOrNull(() => {
     const [seq, hi, lo, incarnation, term, votedFor, lastIndex, repairUntil, steps] = field.tuple(
@@ -87,7 +87,7 @@ export function decodeGroup(body: unknown): Group | null {
 }
 
 /** The first entry whose bytes do not match the checksum of its proposer, or null. */
-export function findSpoiltEntry(steps: readonly Step[]): Entry | null {
+export function findCorruptEntry(steps: readonly Step[]): Entry | null {
   for (const step of steps) {
     if (step.kind !== 'append') continue;
     for (const entry of step.entries) {

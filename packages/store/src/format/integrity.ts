@@ -1,5 +1,5 @@
 /**
- * All comparisons of checksums in this package: of records, witness slots, LevelDB's framing and
+ * All comparisons of checksums in this package: of records, tail markers, LevelDB's framing and
  * blocks, snapshots and entries, and the hashes of the chain. They are in one place so that a
  * planted bug (test/mutants) can disable them all.
  */

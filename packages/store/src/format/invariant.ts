@@ -4,15 +4,15 @@
  */
 
 export class StoreInvariantError extends Error {
-  constructor(sentence: string) {
-    super(`store: ${sentence}`);
+  constructor(message: string) {
+    super(`store: ${message}`);
     this.name = 'StoreInvariantError';
   }
 }
 
 /**
- * `sentence` states the invariant. It is a constant, so that a check that holds builds no string.
+ * `message` states the invariant. It is a constant, so that a check that holds builds no string.
  */
-export function assertStore(condition: boolean, sentence: string): asserts condition {
-  if (!condition) throw new StoreInvariantError(sentence);
+export function assertStore(condition: boolean, message: string): asserts condition {
+  if (!condition) throw new StoreInvariantError(message);
 }

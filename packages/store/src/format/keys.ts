@@ -27,7 +27,7 @@ export type ParsedKey =
   | { readonly kind: 'group' | 'base'; readonly seq: number }
   | { readonly kind: 'chunk'; readonly id: string; readonly offset: number };
 
-/** Null for a key that this package never writes. */
+/** Parses a key. Returns null for one that this package never writes. */
 export function parseKey(key: string): ParsedKey | null {
   const slash = key.lastIndexOf('/');
   const digits = key.slice(slash + 1);
@@ -60,7 +60,7 @@ export function textOfKey(bytes: Uint8Array, length = bytes.length): string | nu
 
 const encoded = new Uint8Array(128);
 
-/** Of the key in UTF-8. The names of rows consist of units below 256. */
+/** The CRC32C of the key in UTF-8, with a fast path for row names, whose units are below 256. */
 export function checksumOfKey(key: string): number {
   if (2 * key.length > encoded.length) return crc32c(bytesOfKey(key));
   let length = 0;

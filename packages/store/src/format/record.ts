@@ -9,8 +9,8 @@ import { isIntact } from './integrity.ts';
 import { checksumOfKey } from './keys.ts';
 
 /**
- * The highest version that can be read. Records that need its features are written in it, all
- * others in the first.
+ * The highest version that can be read. Only records that need its features are written in it; all
+ * others use version 1.
  */
 export const FORMAT_VERSION = 3;
 const FIRST_VERSION = 1;

@@ -1,11 +1,13 @@
 /**
- * The witness file: a small file beside the database that records the end of the chain of groups,
- * after each sync and before its completion is reported. An end marker inside the database would
- * prove nothing, since damage that shortens the chain would remove the marker too; a torn tail and
- * a damaged last record look alike, and only a second file can distinguish them. It has two slots,
- * written in turn, each in two copies, and each copy lies within one sector of its own page. So a
- * write replaces a copy completely or not at all, leaves the other slot unchanged, and cannot be
- * lost as a whole, which would leave an older record that looks valid.
+ * The tail marker: a small file (WITNESS) beside the database that records the end of the chain of
+ * groups. It is written after each sync, before that sync is reported. A torn tail and a damaged
+ * last record look alike, and only a second file can distinguish them: damage that shortens the
+ * chain would also remove a marker inside the database.
+ *
+ * It has two slots, written alternately, each in two copies. Each copy fits one sector of its own
+ * page, so a write replaces a copy completely or not at all, and leaves the other slot unchanged.
+ * With only one copy, a single misdirected write could set back both the marker and the log
+ * unnoticed.
  */
 import { allocate, type Digest, putList, putNumber, putText } from 'seedraft/codec';
 import type { HardState, Index } from 'seedraft/core';
@@ -34,8 +36,8 @@ export interface TailMarker {
   readonly hash: Digest;
   readonly hardState: HardState;
   /**
-   * During a repair, the index that the log must reach again: the groups that say so may be damaged
-   * too.
+   * Last index of the log. During a repair it is the index that the log must reach again, since the
+   * groups that say so may be damaged too.
    */
   readonly lastIndex: Index;
 }
@@ -45,8 +47,8 @@ export type OpenedSlot =
   | Exclude<Opened, { status: 'intact' }>;
 
 /** Exactly SLOT_BYTES: a length (2 bytes, little-endian), a record, zeros. */
-export function encodeTailMarker(witness: TailMarker): Uint8Array {
-  const record = encodeRecordBy('witness', putWitness, witness);
+export function encodeTailMarker(marker: TailMarker): Uint8Array {
+  const record = encodeRecordBy('witness', putTailMarker, marker);
   const slot = allocate(SLOT_BYTES);
   slot[0] = record.length & 0xff;
   slot[1] = record.length >>> 8;
@@ -55,7 +57,7 @@ export function encodeTailMarker(witness: TailMarker): Uint8Array {
 }
 
 /** Written field by field for speed, since it follows every sync. */
-function putWitness({ incarnation, seq, hash, hardState, lastIndex }: TailMarker): void {
+function putTailMarker({ incarnation, seq, hash, hardState, lastIndex }: TailMarker): void {
   putList(7);
   putText(incarnation);
   putNumber(seq);
@@ -69,11 +71,13 @@ function putWitness({ incarnation, seq, hash, hardState, lastIndex }: TailMarker
 export function openTailMarker(slot: Uint8Array): OpenedSlot {
   const length = (slot[0] ?? 0) | ((slot[1] ?? 0) << 8);
   if (length === 0 || 2 + length > slot.length) {
-    return { status: 'damaged', reason: 'holds no witness' };
+    return { status: 'damaged', reason: 'holds no tail marker' };
   }
+
   const opened = openRecord('witness', slot.subarray(2, 2 + length));
   if (opened.status !== 'intact') return opened;
-  const witness = field.readOrNull(() => {
+
+  const marker = field.readOrNull(() => {
     const [incarnation, seq, hi, lo, term, votedFor, lastIndex] = field.tuple(opened.body, 7);
     return {
       incarnation: field.text(incarnation),
@@ -83,7 +87,7 @@ export function openTailMarker(slot: Uint8Array): OpenedSlot {
       lastIndex: field.natural(lastIndex),
     };
   });
-  if (witness === null)
-    return { status: 'damaged', reason: 'does not have the shape of a witness' };
-  return { status: 'intact', witness };
+  if (marker === null)
+    return { status: 'damaged', reason: 'does not have the shape of a tail marker' };
+  return { status: 'intact', witness: marker };
 }

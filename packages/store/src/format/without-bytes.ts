@@ -15,9 +15,9 @@ export function versionFor(snapshot: SnapshotMetadata | null): number | undefine
 }
 
 /**
- * The rows of a directory, if its log knows their state. Rows that were filled from a snapshot bear
- * its id, and are complete before the log names it. `named` are the snapshots in the log: any at
- * that index will do, since an own one may have replaced the received one.
+ * Returns the rows' snapshot if the log knows their state, otherwise null. Rows that were filled
+ * from a snapshot carry its id, and are complete before the log names it. `named` are the snapshots
+ * in the log. Any at that index will do, since a local one may have replaced the received one.
  */
 export function rowsInForce<T extends SnapshotMetadata | null | undefined>(
   rows: T,
@@ -28,7 +28,7 @@ export function rowsInForce<T extends SnapshotMetadata | null | undefined>(
   return isKnown ? rows : null;
 }
 
-/** The member starts from the state in its rows, unless a snapshot has a newer one. */
+/** Makes the member start from the state in its rows, unless a snapshot has a newer one. */
 export function withRows(
   member: RecoveredMember,
   rows: SnapshotMetadata | null | undefined,
@@ -39,8 +39,8 @@ export function withRows(
 }
 
 /**
- * Whether the rows of a directory hold the state that `snapshot` describes, or a later one.
- * Undefined: the rows were not looked at.
+ * Whether the rows hold the state that `snapshot` describes, or a later one. If `rows` is undefined
+ * they were not examined, and are assumed to.
  */
 export function isInRows(
   snapshot: SnapshotMetadata,

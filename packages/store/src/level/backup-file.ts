@@ -1,7 +1,7 @@
 /**
- * Backup files (format: backup.ts). A file gets its name only when it is complete and durable, and
- * replaces another one only if that is asked for. A backup is used only after every byte of it was
- * checked.
+ * Reads and writes backup files (format: backup/backup.ts). A file is written as `FILE.partial`,
+ * and renamed only when it is complete and durable. It replaces another one only on request. A
+ * backup is used only after every byte of it was checked.
  */
 import { closeSync, existsSync, fsyncSync, openSync, readSync, rmSync } from 'node:fs';
 import path from 'node:path';
@@ -49,7 +49,8 @@ export async function writeBackup(
   options: { readonly overwrite: boolean },
 ): Promise<WrittenBackup | Refused> {
   const exists = (): boolean => !options.overwrite && existsSync(file);
-  if (exists()) return taken(file);
+  if (exists()) return fileExists(file);
+
   const unfinished = `${file}.partial`;
   let descriptor = -1;
   try {
@@ -60,9 +61,10 @@ export async function writeBackup(
       writeFully(descriptor, part, fileBytes);
       fileBytes += part.length;
     }
+
     fsyncSync(descriptor);
     // Checked again, since writing may have taken hours.
-    if (exists()) return taken(file);
+    if (exists()) return fileExists(file);
     new DurableFiles().rename(unfinished, path.resolve(file));
     return { outcome: 'ok', fileBytes };
   } catch (thrown) {
@@ -75,7 +77,7 @@ export async function writeBackup(
   }
 }
 
-function taken(file: string): Refused {
+function fileExists(file: string): Refused {
   return refused(
     'FILE_EXISTS',
     `${file} already exists, and a backup is never overwritten: name another file`,
@@ -86,7 +88,7 @@ export function readBackup(file: string): BackupFile | Refused {
   let descriptor = -1;
   try {
     descriptor = openSync(file, 'r');
-    return checked(file, descriptor);
+    return checkBackup(file, descriptor);
   } catch (thrown) {
     return fileRefusalOf(thrown, file);
   } finally {
@@ -96,17 +98,18 @@ export function readBackup(file: string): BackupFile | Refused {
 
 const BLOCK_BYTES = 256 * 1024;
 
-function checked(file: string, descriptor: number): BackupFile | Refused {
+function checkBackup(file: string, descriptor: number): BackupFile | Refused {
   const check = new BackupCheck(file);
   for (let offset = 0; ; ) {
     const block = bytesAt(descriptor, offset, BLOCK_BYTES);
     if (block.length === 0 || check.push(block) !== null) break;
     offset += block.length;
   }
+
   const found = check.end();
   if ('code' in found) return refused(found.code, found.sentence);
   const { about, chunks, places, bytes } = found;
-  // The first place is the header.
+  // The first record is the header.
   const readChunk = (at: number): Uint8Array => readAgain(file, places[at + 1]!);
   return { outcome: 'ok', file, fileBytes: bytes, about, chunks, readChunk };
 }

@@ -1,6 +1,6 @@
 /**
- * The contents of rows in files, each named by the place of its first byte (14 hex digits). Bytes
- * are only added at the end, and whole files are deleted at the beginning.
+ * The files of the value log, each named by the offset of its first byte (14 hex digits). Bytes are
+ * appended at the end, and whole files are deleted from the beginning.
  */
 import {
   close,
@@ -16,22 +16,22 @@ import {
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { allocate, firstFrom } from 'seedraft/codec';
-import { joinedPlaces } from '../rows/coalesce-reads.ts';
+import { coalesceReads } from '../rows/coalesce-reads.ts';
 import { lengthOfWhole, type Place } from '../rows/sealed-row.ts';
 import type { Space } from '../rows/value-log.ts';
 import { DirectoryNames } from './directory-names.ts';
 import type { DurableFiles } from './files.ts';
 
 const NAME = /^[0-9a-f]{14}$/;
-/** A file that has more gets no further writes. */
+/** A file larger than this gets no further writes. */
 const FILE_BYTES = 32 << 20;
-/** Bytes that are verified at once. */
+/** Bytes that one step of `verify` checks. */
 const VERIFIED_BYTES = 1 << 20;
-/** How long contents of a page may be read at once, before the rest is left to other threads. */
+/** Time budget for reading a page's contents synchronously; the rest goes to the thread pool. */
 const READ_NOW_MS = 2;
 /**
- * A read that takes longer has waited for the disk. Then none is made at once for so long, since
- * the member does nothing else meanwhile.
+ * A read slower than this has missed the system's cache. Synchronous reads then stop for COLD_MS,
+ * since they block the member.
  */
 const CACHED_READ_MS = 0.5;
 const COLD_MS = 100;
@@ -40,13 +40,13 @@ const writeAt = promisify(write);
 const syncData = promisify(fdatasync);
 const closeFile = promisify(close);
 
-interface Part {
+interface LogFile {
   readonly from: number;
   readonly file: string;
   readonly descriptor: number;
 }
 
-/** In the order of their places. */
+/** Lists the files of a value log, in order of offset. */
 export function contentFilesIn(folder: string): { readonly name: string; readonly from: number }[] {
   const names = readdirSync(folder).filter((name) => NAME.test(name));
   return names.sort().map((name) => ({ name, from: Number.parseInt(name, 16) }));
@@ -56,10 +56,10 @@ export class ContentFiles {
   readonly #files: DurableFiles;
   readonly #folder: string;
   readonly #names: DirectoryNames;
-  /** In the order of their places. */
-  #parts: readonly Part[];
+  /** The files, in order of offset. */
+  #parts: readonly LogFile[];
   #end = 0;
-  /** The last write is under way, or has failed. */
+  /** True while the last write is in flight, or after it has failed. */
   #isTorn = false;
   readonly #reads = new Set<Promise<unknown>>();
   #coldUntil = 0;
@@ -84,7 +84,10 @@ export class ContentFiles {
     return this.#partOf(place)!.file;
   }
 
-  /** Writes at `place`, which is at most the end, and deletes what lies behind. */
+  /**
+   * Writes at the offset `place`, which must not be beyond the end, and discards everything after
+   * it.
+   */
   async append(place: number, contents: Uint8Array): Promise<void> {
     if (this.#isTorn || place < this.#end) this.cut(place);
     let part = this.#parts.at(-1);
@@ -92,31 +95,33 @@ export class ContentFiles {
       part = this.#open(place, 'w+');
       this.#parts = [...this.#parts, part];
     }
+
     this.#isTorn = true;
     for (let done = 0; done < contents.length; ) {
       const at = place - part.from + done;
       done += (await writeAt(part.descriptor, contents, done, contents.length - done, at))
         .bytesWritten;
     }
+
     await syncData(part.descriptor);
     await this.#names.sync();
     this.#end = place + contents.length;
     this.#isTorn = false;
   }
 
-  /** False: some are missing. */
+  /** Trims the files to the recorded extent of the log. Returns false if part of it is missing. */
   begin({ first, next }: Space): boolean {
     const isWhole = this.#parts.every(({ from, descriptor }, at) => {
       const end = Math.min(next, this.#parts[at + 1]?.from ?? next);
       return from + fstatSync(descriptor).size >= end;
     });
-    const isThere = this.#parts.length > 0 && this.first <= first;
+    const hasFirst = this.#parts.length > 0 && this.first <= first;
     this.cut(next);
     this.drop(first);
-    return first === next || (isThere && isWhole);
+    return first === next || (hasFirst && isWhole);
   }
 
-  /** Deletes what a crash or a failure has left behind this place. */
+  /** Deletes what a crash or a failure has left after this offset. */
   cut(end: number): void {
     const left = this.#parts.filter(({ from }) => from >= end);
     this.#remove(left);
@@ -125,7 +130,7 @@ export class ContentFiles {
     this.#end = end;
   }
 
-  /** Null: it cannot be read. */
+  /** Reads a range synchronously. Returns null if it cannot be read. */
   readNow({ place, length }: Place): Uint8Array | null {
     const part = this.#partOf(place);
     if (part === undefined) return null;
@@ -138,12 +143,12 @@ export class ContentFiles {
     }
   }
 
-  /** Null for each that cannot be read. */
+  /** Reads ranges. The result is null for each one that cannot be read. */
   async read(places: readonly Place[]): Promise<readonly (Uint8Array | null)[]> {
     const isInOneFile = (one: number, other: number) => this.#partOf(one) === this.#partOf(other);
-    const ranges = joinedPlaces(places, isInOneFile);
+    const ranges = coalesceReads(places, isInOneFile);
     const found: (Uint8Array | null)[] = [];
-    // What the system has in its cache is read faster than a thread can be asked for it.
+    // Cached data is read faster synchronously than through the thread pool.
     let now = performance.now();
     const deadline = now + READ_NOW_MS;
     while (found.length < ranges.length && now < deadline && now >= this.#coldUntil) {
@@ -152,9 +157,11 @@ export class ContentFiles {
       now = performance.now();
       if (now - before > CACHED_READ_MS) this.#coldUntil = now + COLD_MS;
     }
+
     found.push(
       ...(await Promise.all(ranges.slice(found.length).map((one) => this.#readLater(one)))),
     );
+
     return places.map(({ place, length }) => {
       const at = firstFrom(ranges.length, (range) => ranges[range]!.place <= place) - 1;
       const from = place - ranges[at]!.place;
@@ -177,17 +184,21 @@ export class ContentFiles {
     return reading;
   }
 
-  /** Deletes the files whose contents all lie before this place. */
+  /** Deletes the files that end before this offset. */
   drop(before: number): void {
     // An append that is in flight ends beyond `#end`, so its file must stay.
     const end = this.#isTorn ? Infinity : this.#end;
-    const isUnused = (_: Part, at: number): boolean => (this.#parts[at + 1]?.from ?? end) <= before;
+    const isUnused = (_: LogFile, at: number): boolean =>
+      (this.#parts[at + 1]?.from ?? end) <= before;
     if (this.#parts.length > 0 && isUnused(this.#parts[0]!, 0)) {
       this.#remove(this.#parts.filter(isUnused));
     }
   }
 
-  /** Verifies contents from a place on. Returns the next place; null: one is damaged. */
+  /**
+   * Verifies some contents from an offset on. Returns the offset at which to continue, or null if
+   * one is damaged.
+   */
   async verify(place: number): Promise<number | null> {
     const at = this.#parts.indexOf(this.#partOf(place)!);
     const end = this.#parts[at + 1]?.from ?? this.#end;
@@ -206,16 +217,16 @@ export class ContentFiles {
     await Promise.all(this.#parts.map(({ descriptor }) => closeFile(descriptor)));
   }
 
-  #open(from: number, flags: 'r+' | 'w+'): Part {
+  #open(from: number, flags: 'r+' | 'w+'): LogFile {
     const file = path.join(this.#folder, from.toString(16).padStart(14, '0'));
     return { from, file, descriptor: openSync(file, flags, 0o600) };
   }
 
-  #partOf(place: number): Part | undefined {
+  #partOf(place: number): LogFile | undefined {
     return this.#parts[firstFrom(this.#parts.length, (at) => this.#parts[at]!.from <= place) - 1];
   }
 
-  #remove(parts: readonly Part[]): void {
+  #remove(parts: readonly LogFile[]): void {
     this.#parts = this.#parts.filter((part) => !parts.includes(part));
     for (const { file, descriptor } of parts) {
       // The last close frees the space, in the thread pool. It waits for reads in flight, since

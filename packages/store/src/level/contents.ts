@@ -1,6 +1,6 @@
 /**
- * Distinguishes the files in a data directory: those of the member, those of the file system or
- * volume, and others. Only those of the member are counted, checked and missed.
+ * Classifies the files in a data directory: the member's, the file system's, and others. Only the
+ * member's are counted and checked.
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -9,13 +9,13 @@ import { bytesBelow } from './files.ts';
 import { isVacant } from './generation.ts';
 import { type Refused, refused } from './refusal.ts';
 
-const OWN =
+const OWN_FILES =
   /^(store-\d{6,}(\.new|\.kept|\.old)?|rows-\d{6,}(\.old)?|last-stop(-before)?\.json|last-commit\.json(\.new)?|promised-\d+)$/;
 /** Created by ext4, by network storage with snapshots, and by desktops. */
-const OF_VOLUMES =
+const VOLUME_FILES =
   /^(lost\+found|\.snapshots?|\.zfs|\.Trash.*|\.fseventsd|\.Spotlight-V100|\$RECYCLE\.BIN|System Volume Information)$/;
 
-const isOwn = (name: string): boolean => name === LOCK_DIRECTORY || OWN.test(name);
+const isOwn = (name: string): boolean => name === LOCK_DIRECTORY || OWN_FILES.test(name);
 
 export function ownBytes(directory: string): number {
   return bytesBelow(directory, isOwn);
@@ -29,13 +29,15 @@ export function isFree(directory: string): boolean {
   const unfinished = /\.new$/;
   return readdirSync(directory).every(
     (name) =>
-      OF_VOLUMES.test(name) || name === LOCK_DIRECTORY || (OWN.test(name) && unfinished.test(name)),
+      VOLUME_FILES.test(name) ||
+      name === LOCK_DIRECTORY ||
+      (OWN_FILES.test(name) && unfinished.test(name)),
   );
 }
 
 /**
- * A refusal if a member used this directory and its store is missing, perhaps only until a volume
- * is mounted; otherwise null.
+ * Returns a refusal if a member used this directory and its store is missing, perhaps only until a
+ * volume is mounted. Otherwise returns null.
  */
 export function refusalOfAbandoned(directory: string): Refused | null {
   if (!isVacant(directory)) return null;

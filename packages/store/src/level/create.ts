@@ -6,15 +6,20 @@ import type { Configuration } from 'seedraft/core';
 import { createDirectory as layOutNew } from '../log/fresh.ts';
 import { exclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';
-import { announceFirst, generationPath, makeGeneration, removeReplaced } from './generation.ts';
+import {
+  generationPath,
+  makeGeneration,
+  markCreationStarted,
+  removeReplaced,
+} from './generation.ts';
 import { type Identity, readIdentity } from './identity.ts';
 import { type Refused, refused } from './refusal.ts';
 
 export type Created = { readonly outcome: 'ok' } | Refused;
 
 /**
- * Records the request to join, with an incarnation of 32 hex digits. Refused if the directory is in
- * use, except by the member with incarnation `over`, which is given up.
+ * Records a join request, with an incarnation of 32 hex digits. It is refused if the directory
+ * holds a member, unless that has the incarnation `over`, in which case it is replaced.
  */
 export function beginJoin(
   directory: string,
@@ -22,8 +27,8 @@ export function beginJoin(
   files = new DurableFiles(),
   over = '',
 ): Promise<Created> {
-  const announce = (): undefined => void announceFirst(files, directory);
-  return exclusively(files, directory, announce, async ({ newest }) => {
+  const prepare = (): undefined => void markCreationStarted(files, directory);
+  return exclusively(files, directory, prepare, async ({ newest }) => {
     if (newest !== 0 && !isHeldBy(directory, newest, over)) return occupied(directory);
     await makeGeneration(files, directory, newest + 1, { ...request, id: 0 }, null);
     removeReplaced(files, directory);
@@ -42,10 +47,11 @@ export function createDirectory(
   configuration: Configuration,
   files = new DurableFiles(),
 ): Promise<Created> {
-  const announce = (): undefined => void announceFirst(files, directory);
-  return exclusively(files, directory, announce, async ({ newest }) => {
+  const prepare = (): undefined => void markCreationStarted(files, directory);
+  return exclusively(files, directory, prepare, async ({ newest }) => {
     const refusal = newest === 0 ? null : refusalToReplace(directory, newest, identity);
     if (refusal !== null) return refusal;
+
     const { incarnation } = identity;
     const core = {
       hardState: { term: 0, votedFor: 0 },
@@ -62,7 +68,7 @@ export function createDirectory(
   });
 }
 
-/** Null if the directory holds the join request that belongs to this identity. */
+/** Returns a refusal unless the directory holds the join request of this identity. */
 function refusalToReplace(directory: string, newest: number, identity: Identity): Refused | null {
   const read = readIdentity(generationPath(directory, newest));
   if (read.status !== 'intact' || read.identity.id !== 0) return occupied(directory);

@@ -19,10 +19,10 @@ export interface Database {
   getMany(keys: readonly string[]): Promise<readonly (Uint8Array | null)[]>;
   getNow(key: string): Uint8Array | null;
   /**
-   * The first records from `from` (included) to `before` (excluded): at most `most`, some 256 KiB,
-   * and at least one if there is one.
+   * Reads the first records from `from` (included) to `before` (excluded): at limit `limit` and
+   * about 256 KiB, but at least one if any exists.
    */
-  read(from: string, before: string, most: number, view?: View): Promise<Page>;
+  read(from: string, before: string, limit: number, view?: View): Promise<Page>;
   freeze(): View;
   /** Compacts a range of keys in LevelDB's own thread, which frees the space of deleted values. */
   compact(first: string, last: string): Promise<void>;
@@ -34,12 +34,12 @@ export type Tuning = Pick<
   'writeBufferSize' | 'maxFileSize' | 'maxOpenFiles'
 >;
 
-/** The records at one moment. Must be closed. */
+/** A LevelDB snapshot. It must be closed. */
 export type View = ReturnType<Level['snapshot']>;
 
 /**
- * `existing`: must exist. `fresh`: must not. `either`: created if needed. Throws errors with
- * LevelDB's codes: LEVEL_LOCKED, LEVEL_CORRUPTION, LEVEL_IO_ERROR.
+ * Opens a database that must exist (`existing`), must not (`fresh`), or is created if needed
+ * (`either`). Throws errors with LevelDB's codes: LEVEL_LOCKED, LEVEL_CORRUPTION, LEVEL_IO_ERROR.
  */
 export async function openDatabase(
   location: string,
@@ -55,19 +55,21 @@ export async function openDatabase(
     createIfMissing: which !== 'existing',
     errorIfExists: which === 'fresh',
   });
+
   try {
     await level.open();
   } catch (thrown) {
     // classic-level wraps LevelDB's own error.
     throw thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown;
   }
+
   return {
     write: (batch) => writeSynced(level, batch),
     // Single reads must not displace blocks that compactions need from the cache.
     get: async (key) => (await level.get(key, { fillCache: false })) ?? null,
     getMany: async (keys) => (await level.getMany([...keys])).map((value) => value ?? null),
     getNow: (key) => level.getSync(key) ?? null,
-    read: (from, before, most, view) => readPage(level, from, before, most, view),
+    read: (from, before, limit, view) => readPage(level, from, before, limit, view),
     freeze: () => level.snapshot(),
     compact: (first, last) => level.compactRange(first, last),
     close: () => level.close(),
@@ -87,16 +89,16 @@ async function readPage(
   level: Level,
   from: string,
   before: string,
-  most: number,
+  limit: number,
   view?: View,
 ): Promise<Page> {
-  const limits = { gte: from, lt: before, fillCache: false, highWaterMarkBytes: PAGE_BYTES };
-  const iterator = level.iterator(view === undefined ? limits : { ...limits, snapshot: view });
+  const range = { gte: from, lt: before, fillCache: false, highWaterMarkBytes: PAGE_BYTES };
+  const iterator = level.iterator(view === undefined ? range : { ...range, snapshot: view });
   try {
-    const found = await iterator.nextv(most);
-    // An answer may be shorter than the limit only because of its bytes.
+    const found = await iterator.nextv(limit);
+    // A page may also end early because of its size in bytes, so a short one need not be the last.
     const isLast =
-      found.length === 0 || (found.length < most && (await iterator.nextv(1)).length === 0);
+      found.length === 0 || (found.length < limit && (await iterator.nextv(1)).length === 0);
     return { rows: found.map(([key, value]) => ({ key, value })), isLast };
   } finally {
     await iterator.close();
@@ -104,9 +106,9 @@ async function readPage(
 }
 
 /**
- * The code for every failed write. LevelDB does not tell whether the write or its sync failed, nor
- * how much of a record was written before the disk was full, so NO_SPACE can never be guaranteed
- * here. Instead, free space is checked before each write (level-engine.ts).
+ * The code for every failed write. LevelDB does not report whether the write or its sync failed,
+ * nor how much of a record was written before the disk was full, so NO_SPACE can never be
+ * guaranteed here. Instead, free space is checked before each write (level-engine.ts).
  */
 export const WRITE_FAILED: WriteFailure = 'EIO';
 

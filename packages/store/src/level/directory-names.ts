@@ -7,20 +7,18 @@ import { closeSync, fstatSync, fsync, openSync } from 'node:fs';
 type Sync = (descriptor: number, done: (error: Error | null) => void) => void;
 
 /**
- * Nanoseconds. Two changes within one tick of the kernel's clock have the same modification time.
+ * One tick of the kernel's clock, in nanoseconds. Two changes within it have the same modification
+ * time.
  */
 const TICK = 20_000_000n;
 
 export class DirectoryNames {
   readonly #sync: Sync;
-  /**
-   * -1 on Windows, which has no sync of directories: a new name is durable by itself, or not at
-   * all.
-   */
+  /** The open directory, or -1 on Windows, which cannot sync directories. */
   readonly #descriptor: number;
   /**
-   * Modification time of the directory at the last sync; null: a later change may have the same
-   * time.
+   * Modification time of the directory at the last sync, or null if a later change could have the
+   * same time.
    */
   #syncedAt: bigint | null = null;
 
@@ -29,11 +27,12 @@ export class DirectoryNames {
     this.#descriptor = process.platform === 'win32' ? -1 : openSync(directory, 'r');
   }
 
-  /** Undefined if nothing has changed, as in nearly all cases. */
+  /** Syncs the directory. Returns undefined if nothing has changed, as in nearly all calls. */
   sync(): Promise<void> | undefined {
     if (this.#descriptor === -1) return undefined;
     const changedAt = fstatSync(this.#descriptor, { bigint: true }).mtimeNs;
     if (changedAt === this.#syncedAt) return undefined;
+
     const isSettled = BigInt(Date.now()) * 1_000_000n - changedAt > TICK;
     return new Promise((resolve, reject) => {
       this.#sync(this.#descriptor, (error) => {

@@ -14,8 +14,8 @@ import { lockedRefusal, type Refused, refusalOf } from './refusal.ts';
 
 export const LOCK_DIRECTORY = 'lock';
 /**
- * The empty database may be damaged, or be deleted by another process at that moment. It is then
- * created again.
+ * Attempts to open the lock database. It may be damaged, or another process may be deleting it;
+ * then it is created again.
  */
 const ATTEMPTS = 5;
 
@@ -42,8 +42,8 @@ export async function takeExclusively(
 }
 
 /**
- * Does `work` while no other process has the directory. `prepare` comes before that, and may
- * refuse. Errors of the operating system become refusals.
+ * Runs `work` with the directory locked. `prepare` runs before the lock is taken, and may refuse.
+ * Errors of the operating system become refusals.
  */
 export async function exclusively<Done>(
   files: DurableFiles,

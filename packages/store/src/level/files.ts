@@ -1,6 +1,6 @@
 /**
  * Access to real files: reading for recovery, and writing what must survive a power loss. A name is
- * made durable only after the bytes to which it leads. Apart from the witness file of a running
+ * made durable only after the bytes to which it leads. Apart from the tail marker of a running
  * member, no other code in this package changes files that LevelDB does not own.
  */
 import {
@@ -157,8 +157,8 @@ export function writeFully(descriptor: number, bytes: Uint8Array, offset: number
 }
 
 /**
- * False if the open file has no name any more, because somebody removed the directory of a running
- * member.
+ * Whether the open file still has a name. It has none if the directory of a running member was
+ * removed.
  */
 export function isLinked(descriptor: number): boolean {
   return fstatSync(descriptor).nlink > 0;
@@ -178,11 +178,11 @@ export function bytesBelow(
   return sum;
 }
 
-function orElse<T>(otherwise: T, look: () => T): T {
+function orElse<T>(fallback: T, read: () => T): T {
   try {
-    return look();
+    return read();
   } catch (thrown) {
     if (codeOf(thrown) === null) throw thrown;
-    return otherwise;
+    return fallback;
   }
 }

@@ -1,7 +1,8 @@
 /**
- * The last resort when a majority of the members is lost for good, or too damaged to repair itself:
- * the member in this directory continues alone, under a new cluster id. It keeps everything that is
- * intact, and adds one entry, in a term above all known ones, which makes it the only voter.
+ * The last resort when a majority of the members is lost permanently, or too damaged to repair
+ * itself: the member in this directory continues alone, under a new cluster id. It keeps everything
+ * that is intact, and adds one entry, in a term above all known ones, which makes it the only
+ * voter.
  *
  * The change is one rename (generation.ts), so after a crash the directory holds either the old
  * member or the new one. Members with the old cluster id cannot connect to the new one. A directory
@@ -10,7 +11,7 @@
 import path from 'node:path';
 import { type Configuration, firstConfiguration } from 'seedraft/core';
 import { scanLevelDirectory } from '../leveldb-reader/scan.ts';
-import { type Forcing, forcing, layOutForced } from '../recovery/new-cluster.ts';
+import { type Forcing, layOutForced, planForcing } from '../recovery/new-cluster.ts';
 import { recover } from '../recovery/recovery.ts';
 import { type Salvage, type Salvaged, type Source, salvage } from '../recovery/salvage.ts';
 import { examineRows } from './examine-rows.ts';
@@ -36,7 +37,7 @@ import { hasRows, setAside } from './row-folders.ts';
 export interface Forceable {
   readonly identity: Identity;
   readonly forcing: Forcing;
-  /** Describes the damage; '' if there is none. */
+  /** Describes the damage, or is '' if there is none. */
   readonly sentence: string;
   /** Where the member has kept its state. */
   readonly state: 'memory' | 'disk';
@@ -50,10 +51,10 @@ export type Forced =
   | Refused;
 
 /**
- * `decide` is called once, after the directory was locked and verified. It returns the new cluster
- * id, or null to change nothing. The operation needs as much free space as the directory takes.
- * `others`: directories of other members, or copies of them. They are only read, to replace what is
- * damaged here. `jump`: as for `restoreDirectory`.
+ * Forces the configuration. `decide` is called once, after the directory was locked and verified.
+ * It returns the new cluster id, or null to change nothing. The operation needs as much free space
+ * as the directory takes. `others`: directories of other members, or copies of them. They are only
+ * read, to replace what is damaged here. `jump`: as for `restoreDirectory`.
  */
 export async function forceConfiguration(
   directory: string,
@@ -62,7 +63,7 @@ export async function forceConfiguration(
   others: readonly string[] = [],
   jump?: number,
 ): Promise<Forced> {
-  const prepare = () => (isVacant(directory) ? nothingThere(directory) : undefined);
+  const prepare = () => (isVacant(directory) ? noMember(directory) : undefined);
   return exclusively<Forced>(files, directory, prepare, (found) =>
     force(directory, found, decide, others, files, jump),
   );
@@ -76,35 +77,38 @@ async function force(
   files: DurableFiles,
   amount: number | undefined,
 ): Promise<Forced> {
-  if (found.newest === 0) return nothingThere(directory);
+  if (found.newest === 0) return noMember(directory);
   removeUnfinished(files, directory, found);
   const own = read(directory);
   if ('outcome' in own) return own;
   const { identity } = own;
-  const more: Holder[] = [];
+
+  const more: MemberDirectory[] = [];
   for (const other of others) {
-    const holder = isVacant(other) ? nothingThere(other) : read(other);
-    if ('outcome' in holder) return holder;
-    const { clusterId } = holder.identity;
-    if (clusterId !== identity.clusterId) return foreign(other, clusterId, identity.clusterId);
-    more.push(holder);
+    const candidate = isVacant(other) ? noMember(other) : read(other);
+    if ('outcome' in candidate) return candidate;
+    const { clusterId } = candidate.identity;
+    if (clusterId !== identity.clusterId) return wrongCluster(other, clusterId, identity.clusterId);
+    more.push(candidate);
   }
+
   const salvaged = salvageFor(own, more);
   if (salvaged.outcome === 'newer') {
     return refused('FORMAT_NEWER', `${salvaged.sentence}. Use the version that wrote it`);
   }
-  const better = betterThan(salvaged, [own, ...more]);
+  const better = findBetterMember(salvaged, [own, ...more]);
   if (better !== undefined) return betterElsewhere(better, [own, ...more]);
-  if (salvaged.outcome === 'groundless') return groundless(directory, salvaged.upTo);
-  const plan = salvaged.outcome === 'nothing' ? null : forcing(identity.id, salvaged);
-  if (plan === null) return nothingHeld(directory);
+  if (salvaged.outcome === 'groundless') return snapshotLost(directory, salvaged.upTo);
+
+  const plan = salvaged.outcome === 'nothing' ? null : planForcing(identity.id, salvaged);
+  if (plan === null) return noEntries(directory);
   const jump = planJump(plan.entries.at(-1)!.index, amount);
   if ('outcome' in jump) return jump;
 
   const [first] = own.sources;
-  const sentence = damageIn(first);
+  const damage = damageIn(first);
   const state = first.rows ? 'disk' : 'memory';
-  const clusterId = await decide({ identity, forcing: plan, sentence, state });
+  const clusterId = await decide({ identity, forcing: plan, sentence: damage, state });
   if (clusterId === null) return { outcome: 'left' };
   if (clusterId === identity.clusterId) {
     return refused(
@@ -112,9 +116,10 @@ async function force(
       `the new cluster id must differ from the old one, ${clusterId}: old members are recognised and refused by it`,
     );
   }
+
   const renamed = { ...identity, clusterId };
   const fresh = layOutForced(salvaged as Salvaged, plan);
-  const wasDamaged = sentence !== '' || plan.missing.length > 0;
+  const wasDamaged = damage !== '' || plan.missing.length > 0;
   // A start verifies large rows only later, and would build on them meanwhile.
   const areRowsLost = wasDamaged && first.rows === null && hasRows(directory);
   const kept = areRowsLost ? setAside(files, directory) : [];
@@ -125,36 +130,45 @@ async function force(
 }
 
 /**
- * For a member without usable rows: whether the state on which its log builds is lost, so that it
+ * Whether a member without usable rows has lost the snapshot that its log builds on, so that it
  * cannot be forced to continue.
  */
-export function isGroundless(directory: string): boolean {
+export function isSnapshotLost(directory: string): boolean {
   const own = read(directory, () => null);
   return !('outcome' in own) && salvageFor(own, []).outcome === 'groundless';
 }
 
-/** A directory and what it holds, the newest generation first. */
-interface Holder {
+/** A member's directory and its generations, the newest first. */
+interface MemberDirectory {
   readonly directory: string;
   readonly identity: Identity;
   readonly sources: readonly [Source, ...Source[]];
 }
 
-function salvageFor({ identity, sources }: Holder, others: readonly Holder[]): Salvage {
-  return salvage([...sources, ...others.flatMap((other) => other.sources)], aloneBy(identity));
+function salvageFor(
+  { identity, sources }: MemberDirectory,
+  others: readonly MemberDirectory[],
+): Salvage {
+  return salvage(
+    [...sources, ...others.flatMap((other) => other.sources)],
+    soleVoterConfiguration(identity),
+  );
 }
 
 /**
- * Only the member that continues can use its state on disk. Returns the one that loses least,
- * unless the first of `all` does.
+ * Finds another member that would lose fewer entries than the first of `all`, if it continued
+ * instead. That can happen because only the member that continues can use its state on disk.
  */
-function betterThan(salvaged: Salvage, all: readonly Holder[]): Holder | undefined {
-  let best: Holder | undefined;
+function findBetterMember(
+  salvaged: Salvage,
+  all: readonly MemberDirectory[],
+): MemberDirectory | undefined {
+  let best: MemberDirectory | undefined;
   let least = entriesLost(salvaged);
-  for (const holder of all.slice(1)) {
-    if (least === 0 || holder.sources[0].rows === null) continue;
-    const lost = entriesLost(salvageFor(holder, without(holder, all)));
-    if (lost < least) [best, least] = [holder, lost];
+  for (const candidate of all.slice(1)) {
+    if (least === 0 || candidate.sources[0].rows === null) continue;
+    const lost = entriesLost(salvageFor(candidate, without(candidate, all)));
+    if (lost < least) [best, least] = [candidate, lost];
   }
   return best;
 }
@@ -164,36 +178,37 @@ function entriesLost(salvaged: Salvage): number {
   return salvaged.missing.reduce((sum, { from, to }) => sum + to - from + 1, 0);
 }
 
-const without = (one: Holder, all: readonly Holder[]): Holder[] =>
+const without = (one: MemberDirectory, all: readonly MemberDirectory[]): MemberDirectory[] =>
   all.filter((other) => other !== one);
 
 /**
  * Reads the identity of a directory and everything that it holds, including files kept by an
  * unfinished repair.
  */
-function read(directory: string, rowsOf = examineRows): Holder | Refused {
+function read(directory: string, rowsOf = examineRows): MemberDirectory | Refused {
   const { newest, replaced } = findGeneration(directory);
-  const newestPlace = generationPath(directory, newest);
-  const whose = readIdentity(newestPlace);
-  if (whose.status !== 'intact') {
+  const newestPath = generationPath(directory, newest);
+  const stored = readIdentity(newestPath);
+  if (stored.status !== 'intact') {
     return refused(
       'DIRECTORY_DAMAGED',
-      `${newestPlace}: IDENTITY cannot be read (${whose.status})`,
+      `${newestPath}: IDENTITY cannot be read (${stored.status})`,
     );
   }
-  const { identity } = whose;
+
+  const { identity } = stored;
   const { incarnation } = identity;
-  const sourceAt = (place: string): Source => ({
-    scan: scanLevelDirectory(new RealDirectory(place)),
+  const sourceAt = (folder: string): Source => ({
+    scan: scanLevelDirectory(new RealDirectory(folder)),
     incarnation,
   });
-  const current = { ...sourceAt(newestPlace), rows: rowsOf(directory, incarnation) };
+  const current = { ...sourceAt(newestPath), rows: rowsOf(directory, incarnation) };
   const earlier = replaced.map((name) => sourceAt(path.join(directory, name)));
   return { directory, identity, sources: [current, ...earlier] };
 }
 
 /** A configuration made from IDENTITY alone. The member announces its addresses when it starts. */
-function aloneBy({ id, incarnation, name }: Identity): Configuration {
+function soleVoterConfiguration({ id, incarnation, name }: Identity): Configuration {
   const addresses = { peerAddress: '', clientAddress: '' };
   return firstConfiguration([{ id, incarnation, name, ...addresses, role: 'voter', priority: 0 }]);
 }
@@ -203,14 +218,14 @@ function damageIn({ scan, rows }: Source): string {
   return 'sentence' in verdict ? verdict.sentence : '';
 }
 
-function groundless(directory: string, upTo: number): Refused {
+function snapshotLost(directory: string, upTo: number): Refused {
   return refused(
     'DIRECTORY_DAMAGED',
     `${directory}: the snapshot of entries 1 to ${upTo} is damaged, and the state cannot be rebuilt without it. Name directories of other members too (--also), or restore a backup`,
   );
 }
 
-function betterElsewhere(better: Holder, all: readonly Holder[]): Refused {
+function betterElsewhere(better: MemberDirectory, all: readonly MemberDirectory[]): Refused {
   const others = without(better, all).map(({ directory }) => directory);
   return refused(
     'DIRECTORY_DAMAGED',
@@ -219,21 +234,21 @@ function betterElsewhere(better: Holder, all: readonly Holder[]): Refused {
   );
 }
 
-function foreign(directory: string, theirs: string, ours: string): Refused {
+function wrongCluster(directory: string, theirs: string, ours: string): Refused {
   return refused(
     'IDENTITY_MISMATCH',
     `${directory} belongs to cluster ${theirs}, not to ${ours}: name directories of members of the same cluster`,
   );
 }
 
-function nothingThere(directory: string): Refused {
+function noMember(directory: string): Refused {
   return refused(
     'DIRECTORY_EMPTY',
     `${directory} holds no member: name the data directory (--data) of a member that survived`,
   );
 }
 
-function nothingHeld(directory: string): Refused {
+function noEntries(directory: string): Refused {
   return refused(
     'DIRECTORY_EMPTY',
     `${directory} belongs to a member that never held an entry, so it has no data to continue with. Use the directory of another member, or restore a backup`,

@@ -2,7 +2,8 @@
  * A data directory holds one generation: a folder `store-000001` with LevelDB's files, WITNESS and
  * IDENTITY. Its replacement is created under the next number with the suffix `.new`, made durable,
  * verified as at a start, and then renamed. The highest number counts. So there is always exactly
- * one complete state, and unfinished ones are recognised by their names.
+ * one complete state, and unfinished ones are recognised by their names. One rename completes a
+ * bootstrap, a join, a repair or a forced configuration, at the cost of copying the data.
  *
  * A damaged generation may hold entries that its successor lacks. It is kept with the suffix
  * `.kept` until a leader has sent them.
@@ -30,7 +31,7 @@ const BATCH_BYTES = 1 << 20;
 const nameOf = (number: number): string => `store-${number.toString().padStart(6, '0')}`;
 
 export interface Found {
-  /** 0: none. */
+  /** Number of the current generation, or 0 if there is none. */
   readonly newest: number;
   /** Generations that were never completed. */
   readonly unfinished: readonly string[];
@@ -54,7 +55,7 @@ export function generationPath(directory: string, number: number): string {
   return path.join(directory, nameOf(number));
 }
 
-/** This and the following functions need exclusive access to the directory. */
+/** Deletes unfinished generations. This and the following functions need the directory's lock. */
 export function removeUnfinished(files: DurableFiles, directory: string, found: Found): void {
   for (const name of found.unfinished) files.remove(path.join(directory, name));
 }
@@ -69,7 +70,7 @@ export function removeReplaced(files: DurableFiles, directory: string): void {
  * Like `removeReplaced`, but in the background while the member runs. After a crash, the next start
  * deletes the rest.
  */
-export async function forgetReplaced(directory: string): Promise<void> {
+export async function removeReplacedInBackground(directory: string): Promise<void> {
   for (const name of findGeneration(directory).replaced) {
     await rm(path.join(directory, name), { recursive: true, force: true }).catch(() => {});
   }
@@ -96,7 +97,7 @@ export function keepReplaced(
  * Creates an empty unfinished generation before anything else. So a lock without any generation
  * means that the store was lost, and not that its creation was interrupted.
  */
-export function announceFirst(files: DurableFiles, directory: string): void {
+export function markCreationStarted(files: DurableFiles, directory: string): void {
   if (isVacant(directory)) files.makeDirectory(`${generationPath(directory, 1)}.new`);
 }
 
@@ -123,18 +124,20 @@ export async function makeGeneration(
   const unfinished = `${made}.new`;
   files.makeDirectory(unfinished);
   for (const name of readdirSync(unfinished)) files.remove(path.join(unfinished, name));
+
   if (fresh !== null) {
     await fill(unfinished, fresh.puts);
-    files.write(path.join(unfinished, TAIL_MARKER_FILE), witnessFile(fresh.witness));
+    files.write(path.join(unfinished, TAIL_MARKER_FILE), tailMarkerFile(fresh.witness));
   }
   if (jump !== undefined) writeJump(files, unfinished, jump);
   writeIdentity(files, unfinished, identity);
+
   files.syncAll(unfinished);
   if (fresh !== null) assertReadable(unfinished);
   files.rename(unfinished, made);
 }
 
-/** Detects a faulty disk before the old generation is given up. */
+/** Detects a faulty disk before the old generation is replaced. */
 function assertReadable(directory: string): void {
   const verdict = recover(scanLevelDirectory(new RealDirectory(directory)));
   const isReadable =
@@ -169,7 +172,7 @@ function* batchesOf(puts: Iterable<Put>): Generator<Batch> {
   if (batch.length > 0) yield { deletes: [], puts: batch };
 }
 
-function witnessFile(slot: Uint8Array): Uint8Array {
+function tailMarkerFile(slot: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(TAIL_MARKER_BYTES);
   for (const offset of SLOT_OFFSETS.flat()) bytes.set(slot, offset);
   return bytes;

@@ -1,6 +1,6 @@
 /**
  * The identity of a data directory, in the file IDENTITY. It is written once, with the directory.
- * It holds a record (record.ts) in two copies on separate pages, so that one damaged place loses
+ * It holds a record (record.ts) in two copies on separate pages, so that one damaged page loses
  * nothing.
  */
 import path from 'node:path';
@@ -13,7 +13,7 @@ import { type DurableFiles, RealDirectory } from './files.ts';
 /** The identity of a data directory. */
 export interface Identity {
   readonly clusterId: string;
-  /** 0: the member is joining, and has no id yet. */
+  /** The member's id, or 0 while it is joining. */
   readonly id: MemberId;
   /** 32 random hex digits, new for each directory. */
   readonly incarnation: string;
@@ -48,6 +48,7 @@ export function readIdentity(directory: string): ReadIdentity {
   if (!files.list().includes(IDENTITY_FILE)) return { status: 'missing' };
   const { bytes } = readWhole(files, IDENTITY_FILE);
   const copies = [openCopy(bytes, 0), openCopy(bytes, bytes.length >>> 1)];
+
   const newer = copies.find((copy) => copy.status === 'newer');
   if (newer !== undefined) return newer;
   const intact = copies.filter((copy) => copy.status === 'intact');
@@ -62,7 +63,7 @@ export function writeIdentity(files: DurableFiles, directory: string, identity: 
 }
 
 /** Writes both copies again. */
-export function mendIdentity(files: DurableFiles, directory: string, identity: Identity): void {
+export function repairIdentity(files: DurableFiles, directory: string, identity: Identity): void {
   const temporary = path.join(directory, `${IDENTITY_FILE}.new`);
   files.write(temporary, encodeIdentity(identity));
   files.rename(temporary, path.join(directory, IDENTITY_FILE));
@@ -72,9 +73,11 @@ function openCopy(bytes: Uint8Array, at: number): ReadIdentity {
   if (bytes.length < at + 4) return { status: 'damaged' };
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(at, true);
   if (length > bytes.length - at - 4) return { status: 'damaged' };
+
   const opened = openRecord('identity', bytes.subarray(at + 4, at + 4 + length));
   if (opened.status === 'newer') return { status: 'newer', version: opened.version };
   if (opened.status === 'damaged') return { status: 'damaged' };
+
   const identity = field.readOrNull(() => {
     const [clusterId, id, incarnation, name] = field.tuple(opened.body, 4);
     return {

@@ -1,7 +1,7 @@
 /**
- * Inspects a directory without locking it, for people who examine a member that runs, or that no
- * longer starts. The log is read from a copy, everything is judged as at a start, and nothing is
- * repaired. Tables are hard links where the file system allows it, since they never change.
+ * Inspects the directory of a member that is running, or that no longer starts, without locking it.
+ * The log is read from a copy and checked as at a start, and nothing is repaired. Tables never
+ * change, so they are hard-tryLink where the file system allows it.
  */
 import { copyFileSync, linkSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,13 +25,13 @@ export type Inspection =
       /** The folder of the current generation. */
       readonly place: string;
       readonly bytesOnDisk: number;
-      /** Null if it cannot be read. */
+      /** The identity, or null if it cannot be read. */
       readonly identity: Identity | null;
       /** The verdict of a start. */
       readonly verdict: Verdict['outcome'];
       /** Describes the damage and what a start would do about it; '' if there is none. */
       readonly sentence: string;
-      /** Null unless the member could start. */
+      /** The recovered state, or null if the member could not start. */
       readonly member: RecoveredMember | null;
     }
   | Refused;
@@ -39,7 +39,7 @@ export type Inspection =
 /** A running member may replace a table or the whole generation while it is being copied. */
 const ATTEMPTS = 10;
 
-/** Changes nothing; the directory may be in use. */
+/** Inspects a directory without changing it. It may be in use. */
 export function inspectDirectory(directory: string): Inspection {
   try {
     for (let attempt = 1; ; attempt += 1) {
@@ -56,12 +56,13 @@ export function inspectDirectory(directory: string): Inspection {
   }
 }
 
-function inspect(place: string): Inspection {
+function inspect(folder: string): Inspection {
   const copy = mkdtempSync(path.join(tmpdir(), 'seedraft-inspect-'));
   try {
-    const directory = path.dirname(place);
+    const directory = path.dirname(folder);
     const stamp = stampOfRows(directory);
-    copyFiles(place, copy);
+    copyFiles(folder, copy);
+
     const read = readIdentity(copy);
     const identity = read.status === 'intact' ? read.identity : null;
     const rows = identity === null ? undefined : rowsIfAtRest(directory, identity, stamp);
@@ -70,10 +71,11 @@ function inspect(place: string): Inspection {
       verdict.outcome === 'damaged'
         ? `. ${remedyFor(directory, identity?.id ?? null, verdict.configuration)}`
         : '';
+
     return {
       outcome: 'found',
-      place,
-      bytesOnDisk: bytesBelow(place),
+      place: folder,
+      bytesOnDisk: bytesBelow(folder),
       identity,
       verdict: verdict.outcome,
       sentence: 'sentence' in verdict ? `${verdict.sentence}${remedy}` : '',
@@ -85,8 +87,8 @@ function inspect(place: string): Inspection {
 }
 
 /**
- * The rows are too large for a copy. Undefined: a running member has written them since `stamp`,
- * and verifies them itself.
+ * Examines the rows in place, since they are too large to copy. Returns undefined if a running
+ * member has written to them since `stamp`; it verifies them itself.
  */
 function rowsIfAtRest(
   directory: string,
@@ -104,7 +106,7 @@ function rowsIfAtRest(
 }
 
 /**
- * Copies the witness file first, since the logs that are copied later contain everything that it
+ * Copies the tail marker first, since the logs that are copied later contain everything that it
  * names. Then the files that name the tables, then the rest. If a table is missing by then, it was
  * replaced, and the copy starts again.
  */
@@ -116,12 +118,12 @@ function copyFiles(from: string, to: string): void {
   };
   for (const name of names.sort((one, other) => rank(one) - rank(other))) {
     const [source, target] = [path.join(from, name), path.join(to, name)];
-    if (name.endsWith('.ldb') && linked(source, target)) continue;
+    if (name.endsWith('.ldb') && tryLink(source, target)) continue;
     copyFileSync(source, target);
   }
 }
 
-function linked(source: string, target: string): boolean {
+function tryLink(source: string, target: string): boolean {
   try {
     linkSync(source, target);
     return true;

@@ -12,7 +12,7 @@ export class LaterEvents {
   /** Receives the events of the store. */
   readonly events: StoreEvents;
   #waiting: (() => void)[] = [];
-  #isWithin = false;
+  #isInCall = false;
   #hasEnded = false;
 
   constructor(listener: StoreEvents) {
@@ -20,13 +20,13 @@ export class LaterEvents {
   }
 
   /** Wraps `store` so that events are delayed while one of its methods runs. */
-  heardFrom(store: Store): Store {
+  wrap(store: Store): Store {
     return relay(store, (call) => {
-      this.#isWithin = true;
+      this.#isInCall = true;
       try {
         call();
       } finally {
-        this.#isWithin = false;
+        this.#isInCall = false;
       }
     });
   }
@@ -43,7 +43,7 @@ export class LaterEvents {
 
   #report(report: () => void): void {
     if (this.#hasEnded) return;
-    if (!this.#isWithin && this.#waiting.length === 0) {
+    if (!this.#isInCall && this.#waiting.length === 0) {
       report();
       return;
     }

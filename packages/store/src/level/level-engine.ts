@@ -1,10 +1,11 @@
 /**
- * The storage engine over classic-level and the witness file. It checks free space before each
- * write, syncs the witness file at most TAIL_MARKER_DELAY after its last change, and ends with an
+ * The storage engine over classic-level and the tail marker. It checks free space before each
+ * write, syncs the tail marker at most TAIL_MARKER_DELAY after its last change, and ends with an
  * explanation at the first failure.
  *
  * Completions are reported on a later turn than the call. The exception is an unsynced write of the
- * witness file, whose bytes are in the kernel's cache when the call returns.
+ * tail marker, whose bytes are in the kernel's cache when the call returns. It runs on the main
+ * thread, which is ten times faster than the thread pool for two small writes; syncs never do.
  */
 import { closeSync, fdatasync, openSync } from 'node:fs';
 import type { Batch, Engine } from '../format/engine.ts';
@@ -16,7 +17,7 @@ import { isLinked, writeFully } from './files.ts';
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
 /**
- * Milliseconds for which the last change of the witness file may be only in the cache. Limits the
+ * Milliseconds for which the last change of the tail marker may be only in the cache. Limits the
  * risk of `durability: default`.
  */
 const TAIL_MARKER_DELAY = 100;
@@ -25,9 +26,9 @@ export interface LevelEngineOptions {
   readonly database: Database;
   /** Used in messages and to query free space. */
   readonly directory: string;
-  readonly witnessFile: string;
+  readonly tailMarkerFile: string;
   /** Called once, after which the member must stop. */
-  readonly onFailure: (sentence: string) => void;
+  readonly onFailure: (message: string) => void;
   readonly freeBytes?: (directory: string) => number;
   readonly sync?: (descriptor: number, done: (error: Error | null) => void) => void;
   readonly syncNames?: (descriptor: number, done: (error: Error | null) => void) => void;
@@ -36,13 +37,13 @@ export interface LevelEngineOptions {
 export class LevelEngine implements Engine {
   readonly #options: LevelEngineOptions;
   readonly #database: Database;
-  readonly #witness: number;
+  readonly #tailMarker: number;
   readonly #freeBytes: (directory: string) => number;
   readonly #sync: (descriptor: number, done: (error: Error | null) => void) => void;
   readonly #names: DirectoryNames;
   #store: MemberStore | null = null;
   #timer: NodeJS.Timeout | null = null;
-  #underWay = 0;
+  #inFlight = 0;
   #reclaiming = Promise.resolve();
   #endPause: () => void = () => {};
   #isClosing = false;
@@ -54,7 +55,7 @@ export class LevelEngine implements Engine {
   constructor(options: LevelEngineOptions) {
     this.#options = options;
     this.#database = options.database;
-    this.#witness = openSync(options.witnessFile, 'r+');
+    this.#tailMarker = openSync(options.tailMarkerFile, 'r+');
     this.#freeBytes = options.freeBytes ?? freeBytesOf;
     this.#sync = options.sync ?? fdatasync;
     this.#names = new DirectoryNames(options.directory, options.syncNames);
@@ -68,48 +69,51 @@ export class LevelEngine implements Engine {
   // --- the port
 
   write(token: number, batch: Batch): void {
-    this.#underWay += 1;
+    this.#inFlight += 1;
     try {
       if (this.#freeBytes(this.#options.directory) < RESERVE_BYTES) {
         setImmediate(() => this.#end((store) => store.writeFailed(token, 'NO_SPACE')));
         return;
       }
     } catch (thrown) {
-      setImmediate(() => this.#endWrite(token, 'the free space of the volume is unknown', thrown));
+      setImmediate(() => this.#failWrite(token, 'the free space of the volume is unknown', thrown));
       return;
     }
+
     this.#database
       .write(batch)
       // LevelDB may have started a new log file, whose name it syncs only much later.
       .then(() => this.#names.sync())
       .then(
         () => this.#end((store) => store.written(token)),
-        (thrown: unknown) => this.#endWrite(token, 'a write failed', thrown),
+        (thrown: unknown) => this.#failWrite(token, 'a write failed', thrown),
       );
   }
 
   writeWitness(token: number, slot: Slot, bytes: Uint8Array, sync: boolean): void {
     try {
-      for (const offset of SLOT_OFFSETS[slot]) writeFully(this.#witness, bytes, offset);
+      for (const offset of SLOT_OFFSETS[slot]) writeFully(this.#tailMarker, bytes, offset);
     } catch (thrown) {
-      this.#underWay += 1;
-      setImmediate(() => this.#endWitness(token, 'EIO', thrown));
+      this.#inFlight += 1;
+      setImmediate(() => this.#failTailMarker(token, 'EIO', thrown));
       return;
     }
+
     if (!sync) {
       this.#flushSoon();
       this.#store?.witnessWritten(token);
       return;
     }
-    this.#underWay += 1;
-    this.#sync(this.#witness, (error) => {
+
+    this.#inFlight += 1;
+    this.#sync(this.#tailMarker, (error) => {
       if (error === null) this.#end((store) => store.witnessWritten(token));
-      else this.#endWitness(token, 'FSYNC_FAILED', error);
+      else this.#failTailMarker(token, 'FSYNC_FAILED', error);
     });
   }
 
   read(token: number, key: string): void {
-    this.#underWay += 1;
+    this.#inFlight += 1;
     this.#database.get(key).then(
       (value) => this.#end((store) => store.valueRead(token, value)),
       () => this.#end((store) => store.readFailed(token, 'EIO')),
@@ -153,16 +157,16 @@ export class LevelEngine implements Engine {
     });
   }
 
-  // --- the end
+  // --- closing and failures
 
   /** Resolves when no operation is open. */
   async settled(): Promise<void> {
-    while (this.#underWay > 0) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    while (this.#inFlight > 0) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     await this.#reclaiming;
   }
 
   /**
-   * Waits for open operations, syncs the witness file, and closes the database. The store must not
+   * Waits for open operations, syncs the tail marker, and closes the database. The store must not
    * be used any more.
    */
   async close(): Promise<void> {
@@ -171,10 +175,11 @@ export class LevelEngine implements Engine {
     await this.settled();
     this.#store?.flush();
     await this.settled();
+
     this.#isClosed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
     await this.#database.close();
-    closeSync(this.#witness);
+    closeSync(this.#tailMarker);
     this.#names.close();
   }
 
@@ -183,19 +188,19 @@ export class LevelEngine implements Engine {
    * nothing.
    */
   #end(report: (store: MemberStore) => void): void {
-    this.#underWay -= 1;
+    this.#inFlight -= 1;
     if (this.#store !== null && !this.#isClosed) report(this.#store);
     for (const resolve of this.#waiting.splice(0)) resolve();
   }
 
-  #endWrite(token: number, what: string, thrown: unknown): void {
+  #failWrite(token: number, what: string, thrown: unknown): void {
     this.#end((store) => store.writeFailed(token, WRITE_FAILED));
     this.#fail(`${what} (${messageOf(thrown)})`);
   }
 
-  #endWitness(token: number, code: 'EIO' | 'FSYNC_FAILED', thrown: unknown): void {
+  #failTailMarker(token: number, code: 'EIO' | 'FSYNC_FAILED', thrown: unknown): void {
     this.#end((store) => store.witnessFailed(token, code));
-    this.#fail(`the witness could not be made durable (${messageOf(thrown)})`);
+    this.#fail(`the tail marker (WITNESS) could not be made durable (${messageOf(thrown)})`);
   }
 
   #fail(what: string): void {
@@ -207,7 +212,7 @@ export class LevelEngine implements Engine {
     );
   }
 
-  // --- time
+  // --- delayed sync of the tail marker
 
   #flushSoon(): void {
     this.#timer ??= setTimeout(() => this.#flush(), TAIL_MARKER_DELAY);
@@ -217,7 +222,7 @@ export class LevelEngine implements Engine {
     this.#timer = null;
     const store = this.#store;
     if (store === null || this.#isClosed || this.#hasFailed) return;
-    if (!isLinked(this.#witness)) {
+    if (!isLinked(this.#tailMarker)) {
       this.#fail('its files were removed while it was running');
       return;
     }

@@ -18,9 +18,9 @@ import { type RowFiles, RowVerifier, VERIFICATION, type Verification } from './r
 import { freeBytesOf, RESERVE_BYTES } from './volume.ts';
 
 /**
- * Rows are changed all over, so LevelDB merges a full buffer with all others: the larger it is, the
- * cheaper is a write. But a start reads its log again, which takes up to 2 s. The first thousand
- * files are mapped into memory, and others are read more slowly, so they are larger, too.
+ * Rows change at random keys, so LevelDB compacts each full write buffer with all other rows: a
+ * larger buffer makes writes cheaper. But a start replays the buffer's log, which takes up to 2 s.
+ * Only the first thousand files are memory-mapped, so files are larger than the default too.
  */
 const TUNING = { writeBufferSize: 64 << 20, maxFileSize: 4 << 20, maxOpenFiles: 10_000 };
 /**
@@ -29,8 +29,8 @@ const TUNING = { writeBufferSize: 64 << 20, maxFileSize: 4 << 20, maxOpenFiles: 
  */
 const RECOVERY = { ...TUNING, writeBufferSize: 10 << 20 };
 /**
- * For the log beside them. LevelDB merges all databases in one thread, and writes to the log would
- * wait for seconds until rows are merged.
+ * Tuning for the Raft log's database when there are rows. LevelDB compacts all databases in one
+ * thread, so with a small buffer the log would wait for seconds while rows are compacted.
  */
 export const LOG_TUNING = { writeBufferSize: 16 << 20 };
 
@@ -39,7 +39,7 @@ interface Opened extends RowFiles {
   readonly verifier: RowVerifier;
 }
 
-/** Stands for a row that LevelDB cannot decode, and fails its checksum. */
+/** A placeholder for a row that LevelDB cannot decode. It fails its checksum. */
 const UNREADABLE = new Uint8Array(0);
 
 /**
@@ -50,16 +50,17 @@ const UNREADABLE = new Uint8Array(0);
 export async function openRows(
   files: DurableFiles,
   directory: string,
-  onDamage: (sentence: string) => void,
+  onDamage: (message: string) => void,
   verification = VERIFICATION,
 ): Promise<LevelRows> {
   const newest = newestIn(directory);
   const location = locationOf(directory, newest);
-  const place = new RealDirectory(location);
-  const tables = newest === 0 ? null : tablesOf(place);
+  const reader = new RealDirectory(location);
+  const tables = newest === 0 ? null : tablesOf(reader);
   const isVerified = tables === null || bytesIn(location, '.ldb') <= verification.bytesBefore;
   const isUsable =
-    tables !== null && (!isVerified || tables.every((name) => isTableWhole(place, name)));
+    tables !== null && (!isVerified || tables.every((name) => isTableWhole(reader, name)));
+
   const rows = new LevelRows(files, directory, newest, verification, onDamage);
   await rows.begin(isUsable);
   const isSmall = rows.contentBytes <= verification.bytesBefore;
@@ -72,14 +73,14 @@ export class LevelRows implements RowEngine {
   readonly #files: DurableFiles;
   readonly #directory: string;
   readonly #verification: Verification;
-  readonly #onDamage: (sentence: string) => void;
+  readonly #onDamage: (message: string) => void;
   #number: number;
   #opened: Opened | null = null;
   readonly #views = new Map<number, View>();
   #lastView = 0;
-  /** Damage was found. A batch that was on its way must not bring the head back. */
-  #isGivenUp = false;
-  /** Writes and deletions, one after the other. */
+  /** True once damage was found. A batch in flight must not bring the head record back. */
+  #isDamaged = false;
+  /** The queue of writes and deletions, which run one at a time. */
   #work: Promise<void> = Promise.resolve();
   #deleting: Promise<void> = Promise.resolve();
 
@@ -88,7 +89,7 @@ export class LevelRows implements RowEngine {
     directory: string,
     number: number,
     verification: Verification,
-    onDamage: (sentence: string) => void,
+    onDamage: (message: string) => void,
   ) {
     this.#verification = verification;
     this.#onDamage = onDamage;
@@ -97,22 +98,24 @@ export class LevelRows implements RowEngine {
     this.#number = number;
   }
 
-  /** Opens the database, or the next one, without rows. */
+  /** Opens the database, or a new, empty one if it is not usable. */
   async begin(isUsable: boolean): Promise<void> {
     if (!isUsable) {
       this.#number += 1;
       this.#files.makeDirectory(locationOf(this.#directory, this.#number));
     }
+
     const location = locationOf(this.#directory, this.#number);
     const contents = new ContentFiles(this.#files, contentsIn(location));
     if (bytesIn(location, '.log') > RECOVERY.writeBufferSize) {
       await (await openDatabase(location, 'either', RECOVERY)).close();
     }
+
     const database = await openDatabase(location, 'either', TUNING);
     const opened = { database, location, contents };
     const verifier = new RowVerifier(opened, this.#verification);
     this.#opened = { ...opened, names: new DirectoryNames(location), verifier };
-    this.#isGivenUp = false;
+    this.#isDamaged = false;
   }
 
   /**
@@ -129,7 +132,7 @@ export class LevelRows implements RowEngine {
     return bytesBelow(contentsIn(this.#opened!.location));
   }
 
-  /** Whether no contents are missing, and none is damaged if all are to be verified. */
+  /** Whether the value log is complete. With `isVerified`, its checksums are checked too. */
   async hasContents(isVerified: boolean): Promise<boolean> {
     const { contents } = this.#opened!;
     const space = spaceIn(this);
@@ -142,12 +145,12 @@ export class LevelRows implements RowEngine {
     return true;
   }
 
-  /** Until this database is closed. */
+  /** Verifies the rows in the background until this database is closed. */
   async verify(isVerified: boolean): Promise<void> {
     const damaged = await this.#opened!.verifier.run(isVerified);
     if (damaged === null) return;
-    const sentence = `${damaged} is damaged. ${STATE_REMEDY}`;
-    this.write({ deletes: [HEAD_KEY], puts: [] }, () => this.#onDamage(sentence));
+    const message = `${damaged} is damaged. ${STATE_REMEDY}`;
+    this.write({ deletes: [HEAD_KEY], puts: [] }, () => this.#onDamage(message));
   }
 
   async found(): Promise<FoundRows> {
@@ -174,14 +177,14 @@ export class LevelRows implements RowEngine {
   }
 
   write({ deletes, puts }: Batch, done: (failure: WriteFailure | null) => void): void {
-    this.#do(done, async () => {
-      this.#isGivenUp ||= deletes.includes(HEAD_KEY);
+    this.#enqueue(done, async () => {
+      this.#isDamaged ||= deletes.includes(HEAD_KEY);
       const batch = {
         deletes,
-        puts: this.#isGivenUp ? puts.filter(({ key }) => key !== HEAD_KEY) : puts,
+        puts: this.#isDamaged ? puts.filter(({ key }) => key !== HEAD_KEY) : puts,
       };
       const { database, names, location } = this.#opened!;
-      // Damaged rows are given up on a full disk, too.
+      // Deleting the head record of damaged rows must work on a full disk too.
       if (puts.length > 0 && freeBytesOf(location) < RESERVE_BYTES) return 'NO_SPACE';
       await database.write(batch);
       // LevelDB may have started a new log file, whose name it syncs only much later.
@@ -191,7 +194,7 @@ export class LevelRows implements RowEngine {
   }
 
   clear(done: (failure: WriteFailure | null) => void): void {
-    this.#do(done, async () => {
+    this.#enqueue(done, async () => {
       await this.replace();
       this.deleteEarlier();
       return null;
@@ -199,7 +202,7 @@ export class LevelRows implements RowEngine {
   }
 
   append(place: number, contents: Uint8Array, done: (failure: WriteFailure | null) => void): void {
-    this.#do(done, async () => {
+    this.#enqueue(done, async () => {
       const opened = this.#opened!;
       if (freeBytesOf(opened.location) < RESERVE_BYTES + contents.length) return 'NO_SPACE';
       await opened.contents.append(place, contents);
@@ -228,7 +231,7 @@ export class LevelRows implements RowEngine {
     view: number,
     from: string,
     before: string,
-    most: number,
+    limit: number,
     done: (page: Page | null) => void,
   ): void {
     const frozen = view === 0 ? undefined : this.#views.get(view);
@@ -236,11 +239,11 @@ export class LevelRows implements RowEngine {
       setImmediate(done, null);
       return;
     }
-    this.#read(from, before, most, frozen).then(done, () => done(null));
+    this.#read(from, before, limit, frozen).then(done, () => done(null));
   }
 
-  #read(from: string, before: string, most: number, view?: View): Promise<Page> {
-    return this.#opened!.database.read(from, before, most, view).catch((thrown: unknown) => {
+  #read(from: string, before: string, limit: number, view?: View): Promise<Page> {
+    return this.#opened!.database.read(from, before, limit, view).catch((thrown: unknown) => {
       if (isCorrupt(thrown)) return { rows: [{ key: from, value: UNREADABLE }], isLast: true };
       throw thrown;
     });
@@ -257,13 +260,13 @@ export class LevelRows implements RowEngine {
     this.#views.delete(view);
   }
 
-  /** Begins the next database, unless this one has no rows. */
+  /** Switches to a new, empty database, unless this one is empty. */
   async empty(): Promise<void> {
     const { rows } = await this.#read('', '\uffff', 1);
     if (rows.length > 0) await this.replace();
   }
 
-  /** Begins the next database. */
+  /** Switches to a new, empty database. */
   async replace(): Promise<void> {
     await this.#close();
     await this.begin(false);
@@ -286,7 +289,7 @@ export class LevelRows implements RowEngine {
     }
   }
 
-  #do(
+  #enqueue(
     done: (failure: WriteFailure | null) => void,
     work: () => Promise<WriteFailure | null>,
   ): void {

@@ -15,37 +15,37 @@ import { ownBytes, refusalOfAbandoned } from './contents.ts';
 import { openDatabase } from './database.ts';
 import { type Exclusive, takeExclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';
-import { isGroundless } from './force.ts';
+import { isSnapshotLost } from './force.ts';
 import {
   findGeneration,
-  forgetReplaced,
   generationPath,
   isVacant,
   keepReplaced,
   makeGeneration,
   removeReplaced,
+  removeReplacedInBackground,
   removeUnfinished,
 } from './generation.ts';
-import { type Identity, mendIdentity } from './identity.ts';
+import { type Identity, repairIdentity } from './identity.ts';
 import { LaterEvents } from './later-store.ts';
 import { LevelEngine, type LevelEngineOptions } from './level-engine.ts';
 import { type LevelRows, LOG_TUNING, openRows } from './level-rows.ts';
 import { readJump } from './planned-jump.ts';
 import { type Refused, refusalOf } from './refusal.ts';
-import { otherVoters, REMEDY_OF_LOST_STATE, remedyOfRepair } from './remedy.ts';
+import { LOST_STATE_REMEDY, otherVoters, repairRemedy } from './remedy.ts';
 import { hasRows, keepEarlier } from './row-folders.ts';
 import { type Usable, verify } from './verify.ts';
 
 export interface LevelOptions {
   readonly directory: string;
-  /** `paranoid`: the witness file is synced with every group, instead of within 100 ms. */
+  /** `paranoid`: the tail marker is synced with every group, instead of within 100 ms. */
   readonly durability: 'default' | 'paranoid';
   /** Default: `memory`. */
   readonly state?: 'memory' | 'disk';
   /** Called on later turns, never within a call of the store. */
   readonly events: StoreEvents;
   /** Called at most once, after which the member must stop. */
-  readonly onFailure: (sentence: string, code?: string) => void;
+  readonly onFailure: (message: string, code?: string) => void;
 }
 
 export type Opening =
@@ -76,7 +76,7 @@ export interface OpenDirectory {
   /** Resolves when all calls so far have been reported. */
   settled(): Promise<void>;
   /**
-   * Call it when the store is no longer used. Waits for open operations, syncs the witness file,
+   * Call it when the store is no longer used. Waits for open operations, syncs the tail marker,
    * and releases the directory.
    */
   close(): Promise<void>;
@@ -104,6 +104,7 @@ export async function openDirectory(
     if (!existsSync(directory)) return { outcome: 'empty' };
     if (isVacant(directory)) return refusalOfAbandoned(directory) ?? { outcome: 'empty' };
     const files = machine.files ?? new DurableFiles();
+
     const taken = await takeExclusively(files, directory);
     if ('outcome' in taken) return taken;
     held = taken;
@@ -134,7 +135,7 @@ class Start {
     this.#held = held;
   }
 
-  /** After a refusal. */
+  /** Cleans up after a refusal. */
   async close(): Promise<void> {
     await this.#rows?.close();
   }
@@ -145,18 +146,19 @@ class Start {
     // An interrupted creation leaves an unfinished generation, which stays until the next creation.
     if (found.newest === 0) return { outcome: 'empty' };
     removeUnfinished(this.#files, directory, found);
-    const place = generationPath(directory, found.newest);
+    const folder = generationPath(directory, found.newest);
 
     const isOnDisk = this.#options.state === 'disk';
     this.#rows =
       isOnDisk || hasRows(directory)
-        ? await openRows(this.#files, directory, (sentence) =>
-            this.#options.onFailure(sentence, STATE_DAMAGED),
+        ? await openRows(this.#files, directory, (message) =>
+            this.#options.onFailure(message, STATE_DAMAGED),
           )
         : null;
+
     const foundRows = await this.#rows?.found();
     let saved: ReturnType<typeof recoverRows> = null;
-    const verified = verify(place, (incarnation) => {
+    const verified = verify(folder, (incarnation) => {
       saved = foundRows === undefined ? null : recoverRows(foundRows, incarnation);
       return saved?.saved.snapshot ?? null;
     });
@@ -166,32 +168,40 @@ class Start {
 
     const warnings: string[] = [];
     if (!verified.isIdentityWhole) {
-      mendIdentity(this.#files, place, identity);
+      repairIdentity(this.#files, folder, identity);
       warnings.push('one of two copies of IDENTITY was unreadable and has been written again');
     }
     if (verdict.outcome === 'repairable') warnings.push(verdict.sentence);
-    const jump = readJump(place);
+
+    const jump = readJump(folder);
     const ready = await this.#makeReady(verdict, found.newest, identity, jump);
     const isUnderRepair = verdict.member.core.repairUntil > 0;
     if (isUnderRepair) keepReplaced(this.#files, directory);
     else removeReplaced(this.#files, directory);
-    const said = `${place}: ${warnings.join('; ')}`;
+
+    const summary = `${folder}: ${warnings.join('; ')}`;
     const configuration = latestConfiguration(verdict.member);
     const isAlone = otherVoters(identity.id, configuration).length === 0;
     const isStateLost =
-      isUnderRepair && isAlone && verdict.member.core.snapshot === null && isGroundless(directory);
+      isUnderRepair &&
+      isAlone &&
+      verdict.member.core.snapshot === null &&
+      isSnapshotLost(directory);
     const remedy = (): string =>
-      isStateLost ? REMEDY_OF_LOST_STATE : remedyOfRepair(directory, identity.id, configuration);
-    const warning = warnings.length === 0 ? null : isUnderRepair ? `${said}. ${remedy()}` : said;
+      isStateLost ? LOST_STATE_REMEDY : repairRemedy(directory, identity.id, configuration);
+    const warning =
+      warnings.length === 0 ? null : isUnderRepair ? `${summary}. ${remedy()}` : summary;
+
     const usable = await this.#withRows(verdict, saved, isAlone);
     const member = jump === undefined ? usable.member : { ...usable.member, jump };
     return this.#serve(ready, identity, { ...usable, member }, warning);
   }
 
   /**
-   * The rows are given to the member if they hold the state with which it starts. Otherwise they
-   * are emptied, or removed if they are not wanted. During a repair their files stay, since the
-   * other members may be damaged, too: until it ends, or for good if there are none.
+   * Gives the rows to the member if they hold the state that it starts with. Otherwise they are
+   * emptied, or removed if they are not wanted. During a repair their old files are kept, since the
+   * other members may be damaged too: until the repair ends, or permanently if there are no other
+   * members.
    */
   async #withRows(
     verdict: Usable,
@@ -214,7 +224,7 @@ class Start {
   }
 
   /**
-   * Carries out the repairs that recovery asks for, before the database is opened. Returns the
+   * Makes the repairs that recovery asks for, before the database is opened. Returns the
    * folder to open.
    */
   async #makeReady(
@@ -224,49 +234,51 @@ class Start {
     jump: PlannedJump | undefined,
   ): Promise<string> {
     const { directory } = this.#options;
-    const place = generationPath(directory, number);
+    const folder = generationPath(directory, number);
     const files = this.#files;
     if (verdict.rewrite !== null) {
       await makeGeneration(files, directory, number + 1, identity, verdict.rewrite, jump);
       return generationPath(directory, number + 1);
     }
     if (verdict.cut !== null) {
-      files.truncate(path.join(place, verdict.cut.file), verdict.cut.offset);
+      files.truncate(path.join(folder, verdict.cut.file), verdict.cut.offset);
     }
     if (verdict.witness !== null) {
       const { slot, bytes } = verdict.witness;
-      files.overwrite(path.join(place, TAIL_MARKER_FILE), SLOT_OFFSETS[slot], bytes);
+      files.overwrite(path.join(folder, TAIL_MARKER_FILE), SLOT_OFFSETS[slot], bytes);
     }
-    return place;
+    return folder;
   }
 
   async #serve(
-    place: string,
+    folder: string,
     identity: Identity,
     { member, resumption }: Usable,
     warning: string | null,
   ): Promise<Opening> {
     const { directory, durability, onFailure } = this.#options;
     const rows = this.#rows;
-    const database = await openDatabase(place, 'existing', rows === null ? {} : LOG_TUNING);
+    const database = await openDatabase(folder, 'existing', rows === null ? {} : LOG_TUNING);
     const engine = new LevelEngine({
       database,
-      directory: place,
-      witnessFile: path.join(place, TAIL_MARKER_FILE),
+      directory: folder,
+      tailMarkerFile: path.join(folder, TAIL_MARKER_FILE),
       onFailure,
       ...(this.#machine.freeBytes && { freeBytes: this.#machine.freeBytes }),
       ...(this.#machine.sync && { sync: this.#machine.sync }),
       ...(this.#machine.syncNames && { syncNames: this.#machine.syncNames }),
     });
+
     const later = new LaterEvents(this.#options.events);
     const { events } = later;
-    let forgetting = Promise.resolve();
+    let removing = Promise.resolve();
     const onRepaired = (): void => {
-      forgetting = forgetReplaced(directory);
+      removing = removeReplacedInBackground(directory);
       rows?.deleteEarlier();
     };
     const store = new MemberStore({ engine, events, resumption, durability, onRepaired });
     engine.attach(store);
+
     const isLeavingDisk =
       this.#options.state !== 'disk' && Boolean(resumption.withoutBytes?.length);
     const held = this.#held;
@@ -276,13 +288,14 @@ class Start {
       await rows?.close();
       await later.drained();
       later.end();
-      await forgetting;
+      await removing;
       await held.release();
     };
+
     return {
       outcome: 'open',
       identity,
-      store: later.heardFrom(store),
+      store: later.wrap(store),
       rows: rows && new MemberRows(rows, events, identity.incarnation),
       recovered: member,
       warning,

@@ -14,9 +14,9 @@ const NAME = /^JUMP-(\d+)-(\d+)$/;
 const MAX_TARGET = 8e15;
 
 /**
- * No cluster writes an entry per microsecond. So the clock, in microseconds, is ahead of every
- * index that was given out, also by an earlier restore of the same backup. If `from` is ahead of
- * the clock, the time since `writtenAt` (ms since 1970) serves the same purpose.
+ * Chooses the target of the jump. No cluster writes an entry per microsecond, so the clock in
+ * microseconds is ahead of every index ever used, also by an earlier restore of the same backup. If
+ * `from` is ahead of the clock, the time since `writtenAt` (ms since 1970) serves the same purpose.
  */
 export function planJump(
   from: Index,
@@ -25,13 +25,14 @@ export function planJump(
 ): PlannedJump | Refused {
   const now = Date.now();
   const start = Math.max(1000 * now, from + 1000 * Math.max(0, now - writtenAt));
-  const most = MAX_TARGET - start;
-  if (Number.isInteger(jump) && jump >= MIN_JUMP && jump <= most) return { from, to: start + jump };
+  const maxJump = MAX_TARGET - start;
+  if (Number.isInteger(jump) && jump >= MIN_JUMP && jump <= maxJump)
+    return { from, to: start + jump };
   return refused(
     'INVALID_JUMP',
-    most < MIN_JUMP
+    maxJump < MIN_JUMP
       ? `revisions cannot jump beyond ${start} and stay safe integers: check the clock of this host`
-      : `revisions cannot jump by ${jump}: give a whole number from ${MIN_JUMP} to ${most}`,
+      : `revisions cannot jump by ${jump}: give a whole number from ${MIN_JUMP} to ${maxJump}`,
   );
 }
 

@@ -1,5 +1,5 @@
 /**
- * Refusals to use a data directory or a backup: a code for programs, and a sentence with cause and
+ * Refusals to use a data directory or a backup: a code for programs, and a message with cause and
  * remedy.
  */
 
@@ -25,7 +25,7 @@ export type RefusalCode =
   | 'DIRECTORY_EMPTY'
   /** A member used the directory, but its store is missing. */
   | 'STORE_MISSING'
-  /** The file exists, and is never overwritten unasked. */
+  /** The file exists, and is never overwritten without a request. */
   | 'FILE_EXISTS'
   /** An error of the operating system, as for directories. */
   | 'FILE_UNUSABLE'
@@ -41,8 +41,8 @@ export interface Refused {
   readonly sentence: string;
 }
 
-export function refused(code: RefusalCode, sentence: string): Refused {
-  return { outcome: 'refused', code, sentence };
+export function refused(code: RefusalCode, message: string): Refused {
+  return { outcome: 'refused', code, sentence: message };
 }
 
 const ADVICE: Readonly<Record<string, string>> = {
@@ -70,8 +70,8 @@ export function refusalOf(thrown: unknown, directory: string): Refused {
   if (code === 'LEVEL_LOCKED') return lockedRefusal(directory);
   if (code === 'LEVEL_CORRUPTION') {
     // All files were verified just before, so memory or disk return different bytes each time.
-    const sentence = `${directory} passed all checks, but LevelDB cannot open it (${message}): check the memory and disk of this machine, then let a new member take this one's place: \`npx seedraft serve --join ADDRESS --data NEW_DIRECTORY\``;
-    return refused('DIRECTORY_DAMAGED', sentence);
+    const reason = `${directory} passed all checks, but LevelDB cannot open it (${message}): check the memory and disk of this machine, then let a new member take this one's place: \`npx seedraft serve --join ADDRESS --data NEW_DIRECTORY\``;
+    return refused('DIRECTORY_DAMAGED', reason);
   }
   const isFull = message.includes('No space left');
   const advice = adviceOn(isFull ? 'ENOSPC' : code);

@@ -4,7 +4,7 @@
  */
 import type { Configuration, Member, MemberId } from 'seedraft/core';
 
-export const REMEDY_OF_LOST_STATE =
+export const LOST_STATE_REMEDY =
   'No other voter has the state, and the log cannot rebuild it, so this member waits. The damaged files stay in its directory. ' +
   'Stop it, and restore a backup into a new directory: `npx seedraft restore --help`';
 
@@ -13,10 +13,10 @@ export function otherVoters(id: MemberId, { members }: Configuration): readonly 
 }
 
 /**
- * For a member that runs and waits for entries that it has lost. Continues a sentence that names
+ * The remedy for a running member that waits for lost entries. It follows a message that names
  * them.
  */
-export function remedyOfRepair(
+export function repairRemedy(
   directory: string,
   id: MemberId,
   configuration: Configuration,
@@ -38,7 +38,7 @@ export function remedyOfRepair(
 }
 
 /**
- * For a member that must not start any more, because its id is not safe to use. `id` and
+ * The remedy for a member that must not start again, because its id is not safe to use. `id` and
  * `configuration` are null if unknown.
  */
 export function remedyFor(
@@ -53,6 +53,7 @@ export function remedyFor(
   if (own !== undefined && !others.some(({ role }) => role === 'voter')) {
     return `It was the only voter. ${force} keeps everything that is intact, and first lists what is lost; or restore a backup: \`npx seedraft restore --help\``;
   }
+
   const endpoints = others.map(({ clientAddress }) => clientAddress).filter((one) => one !== '');
   const join = [
     'npx seedraft serve --data NEW_DIRECTORY',

@@ -1,5 +1,5 @@
 /**
- * Creates the data directory of a first member of a new cluster from a backup. As at bootstrap,
+ * Creates the data directory of an initial member of a new cluster from a backup. As at bootstrap,
  * this needs exclusive access, and leaves either a complete directory or none.
  */
 import type { Configuration } from 'seedraft/core';
@@ -12,16 +12,19 @@ import { isFree } from './contents.ts';
 import type { Created } from './create.ts';
 import { exclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';
-import { announceFirst, makeGeneration } from './generation.ts';
+import { makeGeneration, markCreationStarted } from './generation.ts';
 import type { Identity } from './identity.ts';
 import { planJump } from './planned-jump.ts';
 import { type Refused, refused } from './refusal.ts';
 
 /**
- * `configuration`: the first members, the same for all of them, with '' as their incarnations (the
- * leader binds each when it first hears it). Refused if the directory holds anything but the
- * remains of an interrupted attempt. `jump`: revisions and fencing tokens continue at least this
- * far beyond the backup's index, and beyond the clock in microseconds. Default and least: 10^9.
+ * Restores a backup into a directory. It is refused if the directory holds anything but the remains
+ * of an interrupted attempt.
+ *
+ * `configuration` lists the initial members, the same for all of them, with '' as their
+ * incarnations; the leader binds each at its first contact. Revisions and fencing tokens continue
+ * at least `jump` beyond both the backup's index and the clock in microseconds. Its default and
+ * minimum is 10^9.
  */
 export async function restoreDirectory(
   directory: string,
@@ -35,7 +38,7 @@ export async function restoreDirectory(
   if ('outcome' in planned) return planned;
   const prepare = (): Refused | undefined => {
     files.makeDirectory(directory);
-    return isFree(directory) ? void announceFirst(files, directory) : occupied(directory);
+    return isFree(directory) ? void markCreationStarted(files, directory) : occupied(directory);
   };
   return exclusively(files, directory, prepare, async ({ newest }) => {
     // Another process may have created it while this one waited for the lock.

@@ -13,26 +13,26 @@ export const locationOf = (directory: string, number: number): string =>
 
 export const contentsIn = (location: string): string => path.join(location, 'contents');
 
-/** In ascending order. */
+/** The numbers of the folders, in ascending order. */
 export function numbersIn(directory: string): readonly number[] {
   const found = readdirSync(directory).flatMap((name) => ROWS.exec(name)?.[1] ?? []);
   return found.map(Number).sort((one, other) => one - other);
 }
 
-/** 0: there are no rows. */
+/** The number of the current folder, or 0 if there is none. */
 export const newestIn = (directory: string): number => numbersIn(directory).at(-1) ?? 0;
 
 export const hasRows = (directory: string): boolean => newestIn(directory) > 0;
 
-/** The folders that no longer count. */
+/** The folders before the current one. */
 export function earlierIn(directory: string): readonly string[] {
   const numbers = numbersIn(directory).slice(0, -1);
   return numbers.map((number) => locationOf(directory, number));
 }
 
 /**
- * Renames the folders that no longer count, so that they stay until somebody deletes them. Returns
- * their paths.
+ * Renames the folders before the current one, so that they stay until somebody deletes them.
+ * Returns their paths.
  */
 export function keepEarlier(files: DurableFiles, directory: string): string[] {
   return earlierIn(directory).map((location) => {
@@ -41,7 +41,7 @@ export function keepEarlier(files: DurableFiles, directory: string): string[] {
   });
 }
 
-/** No start uses these rows any more. Returns the paths of their files. */
+/** Retires the current rows without deleting them. Returns the paths of the retired folders. */
 export function setAside(files: DurableFiles, directory: string): string[] {
   files.makeDirectory(locationOf(directory, newestIn(directory) + 1));
   return keepEarlier(files, directory);

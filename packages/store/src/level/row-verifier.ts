@@ -1,6 +1,6 @@
 /**
- * Looks for damage in the rows of a running member, in small steps between which it serves clients.
- * LevelDB verifies nothing, and a damaged key would hide its row.
+ * Scrubs the rows of a running member in small steps, between which it serves clients. LevelDB
+ * verifies nothing, and a damaged key would hide its row.
  */
 import { readdirSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
@@ -14,18 +14,18 @@ import { codeOf } from './refusal.ts';
 
 export interface Verification {
   /**
-   * Tables are verified before the start if they have at most this many bytes together, and
-   * otherwise right after it. So are contents.
+   * Tables, and likewise contents, are verified before the start if they total at most this many
+   * bytes, and otherwise right after it.
    */
   readonly bytesBefore: number;
   /** Milliseconds between two steps. */
   readonly pause: number;
   /**
-   * Milliseconds until a table without its end counts as damaged: LevelDB may just be writing it. A
-   * pass that failed is repeated as much later.
+   * Milliseconds until a table without a footer counts as damaged, since LevelDB may still be
+   * writing it. It is also the delay before a failed pass is retried.
    */
   readonly confirmation: number;
-  /** Milliseconds until all is verified again. */
+  /** Milliseconds between two passes. */
   readonly interval: number;
 }
 
@@ -36,7 +36,7 @@ export const VERIFICATION: Verification = {
   interval: 86_400_000,
 };
 
-const ROWS_OF_A_STEP = 2048;
+const ROWS_PER_STEP = 2048;
 
 export interface RowFiles {
   readonly location: string;
@@ -47,7 +47,7 @@ export interface RowFiles {
 export class RowVerifier {
   readonly #files: RowFiles;
   readonly #policy: Verification;
-  readonly #ending = new AbortController();
+  readonly #abortController = new AbortController();
 
   constructor(files: RowFiles, policy: Verification) {
     this.#files = files;
@@ -63,10 +63,10 @@ export class RowVerifier {
           (await this.#damagedTable()) ??
           (await this.#damagedContents()) ??
           (await this.#damagedRow());
-        if (damaged !== null && !this.#ending.signal.aborted) return damaged;
+        if (damaged !== null && !this.#abortController.signal.aborted) return damaged;
         wait = interval;
       } catch {
-        // Too many open files, for example, say nothing about these files.
+        // An error such as too many open files says nothing about damage.
         wait = confirmation;
       }
     }
@@ -75,7 +75,7 @@ export class RowVerifier {
 
   /** Must be called before the files are closed. */
   end(): void {
-    this.#ending.abort();
+    this.#abortController.abort();
   }
 
   async #damagedTable(): Promise<string | null> {
@@ -101,7 +101,7 @@ export class RowVerifier {
         await nextTurn();
       }
     } catch (thrown) {
-      // It was merged before its turn.
+      // A compaction has deleted it.
       if (codeOf(thrown) === 'ENOENT') return false;
       if (codeOf(thrown) === 'EIO') return true;
       throw thrown;
@@ -126,14 +126,14 @@ export class RowVerifier {
   }
 
   /**
-   * A merge writes damaged rows into tables with new checksums. Then only their own checksums show
-   * the damage.
+   * A compaction writes damaged rows into tables with new checksums. Then only their own checksums
+   * show the damage.
    */
   async #damagedRow(): Promise<string | null> {
     const { database, location } = this.#files;
     try {
       for (let from = ''; await this.#pause(); ) {
-        const { rows, isLast } = await database.read(from, '\uffff', ROWS_OF_A_STEP);
+        const { rows, isLast } = await database.read(from, '\uffff', ROWS_PER_STEP);
         if (!rows.every(isRowWhole)) return `a row in ${location}`;
         if (isLast) break;
         from = `${rows.at(-1)!.key}\0`;
@@ -145,9 +145,9 @@ export class RowVerifier {
     }
   }
 
-  /** False: the verification has ended. */
+  /** Waits between steps. Resolves with false if the verification has ended. */
   #pause(milliseconds = this.#policy.pause): Promise<boolean> {
-    const { signal } = this.#ending;
+    const { signal } = this.#abortController;
     return pause(milliseconds, true, { ref: false, signal }).catch(() => false);
   }
 }
@@ -162,7 +162,7 @@ async function bytesOf(handle: FileHandle): Promise<Uint8Array> {
   return bytes;
 }
 
-/** With those that are just being written. */
+/** Lists the tables, including those that are still being written. */
 function tablesIn(location: string): readonly string[] {
   const names = readdirSync(location).filter((name) => name.endsWith('.ldb'));
   return names.map((name) => path.join(location, name));

@@ -19,7 +19,7 @@ export type Usable = Extract<Verdict, { outcome: 'intact' | 'repairable' }>;
 export interface Verified {
   readonly outcome: 'verified';
   readonly identity: Identity;
-  /** Both copies of IDENTITY can be read. */
+  /** True if both copies of IDENTITY can be read. */
   readonly isIdentityWhole: boolean;
   readonly scan: Scan;
   /** `empty`: there is a join request, but no database yet. */
@@ -27,54 +27,56 @@ export interface Verified {
 }
 
 /**
- * `place`: the folder of a generation. `rowsOf`: the state in the rows of a member; see `recover`.
+ * Verifies the generation in `folder`. `rowsOf` returns the state in a member's rows; see
+ * `recover`.
  */
 export function verify(
-  place: string,
+  folder: string,
   rowsOf?: (incarnation: string) => SnapshotMetadata | null,
 ): Verified | Refused {
-  const read = readIdentity(place);
+  const read = readIdentity(folder);
   if (read.status === 'newer') {
     return refused(
       'FORMAT_NEWER',
-      `${place} was written in format ${read.version}: start the version that wrote it`,
+      `${folder} was written in format ${read.version}: start the version that wrote it`,
     );
   }
   if (read.status !== 'intact') {
     const how = read.status === 'missing' ? 'missing' : 'unreadable in both copies';
-    return damaged(place, `IDENTITY is ${how}`, null, null);
+    return damaged(folder, `IDENTITY is ${how}`, null, null);
   }
+
   const { identity, isWhole: isIdentityWhole } = read;
-  const scan = scanLevelDirectory(new RealDirectory(place));
+  const scan = scanLevelDirectory(new RealDirectory(folder));
   const verdict = recover(scan, rowsOf?.(identity.incarnation));
-  const refusal = refusalBy(verdict, place, identity);
+  const refusal = refusalFor(verdict, folder, identity);
   if (refusal !== null) return refusal;
   const usable = verdict as Verified['verdict'];
   return { outcome: 'verified', identity, isIdentityWhole, scan, verdict: usable };
 }
 
-/** Null if the member may start or join. */
-function refusalBy(verdict: Verdict, place: string, identity: Identity): Refused | null {
+/** Converts a verdict to a refusal. Returns null if the member may start or join. */
+function refusalFor(verdict: Verdict, folder: string, identity: Identity): Refused | null {
   switch (verdict.outcome) {
     case 'empty':
       if (identity.id === 0) return null;
       return damaged(
-        place,
-        `the database and the witness file of member ${identity.id} are missing`,
+        folder,
+        `the database and the tail marker (WITNESS) of member ${identity.id} are missing`,
         identity.id,
         null,
       );
     case 'damaged':
-      return damaged(place, verdict.sentence, identity.id, verdict.configuration);
+      return damaged(folder, verdict.sentence, identity.id, verdict.configuration);
     case 'refused':
-      return refused('FORMAT_NEWER', `${place}: ${verdict.sentence}`);
+      return refused('FORMAT_NEWER', `${folder}: ${verdict.sentence}`);
     case 'intact':
     case 'repairable': {
       const { incarnation } = verdict.member;
       if (identity.id !== 0 && incarnation === identity.incarnation) return null;
       return refused(
         'IDENTITY_MISMATCH',
-        `${place}: IDENTITY is of incarnation ${identity.incarnation}, the database of ${incarnation}: ` +
+        `${folder}: IDENTITY is of incarnation ${identity.incarnation}, the database of ${incarnation}: ` +
           'put back files that belong together, or start as a new member',
       );
     }
@@ -82,11 +84,11 @@ function refusalBy(verdict: Verdict, place: string, identity: Identity): Refused
 }
 
 function damaged(
-  place: string,
+  folder: string,
   what: string,
   id: MemberId | null,
   configuration: Configuration | null,
 ): Refused {
-  const remedy = remedyFor(path.dirname(place), id, configuration);
-  return refused('DIRECTORY_DAMAGED', `${place}: ${what}. ${remedy}`);
+  const remedy = remedyFor(path.dirname(folder), id, configuration);
+  return refused('DIRECTORY_DAMAGED', `${folder}: ${what}. ${remedy}`);
 }

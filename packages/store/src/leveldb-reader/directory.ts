@@ -9,7 +9,7 @@ export interface Directory {
   size(name: string): number;
   /**
    * Reads at most `length` bytes. A partial read is allowed, and an empty one means the end of the
-   * file. Null: the disk reports an error (EIO).
+   * file. Returns null if the disk reports an error (EIO).
    */
   read(name: string, offset: number, length: number): Uint8Array | null;
 }

@@ -1,8 +1,7 @@
 /**
- * Reads a write-ahead log or MANIFEST, and reports for each damaged place whether an intact record
- * follows it. LevelDB's own reader silently skips to the next block. This one searches for the next
- * intact record byte by byte, because that record decides whether the place is a torn tail or
- * damage.
+ * Reads a write-ahead log or MANIFEST, and reports for each defect whether an intact record follows
+ * it. LevelDB's own reader silently skips to the next block. This one searches byte by byte,
+ * because the next intact record decides whether a defect is a torn tail or damage.
  */
 import { isIntact } from '../format/integrity.ts';
 import {
@@ -21,17 +20,17 @@ export interface LogRecord {
   readonly bytes: Uint8Array;
 }
 
-export interface BadPlace {
+export interface FileDefect {
   readonly offset: number;
   readonly reason: string;
 }
 
 export interface LogContents {
   readonly records: readonly LogRecord[];
-  /** Damaged places that an intact record follows. */
-  readonly damages: readonly BadPlace[];
-  /** A damaged place with nothing intact after it in this file, or null. */
-  readonly tail: BadPlace | null;
+  /** Defects that an intact record follows. */
+  readonly damages: readonly FileDefect[];
+  /** A defect with nothing intact after it in this file, or null. */
+  readonly tail: FileDefect | null;
 }
 
 export function readLog(bytes: Uint8Array): LogContents {
@@ -41,8 +40,8 @@ export function readLog(bytes: Uint8Array): LogContents {
 class LogReader {
   readonly #bytes: Uint8Array;
   readonly #records: LogRecord[] = [];
-  readonly #damages: BadPlace[] = [];
-  #bad: BadPlace | null = null;
+  readonly #damages: FileDefect[] = [];
+  #bad: FileDefect | null = null;
   #begun: { readonly offset: number; readonly parts: Uint8Array[] } | null = null;
 
   constructor(bytes: Uint8Array) {
@@ -56,7 +55,7 @@ class LogReader {
       if (left < LOG_HEADER_BYTES) position += left;
       else position += this.#readFragment(position, left);
     }
-    if (this.#begun !== null) this.#spoil(this.#begun.offset, 'a record ends in the middle');
+    if (this.#begun !== null) this.#markBad(this.#begun.offset, 'a record ends in the middle');
     return { records: this.#records, damages: this.#damages, tail: this.#bad };
   }
 
@@ -64,41 +63,44 @@ class LogReader {
   #readFragment(at: number, left: number): number {
     const bytes = this.#bytes;
     if (at + LOG_HEADER_BYTES > bytes.length) {
-      this.#spoil(at, 'a record ends in the middle of its header');
+      this.#markBad(at, 'a record ends in the middle of its header');
       return bytes.length - at;
     }
+
     const length = bytes[at + 4]! | (bytes[at + 5]! << 8);
     const type = bytes[at + 6]!;
     const from = at + LOG_HEADER_BYTES;
     const to = from + length;
     if (type < FULL || type > LAST || LOG_HEADER_BYTES + length > left) {
-      this.#spoil(at, 'no record begins here');
+      this.#markBad(at, 'no record begins here');
       return 1;
     }
     if (to > bytes.length) {
-      this.#spoil(at, 'a record ends in the middle');
+      this.#markBad(at, 'a record ends in the middle');
       return 1;
     }
+
     const recorded =
       (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
     if (!isIntact(recorded, fragmentChecksum(type, bytes, from, to))) {
-      this.#spoil(at, 'a record fails its checksum');
+      this.#markBad(at, 'a record fails its checksum');
       return 1;
     }
+
     this.#take(type, at, bytes.subarray(from, to));
     return LOG_HEADER_BYTES + length;
   }
 
   #take(type: number, offset: number, part: Uint8Array): void {
     if (type === FULL || type === FIRST) {
-      if (this.#begun !== null) this.#spoil(this.#begun.offset, 'a record does not end');
+      if (this.#begun !== null) this.#markBad(this.#begun.offset, 'a record does not end');
       if (type === FULL) this.#finish(offset, [part]);
       else this.#begun = { offset, parts: [part] };
       return;
     }
     const begun = this.#begun;
     if (begun === null) {
-      this.#spoil(offset, 'a record does not begin');
+      this.#markBad(offset, 'a record does not begin');
     } else {
       begun.parts.push(part);
       if (type === MIDDLE) return;
@@ -114,10 +116,10 @@ class LogReader {
   }
 
   /**
-   * Only the first damaged place before an intact record counts. A record that was begun before it
-   * belongs to it.
+   * Records a defect. Only the first one before an intact record counts, and it includes a record
+   * that was begun before it.
    */
-  #spoil(offset: number, reason: string): void {
+  #markBad(offset: number, reason: string): void {
     const from = this.#begun?.offset ?? offset;
     this.#begun = null;
     this.#bad ??= { offset: from, reason };

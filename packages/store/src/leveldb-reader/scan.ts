@@ -1,7 +1,8 @@
 /**
- * Reads and verifies a LevelDB directory and the witness file before LevelDB may open them:
- * CURRENT, MANIFEST, every record of every live log, every block of every live table. LevelDB would
- * silently skip damage, or abort the process.
+ * Reads and verifies a LevelDB directory and the tail marker before LevelDB may open them: CURRENT,
+ * MANIFEST, every record of every live log, every block of every live table. LevelDB would silently
+ * skip damage, or abort the process; its binding offers neither `paranoid_checks` nor
+ * `verify_checksums`.
  *
  * If CURRENT or the MANIFEST is damaged, every log and table in the directory is read instead. Keys
  * are never written twice, so an obsolete file can only add records that are no longer needed, and
@@ -14,7 +15,7 @@ import { utf8Decode } from 'seedraft/codec';
 import type { Defect, FoundRecord, Place, Scan, SlotCopies } from '../format/engine.ts';
 import { SLOT_BYTES, SLOT_OFFSETS, TAIL_MARKER_FILE } from '../format/tail-marker.ts';
 import { type Directory, type FileContents, readWhole } from './directory.ts';
-import { type BadPlace, readLog } from './log-reader.ts';
+import { type FileDefect, readLog } from './log-reader.ts';
 import { readTable, verifyTable } from './table-reader.ts';
 import { TableRecord, TableValues } from './table-values.ts';
 import { Version } from './version.ts';
@@ -36,17 +37,17 @@ export function scanLevelDirectory(directory: Directory): Scan {
 }
 
 /**
- * Checks a database whose keys are written more than once before LevelDB opens it, which leaves out
- * damaged batches of its logs and keeps later ones. A torn tail is no damage. Returns the names of
- * its tables, which are not read; null: it must not be opened.
+ * Checks the MANIFEST and logs of a database whose keys are overwritten, where LevelDB would drop a
+ * damaged batch and keep later ones. A torn tail is not damage. Returns the names of its tables,
+ * which are not read, or null if it must not be opened.
  */
 export function tablesOf(directory: Directory): readonly string[] | null {
   return new DirectoryScan(directory).tables();
 }
 
 /**
- * Like `tablesOf`, but verifies the tables, too. Returns the records that are wanted; null:
- * something is damaged.
+ * Like `tablesOf`, but also verifies the tables. Returns the wanted records, or null if something
+ * is damaged.
  */
 export function recordsOf(
   directory: Directory,
@@ -55,7 +56,7 @@ export function recordsOf(
   return new DirectoryScan(directory, isWanted).wanted();
 }
 
-/** Whether a table is there and shows no damage. */
+/** Whether a table exists and shows no damage. */
 export function isTableWhole(directory: Directory, name: string): boolean {
   const { bytes, unreadable } = readWhole(directory, name);
   if (unreadable.length > 0) return false;
@@ -65,9 +66,9 @@ export function isTableWhole(directory: Directory, name: string): boolean {
 
 interface Found extends Place {
   readonly sequence: number;
-  /** Length of the value; null: deleted. */
+  /** Length of the value, or null for a deletion. */
   readonly length: number | null;
-  /** Null: it lies in a table. */
+  /** The value, or null if it is in a table. */
   readonly value: Uint8Array | null;
 }
 
@@ -89,14 +90,22 @@ class DirectoryScan {
   }
 
   scan(): Scan {
-    const witness = this.#readWitness();
+    const tailMarker = this.#readTailMarker();
     const logs = this.#numbersOf(LOG_NAME);
     const tables = this.#numbersOf(TABLE_NAME);
     const hasDatabase =
       this.#names.has(CURRENT_FILE) || logs.length > 0 || tables.length > 0 || this.#hasManifest();
-    if (witness === null && !hasDatabase) {
-      return { records: [], defects: [], witness, empty: true, rewrite: false, cut: null };
+    if (tailMarker === null && !hasDatabase) {
+      return {
+        records: [],
+        defects: [],
+        witness: tailMarker,
+        empty: true,
+        rewrite: false,
+        cut: null,
+      };
     }
+
     const version = this.#readVersion();
     if (version === null) {
       for (const number of tables) this.#readTable(number, null);
@@ -105,7 +114,7 @@ class DirectoryScan {
     return {
       records: this.#records(),
       defects: this.#defects,
-      witness,
+      witness: tailMarker,
       empty: false,
       rewrite: this.#rewrite,
       cut: this.#cut,
@@ -136,7 +145,7 @@ class DirectoryScan {
     this.#readLogs(this.#liveLogs(version, this.#numbersOf(LOG_NAME)));
   }
 
-  #readWitness(): [SlotCopies, SlotCopies] | null {
+  #readTailMarker(): [SlotCopies, SlotCopies] | null {
     if (!this.#names.has(TAIL_MARKER_FILE)) return null;
     const bytes = this.#readFile(TAIL_MARKER_FILE);
     const copy = (offset: number): Uint8Array => bytes.slice(offset, offset + SLOT_BYTES);
@@ -144,24 +153,26 @@ class DirectoryScan {
   }
 
   /**
-   * Null if CURRENT or the MANIFEST is damaged. `isTornAllowed`: the last edit may be incomplete,
-   * as for LevelDB.
+   * Reads the set of live files. Returns null if CURRENT or the MANIFEST is damaged. With
+   * `isTornAllowed` the last edit may be incomplete, as LevelDB allows.
    */
   #readVersion(isTornAllowed = false): Version | null {
-    if (!this.#names.has(CURRENT_FILE)) return this.#distrust(CURRENT_FILE, 0, 'is missing');
+    if (!this.#names.has(CURRENT_FILE)) return this.#rejectManifest(CURRENT_FILE, 0, 'is missing');
     const line = utf8Decode(this.#readFile(CURRENT_FILE));
     const name = line === null ? null : (MANIFEST_LINE.exec(line)?.[1] ?? null);
-    if (name === null) return this.#distrust(CURRENT_FILE, 0, 'does not name a MANIFEST');
-    if (!this.#names.has(name)) return this.#distrust(name, 0, 'is missing, but CURRENT names it');
+    if (name === null) return this.#rejectManifest(CURRENT_FILE, 0, 'does not name a MANIFEST');
+    if (!this.#names.has(name))
+      return this.#rejectManifest(name, 0, 'is missing, but CURRENT names it');
 
     const version = new Version();
     const { records, damages, tail } = readLog(this.#readFile(name));
     const [damage] = damages;
-    if (damage !== undefined) return this.#distrust(name, damage.offset, damage.reason);
+    if (damage !== undefined) return this.#rejectManifest(name, damage.offset, damage.reason);
     for (const { offset, bytes } of records) {
-      if (!version.apply(bytes)) return this.#distrust(name, offset, 'an edit cannot be decoded');
+      if (!version.apply(bytes))
+        return this.#rejectManifest(name, offset, 'an edit cannot be decoded');
     }
-    if (records.length === 0) return this.#distrust(name, 0, 'has no intact edit');
+    if (records.length === 0) return this.#rejectManifest(name, 0, 'has no intact edit');
     if (tail === null || isTornAllowed) return version;
     // The cause is either a crash during an append, or damage to the last edit. Reading all files
     // is right for both.
@@ -191,6 +202,7 @@ class DirectoryScan {
       const reason = `is ${bytes.length} bytes long, but the MANIFEST says ${size}`;
       this.#add('damage', file, { offset: 0, reason });
     }
+
     const { changes, defects } = readTable(bytes);
     for (const defect of defects) this.#add('damage', file, defect);
     for (const { key, sequence, value, offset } of changes) {
@@ -201,10 +213,10 @@ class DirectoryScan {
 
   /**
    * Reads logs in order. A damaged tail counts as torn only if no later log holds anything intact.
-   * `areTaken`: false if only damage matters.
+   * Without `keepsRecords` it only looks for damage.
    */
-  #readLogs(numbers: readonly number[], areTaken = true): void {
-    let torn: { readonly file: string; readonly place: BadPlace } | null = null;
+  #readLogs(numbers: readonly number[], keepsRecords = true): void {
+    let torn: { readonly file: string; readonly place: FileDefect } | null = null;
     for (const number of numbers) {
       const file = logName(number);
       const { records, damages, tail } = readLog(this.#readFile(file));
@@ -213,11 +225,12 @@ class DirectoryScan {
         torn = null;
       }
       for (const damage of damages) this.#add('damage', file, damage);
-      if (areTaken) {
+      if (keepsRecords) {
         for (const { offset, bytes } of records) this.#takeBatch(file, offset, bytes);
       }
       if (tail !== null) torn = { file, place: tail };
     }
+
     if (torn === null) return;
     this.#add('torn', torn.file, torn.place);
     this.#cut = { file: torn.file, offset: torn.place.offset };
@@ -262,13 +275,13 @@ class DirectoryScan {
     return bytes;
   }
 
-  #distrust(file: string, offset: number, reason: string): null {
+  #rejectManifest(file: string, offset: number, reason: string): null {
     this.#add('damage', file, { offset, reason });
     this.#rewrite = true;
     return null;
   }
 
-  #add(kind: Defect['kind'], file: string, { offset, reason }: BadPlace): void {
+  #add(kind: Defect['kind'], file: string, { offset, reason }: FileDefect): void {
     this.#defects.push({ kind, file, offset, reason });
   }
 

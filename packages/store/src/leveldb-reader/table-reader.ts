@@ -8,7 +8,7 @@ import { isIntact } from '../format/integrity.ts';
 import { textOfKey } from '../format/keys.ts';
 import { ByteReader } from './byte-reader.ts';
 import { maskChecksum } from './log-format.ts';
-import type { BadPlace } from './log-reader.ts';
+import type { FileDefect } from './log-reader.ts';
 import { type Change, TYPE_VALUE } from './write-batch.ts';
 
 export const FOOTER_BYTES = 48;
@@ -16,7 +16,7 @@ export const BLOCK_TRAILER_BYTES = 5;
 /** Little-endian 0xdb4775248b80fb57. */
 export const TABLE_MAGIC = [0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb] as const;
 
-/** Verified at once. */
+/** Bytes that one step of `verifyTable` checks. */
 const STEP_BYTES = 256 << 10;
 
 export interface TableChange extends Change {
@@ -26,7 +26,7 @@ export interface TableChange extends Change {
 
 export interface TableContents {
   readonly changes: readonly TableChange[];
-  readonly defects: readonly BadPlace[];
+  readonly defects: readonly FileDefect[];
 }
 
 interface Handle {
@@ -34,9 +34,9 @@ interface Handle {
   readonly size: number;
 }
 
-/** `trusting`: skips all checksums, as LevelDB's own compactions do. */
-export function readTable(bytes: Uint8Array, trusting = false): TableContents {
-  return new TableReader(bytes, trusting).read();
+/** Reads a table. With `skipsChecksums` it verifies nothing, like LevelDB's own compactions. */
+export function readTable(bytes: Uint8Array, skipsChecksums = false): TableContents {
+  return new TableReader(bytes, skipsChecksums).read();
 }
 
 /**
@@ -47,20 +47,20 @@ export function verifyTable(bytes: Uint8Array): Generator<void, boolean> {
   return new TableReader(bytes, false).verify();
 }
 
-/** LevelDB writes the footer last. */
+/** Whether the table is complete: LevelDB writes the footer last. */
 export function hasFooter(bytes: Uint8Array): boolean {
   return TABLE_MAGIC.every((byte, i) => bytes.at(i - TABLE_MAGIC.length) === byte);
 }
 
 class TableReader {
   readonly #bytes: Uint8Array;
-  readonly #trusting: boolean;
+  readonly #skipsChecksums: boolean;
   readonly #changes: TableChange[] = [];
-  readonly #defects: BadPlace[] = [];
+  readonly #defects: FileDefect[] = [];
 
-  constructor(bytes: Uint8Array, trusting: boolean) {
+  constructor(bytes: Uint8Array, skipsChecksums: boolean) {
     this.#bytes = bytes;
-    this.#trusting = trusting;
+    this.#skipsChecksums = skipsChecksums;
   }
 
   read(): TableContents {
@@ -145,16 +145,17 @@ class TableReader {
     if (!isRead) this.#bad(handle.offset, 'a block cannot be decoded');
   }
 
-  /** False, after recording a defect, if the block fails its checksum. */
+  /** Verifies a block. Returns false after recording a defect. */
   #verify({ offset, size }: Handle, what: string): boolean {
     const bytes = this.#bytes;
     const trailer = offset + size;
     if (trailer + BLOCK_TRAILER_BYTES > bytes.length) {
       return this.#bad(offset, `${what} lies beyond the end`);
     }
+
     const recorded = new ByteReader(bytes, trailer + 1).fixed32();
     const computed = maskChecksum(crc32c(bytes, 0, offset, trailer + 1));
-    if (!this.#trusting && !isIntact(recorded, computed)) {
+    if (!this.#skipsChecksums && !isIntact(recorded, computed)) {
       return this.#bad(offset, `${what} fails its checksum`);
     }
     if (bytes[trailer] !== 0) return this.#bad(trailer, `${what} is compressed`);
@@ -175,6 +176,7 @@ class TableReader {
     const restarts = new ByteReader(this.#bytes, end - 4, end).fixed32();
     const limit = end - 4 - 4 * restarts;
     if (limit < offset) return false;
+
     const reader = new ByteReader(this.#bytes, offset, limit);
     let key = new Uint8Array(64);
     let keyLength = 0;
@@ -186,7 +188,7 @@ class TableReader {
       reader.skip(unshared);
       if (reader.failed || shared > keyLength) return false;
       keyLength = shared + unshared;
-      if (keyLength > key.length) key = withRoom(key, keyLength);
+      if (keyLength > key.length) key = grow(key, keyLength);
       copyInto(key, shared, this.#bytes, from, from + unshared);
       const value = reader.slice(length);
       if (reader.failed) return false;
@@ -208,7 +210,7 @@ function sequenceAt(bytes: Uint8Array, at: number): number {
   return low + (high >>> 0) * 0x100_0000;
 }
 
-function withRoom(bytes: Uint8Array, length: number): Uint8Array<ArrayBuffer> {
+function grow(bytes: Uint8Array, length: number): Uint8Array<ArrayBuffer> {
   const larger = new Uint8Array(Math.max(length, 2 * bytes.length));
   larger.set(bytes);
   return larger;

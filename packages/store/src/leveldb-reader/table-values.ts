@@ -10,15 +10,15 @@ import type { FoundRecord } from '../format/engine.ts';
 import { type Directory, type FileContents, readExtent, readWhole } from './directory.ts';
 
 /** Total size of cached files. */
-const KEPT_BYTES = 32 << 20;
+const MAX_CACHED_BYTES = 32 << 20;
 /** Values of at least this size are read separately, without the file around them. */
 const LARGE_BYTES = 64 << 10;
 
 export class TableValues {
   readonly #directory: Directory;
   /** Least recently used first. */
-  readonly #kept = new Map<string, Uint8Array>();
-  #keptBytes = 0;
+  readonly #cache = new Map<string, Uint8Array>();
+  #cachedBytes = 0;
 
   constructor(directory: Directory) {
     this.#directory = directory;
@@ -27,36 +27,36 @@ export class TableValues {
   /** Reads a whole file, to verify it. */
   load(file: string): FileContents {
     const contents = readWhole(this.#directory, file);
-    this.#keep(file, contents.bytes);
+    this.#addToCache(file, contents.bytes);
     return contents;
   }
 
   /** Unreadable bytes are zeros. */
   read(file: string, offset: number, length: number): Uint8Array {
-    const kept = this.#kept.get(file);
-    if (kept === undefined && length >= LARGE_BYTES) {
+    const cached = this.#cache.get(file);
+    if (cached === undefined && length >= LARGE_BYTES) {
       return readExtent(this.#directory, file, offset, length).bytes;
     }
-    if (kept !== undefined) {
-      this.#kept.delete(file);
-      this.#kept.set(file, kept);
+    if (cached !== undefined) {
+      this.#cache.delete(file);
+      this.#cache.set(file, cached);
     }
-    const bytes = kept ?? this.load(file).bytes;
+    const bytes = cached ?? this.load(file).bytes;
     return bytes.subarray(offset, offset + length);
   }
 
-  #keep(file: string, bytes: Uint8Array): void {
-    this.#kept.set(file, bytes);
-    this.#keptBytes += bytes.length;
-    for (const [oldest, { length }] of this.#kept) {
-      if (this.#keptBytes <= KEPT_BYTES) return;
-      this.#kept.delete(oldest);
-      this.#keptBytes -= length;
+  #addToCache(file: string, bytes: Uint8Array): void {
+    this.#cache.set(file, bytes);
+    this.#cachedBytes += bytes.length;
+    for (const [oldest, { length }] of this.#cache) {
+      if (this.#cachedBytes <= MAX_CACHED_BYTES) return;
+      this.#cache.delete(oldest);
+      this.#cachedBytes -= length;
     }
   }
 }
 
-/** A record whose value lies in a table. */
+/** A record whose value is in a table. */
 export class TableRecord implements FoundRecord {
   readonly key: string;
   readonly file: string;

@@ -31,7 +31,7 @@ export class Version {
   /** By file number. */
   readonly tables = new Map<number, TableFile>();
 
-  /** False if this is not an edit; part of it may have been applied. */
+  /** Applies an edit. Returns false if it is malformed; part of it may have been applied. */
   apply(edit: Uint8Array): boolean {
     const reader = new ByteReader(edit);
     while (!reader.atEnd) {

@@ -12,11 +12,11 @@ export const TYPE_VALUE = 1;
 export interface Change {
   readonly key: string;
   readonly sequence: number;
-  /** Null: deleted. Otherwise a view of the bytes read. */
+  /** A view of the value's bytes, or null for a deletion. */
   readonly value: Uint8Array | null;
 }
 
-/** Null if this is not a write batch. */
+/** Decodes a write batch. Returns null if it is malformed. */
 export function decodeWriteBatch(bytes: Uint8Array): Change[] | null {
   const reader = new ByteReader(bytes);
   const first = reader.fixed64();

@@ -19,7 +19,10 @@ export type Operation =
       readonly id: string;
       readonly offset: number;
       readonly bytes: Uint8Array;
-      /** Reported when durable; null for all chunks of a writeSnapshot but the last. */
+      /**
+       * The offset to report when durable. It is null for all chunks of a writeSnapshot but the
+       * last.
+       */
       readonly end: number | null;
     }
   | {
@@ -31,10 +34,10 @@ export type Operation =
   | { readonly kind: 'bootstrap'; readonly configuration: Configuration };
 
 /** A batch that is being written, with the changes to apply and report once it is durable. */
-export interface Flight {
+export interface PendingBatch {
   readonly operations: readonly Operation[];
   readonly batch: Batch;
-  /** Null if there are only snapshot chunks and deletions. */
+  /** The group record, or null if there are only snapshot chunks and deletions. */
   readonly group: { readonly group: Group; readonly hash: ReturnType<typeof hashOfGroup> } | null;
   /** The new base in this batch, or null. */
   readonly base: Base | null;
@@ -47,12 +50,12 @@ export interface Housekeeping {
   readonly base: Base | null;
 }
 
-export function buildFlight(
+export function buildBatch(
   operations: readonly Operation[],
   chain: Chain,
   incarnation: string,
   { deletes, base }: Housekeeping,
-): Flight {
+): PendingBatch {
   const puts: Put[] = [];
   const { steps, hardState, repairUntil } = foldSteps(operations);
   for (const operation of operations) {
@@ -60,7 +63,8 @@ export function buildFlight(
     const { id, offset, bytes } = operation;
     puts.push({ key: chunkKey(id, offset), value: encodeChunk(id, offset, bytes) });
   }
-  let group: Flight['group'] = null;
+
+  let group: PendingBatch['group'] = null;
   if (hardState !== null || steps.length > 0) {
     const next: Group = {
       seq: chain.nextSeq,
@@ -75,13 +79,14 @@ export function buildFlight(
     group = { group: next, hash: hashOfGroup(put.value) };
     puts.push(put);
   }
+
   if (base !== null) puts.push({ key: baseKey(base.firstSeq), value: encodeBase(base) });
   return { operations, batch: { deletes, puts }, group, base };
 }
 
 /**
- * Combines the operations: the newest hard state (null if there is no persist), the repair that
- * begins (0: none), and the steps, with simple appends merged.
+ * Combines operations into steps, merging simple appends. Also returns the newest hard state (null
+ * without a persist) and the end of a repair that begins (or 0).
  */
 function foldSteps(operations: readonly Operation[]): {
   steps: Step[];
@@ -98,6 +103,7 @@ function foldSteps(operations: readonly Operation[]): {
       steps.push({ kind: 'seal', snapshot: metadata, compactTo });
       continue;
     }
+
     const { snapshot, truncateFrom, entries } = operation.write;
     hardState = operation.write.hardState;
     repairUntil = Math.max(repairUntil, operation.write.repairUntil ?? 0);

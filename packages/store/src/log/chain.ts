@@ -2,7 +2,7 @@
  * The chain of groups, without the entries themselves: which group holds which entries, what the
  * next group must link to, and how far the base can move. Recovery builds it with the same `append`
  * as the running store, so both accept the same groups. Invariants: every live entry above the
- * base's floor lies in exactly one live group; the newest group is never given up.
+ * base's floor is in exactly one live group; the newest group is never deleted.
  */
 import type { Digest } from 'seedraft/codec';
 import type { Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
@@ -20,7 +20,7 @@ interface LiveGroup {
   readonly lastIndex: Index;
 }
 
-/** The live entries [from, to] lie in group `seq`. */
+/** The live entries [from, to] are in group `seq`. */
 export interface Span {
   readonly seq: number;
   readonly from: Index;
@@ -71,10 +71,10 @@ export class Chain {
     return this.#repairUntil;
   }
 
-  /** Why `group` cannot follow, as the end of a sentence about it; null if it can. */
+  /** Returns why `group` cannot come next, as the end of a message about it, or null if it can. */
   refusal(group: Group): string | null {
     if (group.seq !== this.#nextSeq) return `is not group ${this.#nextSeq}`;
-    if (group.incarnation !== this.#base.incarnation) return 'bears another incarnation';
+    if (group.incarnation !== this.#base.incarnation) return 'has another incarnation';
     if (!isSameDigest(group.previous, this.#previous)) return 'does not continue the one before';
     if (lastIndexAfter(this.#lastIndex, group.steps) !== group.lastIndex) {
       return `does not lead to its lastIndex ${group.lastIndex}`;
@@ -95,8 +95,8 @@ export class Chain {
   }
 
   /**
-   * A new base after which all groups are unnecessary that hold only entries up to `compactTo`;
-   * null if there are none.
+   * A new base that skips the groups holding only entries up to `compactTo`. Returns null if there
+   * are no such groups.
    */
   baseFor(compactTo: Index): Base | null {
     const newest = this.#groups.at(-1);
@@ -104,6 +104,7 @@ export class Chain {
     const needed = this.#spans.find((span) => span.to > compactTo);
     const firstSeq = needed?.seq ?? newest.seq;
     if (firstSeq <= this.#base.firstSeq) return null;
+
     const before = this.#groups[firstSeq - 1 - this.#groups[0]!.seq]!;
     assertStore(before.seq === firstSeq - 1, 'live groups are contiguous');
     const { incarnation, configuration } = this.#base;
@@ -113,12 +114,13 @@ export class Chain {
   }
 
   /**
-   * The places of `from` and the next entry, and of more as long as they are within the limits;
-   * empty if `from` is no longer there.
+   * The spans that hold entry `from` and the next one, and more while they are within the limits.
+   * Empty if `from` is no longer stored.
    */
   spansFrom(from: Index, maxEntries: number, maxBytes: number): readonly Span[] {
     const first = this.#spans.findIndex((span) => span.to >= from);
     if (first === -1 || this.#spans[first]!.from > from) return [];
+
     let end = first;
     for (let bytes = 0; end < this.#spans.length; end += 1) {
       const hasTwo = end > first && this.#spans[end - 1]!.to > from;
@@ -129,13 +131,14 @@ export class Chain {
     return this.#spans.slice(first, end);
   }
 
-  /** The new base is durable: gives up the groups before it, and returns the keys to delete. */
+  /** Adopts a base that is durable, and returns the keys of the records that it makes obsolete. */
   moveBase(base: Base): string[] {
-    // The new base replaces one about the same groups.
+    // A base with the same first group overwrites the old one.
     if (base.firstSeq === this.#base.firstSeq) {
       this.#base = base;
       return [];
     }
+
     const count = base.firstSeq - this.#groups[0]!.seq;
     const keys = this.#groups.splice(0, count).map((group) => groupKey(group.seq));
     keys.push(baseKey(this.#base.firstSeq));
@@ -170,7 +173,7 @@ export class Chain {
   }
 }
 
-/** The witness record for the current end of this chain. */
+/** The tail marker for the current end of this chain. */
 export function tailMarkerOf(chain: Chain): TailMarker {
   return {
     incarnation: chain.base.incarnation,
@@ -210,7 +213,8 @@ export function lastIndexAfterAppend(
 /**
  * A repair is complete once one append or install from a leader has reached `repairUntil`. The log
  * up to there is then a leader's, with a term at least as high as any in which this member
- * acknowledged entries, so it holds all of them (leader completeness).
+ * acknowledged entries, so it holds all of them (leader completeness). If only the core could end a
+ * repair, an idle cluster of repaired members could elect no leader.
  */
 export function repairUntilAfter(repairUntil: Index, steps: readonly Step[]): Index {
   for (const step of steps) {

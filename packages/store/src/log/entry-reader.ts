@@ -30,13 +30,13 @@ export class EntryReader {
     const end = (): void => {
       const found = parts.flat();
       // After a part that cannot be read, the later ones do not follow.
-      const isGapless = (entry: Entry, place: number): boolean => entry.index === from + place;
+      const isGapless = (entry: Entry, i: number): boolean => entry.index === from + i;
       this.#events.entriesRead?.(from, found.slice(0, maxEntries).filter(isGapless));
     };
     if (left === 0) end();
-    for (const [place, span] of spans.entries()) {
+    for (const [i, span] of spans.entries()) {
       this.#reads.read(groupKey(span.seq), (value) => {
-        parts[place] = value === null ? [] : entriesIn(value, span, from);
+        parts[i] = value === null ? [] : entriesIn(value, span, from);
         left -= 1;
         if (left === 0) end();
       });

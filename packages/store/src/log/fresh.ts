@@ -1,6 +1,6 @@
 /**
  * Creates the contents of a new directory: for a new member, and after damage, when no database may
- * open the old files. Base, groups, snapshot chunks and both slots of the witness file are one
+ * open the old files. Base, groups, snapshot chunks and both slots of the tail marker are one
  * state. The driver writes them under another name, and renames the directory when it is complete.
  */
 import type { Digest } from 'seedraft/codec';
@@ -38,7 +38,7 @@ export interface FreshState {
 export interface FreshDirectory {
   /** Chunks are read from the old directory when they are written. */
   readonly puts: readonly Put[];
-  /** The same bytes for both slots. */
+  /** The tail marker: the same bytes for both slots. */
   readonly witness: Uint8Array;
   readonly resumption: Resumption;
 }
@@ -67,7 +67,8 @@ export function layOut(state: FreshState): FreshDirectory {
   const base: Base = { firstSeq, previous, incarnation, floor, snapshot, configuration };
   const chain = new Chain(base);
   const puts: Put[] = [{ key: baseKey(firstSeq), value: encodeBase(base) }, ...state.chunkRecords];
-  for (const entries of portions(state.entries)) {
+
+  for (const entries of splitIntoGroups(state.entries)) {
     const group: Group = {
       seq: chain.nextSeq,
       previous: chain.previous,
@@ -81,13 +82,14 @@ export function layOut(state: FreshState): FreshDirectory {
     chain.append(group, hashOfGroup(put.value));
     puts.push(put);
   }
-  const witness = encodeTailMarker(tailMarkerOf(chain));
+
+  const tailMarker = encodeTailMarker(tailMarkerOf(chain));
   const snapshots = new Map<string, ChunkIndex>();
   if (snapshot !== null) snapshots.set(snapshot.id, state.chunks);
   const withoutBytes = snapshot !== null && isWithoutBytes(snapshot) ? [baseKey(firstSeq)] : [];
   return {
     puts,
-    witness,
+    witness: tailMarker,
     resumption: { chain, snapshots, garbage: [], withoutBytes, nextSlot: 0 },
   };
 }
@@ -95,7 +97,7 @@ export function layOut(state: FreshState): FreshDirectory {
 /**
  * Splits entries into groups of about one MiB; at least one, because the hard state needs a group.
  */
-function portions(entries: readonly Entry[]): Entry[][] {
+function splitIntoGroups(entries: readonly Entry[]): Entry[][] {
   const all: Entry[][] = [[]];
   let bytes = 0;
   for (const entry of entries) {

@@ -1,11 +1,13 @@
 /**
  * The store of a running member: implements the replica's `Store` port over an `Engine`.
  *
- * There is one fsync at a time; operations that arrive meanwhile form the next group. For each
- * group, first its batch is written and synced, then the witness file is updated, then completions
- * are reported; the next batch may be written while the witness file is. Invariants: no completion
- * before the witness file is updated; completions in the order of the calls; nothing is deleted
- * before its replacement is durable.
+ * There is one fsync at a time; operations that arrive meanwhile form the next group. Every batch
+ * is synced, so LevelDB loses nothing when it switches log files without a sync. For each group,
+ * the batch is written and synced, then the tail marker is updated, then completions are reported.
+ * The next batch may be written while the tail marker is.
+ *
+ * Invariants: no completion before the tail marker is updated; completions in the order of the
+ * calls; nothing is deleted before its replacement is durable.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Configuration, HardState, Index, Persist, SnapshotMetadata } from 'seedraft/core';
@@ -19,7 +21,7 @@ import { chunkKey, familyOf, groupFamily } from '../format/keys.ts';
 import type { StoreEvents } from '../format/store-events.ts';
 import { encodeTailMarker, type Slot } from '../format/tail-marker.ts';
 import { isWithoutBytes } from '../format/without-bytes.ts';
-import { buildFlight, type Flight, type Operation } from './batcher.ts';
+import { buildBatch, type Operation, type PendingBatch } from './batcher.ts';
 import { type Chain, lastIndexAfterAppend, tailMarkerOf } from './chain.ts';
 import { EntryReader } from './entry-reader.ts';
 import { PendingReads } from './pending-reads.ts';
@@ -31,7 +33,7 @@ export interface MemberStoreOptions {
   readonly events: StoreEvents;
   readonly resumption: Resumption;
   /**
-   * `default`: the witness file is synced when the hard state has changed, and by `flush` (100 ms
+   * `default`: the tail marker is synced when the hard state has changed, and by `flush` (100 ms
    * later, and at stop). The remaining risk: a power loss together with damage within the last ~100
    * ms of commits may go unnoticed. `paranoid`: always synced, without that risk.
    */
@@ -49,8 +51,8 @@ export interface BatchPolicy {
   /** Limit for the deletions in one batch, so that a long backlog does not slow down a sync. */
   readonly deletes: number;
   /**
-   * Most chunks reported at once, some 16 MB: while the engine compacts them, writes may have to
-   * wait.
+   * Maximum number of chunks in one `reclaim`, some 16 MB. Writes may have to wait while the engine
+   * compacts them.
    */
   readonly reclaimedChunks: number;
 }
@@ -62,8 +64,8 @@ const DEFAULTS: BatchPolicy = {
   reclaimedChunks: 64,
 };
 /**
- * Fewest deleted neighbours that are reported to the engine: under load, a group or chunk may have
- * a megabyte.
+ * Minimum run of deleted keys that is worth a `reclaim`. Under load, a group or chunk may have a
+ * megabyte.
  */
 const MIN_RECLAIMED = 4;
 
@@ -79,20 +81,20 @@ export class MemberStore implements Store {
   readonly #entries: EntryReader;
 
   #queue: Operation[] = [];
-  #flight: Flight | null = null;
+  #inFlight: PendingBatch | null = null;
   #token = 0;
-  /** Durable batches whose completions wait for the witness file. */
-  #unwitnessed: Flight[] = [];
+  /** Durable batches whose completions wait for the tail marker. */
+  #awaitingMarker: PendingBatch[] = [];
   /**
-   * Number of these batches that the current write of the witness file covers; -1: none is in
+   * Number of these batches that the current tail marker write covers, or -1 if none is in
    * progress.
    */
-  #witnessing = -1;
-  #witnessToken = 0;
+  #batchesBeingMarked = -1;
+  #markerToken = 0;
   #nextSlot: Slot;
-  /** The hard state in the last synced write of the witness file. */
-  #witnessedHardState: HardState;
-  #isWitnessSynced = true;
+  /** The hard state in the last synced write of the tail marker. */
+  #markedHardState: HardState;
+  #isMarkerSynced = true;
 
   /** Unnecessary keys, deleted by later batches in order of insertion. */
   readonly #garbage: Set<string>;
@@ -103,11 +105,11 @@ export class MemberStore implements Store {
   #pendingBase: Base | null = null;
   /** Set by `forgetRows`, while records are left that name a snapshot without bytes. */
   #forgetting: { readonly keys: Set<string>; readonly done: () => void } | null = null;
-  /** Set by any failure but NO_SPACE: only a new start with recovery helps. */
+  /** The code of any failure but NO_SPACE. Only a restart with recovery clears it. */
   #broken: string | null = null;
   /**
    * After NO_SPACE, the persist that must be repeated first. Later ones were sent before the member
-   * heard of it, and are ignored.
+   * learned of it, and are ignored.
    */
   #refusedFrom: number | null = null;
 
@@ -121,7 +123,7 @@ export class MemberStore implements Store {
     this.#snapshots = snapshots;
     this.#garbage = new Set(garbage);
     this.#nextSlot = nextSlot;
-    this.#witnessedHardState = chain.hardState;
+    this.#markedHardState = chain.hardState;
     this.#reads = new PendingReads(options.engine);
     this.#reader = new SnapshotReader(this.#reads, options.events);
     this.#entries = new EntryReader(this.#reads, chain, options.events);
@@ -129,19 +131,20 @@ export class MemberStore implements Store {
 
   /** True while an operation is not durable yet. */
   get pending(): boolean {
-    return this.#flight !== null || this.#queue.length > 0 || this.#unwitnessed.length > 0;
+    return this.#inFlight !== null || this.#queue.length > 0 || this.#awaitingMarker.length > 0;
   }
 
   /**
-   * False if a power loss now would lose the last change of the witness file; `flush` then writes
+   * False if a power loss now would lose the last change of the tail marker; `flush` then writes
    * it.
    */
   get isWitnessSynced(): boolean {
-    return this.#isWitnessSynced;
+    return this.#isMarkerSynced;
   }
 
   persist(write: Persist): void {
-    const refusal = this.#broken ?? spoiltEntryIn(write) ?? this.#incomplete(write.snapshot);
+    const refusal =
+      this.#broken ?? validateEntries(write) ?? this.#validateSnapshot(write.snapshot);
     if (refusal !== null) {
       this.#broken ??= refusal;
       this.#events.persistFailed(write.seq, refusal);
@@ -159,12 +162,13 @@ export class MemberStore implements Store {
       this.#events.snapshotFailed(id, this.#broken);
       return;
     }
-    if (offset === 0) this.#beginAfresh(id);
+    if (offset === 0) this.#restartSnapshot(id);
     const index = this.#snapshots.get(id);
     if (index === undefined || offset !== index.size) {
       this.#events.snapshotFailed(id, 'GAP');
       return;
     }
+
     let from = 0;
     do {
       const part = bytes.subarray(from, from + this.#policy.chunkBytes);
@@ -177,7 +181,7 @@ export class MemberStore implements Store {
   }
 
   sealSnapshot(metadata: SnapshotMetadata, compactTo: Index, storedFrom = Infinity): void {
-    const refusal = this.#broken ?? this.#incomplete(metadata);
+    const refusal = this.#broken ?? this.#validateSnapshot(metadata);
     if (refusal !== null) this.#events.snapshotFailed(metadata.id, refusal);
     else this.#enqueue({ kind: 'seal', metadata, compactTo, storedFrom });
   }
@@ -192,14 +196,14 @@ export class MemberStore implements Store {
 
   dropSnapshot(id: string): void {
     this.#dropped.push(id);
-    if (this.#flight === null && this.#isCluttered) this.#writeNext();
+    if (this.#inFlight === null && this.#hasEnoughGarbage) this.#writeNext();
   }
 
   /**
-   * Whether a batch of deletions is worth a sync of its own. Otherwise they wait for the next
+   * Whether the pending deletions are worth a sync of their own. Otherwise they wait for the next
    * write.
    */
-  get #isCluttered(): boolean {
+  get #hasEnoughGarbage(): boolean {
     if (this.#forgetting !== null && (this.#pendingBase !== null || this.#garbage.size > 0)) {
       return true;
     }
@@ -211,9 +215,9 @@ export class MemberStore implements Store {
   }
 
   /**
-   * For a state that is in memory from now on: deletes the records that name rows, which 0.1.0
-   * cannot read, as soon as a snapshot covers the entries before them. Until then no entry that a
-   * snapshot covers is kept for followers.
+   * Call this when the state has moved from disk to memory. It deletes the records that name rows,
+   * which 0.1.0 cannot read, as soon as a snapshot covers the entries before them. Until then, no
+   * entry that a snapshot covers is kept for followers.
    */
   forgetRows(done: () => void): void {
     this.#forgetting = { keys: new Set(this.#options.resumption.withoutBytes), done };
@@ -221,7 +225,7 @@ export class MemberStore implements Store {
     if (snapshot !== null && !isWithoutBytes(snapshot)) {
       this.#pendingBase = this.#chain.baseFor(snapshot.lastIncludedIndex);
     }
-    if (this.#flight === null && this.#isCluttered) this.#writeNext();
+    if (this.#inFlight === null && this.#hasEnoughGarbage) this.#writeNext();
   }
 
   #noteDeleted(deletes: readonly string[]): void {
@@ -239,69 +243,74 @@ export class MemberStore implements Store {
   }
 
   /**
-   * Syncs the witness file. Call it at most 100 ms after an unsynced write, and at stop. False: a
-   * write is in progress that may not be the last one; call again.
+   * Syncs the tail marker. Call it at maxKeys 100 ms after an unsynced write, and at stop. Returns
+   * false if a write is in progress; call it again then.
    */
   flush(): boolean {
-    if (this.#isWitnessSynced || this.#broken !== null) return true;
-    if (this.#witnessing !== -1) return false;
-    this.#writeWitness(true);
+    if (this.#isMarkerSynced || this.#broken !== null) return true;
+    if (this.#batchesBeingMarked !== -1) return false;
+    this.#writeTailMarker(true);
     return true;
   }
 
   // --- completions of the engine
 
   written(token: number): void {
-    const flight = this.#flight;
-    assertStore(flight !== null && token === this.#token, 'a write completes once, in order');
-    this.#flight = null;
+    const pending = this.#inFlight;
+    assertStore(pending !== null && token === this.#token, 'a write completes once, in order');
+    this.#inFlight = null;
+
     const wasUnderRepair = this.#chain.repairUntil > 0;
-    if (flight.group !== null) this.#chain.append(flight.group.group, flight.group.hash);
+    if (pending.group !== null) this.#chain.append(pending.group.group, pending.group.hash);
     if (wasUnderRepair && this.#chain.repairUntil === 0) this.#options.onRepaired?.();
-    if (flight.base !== null) {
-      for (const key of this.#chain.moveBase(flight.base)) this.#garbage.add(key);
+    if (pending.base !== null) {
+      for (const key of this.#chain.moveBase(pending.base)) this.#garbage.add(key);
     }
-    for (const operation of flight.operations) {
+    for (const operation of pending.operations) {
       if (operation.kind === 'chunk') this.#discardIfUnknown(operation.id, operation.offset);
       else this.#planBase(operation);
     }
-    this.#reclaim(flight.batch.deletes);
-    this.#noteDeleted(flight.batch.deletes);
-    const seq = lastSeqOf(flight);
+
+    this.#reclaim(pending.batch.deletes);
+    this.#noteDeleted(pending.batch.deletes);
+
+    const seq = lastSeqOf(pending);
     if (seq !== null) this.#events.durable(seq);
-    this.#unwitnessed.push(flight);
-    // Starts the next sync before the write of the witness file, since the disk is the bottleneck.
-    if (this.#queue.length > 0 || this.#isCluttered) this.#writeNext();
+    this.#awaitingMarker.push(pending);
+    // Starts the next sync before the write of the tail marker, since the disk is the bottleneck.
+    if (this.#queue.length > 0 || this.#hasEnoughGarbage) this.#writeNext();
     this.#advance();
   }
 
   writeFailed(token: number, code: WriteFailure): void {
-    const flight = this.#flight;
-    assertStore(flight !== null && token === this.#token, 'a write fails once, in order');
-    this.#flight = null;
+    const pending = this.#inFlight;
+    assertStore(pending !== null && token === this.#token, 'a write fails once, in order');
+    this.#inFlight = null;
     if (code !== 'NO_SPACE') this.#broken = code;
-    this.#fail([...flight.operations, ...this.#queue.splice(0)], code);
+    this.#fail([...pending.operations, ...this.#queue.splice(0)], code);
     if (code !== 'NO_SPACE') return;
     // Nothing of the batch was written, so its deletions must be repeated.
-    for (const key of flight.batch.deletes) this.#garbage.add(key);
-    const isBootstrap = flight.operations.some(({ kind }) => kind === 'bootstrap');
-    if (!isBootstrap) this.#pendingBase ??= flight.base;
+    for (const key of pending.batch.deletes) this.#garbage.add(key);
+    const isBootstrap = pending.operations.some(({ kind }) => kind === 'bootstrap');
+    if (!isBootstrap) this.#pendingBase ??= pending.base;
   }
 
+  /** Reports that the tail marker was written. */
   witnessWritten(token: number): void {
-    if (token !== this.#witnessToken || this.#witnessing === -1) return;
-    const done = this.#unwitnessed.splice(0, this.#witnessing);
-    this.#witnessing = -1;
-    for (const flight of done) this.#report(flight);
+    if (token !== this.#markerToken || this.#batchesBeingMarked === -1) return;
+    const done = this.#awaitingMarker.splice(0, this.#batchesBeingMarked);
+    this.#batchesBeingMarked = -1;
+    for (const pending of done) this.#report(pending);
     this.#advance();
   }
 
+  /** Reports that the tail marker could not be written. */
   witnessFailed(token: number, code: WriteFailure): void {
-    if (token !== this.#witnessToken || this.#witnessing === -1) return;
-    this.#witnessing = -1;
+    if (token !== this.#markerToken || this.#batchesBeingMarked === -1) return;
+    this.#batchesBeingMarked = -1;
     this.#broken = code;
-    const unheard = this.#unwitnessed.splice(0).flatMap((flight) => flight.operations);
-    this.#fail([...unheard, ...this.#queue.splice(0)], code);
+    const unreported = this.#awaitingMarker.splice(0).flatMap((pending) => pending.operations);
+    this.#fail([...unreported, ...this.#queue.splice(0)], code);
   }
 
   valueRead(token: number, value: Uint8Array | null): void {
@@ -316,13 +325,14 @@ export class MemberStore implements Store {
 
   #enqueue(operation: Operation): void {
     this.#queue.push(operation);
-    if (this.#flight === null) this.#writeNext();
+    if (this.#inFlight === null) this.#writeNext();
   }
 
   #writeNext(): void {
-    // After a failed write, half a record may lie there. With another behind it, the next start
-    // would take that for damage.
+    // A failed write may have left half a record. With another after it, the next start would take
+    // that for damage.
     if (this.#broken !== null) return;
+
     this.#settleDrops();
     const operations = this.#takeGroup();
     let base = this.#pendingBase;
@@ -336,12 +346,13 @@ export class MemberStore implements Store {
         base = { ...(base ?? this.#chain.base), configuration: operation.configuration };
       }
     }
+
     const deletes = this.#takeGarbage();
     this.#pendingBase = null;
     const { incarnation } = this.#chain.base;
-    this.#flight = buildFlight(operations, this.#chain, incarnation, { deletes, base });
+    this.#inFlight = buildBatch(operations, this.#chain, incarnation, { deletes, base });
     this.#token += 1;
-    this.#engine.write(this.#token, this.#flight.batch);
+    this.#engine.write(this.#token, this.#inFlight.batch);
   }
 
   #takeGroup(): Operation[] {
@@ -358,6 +369,7 @@ export class MemberStore implements Store {
       last = lastIndexAfterAppend(last, truncateFrom, entries);
       assertStore(last !== -1, 'the entries of a persist continue the log');
     }
+
     if (count < this.#queue.length) return this.#queue.splice(0, count);
     const all = this.#queue;
     this.#queue = [];
@@ -377,42 +389,43 @@ export class MemberStore implements Store {
     this.#pendingBase = this.#chain.baseFor(upTo) ?? this.#pendingBase;
   }
 
-  // --- witness
+  // --- tail marker
 
   /**
-   * Reports completions that need no witness, and starts the write of the witness file for the
+   * Reports completions that need no tail marker, and starts the write of the tail marker for the
    * others.
    */
   #advance(): void {
-    if (this.#witnessing !== -1) return;
-    while (this.#unwitnessed.length > 0 && this.#unwitnessed[0]!.group === null) {
-      this.#report(this.#unwitnessed.shift()!);
+    if (this.#batchesBeingMarked !== -1) return;
+    while (this.#awaitingMarker.length > 0 && this.#awaitingMarker[0]!.group === null) {
+      this.#report(this.#awaitingMarker.shift()!);
     }
-    if (this.#unwitnessed.length === 0) return;
+    if (this.#awaitingMarker.length === 0) return;
     const { term, votedFor } = this.#chain.hardState;
-    const known = this.#witnessedHardState;
+
+    const known = this.#markedHardState;
     const hasChanged = known.term !== term || known.votedFor !== votedFor;
-    this.#writeWitness(hasChanged || this.#options.durability === 'paranoid');
+    this.#writeTailMarker(hasChanged || this.#options.durability === 'paranoid');
   }
 
-  #writeWitness(sync: boolean): void {
+  #writeTailMarker(sync: boolean): void {
     const chain = this.#chain;
     const slot = this.#nextSlot;
     this.#nextSlot = slot === 0 ? 1 : 0;
-    this.#witnessing = this.#unwitnessed.length;
-    this.#witnessToken += 1;
-    this.#isWitnessSynced = sync;
-    if (sync) this.#witnessedHardState = chain.hardState;
+    this.#batchesBeingMarked = this.#awaitingMarker.length;
+    this.#markerToken += 1;
+    this.#isMarkerSynced = sync;
+    if (sync) this.#markedHardState = chain.hardState;
     const bytes = encodeTailMarker(tailMarkerOf(chain));
-    this.#engine.writeWitness(this.#witnessToken, slot, bytes, sync);
+    this.#engine.writeWitness(this.#markerToken, slot, bytes, sync);
   }
 
   // --- completions
 
-  #report(flight: Flight): void {
-    const seq = lastSeqOf(flight);
+  #report(pending: PendingBatch): void {
+    const seq = lastSeqOf(pending);
     if (seq !== null) this.#events.persisted(seq);
-    for (const operation of flight.operations) {
+    for (const operation of pending.operations) {
       if (operation.kind === 'seal') this.#events.snapshotSealed(operation.metadata.id);
       else if (operation.kind === 'bootstrap') this.#events.bootstrapWritten();
       if (operation.kind !== 'chunk' || operation.end === null) continue;
@@ -427,6 +440,7 @@ export class MemberStore implements Store {
       if (code === 'NO_SPACE') this.#refusedFrom = first.write.seq;
       this.#events.persistFailed(first.write.seq, code);
     }
+
     const failed = new Set<string>();
     for (const operation of operations) {
       if (operation.kind === 'persist') continue;
@@ -438,7 +452,7 @@ export class MemberStore implements Store {
       if (failed.has(id)) continue;
       failed.add(id);
       // The transfer starts over, so it does not matter which of its chunks were written.
-      if (operation.kind === 'chunk') this.#beginAfresh(id);
+      if (operation.kind === 'chunk') this.#restartSnapshot(id);
       this.#events.snapshotFailed(id, code);
     }
   }
@@ -446,7 +460,7 @@ export class MemberStore implements Store {
   // --- snapshots
 
   /** Starts an empty index for this id; its old chunks are garbage. */
-  #beginAfresh(id: string): void {
+  #restartSnapshot(id: string): void {
     this.#discard(id);
     this.#dropped = this.#dropped.filter((dropped) => dropped !== id);
     this.#snapshots.set(id, new ChunkIndex());
@@ -468,9 +482,9 @@ export class MemberStore implements Store {
   /** Deletes dropped snapshots, except one on which the durable chain still depends. */
   #settleDrops(): void {
     if (this.#dropped.length === 0) return;
-    const inForce = this.#chain.snapshot?.id;
-    for (const id of this.#dropped) if (id !== inForce) this.#discard(id);
-    this.#dropped = this.#dropped.filter((id) => id === inForce);
+    const current = this.#chain.snapshot?.id;
+    for (const id of this.#dropped) if (id !== current) this.#discard(id);
+    this.#dropped = this.#dropped.filter((id) => id === current);
   }
 
   #takeGarbage(): string[] {
@@ -490,6 +504,7 @@ export class MemberStore implements Store {
   #reclaim(deletes: readonly string[]): void {
     for (const key of deletes) this.#deleted.add(key);
     if (this.#garbage.size > 0 || this.#deleted.size === 0) return;
+
     const runs = new Map<string, string[]>();
     for (const key of this.#deleted) {
       const family = familyOf(key);
@@ -498,27 +513,28 @@ export class MemberStore implements Store {
       else run.push(key);
     }
     this.#deleted.clear();
+
     for (const [family, run] of runs) {
       if (run.length < MIN_RECLAIMED) continue;
       run.sort();
-      const most = family === groupFamily ? run.length : this.#policy.reclaimedChunks;
-      for (let from = 0; from < run.length; from += most) {
-        const part = run.slice(from, from + most);
+      const maxKeys = family === groupFamily ? run.length : this.#policy.reclaimedChunks;
+      for (let from = 0; from < run.length; from += maxKeys) {
+        const part = run.slice(from, from + maxKeys);
         this.#engine.reclaim?.(part[0]!, part.at(-1)!);
       }
     }
   }
 
-  #incomplete(metadata: SnapshotMetadata | null): string | null {
+  #validateSnapshot(metadata: SnapshotMetadata | null): string | null {
     if (metadata === null || isWithoutBytes(metadata)) return null;
     const index = this.#snapshots.get(metadata.id);
     return index?.isWhole(metadata) === true ? null : 'SNAPSHOT_INCOMPLETE';
   }
 }
 
-function lastSeqOf(flight: Flight): number | null {
+function lastSeqOf(pending: PendingBatch): number | null {
   let seq: number | null = null;
-  for (const operation of flight.operations) {
+  for (const operation of pending.operations) {
     if (operation.kind === 'persist') seq = operation.write.seq;
   }
   return seq;
@@ -528,7 +544,7 @@ function lastSeqOf(flight: Flight): number | null {
  * Entries whose bytes changed since they were proposed, in memory or on another member, are not
  * written.
  */
-function spoiltEntryIn(write: Persist): string | null {
+function validateEntries(write: Persist): string | null {
   const { entries } = write;
   for (let i = 0; i < entries.length; i += 1) {
     const { checksum, data } = entries[i]!;

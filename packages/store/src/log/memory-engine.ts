@@ -11,7 +11,7 @@ import type { MemberStore } from './member-store.ts';
 export class MemoryEngine implements Engine {
   #store: MemberStore | null = null;
   #values = new Map<string, Uint8Array>();
-  #witness: [Uint8Array, Uint8Array] | null = null;
+  #tailMarker: [Uint8Array, Uint8Array] | null = null;
   #waiting: ((store: MemberStore) => void)[] = [];
   /** If set, the next write fails with this code. */
   failNext: WriteFailure | null = null;
@@ -24,7 +24,7 @@ export class MemoryEngine implements Engine {
   /** Replaces everything with the contents of a new directory. */
   format(fresh: FreshDirectory): void {
     this.#values = new Map(fresh.puts.map(({ key, value }) => [key, value]));
-    this.#witness = [fresh.witness, fresh.witness];
+    this.#tailMarker = [fresh.witness, fresh.witness];
   }
 
   write(token: number, batch: Batch): void {
@@ -43,7 +43,7 @@ export class MemoryEngine implements Engine {
 
   writeWitness(token: number, slot: Slot, bytes: Uint8Array, _sync: boolean): void {
     this.#waiting.push((store) => {
-      this.#witness![slot] = bytes;
+      this.#tailMarker![slot] = bytes;
       store.witnessWritten(token);
     });
   }
@@ -75,8 +75,8 @@ export class MemoryEngine implements Engine {
     const records = keys.map(
       (key): FoundRecord => ({ key, value: this.#values.get(key)!, file: 'memory', offset: 0 }),
     );
-    const empty = this.#witness === null && records.length === 0;
-    const slots = this.#witness;
+    const empty = this.#tailMarker === null && records.length === 0;
+    const slots = this.#tailMarker;
     const witness = slots === null ? null : ([[slots[0]], [slots[1]]] as const);
     return { records, defects: [], witness, empty, rewrite: false, cut: null };
   }

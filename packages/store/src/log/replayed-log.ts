@@ -27,8 +27,8 @@ export class ReplayedLog {
   }
 
   /**
-   * The log is of use afterwards only if the snapshot is complete: otherwise the entries that it
-   * covers may be all that is left.
+   * Drops the entries that a sealed snapshot covers. Use the log afterwards only if that snapshot
+   * is intact: otherwise those entries may be all that is left.
    */
   compact(): void {
     const drop = Math.min(this.#compactTo - this.floor, this.entries.length);

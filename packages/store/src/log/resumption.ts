@@ -6,12 +6,12 @@ import type { Chain } from './chain.ts';
 
 export interface Resumption {
   readonly chain: Chain;
-  /** The snapshot in force; all others are garbage. */
+  /** The current snapshot; all others are garbage. */
   readonly snapshots: Map<string, ChunkIndex>;
   /** Unnecessary keys, which are deleted along with later groups. */
   readonly garbage: readonly string[];
   /** Keys of the records that name a snapshot without bytes, needed or not. Default: none. */
   readonly withoutBytes?: readonly string[];
-  /** The slot that does not hold the newest witness. */
+  /** The slot that does not hold the newest tail marker. */
   readonly nextSlot: Slot;
 }

@@ -13,7 +13,7 @@ import {
   type Scan,
   type SlotCopies,
 } from '../format/engine.ts';
-import { decodeGroup, findSpoiltEntry, type Group, hashOfGroup } from '../format/group.ts';
+import { decodeGroup, findCorruptEntry, type Group, hashOfGroup } from '../format/group.ts';
 import { assertStore } from '../format/invariant.ts';
 import { parseKey } from '../format/keys.ts';
 import { FORMAT_VERSION, openRecord } from '../format/record.ts';
@@ -35,9 +35,9 @@ export interface FoundGroup {
  * A leader may have a gigabyte of log for a follower that catches up. Beyond this size, groups
  * whose entries are in the state on disk do not stay in memory.
  */
-const KEPT_BYTES = 32 << 20;
+const MAX_KEPT_BYTES = 32 << 20;
 
-/** Decoded again whenever it is used. */
+/** A group that is not kept in memory, and is decoded again on each use. */
 class AppliedGroup implements FoundGroup {
   readonly hash: Digest;
   readonly #record: FoundRecord;
@@ -62,7 +62,7 @@ export interface FoundSnapshot {
 }
 
 export interface FoundTailMarker {
-  readonly witness: TailMarker;
+  readonly marker: TailMarker;
   readonly slot: Slot;
 }
 
@@ -79,13 +79,15 @@ export class Collection {
   /** Keys of the groups and bases that name a snapshot without bytes. */
   readonly withoutBytes: string[] = [];
   readonly defects: Defect[];
-  /** Readable slots of the witness file, newest first. */
-  readonly witnesses: FoundTailMarker[] = [];
+  /** Readable slots of the tail marker, newest first. */
+  readonly tailMarkers: FoundTailMarker[] = [];
   /** Describes a record that was written by a newer version; null if there is none. */
   newer: string | null = null;
-  /** 0: none. */
+  /** The highest sequence number of an intact group, or 0. */
   newestSeq = 0;
-  /** The state on disk in the rows; null: none; undefined: they were not looked at. */
+  /**
+   * The snapshot that the rows hold: null if they hold none, undefined if they were not examined.
+   */
   readonly rows: SnapshotMetadata | null | undefined;
   readonly #applied: number;
   #bytes = 0;
@@ -99,20 +101,21 @@ export class Collection {
     this.bases.sort((a, b) => b.firstSeq - a.firstSeq);
     if (scan.witness !== null) {
       for (const slot of [0, 1] as const) this.#takeSlot(slot, scan.witness[slot]);
-      this.witnesses.sort((a, b) => b.witness.seq - a.witness.seq);
+      this.tailMarkers.sort((a, b) => b.marker.seq - a.marker.seq);
     }
   }
 
   #take(record: FoundRecord): void {
     const key = parseKey(record.key);
     if (key === null) {
-      this.#damaged(record, `the key ${record.key} is none of ours`);
+      this.#damaged(record, `the key ${record.key} is not one that seedraft writes`);
       return;
     }
     if (key.kind === 'chunk') {
       this.#takeChunk(key.id, key.offset, record);
       return;
     }
+
     const { value } = record;
     this.#bytes += value.length;
     const opened = openRecord(record.key, value);
@@ -129,13 +132,15 @@ export class Collection {
       this.#damaged(record, `${record.key} does not have the shape of a group`);
       return;
     }
-    const spoilt = findSpoiltEntry(group.steps);
-    if (spoilt !== null) {
-      const name = `${spoilt.index}@${spoilt.term}`;
+
+    const corrupt = findCorruptEntry(group.steps);
+    if (corrupt !== null) {
+      const name = `${corrupt.index}@${corrupt.term}`;
       this.#damaged(record, `entry ${name} in ${record.key} fails its proposer's checksum`);
       return;
     }
-    const isKept = this.#bytes <= KEPT_BYTES || group.lastIndex >= this.#applied;
+
+    const isKept = this.#bytes <= MAX_KEPT_BYTES || group.lastIndex >= this.#applied;
     this.groups.set(seq, isKept ? { group, hash } : new AppliedGroup(record, hash));
     for (const step of group.steps)
       if (step.kind !== 'append') this.#noteSealed(step.snapshot, record);
@@ -157,7 +162,7 @@ export class Collection {
     if (isWithoutBytes(snapshot)) this.withoutBytes.push(key);
   }
 
-  /** The newest configuration in any intact record, committed or not; null: none. */
+  /** The newest configuration in any intact record, committed or not, or null. */
   latestConfiguration(): Configuration | null {
     const newest = this.sealed.reduce<SnapshotMetadata | null>(
       (best, one) =>
@@ -231,7 +236,7 @@ export class Collection {
       if (opened.status !== 'intact') continue;
       if (newest === null || newest.seq < opened.witness.seq) newest = opened.witness;
     }
-    if (newest !== null) this.witnesses.push({ witness: newest, slot });
+    if (newest !== null) this.tailMarkers.push({ marker: newest, slot });
   }
 
   #damaged(place: { readonly file: string; readonly offset: number }, reason: string): void {

@@ -80,24 +80,28 @@ export interface Forcing {
   readonly committed: Index;
   /** Last index of its log before the change. */
   readonly lastIndex: Index;
-  /** Above lastIndex: entries up to here were durable once, and are lost. 0: none. */
+  /** The last index that was durable once, if entries after lastIndex are lost; otherwise 0. */
   readonly lostUntil: Index;
   /**
-   * All entries that were durable once and are lost. Those up to lastIndex are replaced by entries
-   * without effect.
+   * All entries that were durable once and are lost. Those up to lastIndex are replaced by no-ops.
+   *
    */
   readonly missing: readonly IndexRange[];
 }
 
-/** Null if the member never held an entry, so that there is nothing to save. */
-export function forcing(id: MemberId, { member, missing }: Salvaged): Forcing | null {
+/**
+ * Plans the forced configuration. Returns null if the member never held an entry, so that there is
+ * nothing to save.
+ */
+export function planForcing(id: MemberId, { member, missing }: Salvaged): Forcing | null {
   const { core, incarnation } = member;
   const { hardState, snapshot, entries } = core;
   const known = [core.configuration, snapshot?.configuration, ...entries.map(configurationOf)];
   const named = known.filter((one) => one !== null && one !== undefined);
   const previously = named.at(-1)!;
-  const own = namedIn(named, id);
+  const own = findMember(named, id);
   if (own === null) return null;
+
   const { name, peerAddress, clientAddress, priority } = own;
   const alone: Member = {
     id,
@@ -110,6 +114,7 @@ export function forcing(id: MemberId, { member, missing }: Salvaged): Forcing | 
   };
   const { highestId } = previously;
   const configuration = { members: [alone], outgoing: null, autoLeave: false, highestId };
+
   const committed = snapshot?.lastIncludedIndex ?? 0;
   const lastIndex = Math.max(committed, entries.at(-1)?.index ?? 0);
   const term = Math.max(hardState.term, snapshot?.lastIncludedTerm ?? 0) + 1;
@@ -118,7 +123,8 @@ export function forcing(id: MemberId, { member, missing }: Salvaged): Forcing | 
   const kind = 'configuration';
   const lostLast = missing.at(-1)?.to ?? 0;
   const last: Entry = { index, term, kind, data, checksum: crc32c(data), configuration };
-  // A jump that was not carried out would skip the last entry. A new one follows that.
+
+  // A pending index jump would skip the new last entry, so it becomes a no-op. A new jump follows.
   const kept = entries.map(
     (entry): Entry =>
       isJump(entry) ? { ...entry, kind: 'noop', data, checksum: last.checksum } : entry,
@@ -138,7 +144,7 @@ export function forcing(id: MemberId, { member, missing }: Salvaged): Forcing | 
 const configurationOf = ({ configuration }: Entry): Configuration | null => configuration;
 
 /** The newest description of the member. */
-function namedIn(configurations: readonly Configuration[], id: MemberId): Member | null {
+function findMember(configurations: readonly Configuration[], id: MemberId): Member | null {
   for (let at = configurations.length - 1; at >= 0; at -= 1) {
     const member = configurations[at]!.members.find((one) => one.id === id);
     if (member !== undefined) return member;

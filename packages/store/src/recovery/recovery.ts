@@ -1,16 +1,18 @@
 /**
- * Judges a data directory by the records that a scan found and by the witness file.
+ * Checks a data directory against its tail marker, and gives one of these verdicts:
+ * - intact: the chain is complete from its base to its head, which is at or after the tail marker.
+ *   A torn tail after it is cut off.
+ * - repairable: the newest hard state is proven, but bytes are damaged. The member starts from the
+ *   newest complete snapshot and keeps all later entries that are known to belong there. If entries
+ *   are missing, it neither votes nor acknowledges until a leader has sent them. The verdict is
+ *   also given if none are missing, so that damage is always reported.
+ * - damaged: the newest hard state is not proven, so this id must never vote again.
+ * - refused: a record has a newer format.
  *
- *   intact      The chain is complete from its base to its head, and its head is at or after the witness. A torn tail behind it is cut off.
- *   repairable  The newest hard state is proven, but bytes are damaged. The member starts from the newest complete snapshot, and keeps all
- *               later entries that are known to belong there. If entries are missing, the leader sends them; until then the member neither
- *               votes nor acknowledges entries. This verdict is also given if no entry is missing, so that damage is always reported.
- *   damaged     The newest hard state is not proven: this id must never vote again.
- *
- * The proof: a group is acknowledged only after the witness file names it. So the newest hard state
- * that this member can have acted on is that of the newest witness, or of a later group. An
- * unreadable slot of the witness file may have been the newer one; then the directory counts as
- * intact only if it shows no other damage.
+ * The proof: a group is acknowledged only after the tail marker names it. So the newest hard state
+ * that this member can have acted on is that of the newest tail marker, or of a later group. An
+ * unreadable slot may have been the newer one; then the directory counts as intact only if it shows
+ * no other damage.
  */
 import type { Configuration, SnapshotMetadata } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
@@ -26,7 +28,7 @@ import { type FreshDirectory, type FreshState, layOut } from '../log/fresh.ts';
 import { ReplayedLog } from '../log/replayed-log.ts';
 import type { Resumption } from '../log/resumption.ts';
 import { Collection, type FoundTailMarker } from './collect.ts';
-import { assemble, describeRanges, gapsIn, type IndexRange, stretchesIn } from './log-segment.ts';
+import { assemble, describeRanges, gapsIn, type IndexRange, segmentsIn } from './log-segment.ts';
 
 export type Verdict =
   /** The directory is empty: the caller must ask for a bootstrap or a join. */
@@ -40,8 +42,8 @@ export type Verdict =
       /** A torn tail that must be cut off before the engine opens the file. */
       readonly cut: Place | null;
       /**
-       * Must be written and synced before the member starts: the newest witness may have been lost,
-       * or a slot may be unreadable.
+       * A tail marker to write and sync before the member starts: the newest one may have been
+       * lost, or a slot may be unreadable.
        */
       readonly witness: SlotWrite | null;
     }
@@ -70,9 +72,9 @@ export interface SlotWrite {
 }
 
 /**
- * `rows`: the state on disk in this directory, as a snapshot without bytes; null: there is none.
- * Default: the rows were not looked at, and hold what the log needs. If they hold the newest state,
- * the member starts from them.
+ * Checks a scanned directory. `rows` is its state on disk, as a snapshot without bytes, or null if
+ * it has none. If omitted, the rows are assumed to hold what the log needs. If they hold the newest
+ * state, the member starts from them.
  */
 export function recover(scan: Scan, rows?: SnapshotMetadata | null): Verdict {
   if (scan.empty) return { outcome: 'empty' };
@@ -81,7 +83,7 @@ export function recover(scan: Scan, rows?: SnapshotMetadata | null): Verdict {
     const advice = 'Start the version that wrote it: an older one would misread it.';
     return { outcome: 'refused', sentence: `${found.newer}. ${advice}` };
   }
-  return new Recovery(scan, found).judge();
+  return new Recovery(scan, found).check();
 }
 
 class Recovery {
@@ -93,37 +95,44 @@ class Recovery {
     this.#found = found;
   }
 
-  judge(): Verdict {
+  check(): Verdict {
     const [base] = this.#found.bases;
-    const [newest] = this.#found.witnesses;
-    if (newest === undefined) return this.#damaged('neither copy of the witness file is readable');
-    const { witness } = newest;
+    const [newest] = this.#found.tailMarkers;
+    if (newest === undefined)
+      return this.#damaged('neither copy of the tail marker (WITNESS) is readable');
+    const { marker } = newest;
     if (base === undefined)
       return this.#damaged('the base record, with which the log begins, is unreadable');
-    if (base.incarnation !== witness.incarnation) {
-      return this.#damaged('the witness file belongs to another data directory than the database');
+    if (base.incarnation !== marker.incarnation) {
+      return this.#damaged(
+        'the tail marker (WITNESS) belongs to another data directory than the database',
+      );
     }
+
     const chain = new Chain(base);
     const log = new ReplayedLog(base);
     this.#walk(chain, log);
 
     const head = chain.nextSeq - 1;
     const isUnbroken =
-      head === this.#found.newestSeq && head >= base.firstSeq && head >= witness.seq;
+      head === this.#found.newestSeq && head >= base.firstSeq && head >= marker.seq;
     const isComplete = isUnbroken && chain.lastIndex >= (this.#found.rows?.lastIncludedIndex ?? 0);
-    if (!this.#agrees(witness)) {
+    if (!this.#matchesMarker(marker)) {
       return this.#damaged(
-        `group ${witness.seq} of the database is not the one that the witness file names`,
+        `group ${marker.seq} of the database is not the one that the tail marker (WITNESS) names`,
       );
     }
     // The unreadable slot may have been newer than the readable one.
-    const isBlemished = this.#found.defects.length > 0 || !isComplete;
-    if (this.#found.witnesses.length < 2 && isBlemished) {
+    const hasDefects = this.#found.defects.length > 0 || !isComplete;
+    if (this.#found.tailMarkers.length < 2 && hasDefects) {
       return this.#damaged(
-        'one copy of the witness file is unreadable, and may have been the newer one',
+        'one copy of the tail marker (WITNESS) is unreadable, and may have been the newer one',
       );
     }
-    return isComplete ? this.#whole(newest, chain, log) : this.#pieces(newest.witness, base);
+
+    return isComplete
+      ? this.#recoverChain(newest, chain, log)
+      : this.#recoverSegments(newest.marker, base);
   }
 
   /** Follows the groups from the base as long as each continues the one before. */
@@ -146,17 +155,21 @@ class Recovery {
     }
   }
 
-  /** False if the database holds another group under the number that the witness file names. */
-  #agrees(witness: TailMarker): boolean {
-    const named = this.#found.groups.get(witness.seq);
-    return named === undefined || isSameDigest(witness.hash, named.hash);
+  /** False if the database holds another group under the number that the tail marker names. */
+  #matchesMarker(marker: TailMarker): boolean {
+    const named = this.#found.groups.get(marker.seq);
+    return named === undefined || isSameDigest(marker.hash, named.hash);
   }
 
-  /** All groups exist. The snapshot may be incomplete, and unnecessary bytes may be damaged. */
-  #whole(newest: FoundTailMarker, chain: Chain, log: ReplayedLog): Verdict {
+  /**
+   * Recovers a chain with all its groups. The snapshot may be incomplete, and unneeded bytes may be
+   * damaged.
+   */
+  #recoverChain(newest: FoundTailMarker, chain: Chain, log: ReplayedLog): Verdict {
     const chunks = this.#chunksOf(log.snapshot);
     const isAttached = log.floor <= (log.snapshot?.lastIncludedIndex ?? 0);
-    if (chunks === null || !isAttached) return this.#pieces(newest.witness, chain.base);
+    if (chunks === null || !isAttached) return this.#recoverSegments(newest.marker, chain.base);
+
     const { base, hardState, repairUntil, nextSeq: firstSeq, previous } = chain;
     const { incarnation, configuration } = base;
     const { snapshot, floor, entries } = log;
@@ -174,63 +187,68 @@ class Recovery {
       chunkRecords,
       chunks,
     };
+
     const isDamaged = this.#found.defects.some((defect) => defect.kind === 'damage');
     if (isDamaged) return this.#rewritten(state, []);
+
     const member = withRows(memberOf(state), this.#found.rows);
     if (this.#scan.rewrite) {
       const rewrite = layOut(state);
       const { resumption } = rewrite;
       return { outcome: 'intact', member, resumption, rewrite, cut: null, witness: null };
     }
-    // Written to the other slot, so that the newest witness survives a failed write.
+
+    // Written to the other slot, so that the newest tail marker survives a failed write.
     const witness = { slot: other(newest.slot), bytes: encodeTailMarker(tailMarkerOf(chain)) };
     const resumption = this.#resume(newest.slot, chain, snapshot, chunks);
-    const asItIs = { member, resumption, rewrite: null, cut: this.#scan.cut, witness };
-    if (repairUntil === 0) return { outcome: 'intact', ...asItIs };
+    const unchanged = { member, resumption, rewrite: null, cut: this.#scan.cut, witness };
+    if (repairUntil === 0) return { outcome: 'intact', ...unchanged };
     const sentence = `an earlier repair up to entry ${repairUntil} was interrupted and continues`;
-    return { outcome: 'repairable', sentence, missing: [], ...asItIs };
+    return { outcome: 'repairable', sentence, missing: [], ...unchanged };
   }
 
   /**
    * Groups or bytes of the snapshot are missing: starts from the newest complete snapshot, with all
    * entries that are known to follow it.
    */
-  #pieces(witness: TailMarker, { incarnation, configuration }: Base): Verdict {
+  #recoverSegments(marker: TailMarker, { incarnation, configuration }: Base): Verdict {
     const { groups, newestSeq } = this.#found;
-    const stretches = stretchesIn(this.#found, incarnation);
-    const last = newestSeq < witness.seq ? undefined : groups.get(newestSeq)?.group;
-    const { hardState, lastIndex } = last ?? witness;
-    // If the newest groups are missing, the witness file tells how long the log was.
+    const segments = segmentsIn(this.#found, incarnation);
+    const last = newestSeq < marker.seq ? undefined : groups.get(newestSeq)?.group;
+    const { hardState, lastIndex } = last ?? marker;
+    // If the newest groups are missing, the tail marker says how long the log was.
     const top =
       last === undefined
         ? { floor: lastIndex, entries: [], term: hardState.term }
-        : stretches.at(-1)!;
+        : segments.at(-1)!;
+
     const snapshot = this.#found.newestWholeSnapshot();
-    const ground = snapshot?.lastIncludedIndex ?? 0;
-    const log = assemble(top, stretches, ground);
-    const missing = gapsIn(log, ground, lastIndex);
+    const snapshotIndex = snapshot?.lastIncludedIndex ?? 0;
+    const log = assemble(top, segments, snapshotIndex);
+    const missing = gapsIn(log, snapshotIndex, lastIndex);
     const [lowest] = log;
-    const isGrounded = lowest!.floor <= ground;
-    const isWhole = isGrounded && log.length === 1;
+    const reachesSnapshot = lowest!.floor <= snapshotIndex;
+    const isWhole = reachesSnapshot && log.length === 1;
     const repairBefore = groups.get(newestSeq)?.group.repairUntil ?? 0;
     const repairUntil = isWhole
       ? repairBefore
-      : Math.max(lastIndex, repairBefore, witness.lastIndex);
+      : Math.max(lastIndex, repairBefore, marker.lastIndex);
+
     // Without a snapshot, the configuration of the lost one replaces the bootstrap configuration,
     // so that the member knows where the others are.
     const known = this.#newestSealedConfiguration();
-    const isFromStart = snapshot !== null || isGrounded;
+    const isFromStart = snapshot !== null || reachesSnapshot;
     return this.#rewritten(
       {
         incarnation,
         configuration: isFromStart ? configuration : (known ?? configuration),
         hardState,
         snapshot,
-        floor: isGrounded ? lowest!.floor : ground,
-        entries: isGrounded ? lowest!.entries : [],
+        floor: reachesSnapshot ? lowest!.floor : snapshotIndex,
+        entries: reachesSnapshot ? lowest!.entries : [],
         repairUntil,
-        firstSeq: Math.max(newestSeq, witness.seq) + 1,
-        previous: witness.hash,
+        firstSeq: Math.max(newestSeq, marker.seq) + 1,
+        previous: marker.hash,
         chunkRecords: this.#recordsOf(snapshot),
         chunks: this.#found.snapshots.get(snapshot?.id ?? '')?.index ?? new ChunkIndex(),
       },
@@ -245,7 +263,7 @@ class Recovery {
     return {
       outcome: 'repairable',
       member: withRows(memberOf(state), this.#found.rows),
-      sentence: `${this.#defects()}; ${lossOf(state, missing)}`,
+      sentence: `${this.#defects()}; ${describeLoss(state, missing)}`,
       missing,
       resumption: rewrite.resumption,
       rewrite,
@@ -277,7 +295,8 @@ class Recovery {
   }
 
   /**
-   * Null if bytes of the snapshot are missing or damaged; an empty index if there is no snapshot.
+   * The chunks of a snapshot. Returns null if some are missing or damaged, and an empty index if
+   * there is no snapshot.
    */
   #chunksOf(snapshot: SnapshotMetadata | null): ChunkIndex | null {
     if (snapshot === null) return new ChunkIndex();
@@ -325,7 +344,7 @@ class Recovery {
 
 const other = (slot: Slot): Slot => (slot === 0 ? 1 : 0);
 
-function lossOf({ floor, entries, repairUntil }: FreshState, missing: readonly IndexRange[]) {
+function describeLoss({ floor, entries, repairUntil }: FreshState, missing: readonly IndexRange[]) {
   if (repairUntil === 0) return 'no entry of the log is missing';
   const known = `the log is known up to ${floor + entries.length} of ${repairUntil}`;
   return missing.length === 0 ? known : `${describeRanges(missing)} missing: ${known}`;

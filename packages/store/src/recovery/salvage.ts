@@ -3,8 +3,8 @@
  * vote, into the newest possible state: a complete snapshot and the log after it. Used for a member
  * that continues alone under a new cluster id.
  *
- * An entry that is intact in no directory is replaced by one without effect, so that all later
- * entries keep their index.
+ * An entry that is intact in no directory is replaced by a no-op, so that all later entries keep
+ * their index.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
@@ -17,8 +17,8 @@ import {
   endOf,
   gapsIn,
   type IndexRange,
-  type Stretch,
-  stretchesIn,
+  type LogSegment,
+  segmentsIn,
 } from './log-segment.ts';
 
 /** The contents of one directory, and the incarnation in its groups. */
@@ -52,22 +52,20 @@ export type Salvage =
   | { readonly outcome: 'newer'; readonly sentence: string };
 
 /**
- * The first source belongs to the member that continues. `otherwise`: the configuration to use if
- * no record contains one.
+ * Salvages the newest state. The first source belongs to the member that continues. `fallback` is
+ * the configuration to use if no record contains one.
  */
-export function salvage(
-  sources: readonly [Source, ...Source[]],
-  otherwise: Configuration,
-): Salvage {
+export function salvage(sources: readonly [Source, ...Source[]], fallback: Configuration): Salvage {
   // Only the rows of the member that continues can be used.
   const found = sources.map(({ scan, rows }, at) => new Collection(scan, at === 0 ? rows : null));
   for (const { newer } of found) if (newer !== null) return { outcome: 'newer', sentence: newer };
-  const all = found.flatMap((one, at) => stretchesIn(one, sources[at]!.incarnation));
+
+  const all = found.flatMap((one, at) => segmentsIn(one, sources[at]!.incarnation));
   const { snapshot, holder } = newestSnapshot(found);
-  const ground = snapshot?.lastIncludedIndex ?? 0;
-  const top = all.reduce(later, { floor: ground, entries: [], term: 0 });
-  const log = endOf(top) <= ground ? [] : assemble(top, all, ground);
-  const missing = gapsIn(log, ground, Math.max(...found.map(lostUntil)));
+  const snapshotIndex = snapshot?.lastIncludedIndex ?? 0;
+  const top = all.reduce(later, { floor: snapshotIndex, entries: [], term: 0 });
+  const log = endOf(top) <= snapshotIndex ? [] : assemble(top, all, snapshotIndex);
+  const missing = gapsIn(log, snapshotIndex, Math.max(...found.map(lostUntil)));
 
   const wasCompacted = found.some(({ sealed }) => sealed.length > 0);
   if (snapshot === null && wasCompacted && missing[0]?.from === 1) {
@@ -75,17 +73,19 @@ export function salvage(
   }
   // The snapshot with which the log jumped is lost, and an older one is left.
   const jumped = log.find(
-    ({ floor }, at) => floor - (at > 0 ? endOf(log[at - 1]!) : ground) > MIN_JUMP / 2,
+    ({ floor }, at) => floor - (at > 0 ? endOf(log[at - 1]!) : snapshotIndex) > MIN_JUMP / 2,
   );
   if (jumped !== undefined) return { outcome: 'groundless', upTo: jumped.floor };
+
   const [own] = found;
-  const configuration = own!.bases[0]?.configuration ?? firstConfigurationIn(found) ?? otherwise;
+  const configuration = own!.bases[0]?.configuration ?? firstConfigurationIn(found) ?? fallback;
   const hardState = highestHardState(found);
   if (hardState === null) return { outcome: 'nothing' };
-  const entries = filled(log, ground, snapshot?.lastIncludedTerm ?? 0);
+
+  const entries = fillGaps(log, snapshotIndex, snapshot?.lastIncludedTerm ?? 0);
   const { incarnation } = sources[0];
   const repairUntil = 0;
-  const core = { hardState, snapshot, entries, configuration, applied: ground, repairUntil };
+  const core = { hardState, snapshot, entries, configuration, applied: snapshotIndex, repairUntil };
   const kept = snapshot === null ? undefined : holder?.snapshots.get(snapshot.id);
   return {
     outcome: 'salvaged',
@@ -112,24 +112,24 @@ function newestSnapshot(found: readonly Collection[]) {
 }
 
 /** The log that would win an election: the one with the later last term, then the longer one. */
-function later(one: Stretch, other: Stretch): Stretch {
+function later(one: LogSegment, other: LogSegment): LogSegment {
   const [mine, theirs] = [one.entries.at(-1)?.term ?? 0, other.entries.at(-1)?.term ?? 0];
   if (mine !== theirs) return mine > theirs ? one : other;
   return endOf(one) >= endOf(other) ? one : other;
 }
 
 /** The last index that the log once had, if this directory lacks entries up to it; otherwise 0. */
-function lostUntil({ groups, newestSeq, witnesses }: Collection): Index {
+function lostUntil({ groups, newestSeq, tailMarkers }: Collection): Index {
   const repairUntil = groups.get(newestSeq)?.group.repairUntil ?? 0;
-  const witness = witnesses[0]?.witness;
-  const isCut = witness !== undefined && witness.seq > newestSeq;
-  return Math.max(repairUntil, isCut ? witness.lastIndex : 0);
+  const marker = tailMarkers[0]?.marker;
+  const isCut = marker !== undefined && marker.seq > newestSeq;
+  return Math.max(repairUntil, isCut ? marker.lastIndex : 0);
 }
 
 function highestHardState(found: readonly Collection[]): HardState | null {
-  const known = found.flatMap(({ groups, newestSeq, witnesses }) => [
+  const known = found.flatMap(({ groups, newestSeq, tailMarkers }) => [
     groups.get(newestSeq)?.group.hardState,
-    ...witnesses.map(({ witness }) => witness.hardState),
+    ...tailMarkers.map(({ marker }) => marker.hardState),
   ]);
   return known.reduce<HardState | null>(
     (best, one) => (one !== undefined && (best === null || one.term > best.term) ? one : best),
@@ -145,18 +145,18 @@ function firstConfigurationIn(found: readonly Collection[]): Configuration | nul
   return null;
 }
 
-function filled(log: readonly Stretch[], ground: Index, termAtGround: number): Entry[] {
+function fillGaps(log: readonly LogSegment[], snapshotIndex: Index, snapshotTerm: number): Entry[] {
   const entries: Entry[] = [];
   const data = new Uint8Array(0);
-  for (const stretch of log) {
-    while (ground + entries.length < stretch.floor) {
-      const index = ground + entries.length + 1;
-      const term = entries.at(-1)?.term ?? termAtGround;
+  for (const segment of log) {
+    while (snapshotIndex + entries.length < segment.floor) {
+      const index = snapshotIndex + entries.length + 1;
+      const term = entries.at(-1)?.term ?? snapshotTerm;
       const nothing = { kind: 'noop' as const, data, checksum: crc32c(data), configuration: null };
       entries.push({ index, term, ...nothing });
     }
-    const known = ground + entries.length;
-    for (const entry of stretch.entries) if (entry.index > known) entries.push(entry);
+    const known = snapshotIndex + entries.length;
+    for (const entry of segment.entries) if (entry.index > known) entries.push(entry);
   }
   return entries;
 }

@@ -1,18 +1,19 @@
 /**
- * Rows that are read before they are needed, still sealed. Invariant: no write of a row that is
- * here has ended since its read began. Its content may have moved, so only its value may be used.
+ * Rows that are read on another thread before they are needed, not yet verified. Nothing waits for
+ * a prefetch, so results cannot depend on it. Invariant: no write of a row that is here has ended
+ * since its read began. Its content may have moved, so only its value may be used.
  */
 import type { RowEngine } from './rows.ts';
 
-/** With more, many were never asked for, and all are given up. */
+/** Beyond this many rows, most were never used, and all are dropped. */
 const MAX_ROWS = 8192;
-/** Larger rows are not kept, but the system has them in its cache then. */
+/** Larger rows are not kept, but reading them still warms the system's cache. */
 const MAX_BYTES = 1024;
 /** Node has four threads for disks, and the log must not wait for one. */
 const MAX_READS = 2;
 
 interface Slot {
-  /** Undefined: it is being read; null: there is no such row. */
+  /** The row: undefined while it is being read, null if it does not exist. */
   stored: Uint8Array | null | undefined;
 }
 
@@ -42,7 +43,7 @@ export class PrefetchedRows {
     });
   }
 
-  /** Reads the row at once unless it has arrived. */
+  /** Takes a prefetched row, or reads it synchronously if it has not arrived. */
   take(name: string): Uint8Array | null {
     const stored = this.#slots.get(name)?.stored;
     this.forget(name);

@@ -1,7 +1,6 @@
 /**
- * The sizes of contents that were read or written last, by the names of their rows: among them are
- * nearly all that are about to be replaced. Each name has one slot, which the next name with the
- * same slot takes over.
+ * A direct-mapped cache of the sizes of recently read or written contents, by row name. It holds
+ * nearly all contents that are about to be replaced.
  */
 import { checksumOfKey } from '../format/keys.ts';
 
@@ -11,7 +10,7 @@ export class RecentSizes {
   readonly #names = new Uint32Array(SLOTS);
   readonly #sizes = new Uint32Array(SLOTS);
 
-  /** 0: it is not known. */
+  /** The size of a row's content, or 0 if it is unknown. */
   get(name: string): number {
     const checksum = checksumOfKey(name);
     const slot = checksum % SLOTS;

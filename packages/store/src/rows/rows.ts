@@ -16,12 +16,12 @@ import type { StoreEvents } from '../format/store-events.ts';
 import { PrefetchedRows } from './prefetched-rows.ts';
 import { type OpenedRow, openRow, openRows, type Place } from './sealed-row.ts';
 import {
-  Contents,
-  type ContentsPolicy,
   DEFAULTS,
-  fitting,
   SPACE_KEY,
   spaceIn,
+  takeWithinBytes,
+  ValueLog,
+  type ValueLogPolicy,
 } from './value-log.ts';
 
 export const STATE_DAMAGED = 'STATE_DAMAGED';
@@ -33,42 +33,42 @@ export const STATE_REMEDY =
 export const HEAD_KEY = 'head';
 
 /**
- * The port to the database of the rows, and to their contents. Calls are carried out in order, and
+ * The port to the database of the rows, and to their contents. Calls run in order, and
  * `done` is called on a later turn.
  */
 export interface RowEngine {
-  /** Null: there is none. */
+  /** Reads a row synchronously. Returns null if it does not exist. */
   get(key: string): Uint8Array | null;
   /** Like `get` for each key, without blocking. The list is empty if they cannot be read. */
   getMany(keys: readonly string[], done: (values: readonly (Uint8Array | null)[]) => void): void;
-  /** Atomic and durable. Null: it succeeded. */
+  /** Writes atomically and durably. `failure` is null on success. */
   write(batch: Batch, done: (failure: WriteFailure | null) => void): void;
   clear(done: (failure: WriteFailure | null) => void): void;
   /**
-   * The first rows from `from` (included) to `before` (excluded), at most `most`; null: they cannot
-   * be read.
+   * Reads up to `limit` rows from `from` (included) to `before` (excluded). `page` is null if they
+   * cannot be read.
    */
   read(
     view: number,
     from: string,
     before: string,
-    most: number,
+    limit: number,
     done: (page: Page | null) => void,
   ): void;
   freeze(): number;
   release(view: number): void;
   /**
-   * Writes contents durably, from a place that is at most the end of those written. Nothing lies
-   * behind them afterwards.
+   * Writes contents durably at an offset of the value log, which must not be beyond its end. The
+   * log ends with them afterwards.
    */
   append(place: number, contents: Uint8Array, done: (failure: WriteFailure | null) => void): void;
-  /** Null: they cannot be read. */
+  /** Reads one content. Returns null if it cannot be read. */
   contentAt(place: Place): Uint8Array | null;
   contentsAt(
     places: readonly Place[],
     done: (contents: readonly (Uint8Array | null)[]) => void,
   ): void;
-  /** Frees the space of all contents before this place. */
+  /** Frees the space of all contents before this offset. */
   drop(before: number): void;
 }
 
@@ -81,10 +81,10 @@ export class MemberRows implements RowStore {
   readonly #engine: RowEngine;
   readonly #events: StoreEvents;
   readonly #incarnation: string;
-  readonly #policy: ContentsPolicy;
-  readonly #contents: Contents;
+  readonly #policy: ValueLogPolicy;
+  readonly #valueLog: ValueLog;
   readonly #prefetched: PrefetchedRows;
-  /** Calls that change the rows, one after the other. */
+  /** Queue of the calls that change the rows, which run one at a time. */
   readonly #waiting: ((end: () => void) => void)[] = [];
   #isBusy = false;
 
@@ -92,14 +92,14 @@ export class MemberRows implements RowStore {
     engine: RowEngine,
     events: StoreEvents,
     incarnation: string,
-    policy: Partial<ContentsPolicy> = {},
+    policy: Partial<ValueLogPolicy> = {},
   ) {
     this.#engine = engine;
     this.#events = events;
     this.#incarnation = incarnation;
     this.#policy = { ...DEFAULTS, ...policy };
     this.#prefetched = new PrefetchedRows(engine);
-    this.#contents = new Contents(engine, this.#policy);
+    this.#valueLog = new ValueLog(engine, this.#policy);
     this.#next();
   }
 
@@ -113,7 +113,7 @@ export class MemberRows implements RowStore {
 
   content(name: string): Uint8Array | undefined {
     const row = this.#open(name, this.#engine.get(name));
-    const content = row === undefined ? undefined : this.#contents.contentOf(row);
+    const content = row === undefined ? undefined : this.#valueLog.contentOf(row);
     if (content === null) throw this.#damaged(name);
     return content;
   }
@@ -122,15 +122,15 @@ export class MemberRows implements RowStore {
     if (stored === null) return undefined;
     const row = openRow(name, stored);
     if (row === null) throw this.#damaged(name);
-    this.#contents.saw(row);
+    this.#valueLog.noteRead(row);
     return row;
   }
 
   write(token: number, { deletes, puts, saved }: RowBatch): void {
     const head =
       saved === null ? [] : [{ key: HEAD_KEY, value: encodeSaved(this.#incarnation, saved) }];
-    this.#do((end) => {
-      this.#contents.write(deletes, puts, head, (failure) => {
+    this.#enqueue((end) => {
+      this.#valueLog.write(deletes, puts, head, (failure) => {
         for (const name of deletes) this.#prefetched.forget(name);
         for (const { key } of puts) this.#prefetched.forget(key);
         end();
@@ -140,9 +140,9 @@ export class MemberRows implements RowStore {
   }
 
   clear(token: number): void {
-    this.#do((end) => {
+    this.#enqueue((end) => {
       this.#engine.clear((failure) => {
-        this.#contents.clear();
+        this.#valueLog.clear();
         this.#prefetched.clear();
         end();
         this.#answer(token, failure);
@@ -150,7 +150,7 @@ export class MemberRows implements RowStore {
     });
   }
 
-  #do(work: (end: () => void) => void): void {
+  #enqueue(work: (end: () => void) => void): void {
     this.#waiting.push(work);
     if (!this.#isBusy) this.#next();
   }
@@ -158,9 +158,9 @@ export class MemberRows implements RowStore {
   #next(): void {
     const next = () => this.#next();
     const work = this.#waiting.shift();
-    this.#isBusy = work !== undefined || this.#contents.areTooMany;
+    this.#isBusy = work !== undefined || this.#valueLog.needsCollection;
     if (work !== undefined) work(next);
-    else if (this.#isBusy) this.#contents.collect(next);
+    else if (this.#isBusy) this.#valueLog.collect(next);
   }
 
   read(
@@ -168,39 +168,39 @@ export class MemberRows implements RowStore {
     view: number,
     from: string,
     before: string,
-    most: number,
+    limit: number,
     withContents = true,
   ): void {
     const reader = {};
-    this.#contents.hold(reader, view);
+    this.#valueLog.hold(reader, view);
     const end = (rows: readonly Row[] | string, isLast = true): void => {
-      this.#contents.release(reader);
+      this.#valueLog.release(reader);
       if (typeof rows === 'string') this.#events.rowsFailed?.(token, rows);
       else this.#events.rowsRead?.(token, rows, isLast);
     };
-    this.#engine.read(view, from, before, most, (page) => {
+    this.#engine.read(view, from, before, limit, (page) => {
       const rows = page && openRows(page.rows);
       if (rows === null) end(page === null ? 'EIO' : this.#damaged(from).code);
       else if (!withContents) {
-        for (const row of rows) this.#contents.saw(row);
+        for (const row of rows) this.#valueLog.noteRead(row);
         end(rows, page!.isLast);
       } else {
-        const whole = fitting(rows, this.#policy.pageBytes);
+        const whole = takeWithinBytes(rows, this.#policy.pageBytes);
         const isLast = page!.isLast && whole.length === rows.length;
-        this.#contents.read(whole, (found) => end(found ?? this.#damaged(from).code, isLast));
+        this.#valueLog.read(whole, (found) => end(found ?? this.#damaged(from).code, isLast));
       }
     });
   }
 
   freeze(): number {
     const view = this.#engine.freeze();
-    this.#contents.hold(view);
+    this.#valueLog.hold(view);
     return view;
   }
 
   release(view: number): void {
     this.#engine.release(view);
-    this.#contents.release(view);
+    this.#valueLog.release(view);
   }
 
   #answer(token: number, failure: WriteFailure | null): void {
@@ -209,7 +209,8 @@ export class MemberRows implements RowStore {
   }
 
   /**
-   * Without its record, the next start does not use this state, and fetches it from another member.
+   * Deletes the head record, so that the next start fetches the state from another member, and
+   * returns the error that stops this one.
    */
   #damaged(name: string): MemberStopped {
     this.#engine.write({ deletes: [HEAD_KEY], puts: [] }, () => {});
@@ -218,7 +219,7 @@ export class MemberRows implements RowStore {
   }
 }
 
-/** For anything in the database of the rows. */
+/** Whether a record in the database of the rows is intact, whatever its kind. */
 export function isRowWhole({ key, value }: Put): boolean {
   const isRecord = key === HEAD_KEY || key === SPACE_KEY;
   return isRecord ? openRecord(key, value).status === 'intact' : openRow(key, value) !== null;
@@ -250,15 +251,16 @@ export interface FoundRows {
   between(from: string, before: string): readonly Put[];
 }
 
-/** The state in the rows of a data directory; null: there is none that can be used. */
+/** Reads the state in the rows of a data directory. Returns null if there is no usable one. */
 export function recoverRows(found: FoundRows, incarnation: string): SavedRows | null {
   const record = found.get(HEAD_KEY);
   const opened = record === null ? null : openRecord(HEAD_KEY, record);
   if (opened?.status !== 'intact') return null;
+
   const read = field.readOrNull(() => {
-    const [whose, snapshot, clusterTime, level, hi, lo, dropped] = field.tuple(opened.body, 7);
+    const [owner, snapshot, clusterTime, level, hi, lo, dropped] = field.tuple(opened.body, 7);
     return {
-      whose: field.text(whose),
+      owner: field.text(owner),
       saved: {
         snapshot: shape.readSnapshot(snapshot),
         clusterTime: field.natural(clusterTime),
@@ -268,7 +270,8 @@ export function recoverRows(found: FoundRows, incarnation: string): SavedRows | 
       },
     };
   });
-  if (read?.whose !== incarnation) return null;
+
+  if (read?.owner !== incarnation) return null;
   if (spaceIn(found) === null) return null;
   const sessions = openRows(found.between('s', 't'));
   return sessions && { saved: read.saved, sessions };

@@ -1,11 +1,11 @@
 /**
- * Rows and contents as they lie on the disk. Each has a CRC32C (4 bytes, little-endian), which is
- * tested at each read, since LevelDB never verifies what it reads.
+ * The encoding of rows and contents on disk. Each has a CRC32C (4 bytes, little-endian), which is
+ * verified at each read, since LevelDB never verifies what it reads.
  *
  * - A row: the checksum of its key and the rest, then its value. If all bits of the checksum are
- *   inverted, the row has a content, and [value, content] or [value, place, length] follow.
- * - A content that lies apart: its length (4 bytes), the checksum of its place and itself, then the
- *   content. The place is its offset among all contents.
+ *   inverted, the row has a content, and [value, content] or [value, offset, length] follow.
+ * - A content in the value log: its length (4 bytes), the checksum of its offset and itself, then
+ *   the content.
  */
 import {
   allocate,
@@ -21,9 +21,10 @@ import { isIntact } from '../format/integrity.ts';
 import { checksumOfKey } from '../format/keys.ts';
 
 const HEADER = 4;
-/** What a content that lies apart takes besides itself. */
+/** Size of the header of a content in the value log. */
 export const CONTENT_HEADER = 8;
 
+/** A range of the value log. `place` is its offset. */
 export interface Place {
   readonly place: number;
   readonly length: number;
@@ -33,8 +34,8 @@ export interface OpenedRow {
   readonly key: string;
   readonly value: Uint8Array;
   readonly content?: Uint8Array;
-  /** Where the content is, unless it is here. */
-  readonly apart?: Place;
+  /** The content's range in the value log, unless it is inline. */
+  readonly pointer?: Place;
 }
 
 export function sealRow(key: string, value: Uint8Array): Uint8Array {
@@ -57,10 +58,10 @@ interface RowWithContent {
 }
 
 function writeRow({ value, content }: RowWithContent): void {
-  const isHere = content instanceof Uint8Array;
-  putList(isHere ? 2 : 3);
+  const isInline = content instanceof Uint8Array;
+  putList(isInline ? 2 : 3);
   putBytes(value);
-  if (isHere) {
+  if (isInline) {
     putBytes(content);
     return;
   }
@@ -73,7 +74,7 @@ function sealed(key: string, stored: Uint8Array, inversion: 0 | -1): Uint8Array 
   return stored;
 }
 
-/** Null: the row is damaged. */
+/** Verifies and decodes a row. Returns null if it is damaged. */
 export function openRow(key: string, stored: Uint8Array): OpenedRow | null {
   if (stored.length < HEADER) return null;
   const recorded = readUint32(stored, 0);
@@ -85,11 +86,11 @@ export function openRow(key: string, stored: Uint8Array): OpenedRow | null {
   if (!decoded.ok) return null;
   const [value, content, length] = decoded.value as [Uint8Array, Uint8Array | number, number];
   return typeof content === 'number'
-    ? { key, value, apart: { place: content, length } }
+    ? { key, value, pointer: { place: content, length } }
     : { key, value, content };
 }
 
-/** Null: one is damaged. */
+/** Opens all rows. Returns null if any is damaged. */
 export function openRows(stored: readonly Put[]): OpenedRow[] | null {
   const rows: OpenedRow[] = [];
   for (const { key, value } of stored) {
@@ -100,7 +101,7 @@ export function openRows(stored: readonly Put[]): OpenedRow[] | null {
   return rows;
 }
 
-/** Writes a content to `target`, which begins at the place `from`. */
+/** Writes a content for the offset `place` into `target`, which begins at the offset `from`. */
 export function writeContent(
   target: Uint8Array,
   from: number,
@@ -113,7 +114,7 @@ export function writeContent(
   target.set(content, at + CONTENT_HEADER);
 }
 
-/** Null: the content is damaged. */
+/** Verifies a content. Returns null if it is damaged. */
 export function openContent(place: number, stored: Uint8Array): Uint8Array | null {
   if (stored.length < CONTENT_HEADER) return null;
   const content = stored.subarray(CONTENT_HEADER);
@@ -122,9 +123,8 @@ export function openContent(place: number, stored: Uint8Array): Uint8Array | nul
 }
 
 /**
- * Verifies the contents in `bytes`, which begin at `place`. Returns the number of bytes of those
- * that are whole: less than all if the last one is longer, and if one is damaged, less than
- * `CONTENT_HEADER` or the length that it claims.
+ * Verifies the contents in `bytes`, which begin at the offset `place`. Returns the total length of
+ * those before the first incomplete or damaged one.
  */
 export function lengthOfWhole(place: number, bytes: Uint8Array): number {
   let at = 0;

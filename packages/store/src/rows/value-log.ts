@@ -1,12 +1,12 @@
 /**
- * The contents of rows. LevelDB merges rows again and again while it grows, so contents lie apart,
- * in the order in which they are written: thus a write costs the same however many there are. A
- * content is durable before the row that names it.
+ * The value log: an append-only log of the rows' contents. LevelDB compacts its rows repeatedly as
+ * it grows, so keeping large contents out of it makes a write cost much less in a large state. A
+ * content is durable before the row that points to it.
  *
- * Contents are never replaced. When they have too much space, all rows are read, page by page
- * between other writes. Those whose contents are among the oldest are written again, and then the
- * oldest contents are deleted. A crash leaves at most contents of one batch that no row names, and
- * the next ones take their place.
+ * Contents are never overwritten. When the log has too much garbage, all rows are read, page by
+ * page between other writes. Those whose contents are among the oldest are written again, and then
+ * the oldest part of the log is deleted. A crash leaves at most one batch of unreferenced contents,
+ * which the next batch overwrites.
  */
 import type { Row } from 'seedraft/replica';
 import type { Put, WriteFailure } from '../format/engine.ts';
@@ -24,22 +24,20 @@ import {
   writeContent,
 } from './sealed-row.ts';
 
-export interface ContentsPolicy {
-  /** Shorter contents lie in their rows. */
+export interface ValueLogPolicy {
+  /** Contents shorter than this stay inline in their rows. */
   readonly shortest: number;
-  /** Contents have at most twice the space of those in use, and this much. */
+  /** Garbage is collected when the log exceeds twice its live bytes plus this many. */
   readonly spare: number;
-  /**
-   * While space is freed, rows that are read at once, and bytes of contents that are written again
-   * at once.
-   */
+  /** Rows that one step of garbage collection reads. */
   readonly rows: number;
+  /** Bytes of contents that one step of garbage collection moves. */
   readonly movedBytes: number;
   /** Bytes of the contents on one page of rows. */
   readonly pageBytes: number;
 }
 
-export const DEFAULTS: ContentsPolicy = {
+export const DEFAULTS: ValueLogPolicy = {
   shortest: 128,
   spare: 64 << 20,
   rows: 4096,
@@ -47,21 +45,21 @@ export const DEFAULTS: ContentsPolicy = {
   pageBytes: 256 << 10,
 };
 
-/** The names of the state machine's rows lie between these. */
+/** The names of the state machine's rows sort between these. */
 const MACHINE_ROWS = 'm';
 const AFTER_MACHINE_ROWS = 'n';
 
 export const SPACE_KEY = 'contents';
 
 export interface Space {
-  /** No row names a content before this place. */
+  /** No row points to a content before this offset. */
   readonly first: number;
   readonly next: number;
-  /** Bytes of the contents that rows name, roughly: corrected whenever all rows are read. */
+  /** Estimate of the live bytes, corrected by each garbage collection. */
   readonly used: number;
 }
 
-/** Null: the record is damaged. */
+/** Reads the extent of the value log. Returns null if its record is damaged. */
 export function spaceIn(found: Pick<RowEngine, 'get'>): Space | null {
   const record = found.get(SPACE_KEY);
   if (record === null) return { first: 0, next: 0, used: 0 };
@@ -71,9 +69,9 @@ export function spaceIn(found: Pick<RowEngine, 'get'>): Space | null {
   return { first, next, used };
 }
 
-/** One reading of all rows. */
+/** One pass of garbage collection over all rows. */
 interface Pass {
-  /** Contents before this place are written again. */
+  /** Contents before this offset are moved to the end. */
   readonly limit: number;
   readonly from: string;
   readonly used: number;
@@ -81,36 +79,36 @@ interface Pass {
 
 type Done = (failure: WriteFailure | null) => void;
 
-export class Contents {
+export class ValueLog {
   readonly #engine: RowEngine;
-  readonly #policy: ContentsPolicy;
+  readonly #policy: ValueLogPolicy;
   #space: Space;
   #pass: Pass | null = null;
   readonly #sizes = new RecentSizes();
-  /** The disk is full, or fails: the next batch will tell. */
+  /** True after a collection failed. Collection pauses until a batch succeeds. */
   #isStuck = false;
-  /** The first place that each reader may need. */
+  /** The first offset that each reader may need. */
   readonly #readers = new Map<unknown, number>();
 
-  constructor(engine: RowEngine, policy: ContentsPolicy) {
+  constructor(engine: RowEngine, policy: ValueLogPolicy) {
     this.#engine = engine;
     this.#policy = policy;
     this.#space = spaceIn(engine)!;
   }
 
-  /** The database was emptied. */
+  /** Resets the log after the database was emptied. */
   clear(): void {
     this.#space = spaceIn(this.#engine)!;
     this.#pass = null;
     this.#sizes.clear();
   }
 
-  /** A row was read, and may be replaced soon. */
-  saw({ key, apart }: OpenedRow): void {
-    if (apart !== undefined) this.#sizes.set(key, sizeOf(apart));
+  /** Remembers the size of a row that was read, since it may be replaced soon. */
+  noteRead({ key, pointer }: OpenedRow): void {
+    if (pointer !== undefined) this.#sizes.set(key, sizeOf(pointer));
   }
 
-  /** Writes rows and their contents. `others` are sealed. */
+  /** Writes rows and their contents. `others` are records that are already encoded. */
   write(
     deletes: readonly string[],
     puts: readonly Row[],
@@ -120,15 +118,16 @@ export class Contents {
     let { used } = this.#space;
     for (const name of deletes) used -= this.#sizes.get(name);
     for (const { key, content } of puts) {
-      if (content !== undefined) used += this.#sizeApart(content) - this.#sizes.get(key);
+      if (content !== undefined) used += this.#sizeInLog(content) - this.#sizes.get(key);
     }
+
     const space = { ...this.#space, used: Math.max(0, used) };
     this.#write(space, deletes, puts, others, (failure) => {
       if (failure === null) {
         this.#isStuck = false;
         for (const name of deletes) this.#sizes.set(name, 0);
         for (const { key, content } of puts) {
-          if (content !== undefined) this.#sizes.set(key, this.#sizeApart(content));
+          if (content !== undefined) this.#sizes.set(key, this.#sizeInLog(content));
         }
       }
       done(failure);
@@ -143,18 +142,19 @@ export class Contents {
     done: Done,
   ): void {
     const from = space.next;
-    const length = puts.reduce((sum, { content }) => sum + this.#sizeApart(content), 0);
+    const length = puts.reduce((sum, { content }) => sum + this.#sizeInLog(content), 0);
     const contents = new Uint8Array(length);
     let place = from;
     const sealed = puts.map(({ key, value, content }) => {
       if (content === undefined) return { key, value: sealRow(key, value) };
-      const size = this.#sizeApart(content);
+      const size = this.#sizeInLog(content);
       if (size === 0) return { key, value: sealWithContent(key, value, content) };
       writeContent(contents, from, place, content);
       place += size;
-      const apart = { place: place - size, length: content.length };
-      return { key, value: sealWithContent(key, value, apart) };
+      const pointer = { place: place - size, length: content.length };
+      return { key, value: sealWithContent(key, value, pointer) };
     });
+
     const { first, used } = space;
     const record = { key: SPACE_KEY, value: encodeRecord(SPACE_KEY, [first, place, used]) };
     const writeRows = (): void =>
@@ -166,47 +166,48 @@ export class Contents {
     else this.#engine.append(from, contents, (failure) => (failure ? done(failure) : writeRows()));
   }
 
-  /** 0: it lies in its row. */
-  #sizeApart(content: Uint8Array | undefined): number {
+  /** The bytes that a content takes in the log, or 0 if it stays inline. */
+  #sizeInLog(content: Uint8Array | undefined): number {
     const length = content?.length ?? 0;
     return length < this.#policy.shortest ? 0 : CONTENT_HEADER + length;
   }
 
-  /** The content of a row; null: it is damaged. */
-  contentOf({ content, apart }: OpenedRow): Uint8Array | undefined | null {
-    if (apart === undefined) return content;
-    const stored = this.#engine.contentAt({ place: apart.place, length: sizeOf(apart) });
-    return stored && openContent(apart.place, stored);
+  /** Reads the content of a row. Returns null if it is damaged. */
+  contentOf({ content, pointer }: OpenedRow): Uint8Array | undefined | null {
+    if (pointer === undefined) return content;
+    const stored = this.#engine.contentAt({ place: pointer.place, length: sizeOf(pointer) });
+    return stored && openContent(pointer.place, stored);
   }
 
-  /** Reads the contents of rows; null: one is damaged. */
+  /** Reads the contents of rows. Passes null if any is damaged. */
   read(rows: readonly OpenedRow[], done: (rows: Row[] | null) => void): void {
-    const apart = rows.map((row) => row.apart).filter((one) => one !== undefined);
+    const pointer = rows.map((row) => row.pointer).filter((one) => one !== undefined);
     const take = (found: readonly (Uint8Array | null)[]): void => {
-      const contents = found.map((stored, i) => stored && openContent(apart[i]!.place, stored));
+      const contents = found.map((stored, i) => stored && openContent(pointer[i]!.place, stored));
       if (contents.includes(null)) {
         done(null);
         return;
       }
       const next = contents.values();
       done(
-        rows.map(({ key, value, content, apart }) => ({
+        rows.map(({ key, value, content, pointer }) => ({
           key,
           value,
-          content: apart === undefined ? content : next.next().value!,
+          content: pointer === undefined ? content : next.next().value!,
         })),
       );
     };
-    if (apart.length === 0) take([]);
+
+    if (pointer.length === 0) take([]);
     else {
-      const places = apart.map((one) => ({ place: one.place, length: sizeOf(one) }));
+      const places = pointer.map((one) => ({ place: one.place, length: sizeOf(one) }));
       this.#engine.contentsAt(places, take);
     }
   }
 
-  // --- space
+  // --- garbage collection
 
-  /** Keeps the contents that rows name now, or in a view that is held. */
+  /** Protects the contents that rows point to, now or in a frozen view, until `release`. */
   hold(reader: unknown, view = 0): void {
     this.#readers.set(reader, this.#readers.get(view) ?? this.#space.first);
   }
@@ -220,18 +221,19 @@ export class Contents {
     this.#engine.drop(Math.min(this.#space.first, ...this.#readers.values()));
   }
 
-  get areTooMany(): boolean {
+  get needsCollection(): boolean {
     const { first, next, used } = this.#space;
-    const areMany = next - first > 2 * used + this.#policy.spare;
-    return !this.#isStuck && (this.#pass !== null || areMany);
+    const hasTooMuchGarbage = next - first > 2 * used + this.#policy.spare;
+    return !this.#isStuck && (this.#pass !== null || hasTooMuchGarbage);
   }
 
-  /** Continues to free space. Nothing else may be written until `end` is called. */
+  /** Runs one step of garbage collection. Nothing else may be written until `end` is called. */
   collect(end: () => void): void {
     const { first, next } = this.#space;
     const limit = first + Math.ceil((next - first) / 4);
     this.#pass ??= { limit, from: MACHINE_ROWS, used: 0 };
     const pass = this.#pass;
+
     const stop = (): void => {
       this.#pass = null;
       this.#isStuck = true;
@@ -243,10 +245,12 @@ export class Contents {
         stop();
         return;
       }
-      const isOld = ({ apart }: OpenedRow): boolean => (apart?.place ?? pass.limit) < pass.limit;
-      const rows = fitting(found, this.#policy.movedBytes, isOld);
+
+      const isOld = ({ pointer }: OpenedRow): boolean =>
+        (pointer?.place ?? pass.limit) < pass.limit;
+      const rows = takeWithinBytes(found, this.#policy.movedBytes, isOld);
       const isLast = page!.isLast && rows.length === found.length;
-      const used = rows.reduce((sum, { apart }) => sum + sizeOf(apart), pass.used);
+      const used = rows.reduce((sum, { pointer }) => sum + sizeOf(pointer), pass.used);
       this.read(rows.filter(isOld), (old) => {
         if (old === null) {
           stop();
@@ -267,18 +271,19 @@ export class Contents {
   }
 }
 
-const sizeOf = (apart: Place | undefined): number => (apart ? CONTENT_HEADER + apart.length : 0);
+const sizeOf = (pointer: Place | undefined): number =>
+  pointer ? CONTENT_HEADER + pointer.length : 0;
 
-/** The first rows, at least one, whose contents have at most so many bytes together. */
-export function fitting(
+/** The first rows, at least one, whose contents take at most `maxBytes` together. */
+export function takeWithinBytes(
   rows: readonly OpenedRow[],
-  most: number,
+  maxBytes: number,
   isRead: (row: OpenedRow) => boolean = () => true,
 ): readonly OpenedRow[] {
   let bytes = 0;
   const end = rows.findIndex((row) => {
-    bytes += isRead(row) ? sizeOf(row.apart) : 0;
-    return bytes > most;
+    bytes += isRead(row) ? sizeOf(row.pointer) : 0;
+    return bytes > maxBytes;
   });
   return end === -1 ? rows : rows.slice(0, Math.max(1, end));
 }
