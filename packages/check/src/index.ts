@@ -32,7 +32,6 @@ export {
   /** @deprecated Use `checkClaimedOrder`. */
   checkClaimedOrder as checkWitness,
 } from './linearization-order.ts';
-export { beginningBy } from './models/beginnings.ts';
 export { counter } from './models/counter.ts';
 export {
   type Box,
@@ -43,6 +42,7 @@ export {
   type Outcome,
 } from './models/define.ts';
 export { expiringKv } from './models/expiry.ts';
+export { beginningBy } from './models/initial-states.ts';
 export { kv, namespacedKv } from './models/kv.ts';
 export { locks } from './models/locks.ts';
 export { multiRegister } from './models/multi-register.ts';

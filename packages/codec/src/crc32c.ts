@@ -4,8 +4,9 @@
  * which misses reordered and doubly damaged words. A step covers eight bytes with eight tables, or
  * sixteen with sixteen in WebAssembly (wasm.ts).
  */
-import { MIN_WASM_BYTES, STEP, wasm } from './assembled.ts';
+
 import { POLYNOMIAL, tables } from './crc-tables.ts';
+import { MIN_WASM_BYTES, STEP, wasm } from './wasm.ts';
 
 const [t0, t1, t2, t3, t4, t5, t6, t7] = tables as [
   Uint32Array,

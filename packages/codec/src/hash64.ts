@@ -8,7 +8,7 @@
  * fold is a bijection, so a change of one word changes both lanes. The length of each part is
  * folded in at its end, so that the boundaries between parts matter.
  */
-import { MIN_WASM_BYTES, wasm } from './assembled.ts';
+import { MIN_WASM_BYTES, wasm } from './wasm.ts';
 
 export interface Digest {
   readonly hi: number;

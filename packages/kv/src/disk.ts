@@ -3,7 +3,7 @@
  * will read, and converts between rows and snapshots.
  */
 import type { MachineOnDisk, Row, RowRange, Rows } from 'seedraft/replica';
-import { validateCommand } from './commands/shape.ts';
+import { validateCommand } from './commands/validate.ts';
 import type { KvCommand, KvTransact } from './contract/command.ts';
 import type { Keyspace } from './keyspace/keyspace.ts';
 import { DiskEncoder, encodedAfter } from './storage/disk-encoder.ts';

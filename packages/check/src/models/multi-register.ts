@@ -6,8 +6,8 @@
 import { canonical, equal } from '../canonical.ts';
 import type { Model } from '../history.ts';
 import { appended } from './append.ts';
-import { initialStateLookup } from './beginnings.ts';
 import { type Box, defineModel } from './define.ts';
+import { initialStateLookup } from './initial-states.ts';
 
 /** The values, by the canonical text of their key. */
 type State = Readonly<Record<string, unknown>>;

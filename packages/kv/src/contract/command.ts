@@ -1,7 +1,7 @@
 /**
  * The commands, queries and watches of the built-in state machine. They are tuples, because every
  * byte of them is replicated; builders.ts builds them by name, result.ts defines the answers,
- * commands/shape.ts validates them.
+ * commands/validate.ts validates them.
  *
  * A key holds a plain value, a ring, a HyperLogLog or a Bloom filter. A command on a key of another
  * type is refused (WRONG_TYPE) and changes nothing; `delete`, `expire`, `persist` and conditions on

@@ -8,12 +8,12 @@ import type { Put } from '../format/engine.ts';
 import { chunkKey } from '../format/keys.ts';
 import { layOutRestored, restoredSnapshot } from '../recovery/new-cluster.ts';
 import type { BackupFile } from './backup-file.ts';
-import { isFree } from './contents.ts';
 import type { Created } from './create.ts';
 import { exclusively } from './exclusive.ts';
 import { DurableFiles } from './files.ts';
 import { makeGeneration, markCreationStarted } from './generation.ts';
 import type { Identity } from './identity.ts';
+import { isFree } from './own-files.ts';
 import { planJump } from './planned-jump.ts';
 import { type Refused, refused } from './refusal.ts';
 
