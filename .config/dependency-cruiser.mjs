@@ -1,4 +1,4 @@
-// The one-way rule (docs/architecture.md): what is absent from ALLOWED is forbidden.
+// The packages that each package may import (docs/architecture.md). Any other import is an error.
 const ALLOWED = {
   core: [],
   codec: [],
@@ -29,12 +29,12 @@ const ALLOWED = {
     'programs',
   ],
 };
-/** npm packages a room may import; whatever is not named here is forbidden. */
+/** The npm packages that each package may import. */
 const PACKAGES = {
   sim: ['seedrandom', 'zod'],
   store: ['classic-level'],
   viewer: ['preact'],
-  // Sockets are in what these say of themselves, so their users need the types too.
+  // The declarations of these packages mention sockets, so their users need Node's types too.
   api: ['@types/node', 'wasmoon-lua5.1', 'ws'],
   client: ['@types/node'],
   node: ['@types/node'],
@@ -54,7 +54,7 @@ const PACKAGES = {
     'zod',
   ],
 };
-/** The one part of a pure room that is not: the store's engine over real files. */
+/** The only impure folder of a pure package: the store's engine over real files. */
 const LEVEL = 'packages/store/src/level/';
 /**
  * The layers of each source folder, from the bottom up: a layer imports only those before it. A
@@ -84,29 +84,29 @@ const layerRules = Object.entries(LAYERS).flatMap(([parent, names]) => {
     to: { path: `^${parent}/`, pathNot: layers.slice(0, height + 1).map(pathOf) },
   }));
 });
-const folder = (room) => (room === 'sim' ? 'sim/' : `packages/${room}/`);
-const rooms = Object.keys(ALLOWED);
+const folder = (pkg) => (pkg === 'sim' ? 'sim/' : `packages/${pkg}/`);
+const packageNames = Object.keys(ALLOWED);
 
 export default {
   forbidden: [
-    ...rooms
-      .filter((room) => ALLOWED[room].length < rooms.length - 1)
-      .map((room) => ({
-        name: `${room}-imports`,
-        comment: `${room} may import only: ${ALLOWED[room].join(', ') || 'nothing'}`,
+    ...packageNames
+      .filter((pkg) => ALLOWED[pkg].length < packageNames.length - 1)
+      .map((pkg) => ({
+        name: `${pkg}-imports`,
+        comment: `${pkg} may import only: ${ALLOWED[pkg].join(', ') || 'nothing'}`,
         severity: 'error',
-        from: { path: `^${folder(room)}` },
+        from: { path: `^${folder(pkg)}` },
         to: {
-          path: rooms
-            .filter((other) => other !== room && !ALLOWED[room].includes(other))
+          path: packageNames
+            .filter((other) => other !== pkg && !ALLOWED[pkg].includes(other))
             .map((other) => `^${folder(other)}`),
         },
       })),
-    ...rooms.map((room) => ({
-      name: `${room}-packages`,
-      comment: `${room} may use only these packages: ${(PACKAGES[room] ?? []).join(', ') || 'none'}`,
+    ...packageNames.map((pkg) => ({
+      name: `${pkg}-packages`,
+      comment: `${pkg} may use only these packages: ${(PACKAGES[pkg] ?? []).join(', ') || 'none'}`,
       severity: 'error',
-      from: { path: `^${folder(room)}src/` },
+      from: { path: `^${folder(pkg)}src/` },
       to: {
         dependencyTypes: [
           'npm',
@@ -116,47 +116,45 @@ export default {
           'npm-no-pkg',
           'npm-unknown',
         ],
-        ...(PACKAGES[room] && { pathNot: PACKAGES[room].map((name) => `node_modules/${name}/`) }),
+        ...(PACKAGES[pkg] && { pathNot: PACKAGES[pkg].map((name) => `node_modules/${name}/`) }),
       },
     })),
     ...layerRules,
     {
       name: 'types-only',
-      comment: 'kv and wire know the replica by its types alone',
+      comment: 'kv and wire may import only types from the replica',
       severity: 'error',
       from: { path: '^packages/(kv|wire)/' },
       to: { path: '^packages/replica/', dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'client-types-only',
-      comment: 'a client carries neither the core nor a state machine with it',
+      comment: 'the client must not load the core or a state machine',
       severity: 'error',
       from: { path: '^packages/client/' },
       to: {
         path: '^packages/(core|replica|kv)/',
-        // The commands of a lock, without the machine that carries them out.
+        // This file has the commands of locks, without the state machine.
         pathNot: '^packages/kv/src/lock.ts$',
         dependencyTypesNot: ['type-only'],
       },
     },
     {
       name: 'viewer-types-only',
-      comment:
-        'the page is built before and carried as a file: the command knows the shape of a report',
+      comment: 'the viewer ships as a built page, so the command may import only its types',
       severity: 'error',
       from: { path: '^packages/seedraft/' },
       to: { path: '^packages/viewer/', dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'client-engine',
-      comment:
-        'the engine is pure and knows nothing of what drives it; the simulator uses it alone',
+      comment: 'the pure engine and the simulator must not import the rest of the client',
       severity: 'error',
       from: { path: '^(packages/client/src/engine|sim)/' },
       to: { path: '^packages/client/src/[^/]+$' },
     },
     {
-      name: 'pure-rooms-no-node',
+      name: 'pure-packages-no-node',
       severity: 'error',
       from: {
         path: '^(sim|packages/(core|codec|replica|kv|check|wire|store))/src/|^packages/client/src/engine/',
@@ -166,8 +164,7 @@ export default {
     },
     {
       name: 'level-is-a-driver',
-      comment:
-        "only what drives real files may know the engine over them: neither the store's logic nor any pure room",
+      comment: 'pure code, including the rest of the store, must not import the LevelDB engine',
       severity: 'error',
       from: {
         path: '^(sim|packages/(core|codec|replica|kv|check|wire|store))/',

@@ -1,5 +1,4 @@
-// Only what biome cannot say: typed rules, and the purity of the pure packages. Formatting and
-// ordinary lint are biome's.
+// The rules that Biome lacks: those that need types, and the purity of the pure packages. Biome does formatting and ordinary lint.
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import tseslint from 'typescript-eslint';
@@ -18,8 +17,8 @@ const PURE = [
   'sim/src/**/*.ts',
 ];
 
-// One dialect: `x!`, `n += 1`, `Infinity`.
-const DIALECT = [
+// One spelling for each: `x!`, `n += 1`, `Infinity`.
+const STYLE = [
   {
     selector: ':matches(ExpressionStatement, ForStatement) > UpdateExpression',
     message: 'Write `n += 1`; `n++` stands only where its value is used.',
@@ -65,13 +64,13 @@ export default tseslint.config(
         { considerDefaultExhaustiveForUnions: true },
       ],
       '@typescript-eslint/non-nullable-type-assertion-style': 'error',
-      'no-restricted-syntax': ['error', ...DIALECT],
+      'no-restricted-syntax': ['error', ...STYLE],
     },
   },
   {
     basePath: root,
     files: PURE,
-    // The engine over real files is a driver, not logic.
+    // The LevelDB engine works on real files, so it cannot be pure.
     ignores: ['packages/store/src/level/**'],
     rules: {
       'no-restricted-globals': [
@@ -109,12 +108,12 @@ export default tseslint.config(
       ],
       'no-restricted-syntax': [
         'error',
-        ...DIALECT,
+        ...STYLE,
         { selector: 'AwaitExpression', message: 'A pure package is synchronous.' },
         { selector: ':function[async=true]', message: 'A pure package is synchronous.' },
         {
           selector: 'ForInStatement',
-          message: 'for-in order is an accident: iterate a sorted list.',
+          message: 'The order of for-in depends on insertion: iterate over a sorted list.',
         },
         {
           selector: 'BinaryExpression[operator="**"]',

@@ -62,10 +62,11 @@ function compiledTier(name: string, include: string[]): TestProjectInlineConfigu
   };
 }
 
-/** Runs the quick tier last, so that no worker is left alone with a long file at the end. */
-class QuickLast extends BaseSequencer {
+/** Tiers with longer files start first, so that no worker is left alone with one at the end. */
+const ORDER = ['system', 'sim', 'bookkeeping', 'quick'];
+class SlowTiersFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = (file: TestSpecification): number => Number(file.project.name === 'quick');
+    const rank = (file: TestSpecification): number => ORDER.indexOf(file.project.name);
     return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
   }
 }
@@ -82,7 +83,7 @@ export default defineConfig({
     // CI services ask for colours, and tests read the output of processes.
     env: { NO_COLOR: '1' },
     setupFiles: path.join(root, '.config/vitest.setup.ts'),
-    sequence: { sequencer: QuickLast },
+    sequence: { sequencer: SlowTiersFirst },
     pool: 'threads',
     // Modules hold no state, so files share them. Importing them anew would double the run time.
     isolate: false,

@@ -1,6 +1,6 @@
 /**
- * The same inputs of properties on every machine. Others are tried with SEEDRAFT_PROPERTIES=2 and
- * so on.
+ * Fixes the seed of fast-check, so that property tests get the same inputs on every machine.
+ * SEEDRAFT_PROPERTIES sets another seed; `npm run soak -- tests` draws a fresh one.
  */
 import fc from 'fast-check';
 

@@ -135,19 +135,13 @@ launching(
       last_index: 0,
     });
     await launchers.until('so does the second', () => status(second));
-    let early = [];
-    const timeToAnswer = async () => {
-      const began = performance.now();
-      early = await Promise.all([
-        ask(second, 'GET', '/kv/beep'),
-        ask(second, 'POST', '/data/beep', { value: 'boop' }),
-        ask(second, 'GET', '/mring'),
-        ask(second, 'POST', '/node/3'),
-      ]);
-      return performance.now() - began;
-    };
-    // Not after the two seconds in which a leader could be found.
-    await expect.poll(timeToAnswer).toBeLessThan(1500);
+    const early = await Promise.all([
+      ask(second, 'GET', '/kv/beep'),
+      ask(second, 'POST', '/data/beep', { value: 'boop' }),
+      ask(second, 'GET', '/mring'),
+      ask(second, 'POST', '/node/3'),
+    ]);
+
     for (const [nth, { status: code, body }] of early.entries()) {
       expect([code, body]).toEqual([
         nth === 3 ? 500 : 503,

@@ -66,6 +66,30 @@ test('Redis clients learn of a member that cannot read its state what they need 
   peer.end();
 });
 
+test('a member of uring that has no cluster yet says so without waiting for a leader', async () => {
+  const gateway = new GatewayDouble(() => REFUSED, [member(1, 'one')]);
+  const reason = { code: 'NOT_JOINED', sentence: 'No cluster yet.', isDefinite: true };
+  const membership = { add: async () => null, waiting: () => reason };
+  api = await openApi({
+    protocol: 'uring',
+    door: gateway,
+    listen: { host: '127.0.0.1', port: 0 },
+    isClientAddress: true,
+    membership,
+  });
+  for (const [method, path, body] of [
+    ['GET', '/kv/k'],
+    ['POST', '/data/k', { value: 1 }],
+    ['GET', '/mring'],
+    ['POST', '/node/3'],
+  ] as const) {
+    expect(await ask(api.address, method, path, body)).toMatchObject({
+      body: { code: 'NOT_JOINED' },
+    });
+  }
+  expect(gateway.asked).toEqual([]);
+});
+
 test('raftify reads linearizably, and stale only where it is asked to', async () => {
   const door = await at('raftify', REFUSED);
   await ask(api.address, 'GET', '/store/k');

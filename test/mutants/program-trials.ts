@@ -122,10 +122,8 @@ async function failedTest({ id, test }: ProgramMutant, copy: string): Promise<st
 
 /** Runs Node, and returns its standard output and standard error. */
 async function outputOf(cwd: string, args: readonly string[], timeout = 0): Promise<string[]> {
-  const env = { ...process.env, SOAK_TESTS: '1' };
   const child = spawn(process.execPath, args, {
     cwd,
-    env,
     timeout,
     stdio: ['ignore', 'pipe', 'pipe'],
   });

@@ -9,20 +9,21 @@ import { promisify } from 'node:util';
 
 const TOOL = fileURLToPath(new URL('../tools/released.mjs', import.meta.url));
 
-/** Null: it cannot be had here. */
+/** Returns the folder of the build, or null if this machine cannot make it. */
 export async function releasedBuild(version: '0.1.0' | '0.2.0' = '0.1.0'): Promise<string | null> {
   try {
     const { stdout } = await promisify(execFile)(process.execPath, [TOOL, version]);
     return stdout.trim();
   } catch (error) {
-    const said = (error as { stderr: string }).stderr.trim();
-    if ((process.env.SEEDRAFT_REQUIRE ?? '').split(',').includes('released')) throw new Error(said);
-    console.warn(`skipped: ${said}`);
+    const message = (error as { stderr: string }).stderr.trim();
+    if ((process.env.SEEDRAFT_REQUIRE ?? '').split(',').includes('released'))
+      throw new Error(message);
+    console.warn(`skipped: ${message}`);
     return null;
   }
 }
 
-/** A module of it: `packages/kv/dist/index.js`. */
+/** Imports a module of a released build, such as `packages/kv/dist/index.js`. */
 export function importReleased(folder: string, module: string) {
   return import(pathToFileURL(path.join(folder, module)).href);
 }

@@ -1,12 +1,8 @@
 /**
- * `npm run soak [-- NAME | SEEDS] [flags of that proof]`: the long proofs, by the same commands a
- * user types: many swarm seeds, then every shipped scenario, the examples, every planted bug,
- * changed bytes, killed processes, the same heard through every protocol, mutated frames, attacks
- * on other protocols, large snapshots, members that join, endless writes. Each must pass; the first
- * that does not ends it with its exit code. With a name only that one, and what follows it
- * (`--minutes 2`, `--json`) is said to it.
+ * `npm run soak [-- NAME | SEEDS] [flags]` runs the long tests listed below, in order, and exits with the code of the first that fails. With a name it runs only that one, and passes the flags (`--minutes 2`, `--json`) on to it.
  */
 import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import path from 'node:path';
 import { ROOT } from '../mutants/root.ts';
 
@@ -27,20 +23,29 @@ const coverage = path.join(ROOT, 'test/dist/soak/coverage.js');
 const vitest = path.join(ROOT, 'node_modules/vitest/vitest.mjs');
 const mutants = path.join(ROOT, 'test/dist/mutants/main.js');
 
-const exampleProof = (name: string) => {
+const propertySeed = process.env.SEEDRAFT_PROPERTIES ?? `${randomInt(2, 2 ** 31)}`;
+
+const exampleTest = (name: string) => {
   const config = `examples/${name}/seedraft.config.ts`;
   const args = [command, 'fuzz', '--config', config, '--seeds', '100'];
   return [name, `the example ${name}, 100 seeds`, ...args] as const;
 };
 
-const proofs: readonly (readonly [name: string, title: string, ...args: string[]])[] = [
+const tests: readonly (readonly [name: string, title: string, ...args: string[]])[] = [
   ['swarm', `${seeds} swarm seeds`, command, 'fuzz', 'swarm', '--seeds', seeds],
   ['scenarios', 'every shipped scenario, 20 seeds each', command, 'fuzz', '--seeds', '20'],
-  ...['counter', 'job-queue', 'two-phase-commit'].map(exampleProof),
-  ['tests', 'all tests, with those that CI skips', vitest, 'run', '-c', '.config/vitest.config.ts'],
+  ...['counter', 'job-queue', 'two-phase-commit'].map(exampleTest),
+  [
+    'tests',
+    `all tests, with more seeds and SEEDRAFT_PROPERTIES=${propertySeed}`,
+    vitest,
+    'run',
+    '-c',
+    '.config/vitest.config.ts',
+  ],
   ['members', 'three whole members', command, 'fuzz', 'members', '--seeds', '2000'],
   ['coverage', 'the lines that swarm and members reach', coverage],
-  ['libraries', 'services with the libraries of others', libraries],
+  ['libraries', 'services with third-party libraries', libraries],
   ['mutants', 'every planted bug', mutants],
   ['flips', '500 changed bytes in each database of real members', flips, '--flips', '500'],
   ['damage', 'one bit on one disk, or in one record of several, 1,000 times', damage],
@@ -48,7 +53,7 @@ const proofs: readonly (readonly [name: string, title: string, ...args: string[]
   ['chaos-disk', 'the same with the state on disk', chaos, '--kills', '200', '--state', 'disk'],
   [
     'chaos-api',
-    'a minute of every fault, heard through every client protocol',
+    'a minute of every fault, through every client protocol',
     command,
     'chaos',
     '--for',
@@ -68,15 +73,15 @@ const proofs: readonly (readonly [name: string, title: string, ...args: string[]
   ['endurance', 'ten minutes of writes at full speed', endurance],
 ];
 
-const env = { ...process.env, SOAK_TESTS: '1' };
-const only = proofs.filter(([name]) => name === asked);
+const env = { ...process.env, SOAK_TESTS: '1', SEEDRAFT_PROPERTIES: propertySeed };
+const only = tests.filter(([name]) => name === asked);
 if (only.length === 0 && asked !== seeds) {
   console.error(
-    `soak ${asked}: give a number of seeds, or ${proofs.map(([name]) => name).join(', ')}`,
+    `soak ${asked}: give a number of seeds, or ${tests.map(([name]) => name).join(', ')}`,
   );
   process.exit(64);
 }
-for (const [name, title, ...parts] of only.length > 0 ? only : proofs) {
+for (const [name, title, ...parts] of only.length > 0 ? only : tests) {
   const args = [...parts, ...(name === asked ? process.argv.slice(3) : [])];
   console.error(`\n=== ${title}: node ${args.join(' ')}`);
   const { status } = spawnSync(process.execPath, args, { stdio: 'inherit', cwd: ROOT, env });

@@ -1,7 +1,5 @@
 #!/usr/bin/env node
-// After `npm install`: names in the lockfile every platform's part of a native tool, also those
-// that the registry at hand does not hold (`npm ci` refuses a lockfile that lacks one). Parts for
-// other platforms are never downloaded; no addresses are recorded.
+// Run after `npm install`. Adds the optional platform packages of native tools to the lockfile where the registry in use lacks them, because `npm ci` refuses a lockfile without them. The entries have no URLs; packages of other platforms are never downloaded.
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const file = new URL('../../package-lock.json', import.meta.url);
@@ -33,8 +31,7 @@ const CPU = [
 ];
 
 /**
- * `@biomejs/cli-linux-x64-musl` -> { os: ['linux'], cpu: ['x64'], libc: ['musl'] }; null when the
- * name tells no platform.
+ * Reads the platform from a name such as `@biomejs/cli-linux-x64-musl`. Returns null if the name has none.
  */
 function platformOf(name) {
   const words = name.split(/[/-]/);
@@ -49,10 +46,10 @@ function platformOf(name) {
 let added = 0;
 for (const entry of Object.values(lock.packages)) {
   for (const [name, version] of Object.entries(entry.optionalDependencies ?? {})) {
-    const place = `node_modules/${name}`;
+    const key = `node_modules/${name}`;
     const platform = platformOf(name);
-    if (lock.packages[place] !== undefined || platform === null || !/^\d/.test(version)) continue;
-    lock.packages[place] = {
+    if (lock.packages[key] !== undefined || platform === null || !/^\d/.test(version)) continue;
+    lock.packages[key] = {
       version,
       ...(entry.dev && { dev: true }),
       optional: true,

@@ -1,5 +1,5 @@
 /**
- * Compares `seedraft check` with the verdicts of others: `node test/tools/histories.mjs FOLDER...`,
+ * Compares `seedraft check` with the verdicts of other checkers: `node test/tools/histories.mjs FOLDER...`,
  * after a build. Knows the test data of Knossos (https://github.com/jepsen-io/knossos, `data`) and
  * of Porcupine (https://github.com/anishathalye/porcupine, `test_data` beside `porcupine_test.go`).
  */
@@ -12,27 +12,26 @@ import { MODELS } from '../../packages/seedraft/dist/testbed/histories/models.js
 const KNOSSOS = /(cas-register|multi-register|mutex)\/(good|bad)\/[^/]+\.edn$/;
 const INITIAL = { 'cas-register': 0, 'multi-register': { x: 0, y: 0 } };
 
-/** What a file is, and its verdict as its makers' tests have it; null if it is no history. */
-function known(file) {
+/** Reads a history, its model and the verdict that its authors expect. Returns null for other files. */
+function readHistory(file) {
   const text = () => readFileSync(file, 'utf8');
   const [, model, verdict] = KNOSSOS.exec(file) ?? [];
   if (model !== undefined) {
     return { text: text(), model, initial: INITIAL[model], isLegal: verdict === 'good' };
   }
-  const [, ending] = /kv\/c\d+-(ok|bad)\.txt$/.exec(file) ?? [];
-  if (ending !== undefined)
-    return { text: text(), model: 'kv', initial: '', isLegal: ending === 'ok' };
+  const [, suffix] = /kv\/c\d+-(ok|bad)\.txt$/.exec(file) ?? [];
+  if (suffix !== undefined)
+    return { text: text(), model: 'kv', initial: '', isLegal: suffix === 'ok' };
   const [, number] = /etcd_(\d+)\.log$/.exec(file) ?? [];
   if (number === undefined) return null;
   const tests = readFileSync(path.join(path.dirname(file), '../../porcupine_test.go'), 'utf8');
   const found = new RegExp(`checkJepsen\\(t, ${Number(number)}, (true|false)\\)`).exec(tests);
-  // One has no test.
+  // One of the logs has no test, and so no verdict.
   return found && { text: fromLog(text()), model: 'cas-register', isLegal: found[1] === 'true' };
 }
 
 /**
- * Porcupine's Jepsen logs. There a `cas` that fails has met another value; other operations that
- * fail are of unknown fate.
+ * Converts one of Porcupine's Jepsen logs to EDN. In these logs a failed `cas` found another value, while other failed operations have an unknown outcome.
  */
 function fromLog(log) {
   const lines = log.matchAll(/ - (\d+)\t:(\w+)\t:(\w+)\t(.+)$/gm);
@@ -50,10 +49,11 @@ const files = process.argv
       ? readdirSync(given, { recursive: true }).map((name) => path.join(given, name))
       : [given],
   );
+
 const times = [];
 const counts = { agree: 0, differ: 0 };
 for (const file of files.sort()) {
-  const history = known(file);
+  const history = readHistory(file);
   if (history === null) continue;
   const begun = process.cpuUsage();
   const parsed = parseOperations(history.text);
@@ -74,6 +74,7 @@ for (const file of files.sort()) {
       notes,
     );
 }
+
 times.sort((a, b) => a - b);
 const milliseconds = (part) => `${times[Math.floor((times.length - 1) * part)]?.toFixed(1)} ms`;
 console.log(

@@ -1,5 +1,4 @@
-// The parts of seedraft once were packages of their own. Whoever asks for `@seedraft/core` gets
-// `seedraft/core`: the same modules, once.
+// Packages under the former names: `@seedraft/core` re-exports `seedraft/core`, so that both names give the same modules.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
@@ -17,25 +16,26 @@ const PARTS = [
   'wire',
 ];
 
-/** Writes a package for each into `folder`; their folders. */
-export function writeOldNames(top, folder) {
+/** Writes these packages into `folder`, and returns their folders. */
+export function writeOldNames(root, folder) {
   const { version, exports, license, engines } = JSON.parse(
-    readFileSync(path.join(top, 'package.json'), 'utf8'),
+    readFileSync(path.join(root, 'package.json'), 'utf8'),
   );
   return PARTS.map((part) => {
-    const place = path.join(folder, part);
-    mkdirSync(place, { recursive: true });
+    const directory = path.join(folder, part);
+    mkdirSync(directory, { recursive: true });
     const names = Object.keys(exports).filter((one) => `${one}/`.startsWith(`./${part}/`));
     const entries = names.map((name) => {
       const file = name === `./${part}` ? 'index' : name.split('/').slice(2).join('-');
       const text = `export * from 'seedraft/${name.slice(2)}';\n`;
-      for (const ending of ['js', 'd.ts'])
-        writeFileSync(path.join(place, `${file}.${ending}`), text);
+      for (const extension of ['js', 'd.ts'])
+        writeFileSync(path.join(directory, `${file}.${extension}`), text);
       return [
         `.${name.slice(part.length + 2)}`,
         { types: `./${file}.d.ts`, default: `./${file}.js` },
       ];
     });
+
     const manifest = {
       name: `@seedraft/${part}`,
       version,
@@ -46,7 +46,7 @@ export function writeOldNames(top, folder) {
       exports: Object.fromEntries(entries),
       dependencies: { seedraft: version },
     };
-    writeFileSync(path.join(place, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-    return place;
+    writeFileSync(path.join(directory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+    return directory;
   });
 }

@@ -1,10 +1,9 @@
 #!/usr/bin/env node
-// What users get: the package is packed, looked at by publint and attw, and installed from its
-// tarball into an empty project. There `seedraft init` must give a vitest test that passes, types
-// that check and a config that fuzzes; shipped scenarios must be found; and a program with a member
-// in it must run. Needs a registry (or npm's cache) for the packages of others. `--keep DIR` leaves
-// the tarballs that were tried, to be published. `--with PACKAGE...` only tries the tools beside
-// these versions; `--from DIR` before it takes the tarballs that `--keep` has left.
+// Tests the package as users get it. It is packed, checked by publint and attw, and installed into an empty project. There `seedraft init` must write tests that pass, types that check and a config that fuzzes; shipped scenarios must be found; and a program with a member must run. Needs a registry, or npm's cache, for the dependencies.
+//
+//   --keep DIR         keeps the tested tarballs, for publishing
+//   --from DIR         tests the tarballs of an earlier `--keep`
+//   --with PACKAGE...  tests only the tools, in these versions (give it last)
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,
@@ -24,11 +23,11 @@ import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/co
 import { publint } from 'publint';
 import { writeOldNames } from './old-names.mjs';
 
-const top = fileURLToPath(new URL('../..', import.meta.url));
-const place = mkdtempSync(path.join(tmpdir(), 'seedraft-packing-'));
-const tarballs = path.join(place, 'tarballs');
-const project = path.join(place, 'project');
-// What a project has installed is found as by `npx`, a second sooner.
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const scratch = mkdtempSync(path.join(tmpdir(), 'seedraft-packing-'));
+const tarballs = path.join(scratch, 'tarballs');
+const project = path.join(scratch, 'project');
+// Finds a project's programs as `npx` does, without the second that `npx` takes to start.
 const PATH = `node_modules/.bin${path.delimiter}${process.env.PATH}`;
 const env = { ...process.env, PATH, NO_COLOR: '1', npm_config_loglevel: 'error' };
 
@@ -61,30 +60,30 @@ test('the matchers', () => {
   const result = simulate(config, { name: 'quiet', workload: { for: '1s' } }, 1);
   expect(result).toPass();
   expect(result).not.toBreak('S1');
-  // @ts-expect-error: a rule is a text.
+  // @ts-expect-error: a rule is a string.
   expect(result).not.toBreak(1);
 });
 `;
 
 /** Too large for a development dependency. */
 const JEST = 'jest@30.5.2';
-/** Other package managers, and what they are told. */
-const OTHERS = [
+/** Other package managers, with their extra arguments. */
+const PACKAGE_MANAGERS = [
   ['pnpm@12.30.1', []],
   ['yarn@1.22.22', ['--silent', JEST]],
 ];
-/** pnpm wants to be told of each dependency with an install script. */
+/** pnpm needs an entry for each dependency that has an install script. */
 const BUILDS_NOT_NEEDED = 'allowBuilds:\n  classic-level: false\n  esbuild: false\n';
 
-/** A project with nothing in it. */
-function empty(name) {
-  const folder = path.join(place, name);
+/** Creates an empty project and returns its folder. */
+function emptyProject(name) {
+  const folder = path.join(scratch, name);
   mkdirSync(folder);
   writeFileSync(path.join(folder, 'package.json'), '{ "name": "empty", "private": true }\n');
   return folder;
 }
 
-/** Its output; a failure shows all of it and ends everything. */
+/** Runs a program and returns its output. If it fails, prints the output and throws. */
 function run(cwd, program, ...args) {
   try {
     return execFileSync(program, args, { cwd, env, encoding: 'utf8', stdio: 'pipe' });
@@ -94,7 +93,7 @@ function run(cwd, program, ...args) {
   }
 }
 
-/** As `run`, for what must end with this exit code. */
+/** Runs a program that must fail with this exit code, and returns its output. */
 function runFailing(code, cwd, program, ...args) {
   const { status, stdout, stderr } = spawnSync(program, args, { cwd, env, encoding: 'utf8' });
   if (status === code) return stdout + stderr;
@@ -113,10 +112,10 @@ function expectText(text, pattern) {
   if (!pattern.test(text)) throw new Error(`expected ${pattern} in:\n${text}`);
 }
 
-/** What TypeScript finds wrong in a tarball where modules are ESM. */
+/** Returns the problems that TypeScript has with a tarball's types when it resolves ES modules. */
 async function typeProblems(data) {
   const files = createPackageFromTarballData(data);
-  // Its own looks through every file each time: half a minute.
+  // The built-in `directoryExists` scans all files on every call, which takes half a minute.
   const parents = (file) => file.split('/').map((_, at, parts) => parts.slice(0, at).join('/'));
   const folders = new Set(files.listFiles().flatMap(parents));
   files.directoryExists = (folder) => folders.has(folder.replace(/\/$/, ''));
@@ -125,37 +124,37 @@ async function typeProblems(data) {
   return problems.filter((one) => !['node10', 'node16-cjs'].includes(one.resolutionKind));
 }
 
-const manifest = JSON.parse(readFileSync(path.join(top, 'package.json'), 'utf8'));
+const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
 const pinned = (name) => `${name}@${manifest.devDependencies[name]}`;
 
 const TOOLS = ['vitest', 'fast-check', 'typescript'];
 const PINNED = TOOLS.map(pinned);
-const own = path.join(tarballs, `seedraft-${manifest.version}.tgz`);
+const mainTarball = path.join(tarballs, `seedraft-${manifest.version}.tgz`);
 
-/** The arguments after a flag; null: it was not given. */
+/** Returns the arguments after a flag, or null if it was not given. */
 function after(flag) {
   const at = process.argv.indexOf(flag);
   return at < 0 ? null : process.argv.slice(at + 1);
 }
 
 function pack() {
-  // npm does it itself only where scripts are allowed.
-  run(top, 'npm', 'run', 'prepare');
-  const folders = [top, ...writeOldNames(top, path.join(place, 'names'))];
-  run(top, 'npm', 'pack', '--ignore-scripts', '--pack-destination', tarballs, ...folders);
+  // `npm pack` would build too, but .npmrc turns scripts off.
+  run(root, 'npm', 'run', 'prepare');
+  const folders = [root, ...writeOldNames(root, path.join(scratch, 'names'))];
+  run(root, 'npm', 'pack', '--ignore-scripts', '--pack-destination', tarballs, ...folders);
 }
 
 async function checkContents(packed) {
   await step('it has the licence and what its pages link to, and no sources or maps', () => {
-    const files = run(top, 'tar', 'tzf', own);
+    const files = run(root, 'tar', 'tzf', mainTarball);
     expectText(files, /^package\/LICENSE$/m);
     const needless = /^package\/(.*\.map|(packages\/\w+|sim)\/src\/.*\.ts)$/m.exec(files);
     if (needless !== null) throw new Error(`${needless[0]} is in the package`);
-    run(place, 'tar', 'xzf', own);
+    run(scratch, 'tar', 'xzf', mainTarball);
     for (const [page] of files.matchAll(/^package\/(docs\/[\w-]+|README)\.md$/gm)) {
-      const text = readFileSync(path.join(place, page), 'utf8');
+      const text = readFileSync(path.join(scratch, page), 'utf8');
       for (const [, link] of text.matchAll(/\]\((?!\w+:)([\w./-]+)[#)]/g)) {
-        if (!existsSync(path.join(place, page, '..', link))) throw new Error(`${page}: ${link}`);
+        if (!existsSync(path.join(scratch, page, '..', link))) throw new Error(`${page}: ${link}`);
       }
     }
   });
@@ -169,7 +168,7 @@ async function checkContents(packed) {
   });
 }
 
-async function tryTools(packed, others) {
+async function testTools(packed, others) {
   await step('install into an empty project', () => {
     writeFileSync(
       path.join(project, 'package.json'),
@@ -190,8 +189,9 @@ async function tryTools(packed, others) {
     expectText(run(project, 'seedraft', 'init'), /npx seedraft fuzz --for 20s/);
     writeFileSync(path.join(project, 'matchers.test.ts'), MATCHERS);
     expectText(run(project, 'vitest', 'run'), /7 passed/);
+
     // In a CommonJS project too, with the settings that TypeScript itself writes.
-    const plain = path.join(place, 'plain');
+    const plain = path.join(scratch, 'plain');
     mkdirSync(plain);
     writeFileSync(path.join(plain, 'package.json'), '{ "name": "plain", "private": true }\n');
     symlinkSync(path.join(project, 'node_modules'), path.join(plain, 'node_modules'));
@@ -201,17 +201,17 @@ async function tryTools(packed, others) {
       run(folder, 'tsc', '--noEmit');
     }
     expectText(run(plain, 'vitest', 'run'), /6 passed/);
-    // Whoever checks libraries too has the types of Node, which contradict themselves under the
-    // strictest setting.
-    const strange = ['--skipLibCheck', 'false', '--exactOptionalPropertyTypes', 'false'];
+
+    // Checking libraries needs Node's types, which fail under exactOptionalPropertyTypes.
+    const withLibraries = ['--skipLibCheck', 'false', '--exactOptionalPropertyTypes', 'false'];
     mkdirSync(path.join(project, 'node_modules/@types'), { recursive: true });
     const types = 'node_modules/@types/node';
-    symlinkSync(path.join(top, types), path.join(project, types));
-    run(project, 'tsc', '--noEmit', ...strange);
+    symlinkSync(path.join(root, types), path.join(project, types));
+    run(project, 'tsc', '--noEmit', ...withLibraries);
   });
 }
 
-async function tryTheRest() {
+async function testUsage() {
   await step('fuzz, a shipped scenario', () => {
     expectText(run(project, 'seedraft', 'fuzz', '--seeds', '2'), /4 passed, 0 failed/);
     const shipped = run(project, 'seedraft', 'run', 'paper/figure-8', '--seed', '1');
@@ -222,7 +222,8 @@ async function tryTheRest() {
     const file = path.join(project, 'seedraft.config.ts');
     const text = readFileSync(file, 'utf8');
     const planted = text.replace('[[...this.#counts]].values()', '[].values()');
-    if (planted === text) throw new Error('the bug has no place in the config any more');
+    if (planted === text)
+      throw new Error('the config no longer has the text that the bug replaces');
     writeFileSync(file, planted);
     const found = runFailing(
       10,
@@ -236,6 +237,7 @@ async function tryTheRest() {
     );
     expectText(found, /SAFETY VIOLATION: leader crashes, seed 1/);
     expectText(found, /Explain it: /);
+
     const folder = 'runs/leader-crashes-seed-1';
     const raw = readFileSync(path.join(project, folder, 'run.json'), 'utf8');
     const small = readFileSync(path.join(project, folder, 'shrunk/run.json'), 'utf8');
@@ -245,6 +247,7 @@ async function tryTheRest() {
     runFailing(10, project, 'seedraft', 'explain', `${folder}/shrunk`);
     const page = readFileSync(path.join(project, folder, 'report.html'), 'utf8');
     if (page.length > 1_000_000) throw new Error(`report.html has ${page.length} characters`);
+
     const failing = runFailing(1, project, 'vitest', 'run', 'shrunk');
     expectText(failing, /leader-crashes-\w+\.test\.ts/);
     writeFileSync(file, text);
@@ -262,17 +265,17 @@ async function tryTheRest() {
     const check = `if (!${present} || ${former} !== ${present}) throw new Error('two copies');`;
     run(project, 'node', '--input-type=module', '-e', check);
   });
-  for (const [program, flags] of OTHERS) {
+  for (const [program, flags] of PACKAGE_MANAGERS) {
     await step(`${program} installs it`, () => {
-      const folder = empty(program.split('@')[0]);
+      const folder = emptyProject(program.split('@')[0]);
       writeFileSync(path.join(folder, 'pnpm-workspace.yaml'), BUILDS_NOT_NEEDED);
-      run(folder, 'npx', '--yes', program, 'add', ...flags, own);
+      run(folder, 'npx', '--yes', program, 'add', ...flags, mainTarball);
       expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^pass/);
     });
   }
   await step('the assertions hold in Jest', () => {
-    const folder = path.join(place, 'yarn');
-    cpSync(path.join(top, 'test/testing/any-runner.mjs'), path.join(folder, 'any-runner.mjs'));
+    const folder = path.join(scratch, 'yarn');
+    cpSync(path.join(root, 'test/testing/any-runner.mjs'), path.join(folder, 'any-runner.mjs'));
     writeFileSync(
       path.join(folder, 'assertions.test.mjs'),
       "import { tests } from './any-runner.mjs';\nfor (const { name, run } of tests) test(name, run);\n",
@@ -285,8 +288,8 @@ async function tryTheRest() {
       ['npx', '--yes', 'yarn@1.22.22', 'add'],
     ]) {
       await step(`${program} ${add.join(' ')} builds it from its repository`, () => {
-        const folder = empty(`${program}-from-git`);
-        run(folder, program, ...add, `git+file://${top}`);
+        const folder = emptyProject(`${program}-from-git`);
+        run(folder, program, ...add, `git+file://${root}`);
         expectText(run(folder, 'seedraft', 'run', 'calm', '--seed', '1'), /^pass/);
       });
     }
@@ -298,14 +301,14 @@ try {
   mkdirSync(project);
   if (after('--from') === null) await step('pack', pack);
   else cpSync(after('--from')[0], tarballs, { recursive: true });
-  if (after('--with') !== null) await tryTools([own], after('--with'));
+  if (after('--with') !== null) await testTools([mainTarball], after('--with'));
   else {
     const packed = readdirSync(tarballs).map((name) => path.join(tarballs, name));
     await checkContents(packed);
-    await tryTools(packed, PINNED);
-    await tryTheRest();
+    await testTools(packed, PINNED);
+    await testUsage();
   }
   if (after('--keep') !== null) cpSync(tarballs, after('--keep')[0], { recursive: true });
 } finally {
-  rmSync(place, { recursive: true, force: true });
+  rmSync(scratch, { recursive: true, force: true });
 }

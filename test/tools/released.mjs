@@ -1,7 +1,5 @@
 #!/usr/bin/env node
-// node released.mjs [VERSION]: a released version (default 0.1.0), to run beside this one. It is
-// taken from the repository's history, compiled once, and kept in the user's cache folder. Prints
-// its folder. Exits with 3 and one line when it cannot be had here (no history, no registry).
+// `node released.mjs [VERSION]` builds a released version (default 0.1.0) and prints its folder. The source comes from the repository's history, and the build is kept in the user's cache folder. Exits with 3 if there is no history or no registry.
 import { execFileSync } from 'node:child_process';
 import {
   existsSync,
@@ -27,7 +25,7 @@ if (COMMIT === undefined) {
   console.error(`${process.argv[2]} is not one of ${Object.keys(RELEASES).join(', ')}`);
   process.exit(2);
 }
-const top = fileURLToPath(new URL('../..', import.meta.url));
+const root = fileURLToPath(new URL('../..', import.meta.url));
 const cache = path.join(
   process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'),
   'seedraft',
@@ -50,7 +48,7 @@ function isAlive(pid) {
   }
 }
 
-/** False: another process builds it. The lock of one that died is taken over. */
+/** Takes the lock, or returns false if it is held. Removes the lock of a process that has died. */
 function takeLock() {
   try {
     writeFileSync(lock, String(process.pid), { flag: 'wx' });
@@ -59,14 +57,14 @@ function takeLock() {
     if (error.code !== 'EEXIST') throw error;
   }
   const holder = existsSync(lock) ? Number(readFileSync(lock, 'utf8')) : 0;
-  // An empty file was made this very moment.
+  // An empty file means that its holder has not written its pid yet.
   if (holder > 0 && !isAlive(holder)) rmSync(lock, { force: true });
   return false;
 }
 
-function has(commit) {
+function hasCommit(commit) {
   try {
-    run(top, 'git', 'cat-file', '-e', `${commit}^{commit}`);
+    run(root, 'git', 'cat-file', '-e', `${commit}^{commit}`);
     return true;
   } catch {
     return false;
@@ -74,34 +72,34 @@ function has(commit) {
 }
 
 /**
- * Of the released commit. A shallow clone, as CI services make them, fetches it from where it came
- * from.
+ * Returns the released commit as a tar archive. A shallow clone first fetches it from origin.
  */
 function archive() {
-  const isShallow = run(top, 'git', 'rev-parse', '--is-shallow-repository').toString().trim();
-  if (!has(COMMIT)) {
+  const isShallow = run(root, 'git', 'rev-parse', '--is-shallow-repository').toString().trim();
+  if (!hasCommit(COMMIT)) {
     if (isShallow !== 'true') throw new Error("this repository's history does not have it");
-    run(top, 'git', 'fetch', '--quiet', '--no-tags', '--depth', '1', 'origin', COMMIT);
+    run(root, 'git', 'fetch', '--quiet', '--no-tags', '--depth', '1', 'origin', COMMIT);
   }
-  return run(top, 'git', 'archive', COMMIT);
+  return run(root, 'git', 'archive', COMMIT);
 }
 
 function build() {
-  const place = mkdtempSync(`${folder}.part-`);
+  const partial = mkdtempSync(`${folder}.part-`);
   try {
-    execFileSync('tar', ['-x'], { cwd: place, input: archive() });
+    execFileSync('tar', ['-x'], { cwd: partial, input: archive() });
     const quietly = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
-    run(place, 'npm', 'ci', '--omit=dev', ...quietly);
-    // This checkout's compiler and types serve: a release needs no second check of its types.
-    const types = path.join(place, 'node_modules/@types');
+    run(partial, 'npm', 'ci', '--omit=dev', ...quietly);
+    //
+    // This checkout's compiler and types will do, because a release needs no second type check.
+    const types = path.join(partial, 'node_modules/@types');
     rmSync(types, { recursive: true, force: true });
-    symlinkSync(path.join(top, 'node_modules/@types'), types);
-    const compiler = path.join(top, 'node_modules/@typescript/native/bin/tsc');
-    run(place, process.execPath, compiler, '-b', '--noCheck', 'packages/seedraft');
+    symlinkSync(path.join(root, 'node_modules/@types'), types);
+    const compiler = path.join(root, 'node_modules/@typescript/native/bin/tsc');
+    run(partial, process.execPath, compiler, '-b', '--noCheck', 'packages/seedraft');
     rmSync(types);
-    renameSync(place, folder);
+    renameSync(partial, folder);
   } finally {
-    rmSync(place, { recursive: true, force: true });
+    rmSync(partial, { recursive: true, force: true });
   }
 }
 
@@ -120,7 +118,7 @@ try {
   }
   console.log(folder);
 } catch (error) {
-  const said = (error.stderr?.toString() || error.message).trim().split('\n')[0];
-  console.error(`the released version ${COMMIT.slice(0, 7)} cannot be built here: ${said}`);
+  const message = (error.stderr?.toString() || error.message).trim().split('\n')[0];
+  console.error(`the released version ${COMMIT.slice(0, 7)} cannot be built here: ${message}`);
   process.exitCode = 3;
 }

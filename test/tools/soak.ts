@@ -1,5 +1,2 @@
-/** Tests that take too long for CI are skipped there; `npm run soak -- tests` runs them too. */
-import { test } from 'vitest';
-
+/** True under `npm run soak -- tests`, which runs some tests with more seeds than CI has time for. */
 export const isSoak = process.env.SOAK_TESTS === '1';
-export const soakTest = test.runIf(isSoak);

@@ -22,7 +22,6 @@ import {
 } from '../../../packages/seedraft/src/server/local-cluster/local-cluster.ts';
 import { memberPorts } from '../../node/free-ports.ts';
 import { importReleased, releasedBuild } from '../../released/build.ts';
-import { isSoak } from '../../tools/soak.ts';
 
 const run = promisify(execFile);
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-upgrade-'));
@@ -30,7 +29,7 @@ const BIN = 'packages/seedraft/bin/seedraft.js';
 const CURRENT = fileURLToPath(new URL(`../../../${BIN}`, import.meta.url));
 
 const builds = { '0.1.0': await releasedBuild('0.1.0'), '0.2.0': await releasedBuild('0.2.0') };
-const VERSIONS = isSoak ? (['0.1.0', '0.2.0'] as const) : (['0.2.0'] as const);
+const VERSIONS = ['0.1.0', '0.2.0'] as const;
 let cluster: LocalCluster | null = null;
 beforeEach((context) => {
   if (Object.values(builds).includes(null)) context.skip('the released version is not here');
