@@ -1,4 +1,5 @@
-// The rules that Biome lacks: those that need types, and the purity of the pure packages. Biome does formatting and ordinary lint.
+// The rules that Biome lacks: those that need types, and the purity of the pure packages. Biome
+// does formatting and ordinary lint.
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import tseslint from 'typescript-eslint';

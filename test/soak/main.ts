@@ -1,5 +1,7 @@
 /**
- * `npm run soak [-- NAME | SEEDS] [flags]` runs the long tests listed below, in order, and exits with the code of the first that fails. With a name it runs only that one, and passes the flags (`--minutes 2`, `--json`) on to it.
+ * `npm run soak [-- NAME | SEEDS] [flags]` runs the long tests listed below, in order, and exits
+ * with the code of the first that fails. With a name it runs only that one, and passes the flags
+ * (`--minutes 2`, `--json`) on to it.
  */
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';

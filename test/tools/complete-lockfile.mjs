@@ -1,5 +1,7 @@
 #!/usr/bin/env node
-// Run after `npm install`. Adds the optional platform packages of native tools to the lockfile where the registry in use lacks them, because `npm ci` refuses a lockfile without them. The entries have no URLs; packages of other platforms are never downloaded.
+// Run after `npm install`. Adds the optional platform packages of native tools to the lockfile
+// where the registry in use lacks them, because `npm ci` refuses a lockfile without them. The
+// entries have no URLs; packages of other platforms are never downloaded.
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const file = new URL('../../package-lock.json', import.meta.url);
@@ -31,7 +33,8 @@ const CPU = [
 ];
 
 /**
- * Reads the platform from a name such as `@biomejs/cli-linux-x64-musl`. Returns null if the name has none.
+ * Reads the platform from a name such as `@biomejs/cli-linux-x64-musl`. Returns null if the name
+ * has none.
  */
 function platformOf(name) {
   const words = name.split(/[/-]/);

@@ -1,7 +1,8 @@
 /**
- * Compares `seedraft check` with the verdicts of other checkers: `node test/tools/histories.mjs FOLDER...`,
- * after a build. Knows the test data of Knossos (https://github.com/jepsen-io/knossos, `data`) and
- * of Porcupine (https://github.com/anishathalye/porcupine, `test_data` beside `porcupine_test.go`).
+ * Compares `seedraft check` with the verdicts of other checkers: `node test/tools/histories.mjs
+ * FOLDER...`, after a build. Knows the test data of Knossos (https://github.com/jepsen-io/knossos,
+ * `data`) and of Porcupine (https://github.com/anishathalye/porcupine, `test_data` beside
+ * `porcupine_test.go`).
  */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -12,7 +13,9 @@ import { MODELS } from '../../packages/seedraft/dist/testbed/histories/models.js
 const KNOSSOS = /(cas-register|multi-register|mutex)\/(good|bad)\/[^/]+\.edn$/;
 const INITIAL = { 'cas-register': 0, 'multi-register': { x: 0, y: 0 } };
 
-/** Reads a history, its model and the verdict that its authors expect. Returns null for other files. */
+/**
+ * Reads a history, its model and the verdict that its authors expect. Returns null for other files.
+ */
 function readHistory(file) {
   const text = () => readFileSync(file, 'utf8');
   const [, model, verdict] = KNOSSOS.exec(file) ?? [];
@@ -31,7 +34,8 @@ function readHistory(file) {
 }
 
 /**
- * Converts one of Porcupine's Jepsen logs to EDN. In these logs a failed `cas` found another value, while other failed operations have an unknown outcome.
+ * Converts one of Porcupine's Jepsen logs to EDN. In these logs a failed `cas` found another value,
+ * while other failed operations have an unknown outcome.
  */
 function fromLog(log) {
   const lines = log.matchAll(/ - (\d+)\t:(\w+)\t:(\w+)\t(.+)$/gm);

@@ -1,5 +1,7 @@
 /**
- * `npm run mutants` compiles the repository and runs the program in test/mutants. `--plant` and `--uproot` use the last build, so that a planted bug can be removed even if the tree does not compile.
+ * `npm run mutants` compiles the repository and runs the program in test/mutants. `--plant` and
+ * `--uproot` use the last build, so that a planted bug can be removed even if the tree does not
+ * compile.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';

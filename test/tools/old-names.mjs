@@ -1,4 +1,5 @@
-// Packages under the former names: `@seedraft/core` re-exports `seedraft/core`, so that both names give the same modules.
+// Packages under the former names: `@seedraft/core` re-exports `seedraft/core`, so that both names
+// give the same modules.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 

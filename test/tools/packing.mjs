@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-// Tests the package as users get it. It is packed, checked by publint and attw, and installed into an empty project. There `seedraft init` must write tests that pass, types that check and a config that fuzzes; shipped scenarios must be found; and a program with a member must run. Needs a registry, or npm's cache, for the dependencies.
+// Tests the package as users get it. It is packed, checked by publint and attw, and installed into
+// an empty project. There `seedraft init` must write tests that pass, types that check and a config
+// that fuzzes; shipped scenarios must be found; and a program with a member must run. Needs a
+// registry, or npm's cache, for the dependencies.
 //
 //   --keep DIR         keeps the tested tarballs, for publishing
 //   --from DIR         tests the tarballs of an earlier `--keep`

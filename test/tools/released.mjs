@@ -1,5 +1,7 @@
 #!/usr/bin/env node
-// `node released.mjs [VERSION]` builds a released version (default 0.1.0) and prints its folder. The source comes from the repository's history, and the build is kept in the user's cache folder. Exits with 3 if there is no history or no registry.
+// `node released.mjs [VERSION]` builds a released version (default 0.1.0) and prints its folder.
+// The source comes from the repository's history, and the build is kept in the user's cache folder.
+// Exits with 3 if there is no history or no registry.
 import { execFileSync } from 'node:child_process';
 import {
   existsSync,

@@ -1,0 +1,90 @@
+/**
+ * Known answers: the random stream, drawn plans and whole runs, pinned apart from each other so
+ * that a difference says which of the three moved.
+ */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { parseScenario } from 'seedraft';
+import { hash64 } from 'seedraft/codec';
+import {
+  defineScenario,
+  expandSeed,
+  type Protocol,
+  planOptionsOf,
+  Randomness,
+  type RunResult,
+  run,
+  type ScenarioInput,
+  scenarioToPlan,
+} from 'seedraft/sim';
+import { ROOT } from '../mutants/root.ts';
+import { echo, hasty } from '../sim/counter-protocol.ts';
+import { ELECTION, type Played, SCHEDULES } from './schedules.ts';
+
+export const FILE = path.join(ROOT, 'test/known-answers/answers.json');
+const SCENARIOS = ['swarm', 'paper/figure-8', 'disks/torn-tails', 'membership/joint-leader-crash'];
+const SEEDS = ['1', '2', '3', 'a longer seed, with ünïcode', '4294967296'];
+
+export type Answers = Record<'stream' | 'plans' | 'runs', Record<string, string>>;
+
+const hex = ({ hi, lo }: { hi: number; lo: number }): string =>
+  (hi >>> 0).toString(16).padStart(8, '0') + (lo >>> 0).toString(16).padStart(8, '0');
+
+function streamAnswer(seed: string): string {
+  const randomness = new Randomness(expandSeed(seed));
+  const words: number[] = [];
+  for (const purpose of ['latency', 'drop']) {
+    const stream = randomness.stream(purpose, 2, 3);
+    for (let n = 0; n < 8; n += 1) words.push(stream.uint32());
+  }
+  return words.map((word) => word.toString(16).padStart(8, '0')).join('');
+}
+
+/** How it ended, where it did not pass, and its hash. */
+function runAnswer({ hash, verdict, rule, sentence, reason }: RunResult): string {
+  return verdict === 'pass' ? hash : `${hash} ${verdict} ${rule ?? ''}: ${sentence ?? reason}`;
+}
+
+const PROTOCOLS: Readonly<Record<string, () => Protocol>> = {
+  counter: echo,
+  'hasty counter': hasty,
+};
+/** The hasty one gives a number twice when this crash comes. */
+const CRASH: NonNullable<ScenarioInput['faults']> = [
+  { at: '1s', crash: 'leader', when: 'persist-pending', disk: 'dropped', restart: '100ms' },
+];
+
+function protocolAnswer(own: Protocol, seed: string): string {
+  const scenario = defineScenario({ name: 'protocol', swarm: 'all', faults: CRASH });
+  return runAnswer(run(scenarioToPlan(scenario, seed, planOptionsOf(own)), { own }));
+}
+
+function scheduleAnswer({ cluster, steps, ...options }: Played, seed: string): string {
+  const schedule = [...ELECTION, ...steps];
+  const plan = scenarioToPlan(defineScenario({ name: 'steps', cluster, schedule }), seed);
+  return runAnswer(run(plan, options));
+}
+
+export function answers(): Answers {
+  const result: Answers = { stream: {}, plans: {}, runs: {} };
+  for (const seed of SEEDS) result.stream[seed] = streamAnswer(seed);
+  for (const name of SCENARIOS) {
+    const file = path.join(ROOT, 'scenarios', `${name}.yaml`);
+    const loaded = parseScenario(readFileSync(file, 'utf8'));
+    if (!loaded.ok) throw new Error(`${file}: ${loaded.problems[0]?.message}`);
+    for (const seed of SEEDS) {
+      const plan = scenarioToPlan(loaded.scenario, seed);
+      result.plans[`${name} ${seed}`] = hex(hash64(new TextEncoder().encode(JSON.stringify(plan))));
+      result.runs[`${name} ${seed}`] = run(plan).hash;
+    }
+  }
+  for (const seed of SEEDS) {
+    for (const [name, create] of Object.entries(PROTOCOLS)) {
+      result.runs[`${name} ${seed}`] = protocolAnswer(create(), seed);
+    }
+    for (const [name, played] of Object.entries(SCHEDULES)) {
+      result.runs[`${name} ${seed}`] = scheduleAnswer(played, seed);
+    }
+  }
+  return result;
+}
