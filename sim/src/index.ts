@@ -135,6 +135,8 @@ export { EventQueue } from './time/queue.ts';
 export type { Draw } from './time/random.ts';
 export { expandSeed, Randomness, type Root, STREAM_VERSION, Stream, scale } from './time/random.ts';
 export { formatDuration, formatRatio, parseDuration, parseRatio } from './time/units.ts';
+export { CHECKS, type CheckDefinition } from './violations/checks.ts';
+export { Violation } from './violations/violation.ts';
 export { builtInSystem, isBuiltInSystem, isUsersSystem } from './workloads/built-in.ts';
 export type {
   OwnClient,

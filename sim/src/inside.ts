@@ -31,3 +31,4 @@ export { headerOf } from './recording/recorder/header.ts';
 export { type Contents, MessageLog, type Moment } from './recording/recorder/message-log.ts';
 export { StateLog } from './recording/recorder/state-log.ts';
 export { Run } from './run/run.ts';
+export { join, msg, ref } from './violations/text.ts';

@@ -1,6 +1,8 @@
 /** Requests that no correct client sends. Members refuse them at once, whoever leads. */
+
 import type { ClientReply } from 'seedraft/replica';
-import { Violation } from '../plan/observer.ts';
+import { msg } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 import type { Submission } from './connection.ts';
 
 type Request = Submission['request'];
@@ -34,8 +36,12 @@ export function checkCareless(
   { request }: Pick<Submission, 'request'>,
   reply: { readonly type: string },
 ): void {
-  const { type, code = '' } = reply as Partial<Extract<ClientReply, { code: unknown }>>;
+  const { type } = reply;
+  const { code = '' } = reply as Partial<Extract<ClientReply, { code: unknown }>>;
   if (code === 'BAD_REQUEST' || code === 'OVERLOADED') return;
   const asked = JSON.stringify(request);
-  throw new Violation('S23', `a malformed request was answered by ${type} ${code}: ${asked}`);
+  throw violated(
+    'S23.malformed',
+    msg`a malformed request was answered by ${type} ${code}: ${asked}`,
+  );
 }

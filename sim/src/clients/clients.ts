@@ -14,11 +14,13 @@ import { CLIENT_BASE, type Loss } from '../engine/link.ts';
 import type { Process } from '../engine/process.ts';
 import { OwnMistake } from '../engine/stop-reason.ts';
 import { type Completion, markOf } from '../engine/tally.ts';
-import { type ClientOperation, Violation } from '../plan/observer.ts';
+import type { ClientOperation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { ChangesByIndex } from '../properties/watch-oracle.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Stream } from '../time/random.ts';
+import { msg, ref } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 import type { Invocation } from '../workloads/history.ts';
 import type { Intent, Subject } from '../workloads/kv.ts';
 import type { Client } from './client.ts';
@@ -261,7 +263,7 @@ export class Clients extends Invocations implements ClientHandlers {
     ) {
       const who = isStranger ? 'a client of another cluster' : 'a client of this cluster';
       const how = outcome.ok ? 'was served' : `failed with ${outcome.code}`;
-      throw new Violation('S23', `operation ${operation.id} of ${who} ${how}`);
+      throw violated('S23.outcome', msg`${ref.operation(operation.id)} of ${who} ${how}`);
     }
     if (outcome.ok) {
       const output = this.subject.outputOf(operation.intent, outcome.value);
@@ -270,7 +272,10 @@ export class Clients extends Invocations implements ClientHandlers {
     }
     const { code } = outcome;
     if (operation.readOnly && outcome.outcome === 'unknown') {
-      throw new Violation('S23', `a read may have had an effect, says its client: ${code}`);
+      throw violated(
+        'S23.outcome',
+        msg`a ${ref.operation(operation.id, 'read')} may have had an effect, says its client: ${code}`,
+      );
     }
     if (code === 'BAD_REQUEST' || code === 'MACHINE_ERROR') {
       const asked = `a client's ${operation.f} ${JSON.stringify(operation.input)} was refused`;
@@ -290,9 +295,9 @@ export class Clients extends Invocations implements ClientHandlers {
     const { maxEntryBytes } = raft;
     const isKnown = workload.kind === 'kv' || workload.kind === 'register';
     if (!isKnown || bytes + ENVELOPE > maxEntryBytes) return;
-    throw new Violation(
-      'S23',
-      `operation ${id} has ${bytes} bytes, and was refused as larger than ${maxEntryBytes}`,
+    throw violated(
+      'S23.outcome',
+      msg`${ref.operation(id)} has ${bytes} bytes, and was refused as larger than ${maxEntryBytes}`,
     );
   }
 

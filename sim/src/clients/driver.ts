@@ -26,10 +26,11 @@ import type { Engine } from '../engine/engine.ts';
 import { CLIENT_BASE } from '../engine/link.ts';
 import type { Process } from '../engine/process.ts';
 import { addressOf, memberAt } from '../plan/addresses.ts';
-import { Violation } from '../plan/observer.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
+import { msg } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 import type { Invocation } from '../workloads/history.ts';
 import { checkCareless, malformed } from './careless.ts';
 import type { Mutable } from './client.ts';
@@ -125,11 +126,7 @@ export class ClientDriver implements Port {
       maxBytes: draw.pick('bytes of a batch', [100, 65_536]),
     };
     this.#limitRules = new ClientLimitRules(client, { ...manner, window, batching });
-    this.#progressRules = new ClientProgressRules(client, {
-      ...manner,
-      batching,
-      backoff: BACKOFF,
-    });
+    this.#progressRules = new ClientProgressRules(client, { ...manner, backoff: BACKOFF });
     const isCareless = draw.chance('careless', 250_000);
     this.#carelessness = isCareless ? world.randomness.stream('client.malformed', client) : null;
     const isImpatient = draw.chance('impatient', 250_000);
@@ -286,7 +283,7 @@ export class ClientDriver implements Port {
 
   #onClosed(id: number, reason: string): void {
     this.#connections.delete(id);
-    this.#progressRules.loses(this.#now, id);
+    this.#progressRules.loses(id);
     this.#engine.closed(this.#now, id, reason);
   }
 
@@ -303,7 +300,7 @@ export class ClientDriver implements Port {
       this.#engine.flush(at);
     } while (this.#isAsking);
     if (this.#isClosing && !this.isBusy && !this.#engine.isEnded) {
-      throw new Violation('S22', `client ${this.#client} was closed, and does not end`);
+      throw violated('S22.client-close', msg`client ${this.#client} was closed, and does not end`);
     }
     const dialed = this.#dialed;
     if (dialed.length > 0) {
@@ -378,7 +375,7 @@ export class ClientDriver implements Port {
     const connection = this.#connections.get(id);
     if (connection !== undefined) connection.isBroken = true;
     this.#connections.delete(id);
-    this.#progressRules.loses(this.#now, id);
+    this.#progressRules.loses(id);
   }
 
   /**
@@ -404,10 +401,6 @@ export class ClientDriver implements Port {
     }
     if (first !== null) {
       this.#limitRules.groups(first.call.unit!.calls);
-      if (first.attempts === 1) {
-        const next = this.#waiting().find(({ unit }) => unit === null);
-        this.#progressRules.groups(first.call.unit!.calls, next);
-      }
       this.#forgetLeftOut(first.call.unit);
     }
     return first;

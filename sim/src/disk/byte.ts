@@ -32,8 +32,7 @@ import {
   TAIL_MARKER_FILE,
   type Verdict,
 } from 'seedraft/store';
-import type { RowStep } from '../plan/observer.ts';
-import { type DiskFault, Violation } from '../plan/observer.ts';
+import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { Disk, DiskHost, DiskOptions, Recovery } from './disk.ts';
 import { resolveCrash, TransientFault } from './disk-faults.ts';
 import { SimulatedFiles } from './files.ts';
@@ -420,13 +419,8 @@ export class ByteDisk implements Disk, Engine {
    * compacted again and again.
    */
   reclaim(first: string, last: string): void {
-    this.#efficiencyRules.reclaims(first, last);
     const [kept] = this.#live.keys(first, last);
-    if (kept === undefined) return;
-    throw new Violation(
-      'S22',
-      `the store says that ${first} to ${last} are deleted, but ${kept} is not`,
-    );
+    this.#efficiencyRules.reclaims(first, last, kept);
   }
 
   get #live(): SimulatedLevel {

@@ -9,6 +9,7 @@ import type { StoreEvents } from 'seedraft/store';
 import type { DiskFault, RowStep } from '../plan/observer.ts';
 import type { DiskKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
+import { Text } from '../violations/text.ts';
 
 /**
  * The functions of the simulated world that a disk needs. Completions become events. Scheduled
@@ -35,6 +36,14 @@ export const DISK_FAULT_MESSAGES = {
   'write-error': (name: string) => `the next write of ${name} fails`,
   'fsync-failure': (name: string) => `the next fsync of ${name} fails and loses the dirty pages`,
 } as const;
+
+/** Describes a disk fault, with the member as its subject. */
+export function describeDiskFault(
+  kind: keyof typeof DISK_FAULT_MESSAGES,
+  { name }: { readonly name: string },
+): Text {
+  return new Text(DISK_FAULT_MESSAGES[kind](name), { members: [name] });
+}
 
 /** The result of recovery. `damaged`: the sentence names file, offset and the missing entries. */
 export type Recovery =

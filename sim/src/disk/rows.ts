@@ -24,7 +24,7 @@ import type { DiskHost, DiskOptions } from './disk.ts';
 import type { TransientFault } from './disk-faults.ts';
 import { SimulatedFiles } from './files.ts';
 import { SimulatedLevel } from './leveldb.ts';
-import { broken } from './store-efficiency-rules.ts';
+import { storeViolation } from './store-efficiency-rules.ts';
 
 type Done = (failure: WriteFailure | null) => void;
 
@@ -285,7 +285,10 @@ export class SimulatedRows implements RowEngine {
     this.step = this.#stepOf(batch);
     const isCollecting = this.step === 'contents-moving' && batch.deletes.length === 0;
     if (isCollecting && this.#contents.end <= CONTENTS.spare) {
-      throw broken('S25', `frees the space of contents, which take ${this.#contents.end} bytes`);
+      throw storeViolation(
+        'S25.collect',
+        `frees the space of contents, which take ${this.#contents.end} bytes`,
+      );
     }
     const settle = this.#table.write(batch);
     this.#later(this.#transientFault.writeDelay() + this.#transientFault.fsyncDelay(), () => {
@@ -319,7 +322,10 @@ export class SimulatedRows implements RowEngine {
   ): void {
     const bytes = places.reduce((sum, { length }) => sum + length, 0);
     if (places.length > 1 && bytes > CONTENTS.pageBytes) {
-      throw broken('S22', `reads ${bytes} bytes of contents at once, above ${CONTENTS.pageBytes}`);
+      throw storeViolation(
+        'S22.page',
+        `reads ${bytes} bytes of contents at once, above ${CONTENTS.pageBytes}`,
+      );
     }
     this.#later(this.#transientFault.readDelay(), () =>
       done(places.map((place) => this.#contents.at(place))),

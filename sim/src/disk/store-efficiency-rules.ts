@@ -3,6 +3,7 @@
  * other rule notices it: the store syncs only with a reason (S25), and gives back the space of what
  * it no longer needs (S22).
  */
+
 import type { HardState, Index } from 'seedraft/core';
 import {
   type Batch,
@@ -11,14 +12,11 @@ import {
   parseKey,
   type Resumption,
 } from 'seedraft/store';
-import { Violation } from '../plan/observer.ts';
-
-/**
- * Deleted groups of one batch that are worth a word to the engine, and the batches without
- * deletions after which it must have come.
- */
-const RECLAIMED = 4;
-const TIMEOUT = 2;
+import type { CheckId } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/checks.ts';
+import { msg } from '../violations/text.ts';
+import type { Violation } from '../violations/violation.ts';
+import { violated } from '../violations/violation.ts';
 
 export class StoreEfficiencyRules {
   readonly #chain: Resumption['chain'];
@@ -34,8 +32,10 @@ export class StoreEfficiencyRules {
    */
   #unreported = -1;
   #sealing: { readonly id: string; readonly compactTo: Index } | null = null;
-  /** The next batch must give up the groups before this one. */
+  /** The groups before this one are compacted, and must be deleted. */
   #firstNeeded = 0;
+  /** Writes since a compacted group was first left undeleted. */
+  #overdue = 0;
 
   constructor({ chain }: Resumption, policy: BatchPolicy) {
     this.#chain = chain;
@@ -57,7 +57,8 @@ export class StoreEfficiencyRules {
 
   /** The batch is durable, and the store is about to hear of it. */
   wrote({ deletes, puts }: Batch): void {
-    if (deletes.length + puts.length === 0) throw broken('S25', 'syncs a batch with nothing in it');
+    if (deletes.length + puts.length === 0)
+      throw storeViolation('S25.sync', 'syncs a batch with nothing in it');
     let groups = 0;
     for (const key of deletes) {
       const parsed = parseKey(key);
@@ -68,10 +69,13 @@ export class StoreEfficiencyRules {
       }
     }
     for (const { key } of puts) if (key.startsWith('chunk/')) this.#noteChunk(key);
-    if (groups >= RECLAIMED) this.#unreported = 0;
+
+    // LevelDB frees space only when it compacts, so a full batch of deletions must ask it to.
+    if (groups >= this.#policy.deletes) this.#unreported = 0;
     else if (deletes.length === 0 && this.#unreported >= 0) this.#unreported += 1;
-    if (this.#unreported > TIMEOUT)
-      throw broken('S22', 'does not free the space of deleted groups');
+    if (this.#unreported > BOUNDS.writesUntilDeleted) {
+      throw storeViolation('S22.store-space', 'does not free the space of deleted groups');
+    }
   }
 
   #noteChunk(key: string): void {
@@ -83,8 +87,12 @@ export class StoreEfficiencyRules {
   /** The store has heard that a batch is durable. */
   checkLog(): void {
     const chain = this.#chain;
-    if (chain.base.firstSeq < this.#firstNeeded) {
-      throw broken('S22', `keeps group ${chain.base.firstSeq}, which a snapshot has replaced`);
+    this.#overdue = chain.base.firstSeq < this.#firstNeeded ? this.#overdue + 1 : 0;
+    if (this.#overdue > BOUNDS.writesUntilDeleted) {
+      throw storeViolation(
+        'S22.store-space',
+        `keeps group ${chain.base.firstSeq}, which a snapshot has replaced`,
+      );
     }
     const sealing = this.#sealing;
     if (sealing === null || sealing.id !== chain.snapshot?.id) return;
@@ -101,33 +109,40 @@ export class StoreEfficiencyRules {
       else if (id !== this.#chain.snapshot?.id) left += chunks;
     }
     if (left < this.#policy.deletes) return;
-    throw broken('S22', `keeps ${left} chunks of snapshots that were dropped`);
+    throw storeViolation('S22.store-space', `keeps ${left} chunks of snapshots that were dropped`);
   }
 
   /** `isAsked`: by the durability of the disk, or because the last change is some time ago. */
   syncsWitness(bytes: Uint8Array, isAsked: boolean): void {
     const opened = openTailMarker(bytes);
-    if (opened.status !== 'intact') throw broken('S22', 'writes a witness that cannot be read');
+    if (opened.status !== 'intact')
+      throw storeViolation('S22.store', 'writes a witness that cannot be read');
     const { term, votedFor } = this.#synced;
     const next = opened.witness.hardState;
     this.#synced = next;
     if (isAsked || next.term !== term || next.votedFor !== votedFor) return;
-    throw broken('S25', 'syncs its witness file, although term and vote are the same');
+    throw storeViolation('S25.sync', 'syncs its witness file, although term and vote are the same');
   }
 
   /**
-   * The engine compacts the range at once, and writes wait meanwhile. Chunks that were deleted
-   * earlier may lie in between.
+   * The engine is asked to compact a range, and writes wait meanwhile. Chunks that were deleted
+   * earlier may lie in between. `kept` is a key in the range that still has a value, if there is one.
    */
-  reclaims(first: string, last: string): void {
+  reclaims(first: string, last: string, kept?: string): void {
+    if (kept !== undefined)
+      throw storeViolation(
+        'S22.store',
+        `says that ${first} to ${last} are deleted, but ${kept} is not`,
+      );
+
     if (parseKey(first)?.kind === 'group') this.#unreported = -1;
     const chunks = [...this.#deletedChunks].filter((key) => key >= first && key <= last);
     for (const key of chunks) this.#deletedChunks.delete(key);
     if (chunks.length <= 2 * this.#policy.reclaimedChunks) return;
-    throw broken('S22', `has ${chunks.length} chunks compacted at once`);
+    throw storeViolation('S22.store-batch', `has ${chunks.length} chunks compacted at once`);
   }
 }
 
-export function broken(rule: string, what: string): Violation {
-  return new Violation(rule, `a member's store ${what}`);
+export function storeViolation(check: CheckId, what: string): Violation {
+  return violated(check, msg`a member's store ${what}`);
 }

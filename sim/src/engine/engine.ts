@@ -9,14 +9,17 @@
  * process, a client or a fault executes; cancelled ones do not count.
  */
 
-import { type Observer, Violation } from '../plan/observer.ts';
+import type { FaultFacts, Observer } from '../plan/observer.ts';
 import { Observers } from '../plan/observers.ts';
 import type { Plan } from '../plan/plan.ts';
 import { ChoiceLog, EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import { EventQueue } from '../time/queue.ts';
 import { Randomness } from '../time/random.ts';
-import { CLIENT_BASE, endpointName, type Flight } from './link.ts';
+import type { Text } from '../violations/text.ts';
+import { join, msg } from '../violations/text.ts';
+import { Violation, violated } from '../violations/violation.ts';
+import { CLIENT_BASE, endpointRef, type Flight } from './link.ts';
 import { Network, type NetworkHost } from './network.ts';
 import type { Process, ProcessWorld } from './process.ts';
 import type { Wait } from './system.ts';
@@ -322,14 +325,15 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     }
     this.#atInstant += 1;
     if (this.#atInstant > livelock) {
-      const where = `${endpointName(a)} -> ${endpointName(b)}`;
-      throw new Violation(
-        'S22',
-        `livelock: ${livelock} events at ${this.now / 1e6} s, lately ${where}`,
+      const where = join([a, b].map(endpointRef), ' -> ');
+      throw violated(
+        'S22.livelock',
+        msg`livelock: ${livelock} events at ${this.now / 1e6} s, most recently ${where}`,
       );
     }
-    if (this.choices.events > maxEvents)
+    if (this.choices.events > maxEvents) {
       throw new LimitReached(`the run reached ${maxEvents} events`);
+    }
   }
 
   /** Called after each step of a process. */
@@ -352,8 +356,14 @@ export abstract class Engine<P extends Process> implements NetworkHost, ProcessW
     this.notes.set(name, (this.notes.get(name) ?? 0) + 1);
   }
 
-  tell(fault: string, sentence: string, phase: 'inject' | 'heal' = 'inject'): void {
-    for (const observer of this.observers.fault) observer.onFault(fault, phase, sentence);
+  /** Reports a fault to the observers. */
+  tell(
+    fault: string,
+    message: string | Text,
+    phase: 'inject' | 'heal' = 'inject',
+    facts: FaultFacts = {},
+  ): void {
+    this.observers.reportFault(fault, phase, message, facts);
   }
 
   /**

@@ -12,6 +12,7 @@ import type { DiskFault, MemberView, WorldView } from '../plan/observer.ts';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Draw } from '../time/random.ts';
+import type { Text } from '../violations/text.ts';
 
 export type FaultGroup =
   | 'network'
@@ -91,7 +92,7 @@ export interface FaultWorld extends WorldView {
   /** Changes the rate of client operations, in ppm of the planned one; 0 pauses all clients. */
   tuneClients(ratePpm: number): () => void;
   /** Reports the effect of a postponed part of a fault, with the classes that it counts for. */
-  report(fault: string, sentence: string, classes: readonly string[]): void;
+  report(fault: string, message: string | Text, classes: readonly string[]): void;
   /**
    * Whether this member's disk may be damaged or lost now. False if recovery would become
    * impossible (atlas.ts).
@@ -141,12 +142,21 @@ export interface RaftFaultWorld extends FaultWorld {
  */
 export interface Injected {
   readonly sentence: string;
+  /** Names of the members that `sentence` mentions. `described` sets both. */
+  readonly members?: readonly string[];
+  /** True if nothing has happened yet, and `report` will follow when the fault takes effect. */
+  readonly isPending?: boolean;
   readonly heal?: () => void;
   /**
    * The classes for which this counts; default: the fault's name. Empty: it counts later, through
    * `report`.
    */
   readonly classes?: readonly string[];
+}
+
+/** The fields of `Injected` that describe a fault. */
+export function described(text: Text): Pick<Injected, 'sentence' | 'members'> {
+  return { sentence: String(text), members: text.subject.members };
 }
 
 export interface Fault<Given = Record<string, unknown>, W extends FaultWorld = FaultWorld> {

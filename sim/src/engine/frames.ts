@@ -4,9 +4,13 @@
  * and the rules of this file hold: what arrives is what was sent, and what no correct program sends
  * is refused.
  */
+
 import { allocate, copyBytes, decodeOrThrow, encodeAfter } from 'seedraft/codec';
 import { type Frame, FrameDecoder, type FrameError, HEADER_BYTES, sealFrame } from 'seedraft/wire';
-import { Violation } from '../plan/observer.ts';
+import type { Text } from '../violations/text.ts';
+import { msg } from '../violations/text.ts';
+import type { Violation } from '../violations/violation.ts';
+import { violated } from '../violations/violation.ts';
 
 /** Larger frames are sent once, since summing them takes time. */
 const SMALL = 256;
@@ -75,7 +79,12 @@ function readWith<M>(bytes: Uint8Array, read: (frame: Frame) => Read<M>): Read<M
 }
 
 function broken(sent: unknown, what: string): Violation {
-  return new Violation('S22', `a frame ${what}: ${JSON.stringify(sent)}`);
+  return frameViolation(msg`a frame ${what}: ${JSON.stringify(sent)}`);
+}
+
+/** The violation for a frame that was decoded wrongly, here or on a link of the network. */
+export function frameViolation(message: Text): Violation {
+  return violated('S22.frame', message);
 }
 
 /**

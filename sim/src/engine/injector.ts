@@ -10,10 +10,14 @@ import type { CrashFate, DiskFault, MemberView } from '../plan/observer.ts';
 import type { FaultPlan, NetworkKnobs, Plan } from '../plan/plan.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
+import type { Text } from '../violations/text.ts';
 import type { Engine } from './engine.ts';
 import type { Fault, FaultWorld } from './fault.ts';
 import { once } from './network.ts';
 import type { Process } from './process.ts';
+
+/** The largest drift of a healed clock, in ppm. */
+const HEALED_DRIFT = 1_000;
 
 export abstract class Injector<P extends Process & MemberView> implements FaultWorld {
   readonly plan: Plan;
@@ -56,18 +60,26 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
       this.#engine.note(`no target:${planned.fault}`);
       return;
     }
-    this.report(planned.fault, injected.sentence, injected.classes ?? [planned.fault]);
-    const { heal } = injected;
+
+    const { sentence, members = [], isPending = false, heal } = injected;
+    const facts = { id: planned.id, members, isPending };
+    this.#count(injected.classes ?? [planned.fault]);
+    this.#engine.tell(planned.fault, sentence, 'inject', facts);
+
     if (heal === undefined || planned.duration === 0) return;
     this.#engine.defer(planned.duration, EventKind.Heal, planned.id, () => {
       heal();
-      this.#engine.tell(planned.fault, `over: ${injected.sentence}`, 'heal');
+      this.#engine.tell(planned.fault, `over: ${sentence}`, 'heal', facts);
     });
   }
 
-  report(fault: string, sentence: string, classes: readonly string[]): void {
+  report(fault: string, message: string | Text, classes: readonly string[]): void {
+    this.#count(classes);
+    this.#engine.tell(fault, message);
+  }
+
+  #count(classes: readonly string[]): void {
     for (const name of classes) this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
-    this.#engine.tell(fault, sentence);
   }
 
   // --- observation
@@ -80,6 +92,36 @@ export abstract class Injector<P extends Process & MemberView> implements FaultW
   }
   member(id: MemberId): MemberView {
     return this.#engine.member(id);
+  }
+
+  /** Ends the safety phase: cancels what faults have scheduled, and lifts the time limit. */
+  protected stopFaults(): void {
+    this.#engine.faultEpoch += 1;
+    this.#engine.timeLimit = Infinity;
+    this.#engine.clearWatchers();
+  }
+
+  /**
+   * Ends all faults for good: every link between `endpoints` works within `latency`, and so does
+   * every process. `restore` heals the disk of a process, and boots it if it is down.
+   */
+  protected healEverything(
+    endpoints: readonly number[],
+    latency: Micros,
+    restore: (process: P) => void,
+  ): void {
+    this.stopFaults();
+    this.#engine.network.heal(endpoints, latency);
+
+    for (const process of this.#engine.members) {
+      process.slowness = 0;
+      process.pauses = 0;
+      process.busyUntil = this.now;
+      process.time.settle(this.now, HEALED_DRIFT);
+      restore(process);
+      process.rearm();
+      process.resume();
+    }
   }
 
   // --- network

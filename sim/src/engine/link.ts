@@ -8,6 +8,7 @@ import type { PeerMessage } from 'seedraft/core';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import type { Randomness, Stream } from '../time/random.ts';
+import { ref, Text } from '../violations/text.ts';
 
 /**
  * Endpoints of clients are numbered from here; those of members are below, and 0 stands for all
@@ -154,4 +155,9 @@ function asymmetry(x: number, stream: Stream): number {
 /** The name of an endpoint: n1, or c0 for a client. */
 export function endpointName(endpoint: number): string {
   return endpoint >= CLIENT_BASE ? `c${endpoint - CLIENT_BASE}` : `n${endpoint}`;
+}
+
+/** The same for a message, where a member becomes part of the subject. */
+export function endpointRef(endpoint: number): Text {
+  return endpoint >= CLIENT_BASE ? new Text(endpointName(endpoint)) : ref.member(endpoint);
 }

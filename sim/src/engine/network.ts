@@ -12,12 +12,15 @@
 
 import type { MemberId } from 'seedraft/core';
 import type { MemberMessage } from 'seedraft/replica';
-import { Violation } from '../plan/observer.ts';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Micros } from '../time/clock.ts';
 import { sampleLatency } from '../time/latency.ts';
 import { type Randomness, type Stream, scale } from '../time/random.ts';
-import { CLIENT_BASE, type Delays, Flight, Link, type Loss } from './link.ts';
+import type { Text } from '../violations/text.ts';
+import { msg } from '../violations/text.ts';
+import type { Violation } from '../violations/violation.ts';
+import { frameViolation } from './frames.ts';
+import { CLIENT_BASE, type Delays, endpointRef, Flight, Link, type Loss } from './link.ts';
 import { type Decoded, raftWire, type Wire } from './wire.ts';
 
 /** The functions of the simulated world that the network needs. */
@@ -301,10 +304,7 @@ export class Network {
     if (decoded.ok === flight.damaged) throw misjudged(flight, this.typeOf(flight), decoded);
     if (decoded.ok) {
       if (this.#wire.isSame?.(flight.message, decoded.message) === false) {
-        throw new Violation(
-          'S22',
-          `${named(flight, this.typeOf(flight))} arrived as another message`,
-        );
+        throw frameViolation(msg`${named(flight, this.typeOf(flight))} arrived as another message`);
       }
       flight.message = decoded.message;
       return true;
@@ -482,14 +482,16 @@ export class Network {
   }
 }
 
-const named = ({ link }: Flight, type: string) => `${type} on ${link?.from}->${link?.to}`;
+const named = ({ link }: Flight, type: string): Text =>
+  msg`${type} on ${endpointRef(link!.from)}->${endpointRef(link!.to)}`;
 
 function misjudged(flight: Flight, type: string, decoded: Decoded): Violation {
   const what = named(flight, type);
-  const finding = decoded.ok
-    ? `a damaged ${what} was taken for an intact one`
-    : `an intact ${what} was refused: ${decoded.reason}`;
-  return new Violation('S22', finding);
+  return frameViolation(
+    decoded.ok
+      ? msg`a damaged ${what} was taken for an intact one`
+      : msg`an intact ${what} was refused: ${decoded.reason}`,
+  );
 }
 
 function clientKey(from: number, to: number): number {

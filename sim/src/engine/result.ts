@@ -2,6 +2,7 @@ import type { Operation } from 'seedraft/check';
 import type { StateMachine } from 'seedraft/replica';
 import type { Observer, WorldView } from '../plan/observer.ts';
 import type { Checkpoint } from '../time/choices.ts';
+import type { ViolationSubject } from '../violations/text.ts';
 import type { OperationCounts } from './tally.ts';
 
 /** Options for a run of any kind. */
@@ -30,8 +31,14 @@ export interface PlayOptions {
 
 export interface RunResult {
   readonly verdict: RunVerdict;
-  /** The broken rule: S1..S22, L1..L7, LIN, or EXPECT if an expected violation did not occur. */
+  /** The broken rule: S1..S29, L1..L7, LIN, or EXPECT if an expected violation did not occur. */
   readonly rule: string | null;
+  /** The sub-id of the failed check, such as `S22.frame`. Absent if it has none. */
+  readonly check?: string;
+  /** What the violation is about. Absent for a user's rule, which gives only a message. */
+  readonly subject?: ViolationSubject;
+  /** `sentence` without the states of the members. Absent if it lists none. */
+  readonly summary?: string;
   /** The definition of that rule, if it belongs to a user's protocol. */
   readonly definition?: string;
   /** Describes the violation. */

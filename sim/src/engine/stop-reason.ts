@@ -3,17 +3,16 @@
  * claims more than was checked. Errors of the simulator itself are an `error`, and never a finding.
  */
 
-import { Violation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
+import { Text } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import { LimitReached } from './engine.ts';
-import type { RunVerdict } from './result.ts';
+import type { RunResult } from './result.ts';
 
-export interface RunOutcome {
-  readonly verdict: RunVerdict;
-  readonly rule: string | null;
-  readonly sentence: string | null;
-  readonly reason: string | null;
-}
+export type RunOutcome = Pick<
+  RunResult,
+  'verdict' | 'rule' | 'check' | 'subject' | 'summary' | 'sentence' | 'reason'
+>;
 
 export const PASS: RunOutcome = { verdict: 'pass', rule: null, sentence: null, reason: null };
 
@@ -23,8 +22,16 @@ export function outcomeOfError(
   isLiveness: (rule: string) => boolean = () => false,
 ): RunOutcome {
   if (thrown instanceof Violation) {
-    const verdict = isLiveness(thrown.rule) ? 'liveness' : 'violation';
-    return { verdict, rule: thrown.rule, sentence: thrown.message, reason: null };
+    const { rule, check, subject, summary, message } = thrown;
+    return {
+      verdict: isLiveness(rule) ? 'liveness' : 'violation',
+      rule,
+      ...(check !== null && { check }),
+      ...(subject !== null && { subject }),
+      ...(summary !== message && { summary }),
+      sentence: message,
+      reason: null,
+    };
   }
   if (thrown instanceof LimitReached) return inconclusive(thrown.message);
   if (thrown instanceof OwnMistake) return mistake(thrown.message);
@@ -46,10 +53,19 @@ export function inconclusive(reason: string): RunOutcome {
 export function expected(plan: Plan, ending: RunOutcome): RunOutcome {
   if (plan.expect === 'pass') return ending;
   const { violation } = plan.expect;
-  if (ending.rule === violation) return { ...PASS, sentence: `as expected: ${ending.sentence}` };
+  if (ending.rule === violation || ending.check === violation) {
+    return { ...PASS, sentence: `as expected: ${ending.sentence}` };
+  }
   if (ending.verdict !== 'pass') return ending;
+
   const sentence = `the plan expects a violation of ${violation}, but none was found`;
-  return { verdict: 'violation', rule: 'EXPECT', sentence, reason: null };
+  return {
+    verdict: 'violation',
+    rule: 'EXPECT',
+    subject: new Text(sentence).subject,
+    sentence,
+    reason: null,
+  };
 }
 
 /**

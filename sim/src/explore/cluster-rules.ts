@@ -2,11 +2,16 @@
  * The rules that concern several members: S1, S3, S4, S5, S6, S9, S11 (the leader's part), S15.
  * They check each step, with the current states of the other members and the recorded history.
  */
+
 import type { Configuration, MemberId, PeerMessage } from 'seedraft/core';
-import { Violation } from '../plan/observer.ts';
-import { incomingVoters, isQuorum, votersEver } from '../properties/quorum.ts';
+import { nonVotersCounted } from '../properties/promises.ts';
+import type { Holds } from '../properties/quorum.ts';
+import { isQuorum, votersEver } from '../properties/quorum.ts';
+import type { Text } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import type { Histories, History } from './history.ts';
-import { commonPrefix, contains, type LogNode, upTo } from './logs.ts';
+import { commonPrefix, contains, type LogNode, lastEntry, upTo } from './logs.ts';
 import {
   configurationOf,
   type Finding,
@@ -24,8 +29,6 @@ export interface ClusterStep {
   readonly members: readonly MemberState[];
   readonly bootstrap: Configuration;
 }
-
-type Holds = (id: MemberId) => boolean;
 
 /** Checks every rule in order, then returns the new history. */
 export function checkCluster(
@@ -61,19 +64,13 @@ export function checkCluster(
   return next;
 }
 
-const at = (log: LogNode): string => `${log.index}@${log.term}`;
-const names = (ids: readonly MemberId[]): string =>
-  ids.length === 0 ? 'nobody' : ids.map((id) => `n${id}`).join(', ');
-const describe = (configuration: Configuration): string =>
-  `{${names(incomingVoters(configuration))}}`;
-
-function logsMatch({ after, members }: ClusterStep): string | null {
+function logsMatch({ after, members }: ClusterStep): Finding {
   for (const other of members) {
     if (other === after) continue;
     for (const log of other.log === other.disk.log ? [other.log] : [other.log, other.disk.log]) {
       const shared = sameTermAt(after.log, log);
       if (shared === null) continue;
-      return `n${after.id} has ${shared} after or as another entry than the log of n${other.id} has it`;
+      return msg`${ref.member(after.id)} and ${ref.member(other.id)} both have ${shared}, but their logs differ up to there`;
     }
   }
   return null;
@@ -83,41 +80,42 @@ function logsMatch({ after, members }: ClusterStep): string | null {
  * Describes the highest entry with the same index and term in both logs, if the logs differ up to
  * there.
  */
-function sameTermAt(one: LogNode, other: LogNode): string | null {
+function sameTermAt(one: LogNode, other: LogNode): Text | null {
   let left = upTo(one, other.index);
   let right = upTo(other, one.index);
   while (left !== right) {
-    if (left.term === right.term) return at(left);
+    if (left.term === right.term) return lastEntry(left);
     left = left.parent!;
     right = right.parent!;
   }
   return null;
 }
 
-function committedStays({ before, after }: ClusterStep, history: History): string | null {
+function committedStays({ before, after }: ClusterStep, history: History): Finding {
   const lost = commonPrefix(before.log, after.log).index + 1;
   const { committed } = history;
   if (lost > before.log.index || lost > committed.index) return null;
   const entry = upTo(committed, lost);
   if (upTo(before.log, lost) !== entry) return null;
-  return `n${before.id} truncates its log from index ${lost}, although its entry ${at(entry)} is committed (the cluster has committed up to ${committed.index})`;
+  return msg`${ref.member(before.id)} truncates its log from index ${ref.index(lost)}, although its entry ${lastEntry(entry)} is committed (the cluster has committed up to ${ref.index(committed.index)})`;
 }
 
 /** S1; and S15 if members without a vote explain the missing quorum. */
 function electedOnce(step: ClusterStep, history: History): Finding {
   const { before, after, bootstrap } = step;
   const { term } = after;
-  const who = `n${after.id} became leader of term ${term}`;
+  const who = msg`${ref.member(after.id)} became leader of term ${ref.term(term)}`;
   const earlier = history.leaders[term] ?? 0;
-  if (earlier !== 0) return `${who}, but n${earlier} already became leader of term ${term}`;
+  if (earlier !== 0)
+    return msg`${who}, but ${ref.member(earlier)} already became leader of term ${ref.term(term)}`;
   const configuration = configurationOf(before.log, bootstrap);
   const granted = grantedBy(step);
   const holds: Holds = (id) => granted.includes(id);
   if (isQuorum(configuration, holds)) return null;
-  const counted = `${who} counting the votes of`;
+  const counted = msg`${who} counting the votes of`;
   const strangers = countsStrangers(step, configuration, holds, counted);
   if (strangers !== null) return strangers;
-  return `${who} with the durable votes of ${names(granted)} only, which is no quorum of ${describe(configuration)}`;
+  return msg`${who} with the durable votes of ${ref.members(granted)} only, which is no quorum of ${ref.configuration(configuration)}`;
 }
 
 /**
@@ -133,13 +131,13 @@ function grantedBy({ before, after, result }: ClusterStep): readonly MemberId[] 
   return granted.sort((a, b) => a - b);
 }
 
-function leaderComplete({ before, after }: ClusterStep, history: History): string | null {
+function leaderComplete({ before, after }: ClusterStep, history: History): Finding {
   const { committed, commitTerms } = history;
   let { index } = committed;
   while (index > 0 && commitTerms[index]! >= after.term) index -= 1;
   const asked = upTo(committed, index);
   if (contains(after.log, asked)) return null;
-  return `n${after.id} became leader of term ${after.term} without entry ${at(asked)}, which was committed before; its log ended at ${at(before.log)}`;
+  return msg`${ref.member(after.id)} became leader of term ${ref.term(after.term)} without entry ${lastEntry(asked)}, which was committed before; its log ended at ${lastEntry(before.log)}`;
 }
 
 /** A leader that commits its own removal steps down in the same step. */
@@ -148,21 +146,17 @@ function isFirstCommit({ before, after }: ClusterStep, { committed }: History): 
   return (led || after.role === 'leader') && after.commit > committed.index;
 }
 
-function commitsWhatIsCommitted(
-  { after }: ClusterStep,
-  history: History,
-  first: boolean,
-): string | null {
+function commitsWhatIsCommitted({ after }: ClusterStep, history: History, first: boolean): Finding {
   const { committed } = history;
   const { commit, log, id } = after;
   if (!first && commit > committed.index) {
-    return `n${id} takes index ${commit} as committed, but no leader has committed beyond ${committed.index}`;
+    return msg`${ref.member(id)} takes index ${ref.index(commit)} as committed, but no leader has committed beyond ${ref.index(committed.index)}`;
   }
   const known = Math.min(commit, committed.index);
   const expected = upTo(committed, known);
   const found = upTo(log, known);
   if (found === expected) return null;
-  return `n${id} takes index ${known} as committed with ${at(found)}, but the entry committed there is ${at(expected)}`;
+  return msg`${ref.member(id)} takes index ${ref.index(known)} as committed with ${lastEntry(found)}, but the entry committed there is ${lastEntry(expected)}`;
 }
 
 /**
@@ -177,11 +171,11 @@ function durableOnQuorum(step: ClusterStep, entry: LogNode): Finding {
   };
   const configuration = configurationOf(after.log, bootstrap);
   if (isQuorum(configuration, holds) || isQuorum(result.configurationBefore, holds)) return null;
-  const who = `n${after.id}, leader of term ${after.term},`;
-  const counted = `${who} committed ${at(entry)} counting`;
+  const who = msg`${ref.member(after.id)}, leader of term ${ref.term(after.term)},`;
+  const counted = msg`${who} committed ${lastEntry(entry)} counting`;
   const strangers = countsStrangers(step, configuration, holds, counted);
   if (strangers !== null) return strangers;
-  return `${who} commits ${at(entry)}, which is durable on ${names(votersEver(configuration).filter(holds))} only: no quorum of ${describe(configuration)}`;
+  return msg`${who} commits ${lastEntry(entry)}, which is durable on ${ref.members(votersEver(configuration).filter(holds))} only: no quorum of ${ref.configuration(configuration)}`;
 }
 
 /** The voters were not enough: checks whether other members were counted. */
@@ -189,25 +183,21 @@ function countsStrangers(
   { members }: ClusterStep,
   configuration: Configuration,
   holds: Holds,
-  what: string,
+  what: Text,
 ): Finding {
-  const voters = votersEver(configuration);
-  const incoming = incomingVoters(configuration);
-  const strangers = members.map(({ id }) => id).filter((id) => !voters.includes(id) && holds(id));
-  const counted = incoming.filter(holds).length + strangers.length;
-  if (strangers.length === 0 || counted * 2 <= incoming.length) return null;
-  const sentence = `${what} ${names(strangers)}, without a vote in ${describe(configuration)}`;
-  return new Violation('S15', sentence);
+  const others = nonVotersCounted(members, { configuration, holds });
+  if (others.length === 0) return null;
+  return new Violation(
+    'S15',
+    msg`${what} ${ref.members(others)}, without a vote in ${ref.configuration(configuration)}`,
+  );
 }
 
-function acknowledgesLeadersEntries(
-  { after, members }: ClusterStep,
-  rpc: PeerMessage,
-): string | null {
+function acknowledgesLeadersEntries({ after, members }: ClusterStep, rpc: PeerMessage): Finding {
   if (!isAcknowledgement(rpc)) return null;
   const leader = members[rpc.to - 1];
   if (leader === undefined || leader.role !== 'leader' || leader.term !== rpc.term) return null;
   const own = upTo(after.disk.log, rpc.matchIndex);
   if (own.index < rpc.matchIndex || contains(leader.log, own)) return null;
-  return `n${after.id} acknowledges ${at(own)} to n${leader.id}, whose log is another there`;
+  return msg`${ref.member(after.id)} acknowledges ${lastEntry(own)} to ${ref.member(leader.id)}, whose log is another there`;
 }

@@ -4,8 +4,9 @@
  *
  * `advance` visits a number of states, and the caller checks time and memory between calls.
  */
+
 import { type Configuration, firstConfiguration } from 'seedraft/core';
-import type { Violation } from '../plan/observer.ts';
+import type { Violation } from '../violations/violation.ts';
 import type { Bounds } from './bounds.ts';
 import { checkCluster } from './cluster-rules.ts';
 import { Frontier } from './frontier.ts';
@@ -51,6 +52,8 @@ export interface ExplorationOptions {
 
 export interface Found {
   readonly rule: string;
+  /** The sub-id of the failed check, such as `S22.error`. Absent if it has none. */
+  readonly check?: string;
   readonly sentence: string;
   /** Moves from the first state; the last one breaks the rule. */
   readonly moves: readonly Move[];
@@ -233,9 +236,10 @@ export class Exploration {
     return this.#found === null ? this.histories.settle(history, least) : null;
   }
 
-  #report({ rule, message }: Violation, code: number): void {
+  #report({ rule, check, message }: Violation, code: number): void {
     if (this.#found !== null || !this.#rules.has(rule)) return;
-    this.#found = { rule, sentence: message, moves: [...this.#path(this.#at), decodeMove(code)] };
+    const moves = [...this.#path(this.#at), decodeMove(code)];
+    this.#found = { rule, ...(check !== null && { check }), sentence: message, moves };
   }
 
   #path(state: number): Move[] {

@@ -3,7 +3,10 @@
  * up to an index exactly if they have the same node there. So Log Matching, completeness and
  * durability are comparisons of references.
  */
+
 import type { Configuration, Entry, Index, Term } from 'seedraft/core';
+import type { Text } from '../violations/text.ts';
+import { ref } from '../violations/text.ts';
 import { type Hashes, hashesOf } from './hash.ts';
 import { type Renaming, rename } from './renaming.ts';
 
@@ -106,6 +109,9 @@ export function commonPrefix(one: LogNode, other: LogNode): LogNode {
   }
   return left;
 }
+
+/** The last entry of a log, for a message. */
+export const lastEntry = ({ index, term }: LogNode): Text => ref.entry(index, term);
 
 /** Formats a log as `1@1 2@1 3@2`, or `empty`. */
 export function formatLog(log: LogNode): string {

@@ -2,6 +2,7 @@
  * Types for the state of a member in an exploration, its inputs, and the results of a step. The
  * driver (member.ts), the rules and the search use them.
  */
+
 import type {
   Configuration,
   Effects,
@@ -12,7 +13,8 @@ import type {
   Role,
   Term,
 } from 'seedraft/core';
-import { Violation } from '../plan/observer.ts';
+import type { Text } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import type { Hashes } from './hash.ts';
 import type { LogNode } from './logs.ts';
 
@@ -100,15 +102,12 @@ export function isAcknowledgement(
   return rpc.type === 'AppendEntriesReply' && rpc.success && rpc.matchIndex > 0;
 }
 
-/**
- * Says how a rule is broken; or a violation of another rule than the one that was asked, which
- * comes first.
- */
-export type Finding = string | Violation | null;
+/** The result of a check: how its rule is broken, a violation of another rule, or null. */
+export type Finding = Text | Violation | null;
 export type Report = (rule: string, flaw: Finding) => void;
 
 export function checkInto(report: (violation: Violation) => void): Report {
   return (rule, flaw) => {
-    if (flaw !== null) report(typeof flaw === 'string' ? new Violation(rule, flaw) : flaw);
+    if (flaw !== null) report(flaw instanceof Violation ? flaw : new Violation(rule, flaw));
   };
 }

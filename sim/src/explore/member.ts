@@ -4,6 +4,7 @@
  * machine applies entries at once. The next state depends only on the member's state and the input,
  * so the core executes each (state, input) once, however often it occurs.
  */
+
 import {
   type Configuration,
   defaultConfig,
@@ -18,13 +19,15 @@ import {
   type RaftConfig,
   type Term,
 } from 'seedraft/core';
-import { Violation } from '../plan/observer.ts';
+import { overwritesTermOrVote } from '../properties/s10-one-durable-vote.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
+import { msg, ref } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import type { Bounds } from './bounds.ts';
 import { Canonical, setBack, TIMES } from './canonical.ts';
 import { hashesOf } from './hash.ts';
 import { entriesOf, type LogNode, type Logs, upTo } from './logs.ts';
-import { checkStep, checkWrite } from './member-rules.ts';
+import { checkStep } from './member-rules.ts';
 import {
   checkInto,
   configurationOf,
@@ -95,7 +98,7 @@ export class MemberStates {
     const message = this.#messageOf(member, input);
     if (input.type === 'persisted') {
       const write = pending[0]!;
-      judge('S10', checkWrite(member, write));
+      judge('S10', overwritesTermOrVote(member.id, disk, write));
       disk = { term: write.term, vote: write.vote, log: write.log };
       pending = pending.slice(1);
     }
@@ -105,7 +108,7 @@ export class MemberStates {
       this.coreSteps += 1;
       const effects = raft.step(entering);
       if (effects.persist !== null)
-        pending = [...pending, this.#writeOf(member.log, pending, disk, effects.persist)];
+        pending = [...pending, this.#writeOf(member, pending, disk, effects.persist)];
       const log = pending.at(-1)?.log ?? disk.log;
       const { bootstrap } = this;
       done.push({ before: member, message: entering, effects, raft, disk, log, bootstrap });
@@ -185,8 +188,7 @@ export class MemberStates {
     const judge = checkInto((violation) => violations.push(violation));
     let disk = member.disk;
     for (const write of member.pending.slice(0, kept)) {
-      const before = { ...member, disk };
-      judge('S10', checkWrite(before, write));
+      judge('S10', overwritesTermOrVote(member.id, disk, write));
       disk = { term: write.term, vote: write.vote, log: write.log };
     }
     const acked = member.ackedTerm < disk.term ? [0, 0] : [member.ackedTerm, member.ackedIndex];
@@ -247,19 +249,19 @@ export class MemberStates {
   }
 
   /** The contents of the disk after the write (see `Persist`). */
-  #writeOf(claimed: LogNode, pending: readonly Write[], disk: Disk, persist: Persist): Write {
+  #writeOf(member: MemberState, pending: readonly Write[], disk: Disk, persist: Persist): Write {
     let log = pending.at(-1)?.log ?? disk.log;
     if (persist.truncateFrom > 0) log = upTo(log, persist.truncateFrom - 1);
-    for (const entry of persist.entries) log = this.#place(log, entry, claimed);
+    for (const entry of persist.entries) log = this.#place(log, entry, member);
     const { term, votedFor } = persist.hardState;
     return { seq: persist.seq, term, vote: votedFor, log };
   }
 
-  #place(log: LogNode, entry: Entry, claimed: LogNode): LogNode {
+  #place(log: LogNode, entry: Entry, member: MemberState): LogNode {
     if (entry.index > log.index + 1) {
       throw new Violation(
         'S3',
-        `writes ${entry.index}@${entry.term} after a log that ends at ${claimed.index}`,
+        msg`${ref.member(member.id)} writes ${ref.entry(entry.index, entry.term)} after a log that ends at ${member.log.index}`,
       );
     }
     if (entry.index <= log.index && upTo(log, entry.index).term === entry.term) return log;
@@ -351,7 +353,7 @@ export function memberNamed(id: MemberId) {
 }
 
 function violationOf(id: MemberId, error: unknown): Violation {
-  if (error instanceof Violation) return new Violation(error.rule, `n${id} ${error.message}`);
+  if (error instanceof Violation) return error;
   // The explorer is the driver, so its own errors are not findings.
   if (error instanceof InvariantError && error.rule === 'local') throw error;
   return unhandledError(`n${id}`, error);

@@ -3,8 +3,11 @@
  * has caught up). Must stay recoverable: there is one change at a time, and the old and new quorums
  * intersect.
  */
+
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { MAX_VOTERS, memberOf, newMember } from './operator.ts';
 import { currentVoters, newcomer } from './target.ts';
@@ -33,7 +36,7 @@ export const add = defineFault({
     const added = { ...memberOf(member, role), priority };
     world.changeMembership([{ type: 'add', member: added }], 'single');
     return {
-      sentence: `the operator adds ${member.name} as a ${role}`,
+      ...described(msg`the operator adds ${member} as a ${role}`),
       classes: [`add:${role}`],
     };
   },

@@ -7,7 +7,10 @@
  * The only initial voter is excluded. Its old flags bootstrap a cluster of one, which needs no
  * other votes, so no other member could refuse it. That is a known limit, not a safe case.
  */
+
 import { z } from 'zod';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { resolve, target } from './target.ts';
 
@@ -28,6 +31,6 @@ export const amnesia = defineFault({
     );
     if (victim === undefined) return null;
     world.amnesia(victim.id);
-    return { sentence: `${victim.name} restarts under its old id with an empty disk` };
+    return { ...described(msg`${victim} restarts under its old id with an empty disk`) };
   },
 });

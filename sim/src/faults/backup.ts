@@ -2,8 +2,11 @@
  * An operator backs up a running member. Must stay recoverable: the backup is the state at a single
  * index, and the member keeps running.
  */
+
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { memberFault } from './define.ts';
 
 export const backup = memberFault({
@@ -19,6 +22,6 @@ export const backup = memberFault({
   hit(world: RaftFaultWorld, { id, name, status }, { pause }) {
     if (status !== 'up') return null;
     world.backUp(id, pause);
-    return { sentence: `a backup of ${name} is taken` };
+    return { ...described(msg`a backup of ${{ name }} is taken`) };
   },
 });

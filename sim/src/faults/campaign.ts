@@ -2,7 +2,10 @@
  * An operator orders a member to start an election now; voters with a live leader still refuse.
  * Must stay recoverable: nothing is lost, and there is at most one leader per term.
  */
+
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { memberFault } from './define.ts';
 
 export const campaign = memberFault({
@@ -13,6 +16,6 @@ export const campaign = memberFault({
   hit(world: RaftFaultWorld, { id, name, status }) {
     if (status !== 'up') return null;
     world.campaign(id);
-    return { sentence: `${name} is ordered to campaign` };
+    return { ...described(msg`${{ name }} is ordered to campaign`) };
   },
 });

@@ -3,8 +3,10 @@
  * their commands by repeating them in the same session. Must stay recoverable: only messages are
  * lost, and no operation is executed twice.
  */
+
 import { z } from 'zod';
-import { CLIENTS } from '../engine/fault.ts';
+import { CLIENTS, described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
@@ -41,7 +43,7 @@ export const clientsCut = defineFault({
           ? 'clients do not receive the answers of'
           : 'clients are cut off from';
     return {
-      sentence: `${what} ${names(members)}`,
+      ...described(msg`${what} ${names(members)}`),
       heal: together(heals),
     };
   },

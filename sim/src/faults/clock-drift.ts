@@ -3,7 +3,9 @@
  * Safety never depends on clocks, except for leases within the stated bound: plans that exceed it
  * are marked (`beyondDriftBound`), and their lease reads need not be linearizable.
  */
+import { described } from '../engine/fault.ts';
 import { drift } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { memberFault } from './define.ts';
 
 export const clockDrift = memberFault({
@@ -18,7 +20,9 @@ export const clockDrift = memberFault({
     return { drift: draw.chance('slow', 500_000) ? -ppm : ppm };
   },
   hit: (world, { id, name }, { drift: ppm }) => ({
-    sentence: `the clock of ${name} runs ${Math.abs(ppm)} ppm ${ppm < 0 ? 'slow' : 'fast'}`,
+    ...described(
+      msg`the clock of ${{ name }} runs ${Math.abs(ppm)} ppm ${ppm < 0 ? 'slow' : 'fast'}`,
+    ),
     heal: world.clockDrift(id, ppm),
   }),
 });

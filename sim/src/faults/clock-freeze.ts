@@ -3,6 +3,8 @@
  * recoverable: nothing is lost, and its timers do not fire meanwhile. This exceeds the assumptions
  * of leases, so the plan is marked.
  */
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { memberFault } from './define.ts';
 
 export const clockFreeze = memberFault({
@@ -12,7 +14,7 @@ export const clockFreeze = memberFault({
   window: [200_000, 3_000_000],
   targets: ['leader', 'follower', 'random'],
   hit: (world, { id, name }) => ({
-    sentence: `the clock of ${name} stands still`,
+    ...described(msg`the clock of ${{ name }} stands still`),
     heal: world.clockFreeze(id),
   }),
 });

@@ -3,7 +3,10 @@
  * connection. Must stay recoverable: nothing is lost, and late messages of old terms must be
  * harmless.
  */
+
 import { z } from 'zod';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
@@ -44,7 +47,7 @@ export const clog = defineFault({
     }
     if (releases.length === 0) return null;
     return {
-      sentence: `messages from ${names(from)} to ${names(to)} wait`,
+      ...described(msg`messages from ${names(from)} to ${names(to)} wait`),
       heal: together(releases),
     };
   },

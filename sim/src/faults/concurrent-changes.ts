@@ -3,9 +3,13 @@
  * recoverable: only one change is in progress at a time; the others are refused with a reason, or
  * follow later.
  */
+
 import type { MemberChange } from 'seedraft/core';
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
+import type { Text } from '../violations/text.ts';
+import { join, msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { keepsQuorum, MIN_VOTERS, memberOf, newMember } from './operator.ts';
 import { currentVoters } from './target.ts';
@@ -25,7 +29,7 @@ export const concurrentChanges = defineFault({
     const voters = draw.shuffle('voters', currentVoters(world));
     if (world.leader() === null || voters.length < MIN_VOTERS) return null;
 
-    const requested: string[] = [];
+    const requested: Text[] = [];
     const removals: MemberChange[] = [];
     for (let ordinal = 0; ordinal < parameters.count; ordinal += 1) {
       const leaving = voters[ordinal >> 1];
@@ -33,15 +37,15 @@ export const concurrentChanges = defineFault({
       if (ordinal % 2 === 0 || leaving === undefined) {
         const joining = newMember(world);
         world.changeMembership([{ type: 'add', member: memberOf(joining, 'voter') }], 'single');
-        requested.push(`add ${joining.name}`);
+        requested.push(msg`add ${joining}`);
       } else {
         const removal = { type: 'remove', id: leaving.id } as const;
         if (keepsQuorum(world, [...removals, removal])) removals.push(removal);
         else continue;
         world.changeMembership([removal], 'single');
-        requested.push(`remove ${leaving.name}`);
+        requested.push(msg`remove ${leaving}`);
       }
     }
-    return { sentence: `requested at once: ${requested.join(', ')}` };
+    return { ...described(msg`requested at once: ${join(requested)}`) };
   },
 });

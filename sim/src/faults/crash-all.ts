@@ -3,8 +3,11 @@
  * another. Must stay recoverable: everything acknowledged is durable on a quorum, so the restarted
  * cluster still has it.
  */
+
 import { z } from 'zod';
+import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { isRunning, restartIfDown } from './crash.ts';
 import { defineFault } from './define.ts';
 import { names } from './target.ts';
@@ -35,7 +38,7 @@ export const crashAll = defineFault({
       world.after(parameters.restart + late, () => restartIfDown(world, victim));
     }
     return {
-      sentence: `${names(victims)} crash at once`,
+      ...described(msg`${names(victims)} crash at once`),
       heal: () => {
         for (const victim of victims) restartIfDown(world, victim);
       },

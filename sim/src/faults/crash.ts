@@ -7,9 +7,11 @@
 
 import { z } from 'zod';
 import type { FaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { DRAWN_SITES, isAtSite, SITE_MESSAGES, SITES, type Site } from './sites.ts';
 import { names, resolve, target } from './target.ts';
@@ -69,7 +71,9 @@ function crashNow(world: FaultWorld, parameters: FaultParameters, targets: reado
   if (victims.length === 0) return null;
   for (const victim of victims) crashAndRestart(world, victim, parameters);
   return {
-    sentence: `${names(victims)} ${victims.length > 1 ? 'crash' : 'crashes'}${describeRecovery(parameters)}`,
+    ...described(
+      msg`${names(victims)} ${victims.length > 1 ? 'crash' : 'crashes'}${describeRecovery(parameters)}`,
+    ),
     heal: () => {
       for (const victim of victims) restartIfDown(world, victim);
     },
@@ -98,16 +102,19 @@ function crashAtSite(world: FaultWorld, parameters: FaultParameters, site: Site,
   world.when(atSite, parameters.within, () => {
     if (victim === null) return;
     crashAndRestart(world, victim, parameters);
-    const sentence = `${victim.name} crashes while ${SITE_MESSAGES[site]}${describeRecovery(parameters)}`;
-    world.report('crash', sentence, [...classesOf(parameters), `crash:${site}`]);
+    const message = msg`${victim} crashes while ${SITE_MESSAGES[site]}${describeRecovery(parameters)}`;
+    world.report('crash', message, [...classesOf(parameters), `crash:${site}`]);
   });
 
   return {
-    sentence: `${chosen === null ? TARGET_LABELS[word] : names(chosen)} will crash when ${SITE_MESSAGES[site]}`,
+    ...described(
+      msg`${chosen === null ? TARGET_LABELS[word]! : names(chosen)} will crash when ${SITE_MESSAGES[site]}`,
+    ),
     heal: () => {
       if (victim !== null) restartIfDown(world, victim);
     },
     classes: [],
+    isPending: true,
   };
 }
 

@@ -3,8 +3,11 @@
  * counts for quorums. Must stay recoverable: there is one change at a time, and unless the target
  * is named, enough voters remain to tolerate another failure.
  */
+
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { keepsQuorum, MIN_VOTERS } from './operator.ts';
 import { currentVoters, resolveOne, target } from './target.ts';
@@ -25,6 +28,6 @@ export const demote = defineFault({
     const changes = [{ type: 'demote', id: member.id }] as const;
     if (!named && !keepsQuorum(world, changes)) return null;
     world.changeMembership(changes, 'single');
-    return { sentence: `the operator makes ${member.name} a learner` };
+    return { ...described(msg`the operator makes ${member} a learner`) };
   },
 });

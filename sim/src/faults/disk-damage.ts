@@ -5,11 +5,13 @@
  */
 
 import { z } from 'zod';
-import { DISK_FAULT_MESSAGES } from '../disk/disk.ts';
+import { type DISK_FAULT_MESSAGES, describeDiskFault } from '../disk/disk.ts';
 import type { Fault, FaultWorld, Injected } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import type { DiskFault, MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { isRunning, restartIfDown } from './crash.ts';
 import { defineFault } from './define.ts';
 import { resolve, target } from './target.ts';
@@ -59,8 +61,8 @@ export function injectDamage(
   const victim = injectIntoFirst(world, draw, parameters.target, { kind });
   if (victim === null) return null;
   const { restart, settle } = parameters;
-  const damage = DISK_FAULT_MESSAGES[kind](victim.name);
-  if (restart === undefined) return { sentence: damage };
+  const damage = describeDiskFault(kind, victim);
+  if (restart === undefined) return { ...described(damage) };
 
   const crash = (): void => {
     if (isRunning(victim)) world.crash(victim.id, 'kept');
@@ -70,7 +72,7 @@ export function injectDamage(
   else world.after(settle, crash);
   const back = `crashes, and restarts after ${restart / 1000} ms`;
   return {
-    sentence: `${damage}; ${settle === 0 ? 'it' : `${settle / 1000} ms later it`} ${back}`,
+    ...described(msg`${damage}; ${settle === 0 ? 'it' : `${settle / 1000} ms later it`} ${back}`),
   };
 }
 

@@ -5,8 +5,9 @@
  */
 
 import { z } from 'zod';
-import { DISK_FAULT_MESSAGES } from '../disk/disk.ts';
+import { describeDiskFault } from '../disk/disk.ts';
 import type { FaultWorld, Injected } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
 import { defineFault } from './define.ts';
@@ -38,7 +39,7 @@ export const diskError = defineFault({
   inject(world, parameters, draw) {
     if (parameters.operation === 'read') return injectReadError(world, draw, parameters);
     return injectStop(world, draw, parameters, { kind: 'write-error' }, ({ name }) => ({
-      sentence: DISK_FAULT_MESSAGES['write-error'](name),
+      ...described(describeDiskFault('write-error', { name })),
       classes: ['disk-error:write'],
     }));
   },

@@ -3,7 +3,10 @@
  * nothing is lost; reads continue, writes are refused with the reason, and work again when there is
  * free space.
  */
+
 import { z } from 'zod';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
@@ -23,7 +26,7 @@ export const diskFull = defineFault({
     );
     if (full.length === 0) return null;
     return {
-      sentence: `no space is left on the disk of ${names(full)}`,
+      ...described(msg`no space is left on the disk of ${names(full)}`),
       heal: () => {
         for (const member of full) world.disk(member.id, { kind: 'full', on: false });
       },

@@ -2,7 +2,10 @@
  * All operations of a disk take a multiple of their usual time. Must stay recoverable: nothing is
  * lost, and the other members do not wait for it.
  */
+
 import { z } from 'zod';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { memberFault } from './define.ts';
 
 export const diskSlow = memberFault({
@@ -16,7 +19,7 @@ export const diskSlow = memberFault({
   hit(world, { id, name }, { factor }) {
     if (!world.disk(id, { kind: 'slow', factor })) return null;
     return {
-      sentence: `the disk of ${name} is ${factor} times slower`,
+      ...described(msg`the disk of ${{ name }} is ${factor} times slower`),
       heal: () => void world.disk(id, { kind: 'slow', factor: 1 }),
     };
   },

@@ -2,7 +2,9 @@
  * A disk does nothing for a while and then continues: writes are late, but not lost. Must stay
  * recoverable: a leader with a stalled disk must not stay leader for ever ("faux leader").
  */
+import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { memberFault } from './define.ts';
 
 export const diskStall = memberFault({
@@ -16,6 +18,6 @@ export const diskStall = memberFault({
   }),
   hit: (world, { id, name }, { stall }) =>
     world.disk(id, { kind: 'stall', duration: stall })
-      ? { sentence: `the disk of ${name} stalls for ${stall / 1000} ms` }
+      ? { ...described(msg`the disk of ${{ name }} stalls for ${stall / 1000} ms`) }
       : null,
 });

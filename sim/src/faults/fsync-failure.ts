@@ -4,9 +4,12 @@
  * that stopped, but reveals the missing data of one that continued. Must stay recoverable: nothing
  * of the failed group was acknowledged, and everything before it is durable.
  */
+
 import { z } from 'zod';
-import { DISK_FAULT_MESSAGES } from '../disk/disk.ts';
+import { describeDiskFault } from '../disk/disk.ts';
+import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { injectStop } from './disk-damage.ts';
 import { target } from './target.ts';
@@ -32,12 +35,14 @@ export const fsyncFailure = defineFault({
   inject(world, parameters, draw) {
     return injectStop(world, draw, parameters, { kind: 'fsync-failure' }, (victim) => {
       const { power } = parameters;
-      const sentence = DISK_FAULT_MESSAGES['fsync-failure'](victim.name);
-      if (power === undefined) return { sentence };
+      const message = describeDiskFault('fsync-failure', victim);
+      if (power === undefined) return { ...described(message) };
       world.after(power, () => {
         if (victim.status === 'up' && world.permits(victim.id)) world.crash(victim.id, 'drawn');
       });
-      return { sentence: `${sentence}; ${power / 1000} ms later it loses power if it is still up` };
+      return {
+        ...described(msg`${message}; ${power / 1000} ms later it loses power if it is still up`),
+      };
     });
   },
 });

@@ -3,7 +3,10 @@
  * the whole network had paused. Must stay recoverable: nothing is lost; the members receive many
  * messages of old terms at once.
  */
+
 import { z } from 'zod';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
@@ -37,7 +40,7 @@ export const hold = defineFault({
 
     const which = parameters.direction === 'symmetric' ? 'all' : parameters.direction;
     return {
-      sentence: `${which} messages of ${names(held)} are held`,
+      ...described(msg`${which} messages of ${names(held)} are held`),
       heal: together(releases),
     };
   },

@@ -3,11 +3,14 @@
  * configuration, and must be able to leave it (dissertation 4.3). Must stay recoverable: the
  * crashed leader restarts from its disk, and both majorities remain.
  */
+
 import type { Index } from 'seedraft/core';
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { restartIfDown } from './crash.ts';
 import { defineFault } from './define.ts';
 import { drawJointChange, planJointChange } from './joint-change.ts';
@@ -67,9 +70,12 @@ export const interruptJoint = defineFault({
       const crashed = victim;
       world.crash(crashed.id, 'drawn');
       world.after(parameters.restart, () => restartIfDown(world, crashed));
-      world.report('interrupt-joint', `${crashed.name} crashes ${moment}`, ['interrupt-joint']);
+      world.report('interrupt-joint', msg`${crashed} crashes ${moment}`, ['interrupt-joint']);
     });
 
-    return { sentence: `joint change: ${planned.sentence}; its leader will crash`, classes: [] };
+    return {
+      ...described(msg`joint change: ${planned.description}; its leader will crash`),
+      classes: [],
+    };
   },
 });

@@ -7,8 +7,11 @@
 import type { MemberChange } from 'seedraft/core';
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
+import type { Text } from '../violations/text.ts';
+import { join, msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { keepsQuorum, memberOf, newMember } from './operator.ts';
 import { names, newcomer, resolve, target } from './target.ts';
@@ -37,7 +40,7 @@ export const jointChange = defineFault({
     }
     const end =
       parameters.leave === undefined ? '' : `, to be left ${parameters.leave / 1000} ms later`;
-    return { sentence: `joint change: ${planned.sentence}${end}` };
+    return { ...described(msg`joint change: ${planned.description}${end}`) };
   },
 });
 
@@ -61,7 +64,7 @@ export function planJointChange(
   world: RaftFaultWorld,
   parameters: FaultParameters,
   draw: Draw,
-): { readonly changes: MemberChange[]; readonly sentence: string } | null {
+): { readonly changes: MemberChange[]; readonly description: Text } | null {
   if (world.leader() === null) return null;
   const leaving = distinct(world, parameters.remove, draw, 'remove');
   const demoted = distinct(world, parameters.demote, draw, 'demote').filter(
@@ -75,11 +78,11 @@ export function planJointChange(
   ];
   if (changes.length === 0 || !keepsQuorum(world, changes)) return null;
 
-  const parts: string[] = [];
-  if (joining.length > 0) parts.push(`${names(joining)} in`);
-  if (leaving.length > 0) parts.push(`${names(leaving)} out`);
-  if (demoted.length > 0) parts.push(`${names(demoted)} to learner`);
-  return { changes, sentence: parts.join(', ') };
+  const parts: Text[] = [];
+  if (joining.length > 0) parts.push(msg`${names(joining)} in`);
+  if (leaving.length > 0) parts.push(msg`${names(leaving)} out`);
+  if (demoted.length > 0) parts.push(msg`${names(demoted)} to learner`);
+  return { changes, description: join(parts) };
 }
 
 function distinct(world: RaftFaultWorld, words: readonly string[], draw: Draw, purpose: string) {

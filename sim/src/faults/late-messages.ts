@@ -3,9 +3,12 @@
  * thus meet requests that were just repeated or given up, and leases and terms that just ended.
  * Must stay recoverable: nothing is lost.
  */
+
 import { z } from 'zod';
+import { described } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import { ratio } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
@@ -52,7 +55,7 @@ export const lateMessages = defineFault({
     if (first.length === 0) return null;
     const more = times > 1 ? `, and ${times - 1} more times those of ${word}` : '';
     return {
-      sentence: `${direction} messages of ${names(first)} wait ${wait / 1000} ms${more}`,
+      ...described(msg`${direction} messages of ${names(first)} wait ${wait / 1000} ms${more}`),
       classes: [`late-messages:${direction}`],
     };
   },

@@ -2,10 +2,13 @@
  * An operator asks a member for an impossible membership change, or for something that only a
  * leader can do. Must stay recoverable: the member refuses, and nothing changes.
  */
+
 import type { Member, MemberChange, MemberId } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { currentMembers, resolveOne, target } from './target.ts';
 
@@ -134,6 +137,6 @@ export const mistakenRequest = defineFault({
 
     for (const request of requests) world.ask(member.id, request);
     for (const request of malformed) world.askMalformed(member.id, request);
-    return { sentence: `${member.name} is asked by mistake to ${parameters.request}` };
+    return { ...described(msg`${member} is asked by mistake to ${parameters.request}`) };
   },
 });

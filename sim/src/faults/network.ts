@@ -5,9 +5,12 @@
  */
 
 import { z } from 'zod';
+import { described } from '../engine/fault.ts';
 import type { NetworkKnobs } from '../plan/plan.ts';
 import type { Draw } from '../time/random.ts';
 import { duration, ratio } from '../time/units.ts';
+import type { Part } from '../violations/text.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { resolveOne, target } from './target.ts';
 
@@ -74,18 +77,18 @@ export const network = defineFault({
     if (changed.length === 0) return null;
 
     let link: [number | null, number | null] = [null, null];
-    let where = 'every link';
+    let where: Part = 'every link';
     if (from !== undefined && to !== undefined) {
       const source = resolveOne(world, from, draw, 'from');
       const sink = resolveOne(world, to, draw, 'to');
       if (source === null || sink === null || source === sink) return null;
       link = [source.id, sink.id];
-      where = `the link ${source.name}->${sink.name}`;
+      where = msg`the link ${source}->${sink}`;
     }
 
     const changes = changed.map((knob) => describeKnob(knob, knobs)).join(', ');
     return {
-      sentence: `the network changes on ${where}: ${changes}`,
+      ...described(msg`the network changes on ${where}: ${changes}`),
       heal: world.tune(link[0], link[1], knobs),
       classes: changed.filter((knob) => knob !== 'reorderWindow').map((knob) => `network:${knob}`),
     };

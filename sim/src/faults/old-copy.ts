@@ -4,9 +4,12 @@
  * member first hears from a leader that remembers those entries, and the atlas permits the fault
  * only while the other voters hold a quorum of intact copies.
  */
+
 import { z } from 'zod';
 import type { Fault, RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { resolve, target } from './target.ts';
 
 const schema = z.strictObject({
@@ -30,7 +33,9 @@ export const oldCopy: Fault<Parameters, RaftFaultWorld> = {
     const victim = resolve(world, parameters.target, draw).find(({ id }) => world.permits(id));
     if (victim === undefined || !world.setBack(victim.id, parameters.age)) return null;
     return {
-      sentence: `${victim.name} will be set back to its disk as it is now, ${parameters.age / 1000} ms later`,
+      ...described(
+        msg`${victim} will be set back to its disk as it is now, ${parameters.age / 1000} ms later`,
+      ),
       classes: [],
     };
   },

@@ -3,11 +3,14 @@
  * restore, or a hasty clean-up. Must stay recoverable: the atlas permits it only while the other
  * voters hold a quorum of intact copies.
  */
+
 import { z } from 'zod';
 import type { FaultWorld, RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import { type MemberView, STORE_PARTS } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { isRunning, restartIfDown } from './crash.ts';
 import { memberFault } from './define.ts';
 
@@ -55,13 +58,13 @@ export const oldStore = memberFault({
       interrupt(world, member, restart);
       if (left > 0) whenPossible(() => copy(left));
       if (!world.disk(member.id, { kind: 'old-store', store })) return;
-      const sentence = `${member.name} restarts with its ${store} as it was before`;
-      world.report('old-store', sentence, [`old-store:${store}`]);
+      const message = msg`${member} restarts with its ${store} as it was before`;
+      world.report('old-store', message, [`old-store:${store}`]);
     };
 
     whenPossible(() => copy(times));
     return {
-      sentence: `the ${store} of ${member.name} will be set back by ${age / 1000} ms`,
+      ...described(msg`the ${store} of ${member} will be set back by ${age / 1000} ms`),
       classes: [],
     };
   },
@@ -84,9 +87,9 @@ export const lostStore = memberFault({
     const store = (named === undefined ? draw.shuffle('store', STORE_PARTS) : [named]).find(
       (part) => world.disk(member.id, { kind: 'lost-store', store: part }),
     );
-    const sentence = `${member.name} restarts after ${restart / 1000} ms`;
-    if (store === undefined) return { sentence, classes: [] };
-    return { sentence: `${sentence}, without its ${store}` };
+    const message = msg`${member} restarts after ${restart / 1000} ms`;
+    if (store === undefined) return { ...described(message), classes: [] };
+    return { ...described(msg`${message}, without its ${store}`) };
   },
 });
 

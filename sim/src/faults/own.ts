@@ -3,9 +3,12 @@
  * name, and its members learn from their ports whether it is active. The protocol decides what must
  * stay recoverable.
  */
+
 import { z } from 'zod';
 import type { FaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import { OwnMistake } from '../engine/stop-reason.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
@@ -25,7 +28,7 @@ export const own = defineFault({
     const struck = resolve(world, word, draw);
     if (struck.length === 0) return null;
     return {
-      sentence: `${name} at ${names(struck)}`,
+      ...described(msg`${name} at ${names(struck)}`),
       heal: together(struck.map(({ id }) => world.strike!(id, name))),
       classes: [`own:${name}`],
     };

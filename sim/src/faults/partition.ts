@@ -8,10 +8,12 @@
 
 import type { PeerMessage } from 'seedraft/core';
 import { z } from 'zod';
-import { CLIENTS, type FaultWorld } from '../engine/fault.ts';
+import { CLIENTS, described, type FaultWorld } from '../engine/fault.ts';
 import { PEER_TYPES } from '../engine/link.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
+import type { Text } from '../violations/text.ts';
+import { join, msg } from '../violations/text.ts';
 import { defineFault, together } from './define.ts';
 import { isNamed, memberName, names, resolve, target } from './target.ts';
 
@@ -109,7 +111,7 @@ export const partition = defineFault({
     if (heals.length === 0) return null;
 
     return {
-      sentence: describe(parameters, cuts),
+      ...described(describe(parameters, cuts)),
       heal: together(heals),
       classes: classesOf(parameters),
     };
@@ -228,14 +230,14 @@ function classesOf(parameters: FaultParameters): string[] {
   return classes;
 }
 
-function describe(parameters: FaultParameters, cuts: readonly Cut[]): string {
+function describe(parameters: FaultParameters, cuts: readonly Cut[]): Text {
   const what = parameters.types === undefined ? 'messages' : parameters.types.join(' and ');
   const between = cuts.map(({ inner, outer, clients }) => {
     const far = [...(outer.length > 0 ? [names(outer)] : []), ...(clients ? ['all clients'] : [])];
-    const other = far.join(' and ');
-    if (parameters.direction === 'inbound') return `from ${other} to ${names(inner)}`;
-    if (parameters.direction === 'outbound') return `from ${names(inner)} to ${other}`;
-    return `between ${names(inner)} and ${other}`;
+    const other = join(far, ' and ');
+    if (parameters.direction === 'inbound') return msg`from ${other} to ${names(inner)}`;
+    if (parameters.direction === 'outbound') return msg`from ${names(inner)} to ${other}`;
+    return msg`between ${names(inner)} and ${other}`;
   });
-  return `${what} ${between.join(', ')} are lost`;
+  return msg`${what} ${join(between)} are lost`;
 }

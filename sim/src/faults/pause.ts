@@ -4,7 +4,10 @@
  * recoverable: nothing is lost, and the member must not rely on what it knew before (a lease, its
  * leadership).
  */
+
 import { z } from 'zod';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault, together } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
@@ -25,7 +28,7 @@ export const pause = defineFault({
     if (paused.length === 0) return null;
     const resumes = paused.map((member) => world.pause(member.id));
     return {
-      sentence: `${names(paused)} ${paused.length > 1 ? 'are' : 'is'} paused`,
+      ...described(msg`${names(paused)} ${paused.length > 1 ? 'are' : 'is'} paused`),
       heal: together(resumes),
     };
   },

@@ -4,9 +4,12 @@
  * false, if something else refused the connection. Must stay recoverable: the leader returns, and a
  * false alarm costs at most an election.
  */
+
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { isRunning, restartIfDown } from './crash.ts';
 import { defineFault } from './define.ts';
 import { names, resolve, target } from './target.ts';
@@ -58,7 +61,7 @@ export const peerDown = defineFault({
 
     const truth = alarm === 'right' ? 'crashes' : 'lives';
     return {
-      sentence: `${names(notified)} are told that ${subject.name} is gone, which ${truth}`,
+      ...described(msg`${names(notified)} are told that ${subject} is gone, which ${truth}`),
       heal: () => restartIfDown(world, subject),
       classes: [`peer-down:${alarm}`],
     };

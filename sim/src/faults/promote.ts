@@ -2,8 +2,11 @@
  * A learner becomes a voter. Must stay recoverable: there is one change at a time; a learner that
  * lags may be promoted, so the others must still be a quorum.
  */
+
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { memberOf, newMember, whenCaughtUp } from './operator.ts';
 import { resolveOne, target } from './target.ts';
@@ -21,7 +24,7 @@ export const promote = defineFault({
     const learner = resolveOne(world, parameters.target, draw);
     if (learner !== null) {
       world.changeMembership([{ type: 'promote', id: learner.id }], 'single');
-      return { sentence: `the operator promotes ${learner.name}` };
+      return { ...described(msg`the operator promotes ${learner}`) };
     }
 
     if (parameters.target !== 'learner' || world.leader() === null) return null;
@@ -29,10 +32,8 @@ export const promote = defineFault({
     world.changeMembership([{ type: 'add', member: memberOf(joining, 'learner') }], 'single');
     whenCaughtUp(world, joining, 10_000_000, () => {
       world.changeMembership([{ type: 'promote', id: joining.id }], 'single');
-      world.report('promote', `the operator promotes ${joining.name}, which caught up`, [
-        'promote',
-      ]);
+      world.report('promote', msg`the operator promotes ${joining}, which caught up`, ['promote']);
     });
-    return { sentence: `${joining.name} joins, to be promoted once it caught up`, classes: [] };
+    return { ...described(msg`${joining} joins, to be promoted once it caught up`), classes: [] };
   },
 });

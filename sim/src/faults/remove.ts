@@ -3,8 +3,11 @@
  * change at a time, and a removed leader steps down only when its removal is committed. Unless the
  * target is named, members are removed only while enough voters remain to tolerate another failure.
  */
+
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { keepsQuorum, MIN_VOTERS } from './operator.ts';
 import { currentVoters, resolveOne, target } from './target.ts';
@@ -28,7 +31,7 @@ export const remove = defineFault({
     if (!named && !keepsQuorum(world, changes)) return null;
     world.changeMembership(changes, 'single');
     return {
-      sentence: `the operator removes ${member.name}, a ${role}`,
+      ...described(msg`the operator removes ${member}, a ${role}`),
       classes: [`remove:${role}`],
     };
   },

@@ -3,8 +3,11 @@
  * up, and replaces the old one in one joint change. Must stay recoverable: a quorum of each
  * configuration is always up, unless another fault prevents it.
  */
+
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { newMember, replaceMember } from './operator.ts';
 import { newcomer, resolveOne, target } from './target.ts';
@@ -29,7 +32,7 @@ export const replace = defineFault({
     const joining = newMember(world, parameters.with);
     replaceMember(world, leaving.id, joining);
     return {
-      sentence: `the operator replaces ${leaving.name}, a ${role}, by ${joining.name}`,
+      ...described(msg`the operator replaces ${leaving}, a ${role}, by ${joining}`),
       classes: [`replace:${role}`],
     };
   },

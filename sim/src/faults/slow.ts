@@ -2,7 +2,9 @@
  * Each step of a member takes longer (a busy processor, a noisy neighbour). Must stay recoverable:
  * nothing is lost; the member may lose its leadership, and the others must not wait for it.
  */
+import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { memberFault } from './define.ts';
 
 export const slow = memberFault({
@@ -15,7 +17,7 @@ export const slow = memberFault({
   draw: (draw) => ({ delay: draw.pick('delay', [500, 2_000, 10_000, 50_000]) }),
   hit(world, { id, name, status }, { delay }) {
     if (status !== 'up') return null;
-    const sentence = `each step of ${name} takes ${delay / 1000} ms longer`;
-    return { sentence, heal: world.slow(id, delay) };
+    const message = msg`each step of ${{ name }} takes ${delay / 1000} ms longer`;
+    return { ...described(message), heal: world.slow(id, delay) };
   },
 });

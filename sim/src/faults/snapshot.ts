@@ -2,8 +2,11 @@
  * A member is told to take a snapshot now. Must stay recoverable: the snapshot and the entries
  * after it are equivalent to the whole log (S19).
  */
+
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { names, resolve, target } from './target.ts';
 
@@ -31,6 +34,8 @@ export const snapshot = defineFault({
     for (let left = parameters.times ?? 1; left > 0; left -= 1) {
       for (const member of members) world.ask(member.id, { type: 'Snapshot' });
     }
-    return { sentence: `${names(members)} ${members.length > 1 ? 'are' : 'is'} told to snapshot` };
+    return {
+      ...described(msg`${names(members)} ${members.length > 1 ? 'are' : 'is'} told to snapshot`),
+    };
   },
 });

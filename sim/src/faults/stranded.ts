@@ -4,19 +4,21 @@
  * so that its log cannot always be repaired entry by entry. Must stay recoverable: nothing that
  * only this member has is committed, and only messages are lost.
  */
+
 import { z } from 'zod';
-import type { RaftFaultWorld } from '../engine/fault.ts';
+import type { Injected, RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { planJointChange } from './joint-change.ts';
 import { resolveOne } from './target.ts';
 
 const VARIANTS = ['change', 'entries', 'term'] as const;
 
-interface Stranded {
-  readonly sentence: string;
+interface Stranded extends Injected {
   readonly heal: () => void;
 }
 
@@ -63,7 +65,7 @@ function strandWithEntries(world: RaftFaultWorld, leader: MemberView, count: num
   for (let left = count; left > 0; left -= 1) {
     world.ask(leader.id, { type: 'OpenSession', timeout: 1_000 + 10 * left });
   }
-  return { sentence: `${leader.name} is cut off, and asked for ${count} sessions`, heal };
+  return { ...described(msg`${leader} is cut off, and asked for ${count} sessions`), heal };
 }
 
 function strandWithChange(world: RaftFaultWorld, leader: MemberView, draw: Draw): Stranded | null {
@@ -72,7 +74,7 @@ function strandWithChange(world: RaftFaultWorld, leader: MemberView, draw: Draw)
   if (planned === null) return null;
   const heal = cutOff(world, leader);
   world.ask(leader.id, { type: 'ChangeMembership', changes: planned.changes, mode: 'joint' });
-  return { sentence: `${leader.name} is cut off, and asked for: ${planned.sentence}`, heal };
+  return { ...described(msg`${leader} is cut off, and asked for: ${planned.description}`), heal };
 }
 
 /** A candidate sends nothing before its own vote is durable, so no other member learns its term. */
@@ -90,8 +92,8 @@ function strandWithTerm(world: RaftFaultWorld, leader: MemberView, draw: Draw): 
     },
   );
 
-  const sentence = `${leader.name} hands over to ${successor.name}, which is cut off when it stands for election`;
-  return { sentence, heal: () => heal() };
+  const message = msg`${leader} hands over to ${successor}, which is cut off when it stands for election`;
+  return { ...described(message), heal: () => heal() };
 }
 
 function cutOff(world: RaftFaultWorld, { id }: MemberView): () => void {

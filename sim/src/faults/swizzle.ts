@@ -4,8 +4,11 @@
  * Must stay recoverable: nothing is lost, and healing reconnects the last one at most `spread`
  * later.
  */
+
 import { z } from 'zod';
+import { described } from '../engine/fault.ts';
 import { duration, ratio } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { names } from './target.ts';
 
@@ -45,7 +48,9 @@ export const swizzle = defineFault({
     }
 
     return {
-      sentence: `${names(chosen)} are clogged one after another within ${parameters.spread / 1000} ms`,
+      ...described(
+        msg`${names(chosen)} are clogged one after another within ${parameters.spread / 1000} ms`,
+      ),
       heal: () => {
         healed = true;
         for (const member of draw.shuffle('release order', chosen)) {

@@ -9,6 +9,8 @@ import { z } from 'zod';
 import type { FaultWorld } from '../engine/fault.ts';
 import type { MemberView } from '../plan/observer.ts';
 import type { Draw } from '../time/random.ts';
+import type { Text } from '../violations/text.ts';
+import { join, msg } from '../violations/text.ts';
 
 export const TARGET_WORDS = [
   'leader',
@@ -135,11 +137,10 @@ export function resolveOne(
 }
 
 /** Formats a list of members: "n1", "n1 and n4", "n1, n2 and n5", or "nobody" if it is empty. */
-export function names(members: readonly MemberView[]): string {
-  const all = members.map((member) => member.name);
-  const last = all.pop();
-  if (last === undefined) return 'nobody';
-  return all.length === 0 ? last : `${all.join(', ')} and ${last}`;
+export function names(members: readonly MemberView[]): Text {
+  const last = members.at(-1);
+  if (last === undefined) return msg`nobody`;
+  return members.length === 1 ? msg`${last}` : msg`${join(members.slice(0, -1))} and ${last}`;
 }
 
 export function find(world: FaultWorld, id: MemberId): MemberView | null {

@@ -4,9 +4,12 @@
  * recoverable: nothing is lost; an unfinished transfer ends by itself, and the old leader
  * continues.
  */
+
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { resolveOne, target } from './target.ts';
 
@@ -44,13 +47,13 @@ export const transfer = defineFault({
     const other = again ? resolveOne(world, 'random', draw, 'again') : null;
     if (other !== null) world.ask(leader.id, { type: 'TransferLeadership', target: other.id });
 
-    const to = unnamed ? 'the best successor' : successor.name;
-    const instead = other === null ? '' : `, then to ${other.name} instead`;
-    const asked = `${leader.name} is asked to hand leadership to ${to}${instead}`;
-    if (parameters.late === undefined) return { sentence: asked };
+    const to = unnamed ? 'the best successor' : successor;
+    const instead = other === null ? '' : msg`, then to ${other} instead`;
+    const asked = msg`${leader} is asked to hand leadership to ${to}${instead}`;
+    if (parameters.late === undefined) return { ...described(asked) };
     world.after(parameters.late, world.clog(leader.id, successor.id));
     return {
-      sentence: `${asked}; ${successor.name} hears from it ${parameters.late / 1000} ms late`,
+      ...described(msg`${asked}; ${successor} hears from it ${parameters.late / 1000} ms late`),
     };
   },
 });

@@ -2,9 +2,12 @@
  * A member gets another name, address for its peers, or priority. Must stay recoverable: no quorum
  * changes, but a member with a higher priority takes over as leader.
  */
+
 import { memberOf } from 'seedraft/core';
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
+import { msg } from '../violations/text.ts';
 import { memberFault } from './define.ts';
 
 export const update = memberFault({
@@ -33,6 +36,6 @@ export const update = memberFault({
       priority: given.priority ?? known.priority,
     };
     world.changeMembership([{ type: 'update', member }], 'single');
-    return { sentence: `the operator updates ${name}: ${JSON.stringify(given)}` };
+    return { ...described(msg`the operator updates ${{ name }}: ${JSON.stringify(given)}`) };
   },
 });

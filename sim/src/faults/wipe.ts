@@ -5,9 +5,12 @@
  * copies in every configuration, so the lost (term, votedFor) belongs to an id that never votes
  * again.
  */
+
 import { z } from 'zod';
 import type { RaftFaultWorld } from '../engine/fault.ts';
+import { described } from '../engine/fault.ts';
 import { duration } from '../time/units.ts';
+import { msg } from '../violations/text.ts';
 import { defineFault } from './define.ts';
 import { resolve, target } from './target.ts';
 
@@ -33,6 +36,6 @@ export const wipe = defineFault({
     );
     if (victim === undefined) return null;
     world.wipe(victim.id, parameters.rejoin);
-    return { sentence: `${victim.name} loses its disk; a new member will take its place` };
+    return { ...described(msg`${victim} loses its disk; a new member will take its place`) };
   },
 });

@@ -146,11 +146,8 @@ export interface Observer {
   ): void;
   onInvoke?(operation: ClientOperation): void;
   onComplete?(operation: ClientOperation): void;
-  /**
-   * A fault begins or ends; `sentence` describes it in plain English, with the members that it
-   * affects.
-   */
-  onFault?(fault: string, phase: 'inject' | 'heal', sentence: string): void;
+  /** A fault begins or ends. `message` describes it for people, and `facts` for programs. */
+  onFault?(fault: string, phase: 'inject' | 'heal', message: string, facts?: FaultFacts): void;
   /**
    * The current event was scheduled during the event with this number: the end of a fault, or a
    * later check by an operator.
@@ -161,17 +158,14 @@ export interface Observer {
   onEnd?(): void;
 }
 
-/**
- * Thrown by a rule, and ends the run. `rule` is S1..S29 or L1..L7; `sentence` describes the
- * observation with members, terms and indexes.
- */
-export class Violation extends Error {
-  readonly rule: string;
-  constructor(rule: string, sentence: string) {
-    super(sentence);
-    this.name = 'Violation';
-    this.rule = rule;
-  }
+/** What the report of a fault is about. */
+export interface FaultFacts {
+  /** Names of the members that the report mentions. */
+  readonly members?: readonly string[];
+  /** The id of the planned fault, which is the same at its beginning and at its end. */
+  readonly id?: number;
+  /** True if nothing has happened yet: another report follows when the fault takes effect. */
+  readonly isPending?: boolean;
 }
 
 /** The stores on a member's disk. `state` is `rows` and `contents` together. */

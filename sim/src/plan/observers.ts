@@ -3,7 +3,8 @@
  * observers costs one empty loop. For every method, they are called in the order in which they were
  * given.
  */
-import type { Observer } from './observer.ts';
+import type { Text } from '../violations/text.ts';
+import type { FaultFacts, Observer } from './observer.ts';
 
 type Hook = keyof Observer;
 type Watching<H extends Hook> = Observer & Required<Pick<Observer, H>>;
@@ -53,5 +54,17 @@ export class Observers {
     this.followUp = watching('onFollowUp');
     this.liveness = watching('onLiveness');
     this.end = watching('onEnd');
+  }
+
+  /** Calls `onFault`. The members that a `Text` mentions are added to the facts. */
+  reportFault(
+    fault: string,
+    phase: 'inject' | 'heal',
+    message: string | Text,
+    facts: FaultFacts = {},
+  ): void {
+    const all =
+      typeof message === 'string' ? facts : { members: message.subject.members, ...facts };
+    for (const observer of this.fault) observer.onFault(fault, phase, String(message), all);
   }
 }

@@ -6,15 +6,19 @@
  * A wrong claim is a failure too: the history might be linearizable in another order, but then the
  * system misreports what it did. An undecided history is `inconclusive`, and never passes.
  */
+
 import {
+  type ClaimedOrderVerdict,
   checkClaimedOrder,
   checkLinearizability,
   explain,
   kv,
   type Model,
   type Operation,
+  type Verdict,
 } from 'seedraft/check';
-import { Violation } from '../plan/observer.ts';
+import { Text } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import type { RuleDefinition } from './rule.ts';
 
 export const LINEARIZABILITY: RuleDefinition = {
@@ -53,7 +57,7 @@ export interface HistoryOptions {
 
 const MAX_STEPS = 2_000_000;
 
-/** Checks the history of a whole run (see ../history.ts). Throws a Violation of `LIN`. */
+/** Checks the history of a whole run (see workloads/history.ts). Throws a Violation of `LIN`. */
 export function assertHistory(
   operations: readonly Operation[],
   options: HistoryOptions,
@@ -61,15 +65,17 @@ export function assertHistory(
   const model = options.model ?? (kv() as Model);
   const claimed = checkClaimedOrder(operations, model);
   if (claimed.verdict === 'illegal') {
-    throw new Violation('LIN', `the order that the log claims is impossible: ${claimed.sentence}`);
+    throw new Violation('LIN', describeWrongClaim(claimed));
   }
+
   const decided = claimed.verdict === 'ok';
   if (decided && !options.blackBox) {
     return { outcome: 'linearizable', operations: operations.length, steps: 0 };
   }
+
   const maxSteps = options.maxSteps ?? MAX_STEPS;
   const searched = checkLinearizability(operations, model, { maxSteps });
-  if (searched.verdict === 'illegal') throw new Violation('LIN', explain(searched, model));
+  if (searched.verdict === 'illegal') throw notLinearizable(searched, model);
   const { steps } = searched;
   if (searched.verdict === 'ok' || decided) {
     // The claimed order is valid, even if the search ended before it found one.
@@ -77,4 +83,22 @@ export function assertHistory(
   }
   const reason = `linearizability undecided: ${claimed.verdict === 'unknown' ? claimed.reason : ''}; ${searched.reason}`;
   return { outcome: 'inconclusive', reason };
+}
+
+type Illegal<V> = Extract<V, { readonly verdict: 'illegal' }>;
+
+/** The violation for a history that has no legal order. */
+export function notLinearizable(verdict: Illegal<Verdict>, model: Model): Violation {
+  const operations = verdict.window.map(({ invoked }) => ({ invoked }));
+  return new Violation('LIN', new Text(explain(verdict, model), { operations }));
+}
+
+function describeWrongClaim({ rule, first, second, sentence }: Illegal<ClaimedOrderVerdict>): Text {
+  const pair = first === null ? [second] : [second, first];
+  const positions = (rule === 'output' ? [second] : pair).map(({ witness }) => witness!.index);
+  return new Text(`the order that the log claims is impossible: ${sentence}`, {
+    // The writes of a batch have fractional positions just below the index of their entry.
+    indexes: positions.map(Math.ceil),
+    operations: pair.map(({ invoked }) => ({ invoked })),
+  });
 }

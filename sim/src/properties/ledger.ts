@@ -20,16 +20,13 @@ import type {
 } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
 import { leasesHold } from '../plan/drift.ts';
-import {
-  type ClientOperation,
-  type Digest,
-  type MemberView,
-  Violation,
-  type WorldView,
-} from '../plan/observer.ts';
+import type { ClientOperation, Digest, MemberView, WorldView } from '../plan/observer.ts';
 import type { Micros } from '../time/clock.ts';
+import type { Text } from '../violations/text.ts';
+import { join, msg, ref } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import { type Decision, Promises, strangersCounted } from './promises.ts';
-import { incomingVoters, isQuorum } from './quorum.ts';
+import { isQuorum } from './quorum.ts';
 import type { Step } from './rule.ts';
 import { type ConfigurationAt, configurationOf, LogShadow, MemberShadow } from './shadow.ts';
 import type { Change } from './watch-oracle.ts';
@@ -129,25 +126,19 @@ export class Ledger {
     return this.#shadows[id];
   }
 
+  /** @deprecated Rules build their messages with `ref` (violations/text.ts). */
   name(id: MemberId): string {
-    return id === 0 ? 'nobody' : (this.#shadows[id]?.name ?? `member ${id}`);
+    return String(ref.member(id));
   }
 
+  /** @deprecated See `name`. */
   names(ids: readonly MemberId[]): string {
-    return ids.length === 0 ? 'nobody' : ids.map((id) => this.name(id)).join(', ');
+    return String(ref.members(ids));
   }
 
-  /**
-   * For people: `{n1, n2, n3}`, with both halves of a joint configuration, and learners after a
-   * plus.
-   */
+  /** @deprecated See `name`. */
   describe(configuration: Configuration): string {
-    const learners = configuration.members.filter(({ role }) => role === 'learner');
-    const incoming = `{${this.names(incomingVoters(configuration))}}`;
-    const outgoing =
-      configuration.outgoing === null ? '' : ` joint with {${this.names(configuration.outgoing)}}`;
-    const more = learners.length === 0 ? '' : ` + ${this.names(learners.map(({ id }) => id))}`;
-    return `${incoming}${outgoing}${more}`;
+    return String(ref.configuration(configuration));
   }
 
   find(index: Index, term: Term): Recorded | null {
@@ -204,17 +195,16 @@ export class Ledger {
     return strangersCounted(this.received, this.shadows, decision);
   }
 
-  /**
-   * For people, to end the sentence about a missing quorum: promises that were counted and are not
-   * true; '' if there are none.
-   */
-  describeUntrue(decision: Decision): string {
+  /** Describes the false promises that completed a quorum, as the end of a message. */
+  describeUntrue(decision: Decision): Text {
     const untrue = this.received.untrue(decision).map((given) => {
       const what =
-        given.type === 'AppendEntriesReply' ? `acknowledgement up to ${given.matchIndex}` : 'vote';
-      return `${this.name(given.from)}'s ${what} of term ${given.term}`;
+        given.type === 'AppendEntriesReply'
+          ? msg`acknowledgement up to ${ref.index(given.matchIndex)}`
+          : 'vote';
+      return msg`${ref.member(given.from)}'s ${what} of term ${ref.term(given.term)}`;
     });
-    return untrue.length === 0 ? '' : `; counted although untrue: ${untrue.join(', ')}`;
+    return untrue.length === 0 ? msg`` : msg`; counted although untrue: ${join(untrue)}`;
   }
 
   // --- updates by the rulebook
@@ -276,7 +266,7 @@ export class Ledger {
     if (!claimed.absorb(persist)) {
       throw new Violation(
         'S3',
-        `${shadow.name} appends entries that do not join its log: after index ${before} it writes ${describeEntries(persist.entries)}`,
+        msg`${shadow} appends entries that do not join its log: after index ${ref.index(before)} it writes ${describeEntries(persist.entries)}`,
       );
     }
     const { entries } = persist;
@@ -477,16 +467,18 @@ export class Ledger {
     if (!isWritten) {
       throw new Violation(
         'S10',
-        `${shadow.name} restarted with term ${hardState.term} and its vote for ${this.name(hardState.votedFor)}, but term ${durableTerm} with its vote for ${this.name(durableVote)} was durable before`,
+        msg`${shadow} restarted with term ${ref.term(hardState.term)} and its vote for ${ref.member(hardState.votedFor)}, but term ${ref.term(durableTerm)} with its vote for ${ref.member(durableVote)} was durable before`,
       );
     }
     const { index, term } = lastOf(recovered);
     const { repairUntil } = recovered.core;
     const damage =
-      repairUntil === 0 ? 'without reporting damage' : `to be repaired up to ${repairUntil} only`;
+      repairUntil === 0
+        ? 'without reporting damage'
+        : msg`to be repaired up to ${ref.index(repairUntil)} only`;
     throw new Violation(
       'S11',
-      `${shadow.name} restarted with a log that ends at ${index}@${term} ${damage}, but ${lastIndex}@${lastTerm} was durable before${shadow.repairUntil > repairUntil ? `, under repair up to ${shadow.repairUntil}` : ''}`,
+      msg`${shadow} restarted with a log that ends at ${ref.entry(index, term)} ${damage}, but ${ref.entry(lastIndex, lastTerm)} was durable before${shadow.repairUntil > repairUntil ? msg`, under repair up to ${ref.index(shadow.repairUntil)}` : ''}`,
     );
   }
 
@@ -585,10 +577,14 @@ function loadLog(log: LogShadow, recovered: RecoveredMember): void {
   for (const entry of entries) if (entry.index > log.base) log.write(entry.index, entry.term);
 }
 
-export function describeEntries(entries: readonly Entry[]): string {
+export function describeEntries(entries: readonly Entry[]): Text {
   const first = entries[0];
   const last = entries[entries.length - 1];
-  if (first === undefined || last === undefined) return 'no entries';
-  if (first === last) return `${first.index}@${first.term}`;
-  return `${first.index}@${first.term}..${last.index}@${last.term}`;
+  if (first === undefined || last === undefined) return msg`no entries`;
+
+  const ends = first === last ? [first] : [first, last];
+  return join(
+    ends.map(({ index, term }) => ref.entry(index, term)),
+    '..',
+  );
 }

@@ -64,13 +64,20 @@ export function strangersCounted(
   members: readonly { readonly id: MemberId }[],
   decision: Decision,
 ): MemberId[] {
-  const { configuration, holds } = decision;
   if (promises.untrue(decision).length > 0) return [];
+  return nonVotersCounted(members, decision);
+}
+
+/** Returns the members without a vote that would complete a majority, or none if they would not. */
+export function nonVotersCounted(
+  members: readonly { readonly id: MemberId }[],
+  { configuration, holds }: Pick<Decision, 'configuration' | 'holds'>,
+): MemberId[] {
   const incoming = incomingVoters(configuration);
   const voters = votersEver(configuration);
-  const strangers = members.map(({ id }) => id).filter((id) => !voters.includes(id) && holds(id));
-  const counted = incoming.filter(holds).length + strangers.length;
-  return counted * 2 > incoming.length ? strangers : [];
+  const others = members.map(({ id }) => id).filter((id) => !voters.includes(id) && holds(id));
+  const counted = incoming.filter(holds).length + others.length;
+  return counted * 2 > incoming.length ? others : [];
 }
 
 function reachOf(given: Given): Index {

@@ -6,6 +6,7 @@
  * Within one step of the core, the order is: persist, transition, commit, receive, sends, step.
  * Rules see `step.shadow` as it was before the step; the ledger is updated afterwards.
  */
+
 import type {
   Effects,
   Entry,
@@ -20,7 +21,9 @@ import type {
   Term,
 } from 'seedraft/core';
 import type { ClientRequest, ReadMode, RecoveredMember } from 'seedraft/replica';
-import { type ClientOperation, type Digest, type MemberView, Violation } from '../plan/observer.ts';
+import type { ClientOperation, Digest, MemberView } from '../plan/observer.ts';
+import type { Text } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import type { Ledger } from './ledger.ts';
 import type { MemberShadow } from './shadow.ts';
 
@@ -123,8 +126,13 @@ export abstract class Rule {
     this.ledger = ledger;
   }
 
-  protected violation(sentence: string): Violation {
-    return new Violation(this.definition.id, sentence);
+  protected violation(message: Text): Violation {
+    return new Violation(this.definition.id, message);
+  }
+
+  /** Throws a violation of this rule, unless `message` is null. */
+  protected failIf(message: Text | null): void {
+    if (message !== null) throw this.violation(message);
   }
 }
 

@@ -1,3 +1,4 @@
+import { msg, ref } from '../violations/text.ts';
 import { isQuorum } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step, seconds } from './rule.ts';
 
@@ -17,9 +18,9 @@ export class ElectionSafety extends Rule implements Hooks {
     const ledger = this.ledger;
     const earlier = ledger.leaders.get(term);
     if (earlier !== undefined) {
-      const who = earlier.leader === shadow.id ? 'it' : ledger.name(earlier.leader);
+      const who = earlier.leader === shadow.id ? 'it' : ref.member(earlier.leader);
       throw this.violation(
-        `${shadow.name} became leader of term ${term}, but ${who} already became leader of term ${term} at ${seconds(earlier.at)}`,
+        msg`${shadow} became leader of term ${ref.term(term)}, but ${who} already became leader of term ${ref.term(term)} at ${seconds(earlier.at)}`,
       );
     }
     if (ledger.leaders.size > 0) this.checks += 1;
@@ -28,7 +29,7 @@ export class ElectionSafety extends Rule implements Hooks {
     if (isQuorum(configuration, holds) || ledger.strangersCounted(election).length > 0) return;
     const votes = ledger.shadows.filter((voter) => holds(voter.id)).map((voter) => voter.id);
     throw this.violation(
-      `${shadow.name} became leader of term ${term} with the durable votes of ${ledger.names(votes)} only, which is no quorum of ${ledger.describe(configuration)}${ledger.describeUntrue(election)}`,
+      msg`${shadow} became leader of term ${ref.term(term)} with the durable votes of ${ref.members(votes)} only, which is no quorum of ${ref.configuration(configuration)}${ledger.describeUntrue(election)}`,
     );
   }
 }

@@ -7,7 +7,9 @@
  * terms may have been created by others. Counted: writes of entries by a member that led before and
  * after the step.
  */
+
 import type { Persist } from 'seedraft/core';
+import { msg, ref } from '../violations/text.ts';
 import { describeEntries } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 
@@ -30,7 +32,7 @@ export class LeaderAppendOnly extends Rule implements Hooks {
     if (led && (snapshot !== null || (truncateFrom > 0 && truncateFrom <= last))) {
       const from = snapshot === null ? truncateFrom : snapshot.lastIncludedIndex;
       throw this.violation(
-        `${shadow.name}, leader of term ${term}, replaces its own log from index ${from}; it ended at ${last}`,
+        msg`${shadow}, leader of term ${ref.term(term)}, replaces its own log from index ${ref.index(from)}; it ended at ${last}`,
       );
     }
     const first = entries[0];
@@ -38,7 +40,7 @@ export class LeaderAppendOnly extends Rule implements Hooks {
     this.checks += 1;
     if (first.index !== last + 1 || first.term !== term) {
       throw this.violation(
-        `${shadow.name}, leader of term ${term}, writes ${describeEntries(entries)} into a log that ended at ${last}`,
+        msg`${shadow}, leader of term ${ref.term(term)}, writes ${describeEntries(entries)} into a log that ended at ${last}`,
       );
     }
   }

@@ -8,8 +8,10 @@
  * well, which reveals damage that the storage did not report. Counted: entries that another member
  * had appended before.
  */
+
 import type { Entry, Persist, Term } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
+import { msg, ref } from '../violations/text.ts';
 import type { Recorded } from './ledger.ts';
 import { isSameConfiguration } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
@@ -47,7 +49,7 @@ export class LogMatching extends Rule implements Hooks {
       const recorded = this.ledger.find(entry.index, entry.term);
       if (recorded === null || isSame(recorded.entry, entry)) continue;
       throw this.violation(
-        `${shadow.name} restarted with an entry at ${entry.index}@${entry.term} that differs from the one ${this.ledger.name(recorded.by)} appended there`,
+        msg`${shadow} restarted with an entry at ${ref.entry(entry.index, entry.term)} that differs from the one ${ref.member(recorded.by)} appended there`,
       );
     }
   }
@@ -58,12 +60,12 @@ export class LogMatching extends Rule implements Hooks {
     // -1: unknown, because the entry lies before the base of a snapshot.
     const isAfterSame = prevTerm < 0 || recorded.prevTerm < 0 || prevTerm === recorded.prevTerm;
     if (isSameEntry && isAfterSame) return;
-    const where = `${entry.index}@${entry.term}`;
-    const other = this.ledger.name(recorded.by);
+    const where = ref.entry(entry.index, entry.term);
+    const other = ref.member(recorded.by);
     throw this.violation(
       isSameEntry
-        ? `${shadow.name} appends ${where} after an entry of term ${prevTerm}, but in the log of ${other} it follows one of term ${recorded.prevTerm}`
-        : `${shadow.name} appends an entry at ${where} that differs from the one ${other} appended there`,
+        ? msg`${shadow} appends ${where} after an entry of term ${ref.term(prevTerm)}, but in the log of ${other} it follows one of term ${ref.term(recorded.prevTerm)}`
+        : msg`${shadow} appends an entry at ${where} that differs from the one ${other} appended there`,
     );
   }
 }

@@ -1,3 +1,4 @@
+import { msg, ref } from '../violations/text.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 
 export class LeaderCompleteness extends Rule implements Hooks {
@@ -21,7 +22,7 @@ export class LeaderCompleteness extends Rule implements Hooks {
     this.checks += 1;
     if (this.ledger.contains(shadow.claimed, index, recorded.entry.term)) return;
     throw this.violation(
-      `${shadow.name} became leader of term ${term} without entry ${index}@${recorded.entry.term}, which was committed in term ${commitTerms[index]}; its log ends at ${shadow.claimed.lastIndex}@${shadow.claimed.lastTerm}`,
+      msg`${shadow} became leader of term ${ref.term(term)} without entry ${ref.entry(index, recorded.entry.term)}, which was committed in term ${ref.term(commitTerms[index]!)}; its log ends at ${ref.entry(shadow.claimed.lastIndex, shadow.claimed.lastTerm)}`,
     );
   }
 }

@@ -6,7 +6,9 @@
  * entries, which only first commits of leaders extend. So a follower that commits too far is caught
  * before it applies. Counted: entries applied at an index that another member had applied before.
  */
+
 import type { Entry } from 'seedraft/core';
+import { msg, ref } from '../violations/text.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import { isSame } from './s03-log-matching.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -26,7 +28,7 @@ export class StateMachineSafety extends Rule implements Hooks {
     const { canonical, committed, committing } = this.ledger;
     if (committing === null && commit > committed) {
       throw this.violation(
-        `${shadow.name} takes index ${commit} as committed, but no leader has committed beyond ${committed}`,
+        msg`${shadow} takes index ${ref.index(commit)} as committed, but no leader has committed beyond ${ref.index(committed)}`,
       );
     }
     const { claimed } = shadow;
@@ -35,9 +37,9 @@ export class StateMachineSafety extends Rule implements Hooks {
       const expected = canonical[index];
       const term = claimed.termAt(index);
       if (expected === null || expected === undefined || expected.entry.term === term) continue;
-      const found = term < 0 ? 'nothing there' : `an entry of term ${term}`;
+      const found = term < 0 ? 'nothing there' : msg`an entry of term ${ref.term(term)}`;
       throw this.violation(
-        `${shadow.name} takes index ${index} as committed with ${found}, but the entry committed there is of term ${expected.entry.term}`,
+        msg`${shadow} takes index ${ref.index(index)} as committed with ${found}, but the entry committed there is of term ${ref.term(expected.entry.term)}`,
       );
     }
   }
@@ -50,12 +52,12 @@ export class StateMachineSafety extends Rule implements Hooks {
     if (expected === null) return;
     if (expected === undefined) {
       throw this.violation(
-        `${shadow.name} applied ${entry.index}@${entry.term}, which no leader has committed`,
+        msg`${shadow} applied ${ref.entry(entry.index, entry.term)}, which no leader has committed`,
       );
     }
     if (expected.entry.term === entry.term && isSame(expected.entry, entry)) return;
     throw this.violation(
-      `${shadow.name} applied ${entry.index}@${entry.term}, but the entry committed at that index is ${entry.index}@${expected.entry.term}, appended by ${this.ledger.name(expected.by)}`,
+      msg`${shadow} applied ${ref.entry(entry.index, entry.term)}, but the entry committed at that index is ${ref.entry(entry.index, expected.entry.term)}, appended by ${ref.member(expected.by)}`,
     );
   }
 }

@@ -1,3 +1,4 @@
+import { msg, ref } from '../violations/text.ts';
 import { countVoters, votersEver } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 
@@ -22,13 +23,13 @@ export class CommitIsDurable extends Rule implements Hooks {
     for (let index = from; index <= commit; index += 1) {
       if (shadow.claimed.termAt(index) >= 0 || index <= shadow.claimed.base) continue;
       throw this.violation(
-        `${shadow.name}, leader of term ${term}, commits up to ${commit} but has no entry at ${index}; its log ends at ${shadow.claimed.lastIndex}`,
+        msg`${shadow}, leader of term ${ref.term(term)}, commits up to ${ref.index(commit)} but has no entry at ${index}; its log ends at ${shadow.claimed.lastIndex}`,
       );
     }
     if (committing.durableOnQuorum) return;
     if (ledger.strangersCounted(committing).length > 0) return;
     throw this.violation(
-      `${shadow.name}, leader of term ${term}, commits ${commit}@${entryTerm}, which is durable on ${ledger.names(votersEver(configuration).filter(holds))} only: no quorum of ${ledger.describe(configuration)}${ledger.describeUntrue(committing)}`,
+      msg`${shadow}, leader of term ${ref.term(term)}, commits ${ref.entry(commit, entryTerm)}, which is durable on ${ref.members(votersEver(configuration).filter(holds))} only: no quorum of ${ref.configuration(configuration)}${ledger.describeUntrue(committing)}`,
     );
   }
 }

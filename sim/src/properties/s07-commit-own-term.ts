@@ -1,3 +1,6 @@
+import type { Index, MemberId, Term } from 'seedraft/core';
+import type { Text } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 
 export class CommitOwnTerm extends Rule implements Hooks {
@@ -15,10 +18,16 @@ export class CommitOwnTerm extends Rule implements Hooks {
     if (shadow.role !== 'leader' || shadow.term !== term) return;
     const { claimed } = shadow;
     if (claimed.termAt(shadow.commit + 1) < term) this.checks += 1;
-    const entryTerm = claimed.termAt(commit);
-    if (entryTerm === term) return;
-    throw this.violation(
-      `${shadow.name}, leader of term ${term}, advances commitIndex from ${shadow.commit} to ${commit}, an entry of term ${entryTerm}`,
-    );
+    this.failIf(commitsOlderTerm(shadow, commit, claimed.termAt(commit)));
   }
+}
+
+/** Describes a commit of an entry of another term; `leader` is the state before the commit. */
+export function commitsOlderTerm(
+  leader: { readonly id: MemberId; readonly term: Term; readonly commit: Index },
+  commit: Index,
+  entryTerm: Term,
+): Text | null {
+  if (entryTerm === leader.term) return null;
+  return msg`${ref.member(leader.id)}, leader of term ${ref.term(leader.term)}, advances commitIndex from ${leader.commit} to ${ref.index(commit)}, an entry of term ${ref.term(entryTerm)}`;
 }

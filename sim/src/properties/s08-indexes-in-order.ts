@@ -9,8 +9,11 @@
  * A member that forgets a commit applies entries twice, and one that purges entries without a
  * snapshot cannot help a follower any more. Counted: steps in which commitIndex moved.
  */
+
 import type { Compact, Entry, Index, SnapshotMetadata } from 'seedraft/core';
-import { Violation } from '../plan/observer.ts';
+import type { Part } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
@@ -39,26 +42,33 @@ export class IndexesInOrder extends Rule implements Hooks {
     if (commit !== shadow.commit) {
       this.checks += 1;
       if (commit < shadow.commit)
-        fail(shadow, `commitIndex from ${shadow.commit} back to ${commit}`);
+        fail(shadow, msg`commitIndex from ${shadow.commit} back to ${ref.index(commit)}`);
     }
     const { log, snapshot, lastApplied } = raft;
     const before = this.#lastApplied[shadow.id]!;
     if (lastApplied !== before) {
-      if (lastApplied < before) fail(shadow, `lastApplied from ${before} back to ${lastApplied}`);
-      if (lastApplied > commit) fail(shadow, `lastApplied ${lastApplied} above commit ${commit}`);
+      if (lastApplied < before)
+        fail(shadow, msg`lastApplied from ${before} back to ${ref.index(lastApplied)}`);
+      if (lastApplied > commit)
+        fail(shadow, msg`lastApplied ${lastApplied} above commit ${commit}`);
       this.#lastApplied[shadow.id] = lastApplied;
     }
     this.#checkDurable(step);
     if (step.message.type === 'Compact') this.#checkStored(step, step.message);
     const { lastIndex, firstIndex } = log;
-    if (commit > lastIndex) fail(shadow, `commitIndex ${commit} above its last index ${lastIndex}`);
+    if (commit > lastIndex)
+      fail(shadow, msg`commitIndex ${commit} above its last index ${ref.index(lastIndex)}`);
     const covered = snapshot === null ? 0 : snapshot.lastIncludedIndex;
-    if (covered > commit) fail(shadow, `a snapshot up to ${covered} above commitIndex ${commit}`);
+    if (covered > commit)
+      fail(shadow, msg`a snapshot up to ${ref.index(covered)} above commitIndex ${commit}`);
     const isOnDisk = log.storedFrom > 0 && log.storedFrom <= covered + 1;
     if (firstIndex - 1 <= covered || isOnDisk) {
       this.#firstIndex[shadow.id] = firstIndex;
     } else if (step.member.diskFaults === 'none' || firstIndex > this.#firstIndex[shadow.id]!) {
-      fail(shadow, `its log purged up to ${firstIndex - 1}, but its snapshot ends at ${covered}`);
+      fail(
+        shadow,
+        msg`its log purged up to ${ref.index(firstIndex - 1)}, but its snapshot ends at ${covered}`,
+      );
     }
   }
 
@@ -70,7 +80,10 @@ export class IndexesInOrder extends Rule implements Hooks {
     if (durableIndex >= before) return;
     const { persist } = effects;
     if (persist !== null && (persist.truncateFrom > 0 || persist.snapshot !== null)) return;
-    fail(shadow, `its durable index from ${before} back to ${durableIndex}, with the same log`);
+    fail(
+      shadow,
+      msg`its durable index from ${before} back to ${ref.index(durableIndex)}, with the same log`,
+    );
   }
 
   /**
@@ -84,21 +97,24 @@ export class IndexesInOrder extends Rule implements Hooks {
 
   onApply(shadow: MemberShadow, entry: Entry): void {
     if (entry.index !== shadow.applied + 1) {
-      fail(shadow, `applied ${entry.index} right after ${shadow.applied}`);
+      fail(shadow, msg`applied ${entry.index} right after ${shadow.applied}`);
     }
     if (entry.index > shadow.commit) {
-      fail(shadow, `applied ${entry.index} above commitIndex ${shadow.commit}`);
+      fail(shadow, msg`applied ${entry.index} above commitIndex ${shadow.commit}`);
     }
   }
 
   onSealed(shadow: MemberShadow, snapshot: SnapshotMetadata): void {
     const { lastIncludedIndex } = snapshot;
     if (lastIncludedIndex > shadow.applied) {
-      fail(shadow, `a snapshot up to ${lastIncludedIndex}, but applied only ${shadow.applied}`);
+      fail(
+        shadow,
+        msg`a snapshot up to ${ref.index(lastIncludedIndex)}, but applied only ${ref.index(shadow.applied)}`,
+      );
     }
   }
 }
 
-function fail(shadow: MemberShadow, what: string): never {
-  throw new Violation('S8', `${shadow.name} has ${what}`);
+function fail(shadow: MemberShadow, what: Part): never {
+  throw new Violation('S8', msg`${shadow} has ${what}`);
 }

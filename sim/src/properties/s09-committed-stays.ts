@@ -9,7 +9,9 @@
  * term that lacks the entry, as S4 allows. Counted: truncations and installations of snapshots at
  * members that hold committed entries.
  */
+
 import type { Index, Persist } from 'seedraft/core';
+import { msg, ref } from '../violations/text.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import { firstLost } from './shadow.ts';
 
@@ -40,10 +42,10 @@ export class CommittedStays extends Rule implements Hooks {
     if (claimed.termAt(lost) !== expected.entry.term) return;
     const how =
       snapshot === null
-        ? `truncates its log from index ${lost}`
-        : `installs a snapshot up to ${snapshot.lastIncludedIndex} and drops what follows`;
+        ? msg`truncates its log from index ${ref.index(lost)}`
+        : msg`installs a snapshot up to ${ref.index(snapshot.lastIncludedIndex)} and drops what follows`;
     throw this.violation(
-      `${shadow.name} ${how}, although its entry ${lost}@${expected.entry.term} is committed (the cluster has committed up to ${committed})`,
+      msg`${shadow} ${how}, although its entry ${ref.entry(lost, expected.entry.term)} is committed (the cluster has committed up to ${ref.index(committed)})`,
     );
   }
 
@@ -68,10 +70,10 @@ export class CommittedStays extends Rule implements Hooks {
     if (expected === null || expected?.entry.term === lastIncludedTerm) return;
     const committed =
       expected === undefined
-        ? `only ${this.ledger.committed} is committed`
-        : `${lastIncludedIndex}@${expected.entry.term} is what was committed there`;
+        ? msg`only ${ref.index(this.ledger.committed)} is committed`
+        : msg`${ref.entry(lastIncludedIndex, expected.entry.term)} is what was committed there`;
     throw this.violation(
-      `${step.shadow.name} installs a snapshot up to ${lastIncludedIndex}@${lastIncludedTerm}, but ${committed}`,
+      msg`${step.shadow} installs a snapshot up to ${ref.entry(lastIncludedIndex, lastIncludedTerm)}, but ${committed}`,
     );
   }
 }

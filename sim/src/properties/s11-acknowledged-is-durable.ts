@@ -8,7 +8,9 @@
  * disk may have been overwritten before it acknowledged anything, so it may drop them. Counted:
  * acknowledgements of new entries.
  */
+
 import type { Index, PeerMessage, Persist } from 'seedraft/core';
+import { msg, ref } from '../violations/text.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import { firstLost, type MemberShadow } from './shadow.ts';
 
@@ -57,7 +59,7 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
     const lost = firstLost(shadow.claimed, persist);
     if (lost > shadow.ackedIndex || this.#isStale(shadow, lost)) return;
     throw this.violation(
-      `${shadow.name} drops entry ${lost} in term ${term}, although it acknowledged up to ${shadow.ackedIndex} to the leader of that term`,
+      msg`${shadow} drops entry ${ref.index(lost)} in term ${ref.term(term)}, although it acknowledged up to ${ref.index(shadow.ackedIndex)} to the leader of that term`,
     );
   }
 
@@ -76,15 +78,15 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
   #checkDurable(step: Step, to: number, index: Index): void {
     const { shadow } = step;
     const { durable, claimed } = shadow;
-    const leaderName = this.ledger.name(to);
+    const leaderName = ref.member(to);
     if (shadow.repairUntil > index) {
       throw this.violation(
-        `${shadow.name} acknowledges up to ${index} to ${leaderName} while entries up to ${shadow.repairUntil}, once durable here, are still missing`,
+        msg`${shadow} acknowledges up to ${ref.index(index)} to ${leaderName} while entries up to ${ref.index(shadow.repairUntil)}, once durable here, are still missing`,
       );
     }
     if (index > durable.lastIndex || !agree(durable.termAt(index), claimed.termAt(index))) {
       throw this.violation(
-        `${shadow.name} acknowledges ${index} to ${leaderName}, but its durable log ends at ${durable.lastIndex}@${durable.lastTerm}${index > durable.lastIndex ? '' : `, with term ${durable.termAt(index)} at ${index} instead of ${claimed.termAt(index)}`}`,
+        msg`${shadow} acknowledges ${ref.index(index)} to ${leaderName}, but its durable log ends at ${ref.entry(durable.lastIndex, durable.lastTerm)}${index > durable.lastIndex ? '' : msg`, with term ${ref.term(durable.termAt(index))} at ${index} instead of ${claimed.termAt(index)}`}`,
       );
     }
     const leader = this.ledger.shadowOf(to);
@@ -93,7 +95,7 @@ export class AcknowledgedIsDurable extends Rule implements Hooks {
       if (agree(durable.termAt(index), leader.claimed.termAt(index))) return;
     }
     throw this.violation(
-      `${shadow.name} acknowledges ${index}@${durable.termAt(index)} to ${leaderName}, whose log has ${leader.claimed.termAt(index) < 0 ? 'nothing' : `term ${leader.claimed.termAt(index)}`} there`,
+      msg`${shadow} acknowledges ${ref.entry(index, durable.termAt(index))} to ${leaderName}, whose log has ${leader.claimed.termAt(index) < 0 ? 'nothing' : msg`term ${ref.term(leader.claimed.termAt(index))}`} there`,
     );
   }
 }

@@ -9,7 +9,18 @@
  * cluster would be without a leader for nothing. Counted: RequestVotes from candidates whose log
  * differs from the voter's, and TimeoutNow messages of such leaders.
  */
-import type { MemberId, PeerMessage, Persist, Term } from 'seedraft/core';
+
+import type {
+  Index,
+  MemberId,
+  PeerMessage,
+  Persist,
+  PreVote,
+  RequestVote,
+  Term,
+} from 'seedraft/core';
+import type { Text } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 
 export class UpToDateLog extends Rule implements Hooks {
@@ -35,21 +46,13 @@ export class UpToDateLog extends Rule implements Hooks {
     const heir = raft.status().transferringTo;
     if (heir === 0) return;
     throw this.violation(
-      `${shadow.name} appends ${first.index}@${first.term} after it told ${this.ledger.name(heir)}, which does not have it, to stand for election`,
+      msg`${shadow} appends ${ref.entry(first.index, first.term)} after it told ${ref.member(heir)}, which does not have it, to stand for election`,
     );
   }
 
   onSend(step: Step, message: PeerMessage): void {
     if (message.type === 'TimeoutNow') this.#onTransfer(step, message);
-    if (message.type !== 'RequestVote') return;
-    const { lastIndex, lastTerm } = step.shadow.claimed;
-    const { lastLogIndex, lastLogTerm } = message;
-    // Requests that waited until the candidate's own vote was durable may understate a log that has
-    // grown since. That costs votes, and nothing else.
-    if (lastLogTerm < lastTerm || (lastLogTerm === lastTerm && lastLogIndex <= lastIndex)) return;
-    throw this.violation(
-      `${step.shadow.name} asks for votes in term ${message.term} with a log ending at ${lastLogIndex}@${lastLogTerm}, but its log ends at ${lastIndex}@${lastTerm}`,
-    );
+    if (message.type === 'RequestVote') this.failIf(overstatesLog(message, step.shadow.claimed));
   }
 
   /**
@@ -63,7 +66,7 @@ export class UpToDateLog extends Rule implements Hooks {
     const { lastIndex, lastTerm } = shadow.claimed;
     if (this.ledger.durablyHolds(message.to, lastIndex, lastTerm)) return;
     throw this.violation(
-      `${shadow.name} hands leadership of term ${message.term} over to ${this.ledger.name(message.to)}, which does not have its last entry, ${lastIndex}@${lastTerm}`,
+      msg`${shadow} hands leadership of term ${ref.term(message.term)} over to ${ref.member(message.to)}, which does not have its last entry, ${ref.entry(lastIndex, lastTerm)}`,
     );
   }
 
@@ -77,15 +80,41 @@ export class UpToDateLog extends Rule implements Hooks {
     const decided =
       step.vote === from && step.term === term && (shadow.vote !== from || shadow.term !== term);
     if (!decided) return;
-    const candidate = this.ledger.name(from);
+    const candidate = ref.member(from);
     if (shadow.repairUntil > shadow.durable.lastIndex) {
       throw this.violation(
-        `${shadow.name} votes for ${candidate} in term ${term} while entries up to ${shadow.repairUntil}, once durable here, are still missing`,
+        msg`${shadow} votes for ${candidate} in term ${ref.term(term)} while entries up to ${ref.index(shadow.repairUntil)}, once durable here, are still missing`,
       );
     }
-    if (lastLogTerm > lastTerm || (lastLogTerm === lastTerm && lastLogIndex >= lastIndex)) return;
-    throw this.violation(
-      `${shadow.name} votes for ${candidate} in term ${term}, whose log ends at ${lastLogIndex}@${lastLogTerm}, before its own at ${lastIndex}@${lastTerm}`,
-    );
+    this.failIf(votesForOlderLog(message, shadow.claimed));
   }
+}
+
+// The predicates below are shared with explore/. Each describes a violation, or returns null.
+
+interface LogEnd {
+  readonly lastIndex: Index;
+  readonly lastTerm: Term;
+}
+
+/**
+ * A request that waited until the candidate's own vote was durable may understate a log that has
+ * grown since. That costs votes, and nothing else.
+ */
+export function overstatesLog(request: RequestVote, own: LogEnd): Text | null {
+  if (compareLogs(request, own) <= 0) return null;
+  const { from, term, lastLogIndex, lastLogTerm } = request;
+  return msg`${ref.member(from)} asks for votes in term ${ref.term(term)} with a log ending at ${ref.entry(lastLogIndex, lastLogTerm)}, but its log ends at ${ref.entry(own.lastIndex, own.lastTerm)}`;
+}
+
+/** Call it for a request that was granted. */
+export function votesForOlderLog(request: RequestVote, own: LogEnd): Text | null {
+  if (compareLogs(request, own) >= 0) return null;
+  const { from, to, term, lastLogIndex, lastLogTerm } = request;
+  return msg`${ref.member(to)} votes for ${ref.member(from)} in term ${ref.term(term)}, whose log ends at ${ref.entry(lastLogIndex, lastLogTerm)}, before its own at ${ref.entry(own.lastIndex, own.lastTerm)}`;
+}
+
+/** Positive if the candidate's log is more up to date than `own`, and negative if it is less. */
+export function compareLogs(candidate: RequestVote | PreVote, own: LogEnd): number {
+  return candidate.lastLogTerm - own.lastTerm || candidate.lastLogIndex - own.lastIndex;
 }

@@ -11,8 +11,10 @@
  * AppendEntries from the *current* leader). Counted: PreVotes and messages of older leaders
  * received, and quorum checks of leaders that had not heard from everybody.
  */
+
 import type { MemberId, PeerMessage } from 'seedraft/core';
 import { longestTimeout } from '../plan/settings.ts';
+import { msg, ref } from '../violations/text.ts';
 import type { Ledger } from './ledger.ts';
 import { isQuorum } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
@@ -88,7 +90,7 @@ export class NoDisruption extends Rule implements Hooks {
       if (effects.persist === null || isLeading) return;
     }
     throw this.violation(
-      `${shadow.name} changed its durable state on a PreVote of ${this.ledger.name(message.from)} for term ${message.term}: from term ${shadow.term} to ${term}, its vote from ${this.ledger.name(shadow.vote)} to ${this.ledger.name(vote)}`,
+      msg`${shadow} changed its durable state on a PreVote of ${ref.member(message.from)} for term ${ref.term(message.term)}: from term ${ref.term(shadow.term)} to ${ref.term(term)}, its vote from ${ref.member(shadow.vote)} to ${ref.member(vote)}`,
     );
   }
 
@@ -97,7 +99,7 @@ export class NoDisruption extends Rule implements Hooks {
     if (role !== 'pre-candidate' || term === shadow.term) return;
     if (step.message.type === 'Receive' && step.message.rpc.term >= term) return;
     throw this.violation(
-      `${shadow.name} raised its term from ${shadow.term} to ${term} while only asking for pre-votes`,
+      msg`${shadow} raised its term from ${ref.term(shadow.term)} to ${ref.term(term)} while only asking for pre-votes`,
     );
   }
 
@@ -109,7 +111,7 @@ export class NoDisruption extends Rule implements Hooks {
     // Work that was due before, such as a forwarded request, may be done in any step.
     if (before === undefined || before <= step.message.at || deadline <= before) return;
     throw this.violation(
-      `${step.shadow.name}, in term ${step.term}, puts its timer off from ${before} to ${deadline} ms of its clock because of ${message.type} of ${this.ledger.name(message.from)} in term ${message.term}`,
+      msg`${step.shadow}, in term ${ref.term(step.term)}, puts its timer off from ${before} to ${deadline} ms of its clock because of ${message.type} of ${ref.member(message.from)} in term ${ref.term(message.term)}`,
     );
   }
 
@@ -137,7 +139,7 @@ export class NoDisruption extends Rule implements Hooks {
     if (isQuorum(configuration, hears)) return;
     const heard = configuration.members.filter(({ id }) => hears(id)).map(({ id }) => id);
     throw this.violation(
-      `${step.shadow.name} still leads term ${step.term} at ${at} ms of its clock, although within ${this.#bound} ms it heard from ${this.ledger.names(heard)} only: no quorum of ${this.ledger.describe(configuration)}`,
+      msg`${step.shadow} still leads term ${ref.term(step.term)} at ${at} ms of its clock, although within ${this.#bound} ms it heard from ${ref.members(heard)} only: no quorum of ${ref.configuration(configuration)}`,
     );
   }
 

@@ -8,7 +8,10 @@
  * Together these ensure that two configurations can never decide independently, even if the change
  * is truncated. Counted: configuration entries appended by a leader that change the voters.
  */
-import type { Entry, Persist, Raft } from 'seedraft/core';
+
+import type { Entry, Index, MemberId, Persist, Raft, Term } from 'seedraft/core';
+import type { Text } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
 import { incomingVoters, isSameConfiguration, quorumsIntersect, sameVoters } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { ConfigurationAt, MemberShadow } from './shadow.ts';
@@ -30,7 +33,7 @@ export class ConfigurationSafety extends Rule implements Hooks {
     for (let i = 0; i < entries.length; i += 1) {
       const entry = entries[i]!;
       if (entry.configuration === null) continue;
-      if (previous !== undefined) this.#judge(step, previous, entry);
+      if (previous !== undefined) this.#checkChange(step, previous, entry);
       previous = { index: entry.index, term: entry.term, configuration: entry.configuration };
     }
   }
@@ -49,46 +52,63 @@ export class ConfigurationSafety extends Rule implements Hooks {
     if (latest === undefined) return;
     if (latest.index !== configurationIndex) {
       throw this.violation(
-        `${shadow.name} acts under the configuration of index ${configurationIndex}, but the latest in its log is at ${latest.index}`,
+        msg`${shadow} acts under the configuration of index ${ref.index(configurationIndex)}, but the latest in its log is at ${latest.index}`,
       );
     }
     if (isSameConfiguration(configuration, latest.configuration)) return;
-    const { ledger } = this;
     throw this.violation(
-      `${shadow.name} takes the configuration at ${latest.index} for ${ledger.describe(configuration)}, but it is ${ledger.describe(latest.configuration)}`,
+      msg`${shadow} takes the configuration at ${latest.index} for ${ref.configuration(configuration)}, but it is ${ref.configuration(latest.configuration)}`,
     );
   }
 
-  #judge(step: Step, previous: ConfigurationAt, entry: Entry): void {
+  #checkChange(step: Step, previous: ConfigurationAt, entry: Entry): void {
     const { shadow, term, commit } = step;
-    const ledger = this.ledger;
-    const next = entry.configuration;
-    if (next === null) return;
-    const who = `${shadow.name}, leader of term ${term}, appends configuration ${entry.index}@${entry.term}`;
-    if (previous.index > commit) {
-      throw this.violation(
-        `${who} while the one at ${previous.index} is uncommitted (commitIndex ${commit})`,
-      );
-    }
-    if (sameVoters(previous.configuration, next)) return;
-    this.checks += 1;
+    const next = entry.configuration!;
+    const leader = { id: shadow.id, term, commit, commitTerm: shadow.claimed.termAt(commit) };
+    if (previous.index <= commit && !sameVoters(previous.configuration, next)) this.checks += 1;
+    this.failIf(unsafeChange(leader, previous, entry));
+
+    if (step.message.type === 'ChangeMembership') return;
     const promoted = previous.configuration.members.find(
       ({ id, demoted }) => demoted && incomingVoters(next).includes(id),
     );
-    if (promoted !== undefined && step.message.type !== 'ChangeMembership') {
-      throw this.violation(
-        `${who}, which promotes ${promoted.name}, although it was demoted for good`,
-      );
-    }
-    if (!quorumsIntersect(previous.configuration, next)) {
-      throw this.violation(
-        `${who}, ${ledger.describe(next)}, which can decide without any member of a quorum of its predecessor at ${previous.index}, ${ledger.describe(previous.configuration)}`,
-      );
-    }
-    const single = previous.configuration.outgoing === null && next.outgoing === null;
-    if (!single || shadow.claimed.termAt(commit) === term || commit >= entry.index) return;
+    if (promoted === undefined) return;
     throw this.violation(
-      `${who}, a single-server change, before it committed an entry of its own term (commitIndex ${commit}, of term ${shadow.claimed.termAt(commit)})`,
+      msg`${appends(leader, entry)}, which promotes ${ref.member(promoted.id)}, although it was demoted for good`,
     );
   }
+}
+
+interface Leader {
+  readonly id: MemberId;
+  readonly term: Term;
+  readonly commit: Index;
+  /** The term of the entry at `commit`. */
+  readonly commitTerm: Term;
+}
+
+/** Describes why `entry` must not follow `previous`, or returns null. Shared with explore/. */
+export function unsafeChange(
+  leader: Leader,
+  previous: Omit<ConfigurationAt, 'term'>,
+  entry: Entry,
+): Text | null {
+  const { term, commit, commitTerm } = leader;
+  const next = entry.configuration!;
+  if (previous.index > commit) {
+    return msg`${appends(leader, entry)} while the one at ${previous.index} is uncommitted (commitIndex ${commit})`;
+  }
+
+  if (sameVoters(previous.configuration, next)) return null;
+  if (!quorumsIntersect(previous.configuration, next)) {
+    return msg`${appends(leader, entry)}, ${ref.configuration(next)}, which can decide without any member of a quorum of its predecessor at ${previous.index}, ${ref.configuration(previous.configuration)}`;
+  }
+
+  const isSingle = previous.configuration.outgoing === null && next.outgoing === null;
+  if (!isSingle || commitTerm === term || commit >= entry.index) return null;
+  return msg`${appends(leader, entry)}, a single-server change, before it committed an entry of its own term (commitIndex ${commit}, of term ${ref.term(commitTerm)})`;
+}
+
+function appends({ id, term }: Leader, entry: Entry): Text {
+  return msg`${ref.member(id)}, leader of term ${ref.term(term)}, appends configuration ${ref.entry(entry.index, entry.term)}`;
 }

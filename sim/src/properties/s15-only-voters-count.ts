@@ -11,8 +11,11 @@
  * elections in configurations that had members without a vote, and messages of members with
  * amnesia.
  */
+
 import { memberOf, type PeerMessage } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
+import type { Text } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
 import type { Decision } from './promises.ts';
 import { countVoters, isQuorum } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
@@ -40,7 +43,7 @@ export class OnlyVotersCount extends Rule implements Hooks {
   onBoot(shadow: MemberShadow, recovered: RecoveredMember): void {
     if (!shadow.wiped || shadow.hasAmnesia) return;
     throw this.violation(
-      `${shadow.name} came back as incarnation ${recovered.incarnation} although its disk was lost: it must answer under a new id`,
+      msg`${shadow} came back as incarnation ${recovered.incarnation} although its disk was lost: it must answer under a new id`,
     );
   }
 
@@ -48,14 +51,18 @@ export class OnlyVotersCount extends Rule implements Hooks {
     if (role !== 'leader' || (shadow.role === 'leader' && shadow.term === term)) return;
     const election = this.ledger.electionOf(shadow, term);
     const isWon = isQuorum(election.configuration, election.holds);
-    this.#judge(election, isWon, () => `became leader of term ${term} counting the votes of`);
+    this.#judge(
+      election,
+      isWon,
+      () => msg`became leader of term ${ref.term(term)} counting the votes of`,
+    );
   }
 
   onCommit({ shadow, commit }: Step): void {
     const { committing } = this.ledger;
     if (committing === null) return;
-    const entry = (): string => `${commit}@${shadow.claimed.termAt(commit)}`;
-    this.#judge(committing, committing.durableOnQuorum, () => `committed ${entry()} counting`);
+    const entry = (): Text => ref.entry(commit, shadow.claimed.termAt(commit));
+    this.#judge(committing, committing.durableOnQuorum, () => msg`committed ${entry()} counting`);
   }
 
   onForged(step: Step, message: PeerMessage): void {
@@ -70,9 +77,9 @@ export class OnlyVotersCount extends Rule implements Hooks {
     if (this.#forged.size === 0) return;
     const key = promise(message);
     if (key === null || !this.#forged.has(key)) return;
-    const from = this.ledger.name(message.from);
+    const from = ref.member(message.from);
     throw this.violation(
-      `${step.shadow.name} handled ${message.type} in term ${message.term} of ${from}, which lost its disk and answers under another incarnation than its id is bound to`,
+      msg`${step.shadow} handled ${message.type} in term ${ref.term(message.term)} of ${from}, which lost its disk and answers under another incarnation than its id is bound to`,
     );
   }
 
@@ -83,19 +90,19 @@ export class OnlyVotersCount extends Rule implements Hooks {
     const before = effects.persist === null ? null : this.ledger.configurationBefore;
     if (before !== null && memberOf(before, from) !== undefined) return;
     throw this.violation(
-      `${shadow.name} handled ${type} in term ${term} of ${this.ledger.name(from)}, which is not in ${this.ledger.describe(configuration)}`,
+      msg`${shadow} handled ${type} in term ${ref.term(term)} of ${ref.member(from)}, which is not in ${ref.configuration(configuration)}`,
     );
   }
 
   /** `isRight`: the voters alone are a quorum. */
-  #judge(decision: Decision, isRight: boolean, what: () => string): void {
+  #judge(decision: Decision, isRight: boolean, what: () => Text): void {
     const { ledger } = this;
     const { by, configuration } = decision;
     if (ledger.memberCount > countVoters(configuration)) this.checks += 1;
     const strangers = isRight ? [] : ledger.strangersCounted(decision);
     if (strangers.length === 0) return;
     throw this.violation(
-      `${ledger.name(by)} ${what()} ${ledger.names(strangers)}, without a vote in ${ledger.describe(configuration)}`,
+      msg`${ref.member(by)} ${what()} ${ref.members(strangers)}, without a vote in ${ref.configuration(configuration)}`,
     );
   }
 

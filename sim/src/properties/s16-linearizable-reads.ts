@@ -17,6 +17,8 @@ import type { ReadMode } from 'seedraft/replica';
 import type { ClientOperation } from '../plan/observer.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
+import { msg, ref } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 import type { Ledger } from './ledger.ts';
 import { isQuorum } from './quorum.ts';
 import { Rounds } from './rounds.ts';
@@ -28,7 +30,7 @@ export class LinearizableReads extends Rule implements Hooks {
     id: 'S16',
     name: 'Linearizable reads in true time',
     definition:
-      'A linearizable read (ReadIndex, or lease within the drift bound) is served from a state that contains every commit acknowledged to any client before the read began, a leader serves one only under the promises of a quorum or after a quorum has confirmed it, then at once, and begins a round for a read that waits and for nothing else, a follower confirms only rounds that it got in this term, and no member votes while it has promised its leader not to.',
+      'A linearizable read sees every commit that was acknowledged before it began. A leader serves it only under a lease or after a quorum has confirmed its leadership, and followers keep the promises on which a lease relies.',
     antecedent: 'reads served within two election timeouts of a leader change',
     catches: [
       'M14',
@@ -118,11 +120,11 @@ export class LinearizableReads extends Rule implements Hooks {
    * A leader counts its rounds anew after a restart, so the number of an older term may be one that
    * is yet to come.
    */
-  #checkEcho({ id, name }: MemberShadow, { term, round, to }: AppendEntriesReply): void {
+  #checkEcho({ id }: MemberShadow, { term, round, to }: AppendEntriesReply): void {
     const got = this.#got[id];
     if (round === 0 || (got?.term === term && round <= got.round)) return;
     throw this.violation(
-      `${name} confirms round ${round} of term ${term} to ${this.ledger.name(to)}, but has got no such round in this term`,
+      msg`${ref.member(id)} confirms round ${round} of term ${ref.term(term)} to ${ref.member(to)}, but has got no such round in this term`,
     );
   }
 
@@ -143,7 +145,10 @@ export class LinearizableReads extends Rule implements Hooks {
     // A leader without followers sends its rounds to nobody, until it appends a configuration.
     const isUsual = message.type === 'Tick' || effects.persist !== null;
     if (!isUsual && rounds.beginsIdly(shadow.id, term)) {
-      throw this.violation(`${shadow.name} begins a round in term ${term} that no read waits for`);
+      throw violated(
+        'S16.round',
+        msg`${shadow} begins a round in term ${ref.term(term)} that no read waits for`,
+      );
     }
     for (const { type, id, result } of effects.replies) {
       if (type !== 'ReadReply') continue;
@@ -152,7 +157,10 @@ export class LinearizableReads extends Rule implements Hooks {
     }
     while (this.#ended.length > 0) rounds.ended(shadow.id, term, this.#ended.pop()!);
     if (isAlone && step.role === 'leader' && rounds.waitsIdly(shadow.id, term, read)) {
-      throw this.violation(`${shadow.name} begins no round in term ${term} for a read that waits`);
+      throw violated(
+        'S16.round',
+        msg`${shadow} begins no round in term ${ref.term(term)} for a read that waits`,
+      );
     }
     if (this.#isAnswerNews && step.role === 'leader') this.#checkDelay(step);
   }
@@ -179,8 +187,9 @@ export class LinearizableReads extends Rule implements Hooks {
     if (read === undefined || effects.persist !== null) return;
     const { configuration } = shadow.configurations.latest!;
     if (!isQuorum(configuration, this.#rounds.confirming(shadow.id, term, read)!)) return;
-    throw this.violation(
-      `${shadow.name} lets a read wait in term ${term}, although a quorum has confirmed since it arrived that it still leads`,
+    throw violated(
+      'S16.round',
+      msg`${shadow} lets a read wait in term ${ref.term(term)}, although a quorum has confirmed since it arrived that it still leads`,
     );
   }
 
@@ -193,7 +202,7 @@ export class LinearizableReads extends Rule implements Hooks {
     const before = effects.persist === null ? null : this.ledger.configurationBefore;
     if (before !== null && isQuorum(before, confirms)) return;
     throw this.violation(
-      `${shadow.name} serves a read in term ${term}, but no quorum of ${this.ledger.describe(configuration)} has confirmed since the read arrived that it still leads`,
+      msg`${shadow} serves a read in term ${ref.term(term)}, but no quorum of ${ref.configuration(configuration)} has confirmed since the read arrived that it still leads`,
     );
   }
 
@@ -202,7 +211,7 @@ export class LinearizableReads extends Rule implements Hooks {
     const isVote = vote !== 0 && (vote !== shadow.vote || term !== shadow.term);
     if (!isVote || this.ledger.now >= until || isOrdered(message)) return;
     throw this.violation(
-      `${shadow.name} votes for ${this.ledger.name(vote)} in term ${term}, but has promised a leader to vote for nobody else until ${seconds(until)}`,
+      msg`${shadow} votes for ${ref.member(vote)} in term ${ref.term(term)}, but has promised a leader to vote for nobody else until ${seconds(until)}`,
     );
   }
 
@@ -225,7 +234,7 @@ export class LinearizableReads extends Rule implements Hooks {
     if (floor > 0 && now - leaderChangedAt <= this.#recent) this.checks += 1;
     if (appliedIndex >= floor) return;
     throw this.violation(
-      `${shadow.name} served a ${mode} read of client ${operation.client} at index ${appliedIndex}, but index ${floor} had been acknowledged to a client before the read began at ${seconds(operation.invokedAt)}`,
+      msg`${shadow} served a ${mode} ${ref.operation(operation.id, 'read')} of client ${operation.client} at index ${ref.index(appliedIndex)}, but index ${ref.index(floor)} had been acknowledged to a client before the read began at ${seconds(operation.invokedAt)}`,
     );
   }
 

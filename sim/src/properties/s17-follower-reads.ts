@@ -6,9 +6,11 @@
  * old state in spite of the proof. Counted: linearizable reads served by a member that is not the
  * leader.
  */
+
 import type { Index } from 'seedraft/core';
 import type { ReadMode } from 'seedraft/replica';
 import type { ClientOperation } from '../plan/observer.ts';
+import { msg, ref } from '../violations/text.ts';
 import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
@@ -33,12 +35,12 @@ export class FollowerReads extends Rule implements Hooks {
     if (shadow.role !== 'leader') this.checks += 1;
     if (appliedIndex < readIndex) {
       throw this.violation(
-        `${shadow.name} served a ${mode} read having applied only ${appliedIndex} of read index ${readIndex}`,
+        msg`${shadow} served a ${mode} read having applied only ${ref.index(appliedIndex)} of read index ${ref.index(readIndex)}`,
       );
     }
     if (readIndex > this.ledger.committed) {
       throw this.violation(
-        `${shadow.name} served a ${mode} read at read index ${readIndex}, but only ${this.ledger.committed} is committed`,
+        msg`${shadow} served a ${mode} read at read index ${ref.index(readIndex)}, but only ${ref.index(this.ledger.committed)} is committed`,
       );
     }
   }

@@ -8,8 +8,10 @@
  * cluster time never runs ahead of true time by more than clocks may drift. Counted: duplicates
  * answered and expired sessions refused.
  */
-import type { Entry, Index } from 'seedraft/core';
+
+import type { Entry, Index, MemberId } from 'seedraft/core';
 import { clocksKeepBound } from '../plan/settings.ts';
+import { msg, ref } from '../violations/text.ts';
 import { put, type SessionOutcome } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -30,7 +32,7 @@ export class ExactlyOnce extends Rule implements Hooks {
   /** Index at which a command was executed, by session and sequence. */
   readonly #executed = new Map<number, Map<number, Index>>();
   /** Results by index, as first reported. */
-  readonly #results: ({ readonly result: unknown; readonly by: string } | undefined)[] = [];
+  readonly #results: ({ readonly result: unknown; readonly by: MemberId } | undefined)[] = [];
 
   onSession(
     shadow: MemberShadow,
@@ -56,17 +58,17 @@ export class ExactlyOnce extends Rule implements Hooks {
     if (known !== undefined) {
       if (isEqual(known.result, result)) return;
       throw this.violation(
-        `${shadow.name} got another result than ${known.by} for the command at index ${index}`,
+        msg`${shadow} got another result than ${ref.member(known.by)} for the command at index ${ref.index(index)}`,
       );
     }
-    put(this.#results, index, { result, by: shadow.name });
+    put(this.#results, index, { result, by: shadow.id });
     const outcome = this.ledger.sessions[index];
     if (outcome === undefined || outcome.kind !== 'duplicate') return;
     const executed = this.#executed.get(outcome.sessionId)?.get(outcome.sequence) ?? 0;
     const first = this.#results[executed];
     if (first === undefined || isEqual(first.result, result)) return;
     throw this.violation(
-      `${shadow.name} answered the duplicate at index ${index} (session ${outcome.sessionId}, sequence ${outcome.sequence}) with another result than its execution at index ${executed} had`,
+      msg`${shadow} answered the duplicate at index ${ref.index(index)} (${ref.command(outcome.sessionId, outcome.sequence)}) with another result than its execution at index ${ref.index(executed)} had`,
     );
   }
 
@@ -82,7 +84,7 @@ export class ExactlyOnce extends Rule implements Hooks {
     const elapsed = now / 1000;
     if (shown <= elapsed * (1 + plan.raft.clockDriftBound) + ROUNDING) return;
     throw this.violation(
-      `${shadow.name} takes the time for ${shown} ms, but only ${Math.round(elapsed)} ms have passed since the cluster began: what expires does so too early`,
+      msg`${shadow} takes the time for ${shown} ms, but only ${Math.round(elapsed)} ms have passed since the cluster began: what expires does so too early`,
     );
   }
 
@@ -100,7 +102,7 @@ export class ExactlyOnce extends Rule implements Hooks {
       return true;
     }
     throw this.violation(
-      `${shadow.name} takes the command at index ${index} as ${kind} (session ${sessionId}, sequence ${sequence}), but ${this.ledger.name(known.by)} took it as ${known.kind} (session ${known.sessionId}, sequence ${known.sequence})`,
+      msg`${shadow} takes the command at index ${ref.index(index)} as ${kind} (${ref.command(sessionId, sequence)}), but ${ref.member(known.by)} took it as ${known.kind} (${ref.command(known.sessionId, known.sequence)})`,
     );
   }
 
@@ -109,7 +111,7 @@ export class ExactlyOnce extends Rule implements Hooks {
     const executed = bySequence.get(sequence);
     if (executed !== undefined) {
       throw this.violation(
-        `${shadow.name} executed session ${sessionId}, sequence ${sequence} at index ${index}, but it had been executed at index ${executed}`,
+        msg`${shadow} executed ${ref.command(sessionId, sequence)} at index ${ref.index(index)}, but it had been executed at index ${ref.index(executed)}`,
       );
     }
     bySequence.set(sequence, index);
@@ -119,7 +121,7 @@ export class ExactlyOnce extends Rule implements Hooks {
   #onDuplicate(shadow: MemberShadow, sessionId: number, sequence: number, index: Index): void {
     if (this.#executed.get(sessionId)?.has(sequence) === true) return;
     throw this.violation(
-      `${shadow.name} took index ${index} (session ${sessionId}, sequence ${sequence}) as a duplicate, but it was never executed`,
+      msg`${shadow} took index ${ref.index(index)} (${ref.command(sessionId, sequence)}) as a duplicate, but it was never executed`,
     );
   }
 
@@ -130,7 +132,7 @@ export class ExactlyOnce extends Rule implements Hooks {
     expired.set(sessionId, known);
     if (known === index) return;
     throw this.violation(
-      `${shadow.name} let session ${sessionId} expire at index ${index}, but elsewhere it expired at index ${known}`,
+      msg`${shadow} let session ${sessionId} expire at index ${ref.index(index)}, but elsewhere it expired at index ${ref.index(known)}`,
     );
   }
 }

@@ -7,9 +7,11 @@
  * Anything missing in a snapshot (sessions, cluster time, a version that was not frozen) shows when
  * it is restored. Counted: restores whose index another member had reached entry by entry.
  */
+
 import type { Persist, SnapshotMetadata } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
 import type { Digest } from '../plan/observer.ts';
+import { msg, ref } from '../violations/text.ts';
 import { isSameConfiguration, sameVoters } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -32,7 +34,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     this.checks += 1;
     if (expected.digest.hi === digest.hi && expected.digest.lo === digest.lo) return;
     throw this.violation(
-      `${shadow.name} restored a snapshot up to ${lastIncludedIndex}@${lastIncludedTerm} into another state than ${this.ledger.name(expected.by)} had after applying ${lastIncludedIndex}`,
+      msg`${shadow} restored a snapshot up to ${ref.entry(lastIncludedIndex, lastIncludedTerm)} into another state than ${ref.member(expected.by)} had after applying ${ref.index(lastIncludedIndex)}`,
     );
   }
 
@@ -59,10 +61,10 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     const { lastIncludedIndex, configurationIndex, configuration } = snapshot;
     const inForce = this.ledger.configurationAt(lastIncludedIndex);
     if (inForce === undefined) return;
-    const has = `${shadow.name} has a snapshot up to ${lastIncludedIndex} with the configuration`;
+    const has = msg`${shadow} has a snapshot up to ${ref.index(lastIncludedIndex)} with the configuration`;
     if (inForce.index !== configurationIndex) {
       throw this.violation(
-        `${has} of index ${configurationIndex}, but that of ${inForce.index} was in force there`,
+        msg`${has} of index ${ref.index(configurationIndex)}, but that of ${inForce.index} was in force there`,
       );
     }
     // Members know different incarnations of each other in the configuration that they were founded
@@ -70,7 +72,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     const isSame = inForce.index === 0 ? sameVoters : isSameConfiguration;
     if (isSame(configuration, inForce.configuration)) return;
     throw this.violation(
-      `${has} ${this.ledger.describe(configuration)}, but the one in force there, of index ${inForce.index}, is ${this.ledger.describe(inForce.configuration)}`,
+      msg`${has} ${ref.configuration(configuration)}, but the one in force there, of index ${ref.index(inForce.index)}, is ${ref.configuration(inForce.configuration)}`,
     );
   }
 
@@ -83,7 +85,7 @@ export class SnapshotEqualsReplay extends Rule implements Hooks {
     }
     if (known.checksum === checksum && known.size === size) return;
     throw this.violation(
-      `${shadow.name} has a snapshot named ${id} of ${size} bytes, but the one first given that name has ${known.size} bytes or other content`,
+      msg`${shadow} has a snapshot named ${id} of ${size} bytes, but the one first given that name has ${known.size} bytes or other content`,
     );
   }
 }

@@ -7,9 +7,11 @@
  * replay gives another state. Half of the members have watchers, which must hear the same changes
  * and change nothing. Counted: entries applied whose resulting state is known from another member.
  */
+
 import type { Entry, Index } from 'seedraft/core';
 import type { KvChange } from 'seedraft/kv';
 import type { Digest } from '../plan/observer.ts';
+import { msg, ref } from '../violations/text.ts';
 import { put } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition } from './rule.ts';
 import { isEqual } from './s18-exactly-once.ts';
@@ -51,9 +53,9 @@ export class EqualStates extends Rule implements Hooks {
     if (expected === undefined) return;
     if (expected.by !== shadow.id) this.checks += 1;
     if (expected.digest.hi === digest.hi && expected.digest.lo === digest.lo) return;
-    const who = expected.by === shadow.id ? 'it had before' : this.ledger.name(expected.by);
+    const who = expected.by === shadow.id ? 'it had before' : ref.member(expected.by);
     throw this.violation(
-      `after applying ${entry.index}@${entry.term} ${shadow.name} is in another state than ${who}`,
+      msg`after applying ${ref.entry(entry.index, entry.term)} ${shadow} is in another state than ${who}`,
     );
   }
 
@@ -78,7 +80,7 @@ export class EqualStates extends Rule implements Hooks {
     if (known === undefined) put(this.#changes, index, changes);
     else if (!isEqual(known, changes)) {
       throw this.violation(
-        `${shadow.name} tells watchers of other changes at index ${index} than another member did`,
+        msg`${shadow} tells watchers of other changes at index ${ref.index(index)} than another member did`,
       );
     }
   }

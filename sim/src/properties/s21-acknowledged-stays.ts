@@ -7,8 +7,12 @@
  * This end-to-end rule needs no theory of Raft, and fails whenever an acknowledged write is lost.
  * Counted: writes acknowledged.
  */
+
 import type { Index } from 'seedraft/core';
-import { type ClientOperation, Violation } from '../plan/observer.ts';
+import type { ClientOperation } from '../plan/observer.ts';
+import type { Text } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import { isQuorum } from './quorum.ts';
 import { type Hooks, Rule, type RuleDefinition, seconds } from './rule.ts';
 
@@ -30,7 +34,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
     const ledger = this.ledger;
     const index = operation.told;
     if (index > ledger.committed) {
-      fail(operation, `but only ${ledger.committed} is committed`);
+      fail(operation, msg`but only ${ref.index(ledger.committed)} is committed`);
     }
     const { sessionId, sequence } = operation;
     const outcome = ledger.sessions[index];
@@ -38,7 +42,7 @@ export class AcknowledgedStays extends Rule implements Hooks {
       if (outcome.sessionId !== sessionId || outcome.sequence !== sequence) {
         fail(
           operation,
-          `but that entry is of session ${outcome.sessionId}, sequence ${outcome.sequence}, not of session ${sessionId}, sequence ${sequence}`,
+          msg`but that entry is of ${ref.command(outcome.sessionId, outcome.sequence)}, not of ${ref.command(sessionId, sequence)}`,
         );
       }
     }
@@ -60,29 +64,29 @@ export class AcknowledgedStays extends Rule implements Hooks {
       const holders = ledger.shadows.filter(({ id }) => holds(id)).map(({ id }) => id);
       fail(
         operation,
-        `but at the end ${index}@${term} is durable on ${ledger.names(holders)} only: no quorum of ${ledger.describe(configuration)}`,
+        msg`but at the end ${ref.entry(index, term)} is durable on ${ref.members(holders)} only: no quorum of ${ref.configuration(configuration)}`,
       );
     }
     // Disks that were lost since did hold it, but cannot restore it.
     if (!configuration.members.some(({ id }) => ledger.stillHolds(id, index, term))) {
       fail(
         operation,
-        `but at the end no disk that is left in ${ledger.describe(configuration)} holds ${index}@${term}`,
+        msg`but at the end no disk that is left in ${ref.configuration(configuration)} holds ${ref.entry(index, term)}`,
       );
     }
     const without = (id: number) => ledger.mayVoteWithout(id, index, term);
     if (isQuorum(configuration, without)) {
       fail(
         operation,
-        `but at the end a quorum of ${ledger.describe(configuration)} could elect a leader without ${index}@${term}`,
+        msg`but at the end a quorum of ${ref.configuration(configuration)} could elect a leader without ${ref.entry(index, term)}`,
       );
     }
   }
 }
 
-function fail(operation: ClientOperation, what: string): never {
+function fail(operation: ClientOperation, what: Text): never {
   throw new Violation(
     'S21',
-    `client ${operation.client} was told at ${seconds(operation.completedAt)} that its ${operation.f} is at index ${operation.told}, ${what}`,
+    msg`client ${operation.client} was told at ${seconds(operation.completedAt)} that its ${ref.operation(operation.id, operation.f)} is at index ${ref.index(operation.told)}, ${what}`,
   );
 }

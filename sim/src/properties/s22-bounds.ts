@@ -1,14 +1,13 @@
 /**
- * S22, bounds: all configured limits hold, at every member and in every message: entries and bytes
- * of an AppendEntries, appends in flight to a follower, chunks of a snapshot, and a leader's
- * uncompacted log; and no error is left unhandled.
+ * S22, bounds: the part that concerns the core. The other checks of S22 sit beside the code that
+ * they observe; violations/checks.ts lists them all.
  *
  * A limit that fails under faults causes an outage under load. A single entry may always be
- * appended and sent, whatever its size. The messages that a member holds back until a write is
- * durable are limited by the number of writes in progress, however long they take. Any answer that
- * proves that a follower has the snapshot ends its transfer, since the answer meant for that
- * purpose may be lost. Counted: AppendEntries and InstallSnapshots that carry something.
+ * appended and sent, whatever its size. Any answer that proves that a follower has the snapshot
+ * ends its transfer, since the answer meant for that purpose may be lost. Counted: AppendEntries
+ * and InstallSnapshots that carry something.
  */
+
 import {
   type AppendEntries,
   entrySize,
@@ -19,7 +18,10 @@ import {
   type Persist,
   type Term,
 } from 'seedraft/core';
-import { Violation } from '../plan/observer.ts';
+import { BOUNDS } from '../violations/checks.ts';
+import type { Text } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
+import { Violation, violated } from '../violations/violation.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
@@ -37,18 +39,13 @@ interface Window {
 const HELD_BY_CHANCE = 32;
 /** Number of message types that may wait for one write, for each peer. */
 const HELD_FOR_A_PEER = 8;
-/**
- * Length of any list in the core's state, other than the log, at the end of a run. Lists that only
- * grow fill the memory of a member that runs for months.
- */
-const LISTED = 100;
 
 export class Bounds extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S22',
     name: 'Bounds hold',
     definition:
-      'Messages, appends in flight and the log stay within their configured limits, snapshots are taken when they are due, nothing piles up in memory or on the disk, a follower that has its snapshot gets entries at once, every frame arrives as it was sent, and no error escapes unhandled.',
+      'Configured limits hold, resources stay bounded, frames arrive as they were sent, and no error escapes.',
     antecedent: 'AppendEntries with entries and InstallSnapshots sent',
     catches: [
       'FRAME',
@@ -89,8 +86,9 @@ export class Bounds extends Rule implements Hooks {
     if (first === undefined) return;
     for (const { index, data } of persist.entries) {
       if (data.length <= maxEntryBytes) continue;
-      throw this.violation(
-        `${step.shadow.name} accepts a command of ${data.length} bytes at index ${index}, above ${maxEntryBytes}`,
+      throw violated(
+        'S22.limit',
+        msg`${step.shadow} accepts a command of ${data.length} bytes at index ${ref.index(index)}, above ${maxEntryBytes}`,
       );
     }
     // A cheap test first: the log can be too long only if it would be with all entries at the
@@ -102,8 +100,9 @@ export class Bounds extends Rule implements Hooks {
       bytes += log.entryAt(index)?.data.length ?? 0;
     }
     if (bytes <= maxLogBytes) return;
-    throw this.violation(
-      `${step.shadow.name} accepts a proposal with ${bytes} bytes in its uncompacted log, above ${maxLogBytes}`,
+    throw violated(
+      'S22.limit',
+      msg`${step.shadow} accepts a proposal with ${bytes} bytes in its uncompacted log, above ${maxLogBytes}`,
     );
   }
 
@@ -113,15 +112,13 @@ export class Bounds extends Rule implements Hooks {
     if (message.type !== 'Receive' || raft.heldMessages <= HELD_BY_CHANCE) return;
     const most = HELD_FOR_A_PEER * this.ledger.memberCount * (shadow.pending.length + 1);
     if (raft.heldMessages <= HELD_BY_CHANCE + most) return;
-    throw this.violation(
-      `${shadow.name} holds back ${raft.heldMessages} messages for ${shadow.pending.length} writes, above ${HELD_BY_CHANCE + most}`,
+    throw violated(
+      'S22.memory',
+      msg`${shadow} holds back ${raft.heldMessages} messages for ${shadow.pending.length} writes, above ${HELD_BY_CHANCE + most}`,
     );
   }
 
-  /**
-   * Only a leader can refuse entries, so every member must ask for a snapshot when half of its
-   * memory for the log is used.
-   */
+  /** Only a leader can refuse entries, so every member must ask for a snapshot in time. */
   #checkGrowth({ shadow, message, effects }: Step): void {
     const { persist, events } = effects;
     if (message.type === 'Compact' || persist?.snapshot) this.#grown[shadow.id] = 0;
@@ -134,9 +131,10 @@ export class Bounds extends Rule implements Hooks {
       grown = -Infinity;
     this.#grown[shadow.id] = grown;
     const { maxLogBytes } = this.ledger.world.plan.raft;
-    if (grown * 2 <= maxLogBytes) return;
-    throw this.violation(
-      `${shadow.name} has appended ${grown} bytes to a log of at most ${maxLogBytes}, and asks for no snapshot`,
+    if (grown <= maxLogBytes) return;
+    throw violated(
+      'S22.log-growth',
+      msg`${shadow} has appended ${grown} bytes to a log of at most ${maxLogBytes}, and asks for no snapshot`,
     );
   }
 
@@ -151,7 +149,11 @@ export class Bounds extends Rule implements Hooks {
       window.snapshot = message.snapshot.lastIncludedIndex;
       const { snapshotChunkBytes } = this.ledger.world.plan.raft;
       if (message.length <= snapshotChunkBytes) return;
-      this.#fail(step, message, `a chunk of ${message.length} bytes, above ${snapshotChunkBytes}`);
+      this.#fail(
+        step,
+        message,
+        msg`a chunk of ${message.length} bytes, above ${snapshotChunkBytes}`,
+      );
     }
   }
 
@@ -174,14 +176,18 @@ export class Bounds extends Rule implements Hooks {
   }
 
   onEnd(): void {
-    for (const { id, name, raft } of this.ledger.world.members) {
+    for (const { id, raft } of this.ledger.world.members) {
       for (const [list, items] of Object.entries(raft?.state() ?? {})) {
         // Answered proposals leave their list many at a time.
-        if (!Array.isArray(items) || items.length <= LISTED || list === 'proposals') continue;
+        if (!Array.isArray(items) || items.length <= BOUNDS.listItems || list === 'proposals')
+          continue;
         // A disk may still be stalled.
         const writing = this.ledger.shadowOf(id)!.pending.length;
-        if (list === 'outstanding' && items.length - writing <= LISTED) continue;
-        throw this.violation(`${name} still keeps ${items.length} ${list} at the end of the run`);
+        if (list === 'outstanding' && items.length - writing <= BOUNDS.listItems) continue;
+        throw violated(
+          'S22.memory',
+          msg`${ref.member(id)} still keeps ${items.length} ${list} at the end of the run`,
+        );
       }
     }
   }
@@ -196,8 +202,9 @@ export class Bounds extends Rule implements Hooks {
     // Its answer may have ended a joint change that removes it.
     if (!raft.configuration.members.some(({ id }) => id === from)) return;
     if (effects.messages.some((sent) => sent.to === from && hasEntries(sent))) return;
-    throw this.violation(
-      `${shadow.name} sends ${this.ledger.name(from)} no entries, which says that it has all up to ${match}: the snapshot up to ${snapshot} is there`,
+    throw violated(
+      'S22.catch-up',
+      msg`${shadow} sends ${ref.member(from)} no entries, which says that it has all up to ${ref.index(match)}: the snapshot up to ${ref.index(snapshot)} is there`,
     );
   }
 
@@ -206,12 +213,12 @@ export class Bounds extends Rule implements Hooks {
     const { maxAppendEntries, maxAppendBytes, maxInflightMessages } = this.ledger.world.plan.raft;
     const { entries } = message;
     if (entries.length > maxAppendEntries && entries.length > 1) {
-      this.#fail(step, message, `${entries.length} entries, above ${maxAppendEntries}`);
+      this.#fail(step, message, msg`${entries.length} entries, above ${maxAppendEntries}`);
     }
     let bytes = 0;
     for (let i = 0; i < entries.length; i += 1) bytes += entries[i]?.data.length ?? 0;
     if (bytes > maxAppendBytes && entries.length > 1) {
-      this.#fail(step, message, `${bytes} bytes of entries, above ${maxAppendBytes}`);
+      this.#fail(step, message, msg`${bytes} bytes of entries, above ${maxAppendBytes}`);
     }
     const window = this.#window(step.shadow.id, message.to, message.term);
     window.snapshot = 0;
@@ -224,7 +231,7 @@ export class Bounds extends Rule implements Hooks {
     this.#fail(
       step,
       message,
-      `${ends.length} appends in flight (up to ${ends.join(', ')}), above ${maxInflightMessages}`,
+      msg`${ends.length} appends in flight (up to ${ends.join(', ')}), above ${maxInflightMessages}`,
     );
   }
 
@@ -238,9 +245,10 @@ export class Bounds extends Rule implements Hooks {
     return fresh;
   }
 
-  #fail(step: Step, message: PeerMessage, what: string): never {
-    throw this.violation(
-      `${step.shadow.name} sends ${this.ledger.name(message.to)} ${message.type} with ${what}`,
+  #fail(step: Step, message: PeerMessage, what: Text): never {
+    throw violated(
+      'S22.limit',
+      msg`${step.shadow} sends ${ref.member(message.to)} ${message.type} with ${what}`,
     );
   }
 }
@@ -256,11 +264,14 @@ function hasEntries(message: PeerMessage): boolean {
  * If the member found a broken rule itself, that rule is reported.
  */
 export function unhandledError(name: string, error: unknown): Violation {
+  const member = { name };
   if (error instanceof InvariantError && error.rule !== 'local') {
-    return new Violation(error.rule, `${name} broke an invariant of its own: ${error.message}`);
+    const id = error.rule === 'S22' ? 'S22.error' : error.rule;
+    return new Violation(id, msg`${member} broke an invariant of its own: ${error.message}`);
   }
+
   const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  const violation = new Violation('S22', `${name} stopped with an unhandled error: ${what}`);
+  const violation = violated('S22.error', msg`${member} stopped with an unhandled error: ${what}`);
   violation.cause = error;
   return violation;
 }

@@ -4,11 +4,12 @@
  *
  * A client that receives `rejected` sends its command to another member, and without a session it
  * runs twice if it was appended after all. An operator who is told that a change of members or a
- * transfer of leadership is complete stops a machine. raft/operators.ts checks answers about the
- * level. A client without an answer waits, although another member could answer. Counted: refusals
- * of forwarded commands, transfers that succeeded, and changes of members that were answered as
- * done.
+ * transfer of leadership is complete stops a machine. The checks of S23 outside the core are listed
+ * in violations/checks.ts. A client without an answer waits, although another member could answer.
+ * Counted: refusals of forwarded commands, transfers that succeeded, and changes of members that
+ * were answered as done.
  */
+
 import {
   type ChangeMembership,
   type Configuration,
@@ -23,6 +24,9 @@ import {
   type TimeoutNowReply,
 } from 'seedraft/core';
 import { longestTimeout } from '../plan/settings.ts';
+import { BOUNDS } from '../violations/checks.ts';
+import { msg, ref } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 import type { Ledger } from './ledger.ts';
 import { type Hooks, isRefused, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -35,7 +39,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
     id: 'S23',
     name: 'Answers are true',
     definition:
-      "A forwarded command is appended once, or not at all if it was rejected, a member to which leadership was transferred leads, a change of members does what was asked and is answered once its last configuration is committed, a valid change or transfer is not refused as impossible, and an impossible change is refused, the feature level is not answered as raised while a member holds it back, a malformed request is refused, a small command is not refused as too large, no read waits for another member for longer than two election timeouts, no request waits at a member that knows no leader, and a client's watch hears every change after its first event.",
+      'Every answer agrees with what the cluster did, and no request waits without a reason.',
     antecedent:
       'forwarded commands rejected, transfers of leadership and changes of members answered as done',
     catches: [
@@ -60,7 +64,7 @@ export class AnswersAreTrue extends Rule implements Hooks {
 
   constructor(ledger: Ledger) {
     super(ledger);
-    this.#patience = 2 * longestTimeout(ledger.world.plan);
+    this.#patience = BOUNDS.readTimeouts * longestTimeout(ledger.world.plan);
   }
 
   onPersist(step: Step, { entries }: Persist): void {
@@ -74,14 +78,16 @@ export class AnswersAreTrue extends Rule implements Hooks {
     const { from, id } = message.rpc;
     if (role !== 'leader' || !entries.some(({ kind }) => kind === 'command')) return;
     if (this.#appended.has(`${from}:${id}`)) {
-      throw this.violation(
-        `${shadow.name} appends request ${id} of ${this.ledger.name(from)} a second time`,
+      throw violated(
+        'S23.forward',
+        msg`${shadow} appends request ${id} of ${ref.member(from)} a second time`,
       );
     }
     this.#appended.add(`${from}:${id}`);
     if (!this.#rejected.has(`${from}:${id}`)) return;
-    throw this.violation(
-      `${shadow.name} appends request ${id} of ${this.ledger.name(from)}, which had been told that it was rejected`,
+    throw violated(
+      'S23.forward',
+      msg`${shadow} appends request ${id} of ${ref.member(from)}, which had been told that it was rejected`,
     );
   }
 
@@ -93,8 +99,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
     const { to, id } = message;
     this.#rejected.add(`${to}:${id}`);
     if (!this.#appended.has(`${to}:${id}`)) return;
-    throw this.violation(
-      `${shadow.name} tells ${this.ledger.name(to)} that request ${id} was rejected (${message.outcome.code}), but it had been appended`,
+    throw violated(
+      'S23.forward',
+      msg`${shadow} tells ${ref.member(to)} that request ${id} was rejected (${message.outcome.code}), but it had been appended`,
     );
   }
 
@@ -112,8 +119,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
       NOT_READY: true,
     };
     if (holds[reason]) return;
-    throw this.violation(
-      `${shadow.name} refuses to take over from ${this.ledger.name(to)}, and its reason (${reason}) does not hold`,
+    throw violated(
+      'S23.transfer',
+      msg`${shadow} refuses to take over from ${ref.member(to)}, and its reason (${reason}) does not hold`,
     );
   }
 
@@ -122,8 +130,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
     // A configuration that was appended in this step is not the one to which the change would have
     // applied.
     if (effects.persist !== null || rolesAfter(raft.configuration, change) === null) return;
-    throw this.violation(
-      `${shadow.name} refuses a change of members with ${code}, but it is valid in ${this.ledger.describe(raft.configuration)}: ${described(change)}`,
+    throw violated(
+      'S23.change',
+      msg`${shadow} refuses a change of members with ${code}, but it is valid in ${ref.configuration(raft.configuration)}: ${described(change)}`,
     );
   }
 
@@ -132,8 +141,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
     if (before === undefined || change.changes.length === 0) return;
     const roles = rolesAfter(before, change);
     if (roles === null) {
-      throw this.violation(
-        `${shadow.name} accepts a change of members that is impossible in ${this.ledger.describe(before)}: ${described(change)}`,
+      throw violated(
+        'S23.change',
+        msg`${shadow} accepts a change of members that is impossible in ${ref.configuration(before)}: ${described(change)}`,
       );
     }
     const staying = next.members.filter(({ role }) => role !== 'leaving');
@@ -141,8 +151,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
       for (const member of staying) this.#checkFields(shadow, member, before, change);
       return;
     }
-    throw this.violation(
-      `${shadow.name} turns ${this.ledger.describe(before)} into ${this.ledger.describe(next)}, but was asked for ${described(change)}`,
+    throw violated(
+      'S23.change',
+      msg`${shadow} turns ${ref.configuration(before)} into ${ref.configuration(next)}, but was asked for ${described(change)}`,
     );
   }
 
@@ -152,8 +163,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
     const asked = [...before.members, ...named].findLast(({ id }) => id === has.id)!;
     const field = FIELDS.find((name) => has[name] !== asked[name]);
     if (field === undefined) return;
-    throw this.violation(
-      `${shadow.name} gives ${this.ledger.name(has.id)} the ${field} "${has[field]}" instead of "${asked[field]}", asked for ${described(change)}`,
+    throw violated(
+      'S23.change',
+      msg`${shadow} gives ${ref.member(has.id)} the ${field} "${has[field]}" instead of "${asked[field]}", asked for ${described(change)}`,
     );
   }
 
@@ -163,8 +175,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
     const voters = incomingVoters(configuration);
     const heard = followers.find(({ id, silentFor }) => silentFor === 0 && voters.includes(id));
     if (heard === undefined) return;
-    throw this.violation(
-      `${shadow.name} finds no successor, but has just heard from ${this.ledger.name(heard.id)}`,
+    throw violated(
+      'S23.transfer',
+      msg`${shadow} finds no successor, but has just heard from ${ref.member(heard.id)}`,
     );
   }
 
@@ -188,8 +201,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
   #checkPatience({ shadow, raft }: Step, now: number): void {
     for (const [id, askedAt] of this.#reads.get(raft) ?? []) {
       if (now - askedAt <= this.#patience) return;
-      throw this.violation(
-        `${shadow.name} has left read ${id} without an answer for ${now - askedAt} ms, above ${this.#patience}`,
+      throw violated(
+        'S23.read-timeout',
+        msg`${shadow} has left read ${id} without an answer for ${now - askedAt} ms, above ${this.#patience}`,
       );
     }
   }
@@ -215,8 +229,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
       this.checks += 1;
       const { configuration } = entry;
       if (configuration?.outgoing == null || !configuration.autoLeave) return;
-      throw this.violation(
-        `${step.shadow.name} answers a change of members as done at index ${result.index}, but that configuration is joint: ${this.ledger.describe(configuration)}`,
+      throw violated(
+        'S23.change',
+        msg`${step.shadow} answers a change of members as done at index ${ref.index(result.index)}, but that configuration is joint: ${ref.configuration(configuration)}`,
       );
     }
   }
@@ -225,8 +240,9 @@ export class AnswersAreTrue extends Rule implements Hooks {
     this.checks += 1;
     const isItself = to === shadow.id && role === 'leader';
     if (isItself || this.ledger.leaders.get(term)?.leader === to) return;
-    throw this.violation(
-      `${shadow.name} says that leadership was transferred to ${this.ledger.name(to)}, which does not lead in term ${term}`,
+    throw violated(
+      'S23.transfer',
+      msg`${shadow} says that leadership was transferred to ${ref.member(to)}, which does not lead in term ${ref.term(term)}`,
     );
   }
 }

@@ -12,9 +12,11 @@
  * change of leader loses at most the second that the manual allows, and the time without a leader.
  * Counted: entries that were written only to advance the time.
  */
+
 import type { Entry, Raft, Reply } from 'seedraft/core';
 import { CLOSE_SESSION, decodeEnvelope, OPEN_SESSION, TICK } from 'seedraft/replica';
 import { clocksKeepBound, longestTimeout } from '../plan/settings.ts';
+import { msg, ref } from '../violations/text.ts';
 import type { Ledger } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -127,8 +129,7 @@ export class ExpiredGoes extends Rule implements Hooks {
     const passed = (last.silence * (1 - clockDriftBound)) / (1 + clockDriftBound);
     if (time - last.time >= passed - LOST_AT_CHANGE - this.#patience) return;
     throw this.violation(
-      `cluster time advances by ${time - last.time} ms from index ${last.index} to index ${index}, ` +
-        `although a leader worked for ${last.silence} ms in between: what expires does so too late`,
+      msg`cluster time advances by ${time - last.time} ms from index ${ref.index(last.index)} to index ${ref.index(index)}, although a leader worked for ${last.silence} ms in between: what expires does so too late`,
     );
   }
 
@@ -142,8 +143,7 @@ export class ExpiredGoes extends Rule implements Hooks {
     // Clocks are read in whole milliseconds.
     else if (pace.ahead - ahead > 1.01) {
       throw this.violation(
-        `cluster time loses ${Math.round(pace.ahead - ahead)} ms from index ${pace.index} to index ${index}, ` +
-          'under one leader: what expires does so too late',
+        msg`cluster time loses ${Math.round(pace.ahead - ahead)} ms from index ${ref.index(pace.index)} to index ${ref.index(index)}, under one leader: what expires does so too late`,
       );
     }
   }
@@ -155,7 +155,7 @@ export class ExpiredGoes extends Rule implements Hooks {
       if (id > silence.index) continue;
       if (time <= deadline + this.#patience || raft.status().transferringTo !== 0) continue;
       throw this.violation(
-        `${shadow.name} has led for ${now - silence.since} ms without writing, although session ${id} expired ${time - deadline} ms ago and is still there`,
+        msg`${shadow} has led for ${now - silence.since} ms without writing, although session ${id} expired ${time - deadline} ms ago and is still there`,
       );
     }
   }

@@ -7,9 +7,13 @@
  * Otherwise two members keep their disks and the network busy for ever, and only a bill shows it.
  * Counted: snapshots that were begun.
  */
+
 import type { AppendEntriesReply, Index, MemberId, PeerMessage } from 'seedraft/core';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
+import { BOUNDS } from '../violations/checks.ts';
+import { msg, ref } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 import type { Ledger } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step, seconds } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
@@ -24,15 +28,11 @@ interface Sending {
   offset: number;
 }
 
-/** Copies, late answers and restarts cause some more. */
-const MOST = 10;
-
 export class NoIdleWork extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S25',
     name: 'Work makes progress',
-    definition:
-      'Within a heartbeat a leader sends a follower the same entries only a few times, and within an election timeout the same part of a snapshot. A follower sends no answer that says nothing new. A member issues no durable write again, asks a full disk only now and then, and syncs, moves or reads its whole state only with a reason. A client keeps a session while it has writes for it, and not for long after; it waits only with a reason, tries every member that it knows of, repeats what can be repeated, and sends writes together that wait together.',
+    definition: 'Members and clients do no needless work, and do not wait without a reason.',
     antecedent: 'snapshots that a leader began to send',
     catches: ['IDLE-SESSION', 'SNAPSHOT-LOOP'],
   };
@@ -63,8 +63,9 @@ export class NoIdleWork extends Rule implements Hooks {
       const known = this.#rounds[shadow.id];
       this.#rounds[shadow.id] = reply;
       if (known?.term !== reply.term || known.round < reply.round) continue;
-      throw this.violation(
-        `${shadow.name} confirms round ${reply.round} to ${this.ledger.name(reply.to)} again, before the entries up to ${last} are durable`,
+      throw violated(
+        'S25.reply',
+        msg`${shadow} confirms round ${reply.round} to ${ref.member(reply.to)} again, before the entries up to ${ref.index(last)} are durable`,
       );
     }
   }
@@ -73,27 +74,27 @@ export class NoIdleWork extends Rule implements Hooks {
     if (message.type === 'AppendEntries') {
       if (message.entries.length === 0) return;
       const first = message.prevLogIndex + 1;
-      this.#judge(shadow, message.to, this.#entries, first, `the entries from ${first} on`);
+      this.#count(shadow, message.to, this.#entries, first);
     } else if (message.type === 'InstallSnapshot') {
       const { snapshot, offset } = message;
       if (offset === 0) this.checks += 1;
       const last = snapshot.lastIncludedIndex;
-      this.#judge(shadow, message.to, this.#snapshots, last, `the snapshot up to ${last}`, offset);
+      this.#count(shadow, message.to, this.#snapshots, last, offset);
     }
   }
 
-  #judge(
-    { id, name }: MemberShadow,
-    to: MemberId,
-    all: Sendings,
-    index: Index,
-    what: string,
-    offset = 0,
-  ): void {
-    const { times, since } = all.count(id, to, index, offset, this.ledger.now);
-    if (times <= MOST) return;
-    throw this.violation(
-      `${name} sends ${this.ledger.name(to)} ${what} for the ${times}th time since ${seconds(since)}`,
+  /** Copies, late answers and restarts cause a few repetitions, so the bound is above one. */
+  #count(shadow: MemberShadow, to: MemberId, all: Sendings, index: Index, offset = 0): void {
+    const { times, since } = all.count(shadow.id, to, index, offset, this.ledger.now);
+    if (times <= BOUNDS.resends) return;
+
+    const what =
+      all === this.#entries
+        ? msg`the entries from ${ref.index(index)} on`
+        : msg`the snapshot up to ${ref.index(index)}`;
+    throw violated(
+      'S25.resend',
+      msg`${shadow} sends ${ref.member(to)} ${what} for the ${times}th time since ${seconds(since)}`,
     );
   }
 }

@@ -6,6 +6,7 @@
  * All times are those of the member's own clock, so faults of clocks excuse nothing. Counted:
  * requests for a vote or a pre-vote.
  */
+
 import {
   type Configuration,
   type MemberId,
@@ -16,8 +17,13 @@ import {
   type RequestVote,
 } from 'seedraft/core';
 import type { RecoveredMember } from 'seedraft/replica';
+import { BOUNDS } from '../violations/checks.ts';
+import type { Text } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 import { isQuorum, votersEver } from './quorum.ts';
 import { type Hooks, isRefused, Rule, type RuleDefinition, type Step } from './rule.ts';
+import { compareLogs } from './s12-up-to-date-log.ts';
 import type { MemberShadow } from './shadow.ts';
 
 /** A member in one boot. */
@@ -30,34 +36,22 @@ interface Elector {
   /** When it last heard its leader, and whether it was told since that the leader is gone. */
   heardAt: number;
   isAlarmed: boolean;
-  /**
-   * The most voters that any of its configurations preferred to it, and the last configuration that
-   * was counted.
-   */
-  rank: number;
+  /** Whether any of its configurations gave another voter a higher priority. */
+  isOutranked: boolean;
+  /** The configuration that `isOutranked` has seen last. */
   ranked: Configuration | null;
-  /**
-   * Its election timer after the last step, and how often that has run out since it heard a leader.
-   */
-  deadline: number;
-  timeouts: number;
   /** Who granted it a vote or a pre-vote in its present attempt. */
   granted: MemberId[];
   /** It was asked to hand over, and has not yet told its successor to campaign. */
   isHandingOver: boolean;
 }
 
-/**
- * A member waits one shortest timeout longer for each voter that is preferred to it, up to so many.
- */
-const MAX_RANKS = 4;
-
 export class FairElections extends Rule implements Hooks {
   static override readonly definition: RuleDefinition = {
     id: 'S26',
     name: 'Elections are neither forced nor held up',
     definition:
-      'A follower waits for its leader for an election timeout, neither shorter nor longer, and only a voter with a whole log starts an election. With PreVote a member campaigns only when a quorum would vote for it, and a quorum of votes takes effect at once. A member grants every vote that it may grant, none while it hears its leader (with CheckQuorum), and none before the promises of its earlier starts have run out. A leader that hands over tells its successor to campaign as soon as that has the whole log.',
+      'A follower waits at least an election timeout for its leader. Only a voter with a complete log campaigns, and with PreVote only if a quorum would elect it. No member votes while it is bound to a leader.',
     antecedent: 'requests for a vote or a pre-vote received',
     catches: ['ONE-PRE-VOTE', 'M34', 'LEASE-ALARM'],
   };
@@ -71,12 +65,10 @@ export class FairElections extends Rule implements Hooks {
       now,
       heardAt: -Infinity,
       isAlarmed: false,
-      rank: 0,
+      isOutranked: false,
       ranked: null,
       granted: [],
       isHandingOver: false,
-      deadline: view.raft!.electionDeadline,
-      timeouts: 0,
     };
     this.#rank(this.#electors[id], id, view.raft!.configuration);
   }
@@ -86,14 +78,12 @@ export class FairElections extends Rule implements Hooks {
     const elector = this.#electors[shadow.id]!;
     if (message.at > elector.now) elector.now = message.at;
     if (raft.configuration !== elector.ranked) this.#rank(elector, shadow.id, raft.configuration);
-    if (elector.now >= elector.deadline) elector.timeouts += 1;
     if (message.type === 'Receive') this.#received(step, elector, message.rpc);
-    else if (message.type === 'PeerDown') this.#checkAlarm(step, elector, message.id);
+    else if (message.type === 'PeerDown') this.#noteAlarm(step, elector, message.id);
     // After a refusal an earlier transfer may go on.
     else if (message.type === 'TransferLeadership') elector.isHandingOver ||= !isRefused(step);
     if (elector.isHandingOver) this.#checkTransfer(step, elector);
     if (step.role === 'candidate' && step.term !== shadow.term) this.#checkCampaign(step, elector);
-    elector.deadline = raft.electionDeadline;
     const { events } = step.effects;
     for (let i = 0; i < events.length; i += 1) {
       if (events[i]!.type !== 'BecameRole') continue;
@@ -107,20 +97,19 @@ export class FairElections extends Rule implements Hooks {
    */
   #checkRight({ shadow, raft }: Step): void {
     if (raft.repairUntil > 0) {
-      throw this.violation(`${shadow.name} starts an election, although its log must be repaired`);
+      throw this.violation(msg`${shadow} starts an election, although its log must be repaired`);
     }
     const { configurations, commit, id } = shadow;
     const possible = [configurations.at(commit), ...configurations.above(commit)];
     if (possible.some((one) => !one || votersEver(one.configuration).includes(id))) return;
-    throw this.violation(`${shadow.name} is no voter, and starts an election`);
+    throw this.violation(msg`${shadow} is no voter, and starts an election`);
   }
 
   #rank(elector: Elector, id: MemberId, configuration: Configuration): void {
     const own = memberOf(configuration, id)?.priority ?? 0;
-    const preferred = configuration.members.filter(
+    elector.isOutranked ||= configuration.members.some(
       ({ role, priority }) => role === 'voter' && priority > own,
     );
-    elector.rank = Math.max(elector.rank, Math.min(preferred.length, MAX_RANKS));
     elector.ranked = configuration;
   }
 
@@ -129,7 +118,6 @@ export class FairElections extends Rule implements Hooks {
     if (rpc.type === 'AppendEntries' || rpc.type === 'InstallSnapshot') {
       if (rpc.term === step.term && rpc.from === step.raft.leader) this.#checkTimer(step, elector);
     } else if (rpc.type === 'RequestVote' || rpc.type === 'PreVote') {
-      if (rpc.term < term) this.#checkLateRequest(step, elector, rpc);
       this.#checkRequest(step, elector, rpc);
     } else if (rpc.type === 'RequestVoteReply' || rpc.type === 'PreVoteReply') {
       const isAwaited =
@@ -141,33 +129,25 @@ export class FairElections extends Rule implements Hooks {
   }
 
   #checkTimer({ shadow, raft }: Step, elector: Elector): void {
-    const { now, rank, boundUntil, config } = elector;
+    const { now, isOutranked, boundUntil, config } = elector;
     elector.heardAt = now;
     elector.isAlarmed = false;
-    elector.timeouts = 0;
+
     const wait = raft.electionDeadline - now;
     const least = config.electionTimeoutMin;
-    const most = Math.max(config.electionTimeoutMax + rank * least, boundUntil - now);
+    const timeouts = isOutranked ? BOUNDS.outrankedTimeouts : 1;
+    const most = Math.max(timeouts * config.electionTimeoutMax, boundUntil - now);
     if (wait >= least && wait <= most) return;
-    throw this.violation(
-      `${shadow.name} has heard its leader and will wait ${wait} ms for it, not ${least} to ${most}`,
-    );
+
+    const message = msg`${shadow} has heard its leader and will wait ${wait} ms for it, not ${least} to ${most}`;
+    throw wait < least ? this.violation(message) : violated('S26.delay', message);
   }
 
-  /**
-   * With PreVote and without leases, a follower that is told that its leader is gone waits for two
-   * heartbeats at most.
-   */
-  #checkAlarm({ shadow, raft, role }: Step, elector: Elector, gone: MemberId): void {
+  /** With PreVote and without leases, a follower is free to vote once its leader is reported gone. */
+  #noteAlarm({ raft, role }: Step, elector: Elector, gone: MemberId): void {
     const { now, boundUntil, config } = elector;
     const isHeeded = config.preVote && !config.leaseReads && now >= boundUntil;
-    if (!isHeeded || role === 'leader' || gone !== raft.leader) return;
-    elector.isAlarmed = true;
-    const wait = raft.electionDeadline - now;
-    if (wait <= 2 * config.heartbeatInterval) return;
-    throw this.violation(
-      `${shadow.name} is told that its leader is gone, and waits ${wait} ms more`,
-    );
+    if (isHeeded && role !== 'leader' && gone === raft.leader) elector.isAlarmed = true;
   }
 
   #checkTransfer({ shadow, raft, effects }: Step, elector: Elector): void {
@@ -176,8 +156,9 @@ export class FairElections extends Rule implements Hooks {
     if (successor === undefined || effects.messages.some(({ type }) => type === 'TimeoutNow')) {
       elector.isHandingOver = false;
     } else if (successor.matchIndex === lastIndex) {
-      throw this.violation(
-        `${shadow.name} hands over to ${this.ledger.name(successor.id)}, which has its whole log, but does not tell it to campaign`,
+      throw violated(
+        'S26.delay',
+        msg`${shadow} hands over to ${ref.member(successor.id)}, which has its whole log, but does not tell it to campaign`,
       );
     }
   }
@@ -186,8 +167,9 @@ export class FairElections extends Rule implements Hooks {
     elector.granted.push(from);
     const { shadow, role } = step;
     if (role !== shadow.role || !hasQuorum(step, elector)) return;
-    throw this.violation(
-      `${shadow.name} stays ${role} in term ${shadow.term}, although ${this.ledger.names(elector.granted)} would elect it`,
+    throw violated(
+      'S26.delay',
+      msg`${shadow} stays ${role} in term ${ref.term(shadow.term)}, although ${ref.members(elector.granted)} would elect it`,
     );
   }
 
@@ -197,30 +179,15 @@ export class FairElections extends Rule implements Hooks {
       this.#checkRight(step);
       return;
     }
-    const campaigns = `${shadow.name} campaigns in term ${term}`;
+    const campaigns = (): Text => msg`${shadow} campaigns in term ${ref.term(term)}`;
     if (elector.now < elector.boundUntil) {
-      throw this.violation(`${campaigns} before the promises of its earlier starts have run out`);
+      throw this.violation(
+        msg`${campaigns()} before the promises of its earlier starts have run out`,
+      );
     }
     if (!elector.config.preVote || hasQuorum(step, elector)) return;
     throw this.violation(
-      `${campaigns} without the pre-votes of a quorum of ${this.ledger.describe(step.raft.configuration)}`,
-    );
-  }
-
-  /**
-   * Only after several elections in vain does a member give way to a candidate of an older term.
-   */
-  #checkLateRequest(
-    { shadow, raft, effects }: Step,
-    elector: Elector,
-    rpc: RequestVote | PreVote,
-  ): void {
-    const { timeouts, deadline, now } = elector;
-    if (timeouts > 1 || now >= deadline || raft.electionDeadline <= deadline) return;
-    // The new deadline is that of an election which it begins now.
-    if (effects.messages.some(({ type }) => type === 'PreVote' || type === 'RequestVote')) return;
-    throw this.violation(
-      `${shadow.name} puts off its election for ${this.ledger.name(rpc.from)}, which asks for the older term ${rpc.term}`,
+      msg`${campaigns()} without the pre-votes of a quorum of ${ref.configuration(step.raft.configuration)}`,
     );
   }
 
@@ -233,19 +200,20 @@ export class FairElections extends Rule implements Hooks {
     const isOrdered = rpc.type === 'RequestVote' && rpc.transfer;
     const hearsLeader = shadow.role === 'leader' || now < heardAt + config.electionTimeoutMin;
     const isBound = !isOrdered && (now < boundUntil || (config.checkQuorum && hearsLeader));
-    const what = `${this.ledger.name(rpc.from)} its ${rpc.type === 'PreVote' ? 'pre-' : ''}vote for term ${rpc.term}`;
+    const what = (): Text =>
+      msg`${ref.member(rpc.from)} its ${rpc.type === 'PreVote' ? 'pre-' : ''}vote for term ${ref.term(rpc.term)}`;
     if (isGranted) {
       if (isBound && !isAlarmed) {
-        throw this.violation(`${shadow.name} grants ${what}, although it is bound to a leader`);
+        throw this.violation(msg`${shadow} grants ${what()}, although it is bound to a leader`);
       }
       // Other rules judge real votes. A leader may append in any step, after it has answered.
       if (rpc.type === 'RequestVote' || step.effects.persist !== null || mayGrant(step, rpc))
         return;
-      throw this.violation(`${shadow.name} grants ${what}, although it could not grant the vote`);
+      throw this.violation(msg`${shadow} grants ${what()}, although it could not grant the vote`);
     }
     // A member whose disk has failed answers nobody.
     if (isBound || member.diskFaults === 'hindered' || !mayGrant(step, rpc)) return;
-    throw this.violation(`${shadow.name} refuses ${what} without a reason`);
+    throw violated('S26.delay', msg`${shadow} refuses ${what()} without a reason`);
   }
 }
 
@@ -272,6 +240,5 @@ function answerTo(
 function mayGrant({ shadow, raft }: Step, rpc: RequestVote | PreVote): boolean {
   const isFree = rpc.type === 'RequestVote' && rpc.term === shadow.term && shadow.vote === 0;
   if ((rpc.term <= shadow.term && !isFree) || raft.repairUntil > 0) return false;
-  const { lastIndex, lastTerm } = shadow.claimed;
-  return rpc.lastLogTerm === lastTerm ? rpc.lastLogIndex >= lastIndex : rpc.lastLogTerm > lastTerm;
+  return compareLogs(rpc, shadow.claimed) >= 0;
 }

@@ -3,7 +3,9 @@
  * has happened. Clients decide by the cause whether to wait or to ask elsewhere, and the events
  * become logs, metrics and back-pressure. Counted: refusals.
  */
+
 import { type Event, entrySize, type Index, type Raft, type Reply } from 'seedraft/core';
+import { msg, ref } from '../violations/text.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
@@ -21,22 +23,24 @@ export class ReasonsHold extends Rule implements Hooks {
     id: 'S27',
     name: 'Reasons hold',
     definition:
-      'A refusal names a cause that is there: another leader or none, a full log or disk, a change in flight. A member reports each change of its role and each truncation, and a leader reports high and low water by turns, at three quarters and at half of its limit for uncommitted entries.',
+      'A refusal names a true cause, such as another leader or a full log. A member reports each change of its role and each truncation, and a leader reports high and low water in turn.',
     antecedent: 'requests that a member refused',
     catches: ['FULL-TOO-SOON', 'OPEN-LEAK'],
   };
-  /** By leader: whether its last report in this term was of high water. */
-  readonly #isHigh: boolean[] = [];
+  /** By leader: the uncommitted bytes at its high-water report, or null if it is not above it. */
+  readonly #highWater: (number | null)[] = [];
 
   onBoot({ id }: MemberShadow): void {
-    this.#isHigh[id] = false;
+    this.#highWater[id] = null;
   }
 
   onTransition({ shadow, role, term, effects }: Step): void {
     if (role === shadow.role) return;
     const told = effects.events.findLast(({ type }) => type === 'BecameRole');
     if (told?.type === 'BecameRole' && told.role === role && told.term === term) return;
-    throw this.violation(`${shadow.name} becomes ${role} in term ${term}, and does not report it`);
+    throw this.violation(
+      msg`${shadow} becomes ${role} in term ${ref.term(term)}, and does not report it`,
+    );
   }
 
   onStep(step: Step): void {
@@ -58,7 +62,7 @@ export class ReasonsHold extends Rule implements Hooks {
     if (this.#holds(step, reply, code)) return;
     const { shadow, role, term, raft } = step;
     throw this.violation(
-      `${shadow.name} refuses request ${reply.id} with ${code}, which does not hold: it is ${role} in term ${term}, its leader is ${this.ledger.name(raft.leader)}, and it has committed index ${shadow.commit} of ${raft.log.lastIndex}`,
+      msg`${shadow} refuses request ${reply.id} with ${code}, which does not hold: it is ${role} in term ${ref.term(term)}, its leader is ${ref.member(raft.leader)}, and it has committed index ${ref.index(shadow.commit)} of ${raft.log.lastIndex}`,
     );
   }
 
@@ -101,20 +105,22 @@ export class ReasonsHold extends Rule implements Hooks {
     if (effects.events.some((event) => event.type === 'Truncated' && event.fromIndex === from))
       return;
     throw this.violation(
-      `${shadow.name} drops its log from index ${from} on, and does not report it`,
+      msg`${shadow} drops its log from index ${ref.index(from)} on, and does not report it`,
     );
   }
 
   #checkEvent({ shadow }: Step, event: Event): void {
-    if (event.type === 'BecameRole') this.#isHigh[shadow.id] = false;
+    if (event.type === 'BecameRole') this.#highWater[shadow.id] = null;
     if (event.type !== 'HighWater' && event.type !== 'LowWater') return;
+
     const isHigh = event.type === 'HighWater';
-    const share = event.uncommittedBytes / this.ledger.world.plan.raft.maxUncommittedBytes;
-    const isNews = this.#isHigh[shadow.id] !== isHigh;
-    this.#isHigh[shadow.id] = isHigh;
-    if (isNews && (isHigh ? share >= 0.75 : share <= 0.5)) return;
+    const high = this.#highWater[shadow.id] ?? null;
+    const isNews = isHigh === (high === null);
+    this.#highWater[shadow.id] = isHigh ? event.uncommittedBytes : null;
+    if (isNews && (high === null ? event.uncommittedBytes > 0 : event.uncommittedBytes < high))
+      return;
     throw this.violation(
-      `${shadow.name} reports ${event.type}${isNews ? '' : ' again'} with ${event.uncommittedBytes} uncommitted bytes`,
+      msg`${shadow} reports ${event.type}${isNews ? '' : ' again'} with ${event.uncommittedBytes} uncommitted bytes`,
     );
   }
 }

@@ -4,9 +4,11 @@
  * command or watch, the log is also applied to a slow and obvious store. Counted: commands that
  * were compared.
  */
+
 import type { Entry, Index } from 'seedraft/core';
 import { type KvChange, type KvCommand, KvMachine, type KvResult, type KvWatch } from 'seedraft/kv';
 import { BATCH, COMMAND, decodeEnvelope } from 'seedraft/replica';
+import { msg, ref } from '../violations/text.ts';
 import { Twin, withoutReasons } from './kv-twin.ts';
 import { put } from './ledger.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step } from './rule.ts';
@@ -67,7 +69,7 @@ export class StoreFollowsTwin extends Rule implements Hooks {
       const mistake = mistakeOfWatch(query, heard.splice(0), index > first ? changes[index] : []);
       if (mistake === null) continue;
       throw this.violation(
-        `a watch at ${shadow.name} begins after index ${first}, and at index ${index} ${mistake}`,
+        msg`a watch at ${shadow} begins after index ${ref.index(first)}, and at index ${ref.index(index)} ${mistake}`,
       );
     }
   }
@@ -94,7 +96,7 @@ export class StoreFollowsTwin extends Rule implements Hooks {
     watches.add(watch);
   }
 
-  #apply({ name, view }: MemberShadow, entry: Entry, result: unknown): void {
+  #apply({ id, view }: MemberShadow, entry: Entry, result: unknown): void {
     const { index } = entry;
     const time = view.replica!.clusterTime;
     this.#twin.onTime(time);
@@ -111,7 +113,7 @@ export class StoreFollowsTwin extends Rule implements Hooks {
       const expected = this.#twin.apply(command, index, time, told);
       if (isEqual(told, expected)) continue;
       throw this.violation(
-        `${name} answers ${brief(command)} at index ${index} with ${brief(told)}, but must answer ${brief(expected)}`,
+        msg`${ref.member(id)} answers ${brief(command)} at index ${ref.index(index)} with ${brief(told)}, but must answer ${brief(expected)}`,
       );
     }
   }

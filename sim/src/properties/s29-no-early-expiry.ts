@@ -4,8 +4,10 @@
  * apart from the drift bound. Clocks are read in whole milliseconds, which adds one for each term.
  * Counted: entries that follow one of another leader, or that a follower forwarded.
  */
+
 import type { Entry, Index, Persist, Term } from 'seedraft/core';
 import { clocksKeepBound } from '../plan/settings.ts';
+import { msg, ref } from '../violations/text.ts';
 import { type Hooks, Rule, type RuleDefinition, type Step, seconds } from './rule.ts';
 import type { MemberShadow } from './shadow.ts';
 
@@ -62,8 +64,7 @@ export class NoEarlyExpiry extends Rule implements Hooks {
   #early(from: Reading, to: Reading): Error {
     const advance = to.clusterTime - from.clusterTime;
     return this.violation(
-      `cluster time advances by ${advance} ms from index ${from.index} to index ${to.index}, ` +
-        `which were appended ${seconds(to.at - from.at)} apart: a ttl that began with the first ends too early`,
+      msg`cluster time advances by ${advance} ms from index ${ref.index(from.index)} to index ${ref.index(to.index)}, which were appended ${seconds(to.at - from.at)} apart: a ttl that began with the first ends too early`,
     );
   }
 }

@@ -3,6 +3,7 @@
  * otherwise prove nothing (the check is in ../vacuity.ts). Each point counts how often its
  * situation occurred. Points never fail a run.
  */
+
 import type { Entry, Index, MemberId, PeerMessage, Persist, Term } from 'seedraft/core';
 import type { ClientRequest, ReadMode, RecoveredMember } from 'seedraft/replica';
 import type { ClientOperation } from '../plan/observer.ts';
@@ -10,6 +11,7 @@ import { longestTimeout } from '../plan/settings.ts';
 import type { Ledger } from './ledger.ts';
 import { sameVoters } from './quorum.ts';
 import type { Hooks, Step } from './rule.ts';
+import { compareLogs } from './s12-up-to-date-log.ts';
 import type { MemberShadow } from './shadow.ts';
 
 /** Descriptions of all points. */
@@ -189,9 +191,7 @@ export class Sometimes implements Hooks {
       return;
     }
     if (message.type !== 'RequestVote' || message.term !== step.term || step.vote !== 0) return;
-    const { lastIndex, lastTerm } = step.shadow.claimed;
-    const { lastLogIndex, lastLogTerm } = message;
-    if (lastLogTerm < lastTerm || (lastLogTerm === lastTerm && lastLogIndex < lastIndex)) {
+    if (compareLogs(message, step.shadow.claimed) < 0) {
       this.#note('a vote was refused because the log was behind');
     }
   }

@@ -1,7 +1,8 @@
 /** Checks the history of a user's system against the user's model. */
-import { checkLinearizability, explain, type Model, type Operation } from 'seedraft/check';
+
+import { checkLinearizability, type Model, type Operation } from 'seedraft/check';
 import { inconclusive, PASS, type RunOutcome } from '../engine/stop-reason.ts';
-import { Violation } from '../plan/observer.ts';
+import { notLinearizable } from '../properties/history.ts';
 import { usersOwn } from '../workloads/own-system.ts';
 
 /** Bounds the search for a linearization, since each step calls the user's model. */
@@ -11,7 +12,7 @@ const SEARCH_STEPS = 500_000;
 export function checkAgainstModel(model: Model, history: readonly Operation[]): RunOutcome {
   return usersOwn(`the model ${model.name}`, () => {
     const verdict = checkLinearizability(history, model, { maxSteps: SEARCH_STEPS });
-    if (verdict.verdict === 'illegal') throw new Violation('LIN', explain(verdict, model));
+    if (verdict.verdict === 'illegal') throw notLinearizable(verdict, model);
     return verdict.verdict === 'ok'
       ? PASS
       : inconclusive(`linearizability undecided: ${verdict.reason}`);

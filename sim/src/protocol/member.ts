@@ -8,10 +8,12 @@ import type { Flight } from '../engine/link.ts';
 import { endpointName } from '../engine/link.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
 import type { Waiting } from '../engine/turn.ts';
-import { type MemberView, Violation } from '../plan/observer.ts';
+import type { MemberView } from '../plan/observer.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
+import { msg } from '../violations/text.ts';
+import { type Violation, violated } from '../violations/violation.ts';
 import { WorkloadDraw } from '../workloads/own-workload.ts';
 import { BrokenContract, checkedEffects, memberFailure } from './contract.ts';
 import type {
@@ -242,9 +244,9 @@ export class SimProtocolMember extends Process implements MemberView {
   }
 
   #violation(broken: BrokenContract): Violation {
-    const found = new Violation(
-      'S22',
-      `${this.name} broke the contract of a member: ${broken.message}`,
+    const found = violated(
+      'S22.contract',
+      msg`${this} broke the contract of a member: ${broken.message}`,
     );
     found.cause = broken.cause;
     return found;

@@ -6,6 +6,7 @@
  */
 
 import type { MemberId } from 'seedraft/core';
+import { CLIENTS } from '../engine/fault.ts';
 import { Injector } from '../engine/injector.ts';
 import { once } from '../engine/network.ts';
 import type { SimulatedPrograms } from '../engine/programs.ts';
@@ -198,22 +199,12 @@ export class ProtocolNemesis extends Injector<SimProtocolMember> {
    */
   healAll(latency: Micros): void {
     const world = this.#world;
-    world.faultEpoch += 1;
-    world.timeLimit = Infinity;
-    world.clearWatchers();
-    world.network.heal([...world.members.map(({ id }) => id), 0], latency);
-    for (const member of world.members) {
+    this.healEverything([...world.members.map(({ id }) => id), CLIENTS], latency, (member) => {
       member.struck.clear();
-      member.slowness = 0;
-      member.pauses = 0;
-      member.busyUntil = world.now;
-      member.time.settle(world.now, 1_000);
       member.disk.heal(latency);
       world.hastenDisk(member, latency);
       world.boot(member);
-      member.rearm();
-      member.resume();
-    }
+    });
     this.#clients.renew();
   }
 }

@@ -5,8 +5,9 @@
  * either direction (messages, records, outputs) are plain data, and frozen from then on: changing
  * one later throws at that line.
  */
+
 import type { Model, Operation } from 'seedraft/check';
-import { Violation } from '../plan/observer.ts';
+import { Violation } from '../violations/violation.ts';
 import type { OwnDraw } from '../workloads/own-system.ts';
 
 /** A message is plain data with a type. */

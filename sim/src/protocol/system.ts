@@ -7,8 +7,10 @@
 import { type PlayOptions, rangeOf } from '../engine/result.ts';
 import { OwnMistake, outcomeOfError, PASS, type RunOutcome } from '../engine/stop-reason.ts';
 import type { Phase, System, Wait } from '../engine/system.ts';
-import { type Observer, Violation } from '../plan/observer.ts';
+import type { Observer } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
+import { Text } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import { usersOwn } from '../workloads/own-system.ts';
 import { checkAgainstModel } from './checked-history.ts';
 import { ProtocolClients } from './clients.ts';
@@ -100,7 +102,7 @@ export class ProtocolSystem implements System {
     const isMet = (): boolean => this.clients.answeredSince(since);
     if (!(yield { until: since + within * 1_000, isMet })) {
       const message = `no operation that began after every fault was healed at ${since / 1e6} s was answered within ${within} ms`;
-      throw new Violation(RECOVERS, message);
+      throw new Violation(RECOVERS, new Text(message));
     }
     this.#recovered += 1;
   }

@@ -2,11 +2,13 @@
  * Backups: an operator copies the state of a member, piece by piece, while it works. The copy,
  * restored elsewhere, must have the digest that the member told before (S19).
  */
+
 import { hexOf } from 'seedraft/codec';
 import { type Capture, ClusterTime, ReplicatedState, type StateMachine } from 'seedraft/replica';
-import { Violation } from '../plan/observer.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
+import { msg, ref } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import type { SimMember } from './member.ts';
 import type { World } from './world.ts';
 
@@ -71,7 +73,7 @@ export class Backup {
     if (hexOf(hi) + hexOf(lo) === stateDigest) return;
     throw new Violation(
       'S19',
-      `a backup of ${this.#member.name} at index ${index} restores another state than it had there`,
+      msg`a backup of ${this.#member} at index ${ref.index(index)} restores another state than it had there`,
     );
   }
 }

@@ -3,6 +3,7 @@
  * message, so it needs none of them; in runs with bytes each member tries at its start whether
  * others could read its own.
  */
+
 import type { MemberId } from 'seedraft/core';
 import { type About, HIGHEST_LEVEL } from 'seedraft/replica';
 import {
@@ -23,7 +24,8 @@ import {
   readRefusalFrame,
 } from 'seedraft/wire';
 import { arrived, isSame } from '../engine/frames.ts';
-import { Violation } from '../plan/observer.ts';
+import { msg } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 
 export function tryGreeting(id: MemberId, incarnation: string, boots: number): void {
   const address = `n${id}:2`;
@@ -42,7 +44,7 @@ export function tryGreeting(id: MemberId, incarnation: string, boots: number): v
   const dialled = proofInput('dialler', frame, frame);
   const accepted = proofInput('acceptor', frame, frame);
   if (isSame(dialled, accepted)) {
-    throw new Violation('S22', 'the proof of one side would do for the other');
+    throw violated('S22.handshake', msg`the proof of one side would be valid for the other`);
   }
   const mac = dialled.slice(0, 32);
   arrived(mac, encodeProof(mac), readProofFrame);

@@ -2,11 +2,14 @@
  * The limits of a member for its clients. They hold (S22), and a request is refused for a limit
  * only if that is reached (S27).
  */
+
 import type { AskedRequest, ClientReply } from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';
-import { Violation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { memberLimits } from '../plan/settings.ts';
+import type { Part } from '../violations/text.ts';
+import { msg } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import type { SimMember } from './member.ts';
 
 type Request = AskedRequest['request'] | Submission['request'];
@@ -51,18 +54,24 @@ export class Limits {
     const code = reply.type === 'Refused' ? reply.code : null;
 
     if (code === 'OVERLOADED' && Math.max(open, arrival.open) <= maxOpenRequests) {
-      throw this.#broken('S27', `is OVERLOADED by ${open} requests, and allows ${maxOpenRequests}`);
+      throw this.#broken(
+        'S27',
+        msg`is OVERLOADED by ${open} requests, and allows ${maxOpenRequests}`,
+      );
     }
     if (code === 'STATE_LIMIT' && names.every((name) => DELETIONS.includes(name))) {
       throw this.#broken('S27', 'refuses a request with STATE_LIMIT that adds nothing');
     }
     if (reply.type === 'Ok' && stateBytes > maxStateBytes && names.includes('put')) {
-      throw this.#broken('S22', `accepts a put with ${stateBytes} bytes, above ${maxStateBytes}`);
+      throw this.#broken(
+        'S22.state-size',
+        msg`accepts a put with ${stateBytes} bytes, above ${maxStateBytes}`,
+      );
     }
   }
 
-  #broken(rule: string, what: string): Violation {
-    return new Violation(rule, `${this.#member.name} ${what}`);
+  #broken(rule: string, what: Part): Violation {
+    return new Violation(rule, msg`${this.#member} ${what}`);
   }
 }
 

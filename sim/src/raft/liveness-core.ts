@@ -8,11 +8,12 @@
 import { type Configuration, changedMember, type Entry, type MemberId } from 'seedraft/core';
 import type { MemberMessage } from 'seedraft/replica';
 import type { RaftFaultWorld } from '../engine/fault.ts';
-import { Violation } from '../plan/observer.ts';
 import type { Ledger } from '../properties/ledger.ts';
 import { isQuorum, votersEver } from '../properties/quorum.ts';
 import type { MemberShadow } from '../properties/shadow.ts';
 import type { Draw } from '../time/random.ts';
+import { msg, ref } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 
 export interface CoreWorld extends RaftFaultWorld {
   /** Draws of the liveness phase, keyed like those of a planned fault. */
@@ -99,9 +100,8 @@ class CorePicker {
     for (let id = 1; id <= world.plan.members.length; id += 1) {
       if (this.#core.includes(id)) continue;
       if (!world.revive(id)) {
-        const lost = this.#ledger.name(id);
         throw new Excuse(
-          `${this.#ledger.names(unfounded)} cannot be founded without ${lost}, whose disk is lost`,
+          `${ref.members(unfounded)} cannot bootstrap without ${ref.member(id)}, whose disk is lost`,
         );
       }
       this.#core.push(id);
@@ -119,9 +119,12 @@ class CorePicker {
   #excuse(lacking: Configuration): never {
     const { impaired } = this.#world;
     const left = votersEver(lacking).filter((id) => !impaired.includes(id));
-    const sentence = `no quorum of ${this.#ledger.describe(lacking)} is left with its disk: only ${this.#ledger.names(left)} could vote`;
-    if (!isQuorum(lacking, (id) => left.includes(id))) throw new Excuse(sentence);
-    throw new Error(`liveness phase: ${this.#ledger.names(left)} are whole and were not revived`);
+    if (!isQuorum(lacking, (id) => left.includes(id))) {
+      throw new Excuse(
+        `no quorum of ${ref.configuration(lacking)} is left with its disk: only ${ref.members(left)} could vote`,
+      );
+    }
+    throw new Error(`liveness phase: ${ref.members(left)} are undamaged and were not revived`);
   }
 
   /**
@@ -208,10 +211,10 @@ class CorePicker {
       return shadow !== undefined && this.#ledger.contains(shadow.durable, index, last.entry.term);
     });
     if (holder !== undefined) return;
-    const core = this.#ledger.names(this.#core);
+    const core = ref.members(this.#core);
     throw new Violation(
       'S6',
-      `entry ${index}@${last.entry.term} was committed, and is on no disk of ${core}, who are a quorum`,
+      msg`entry ${ref.entry(index, last.entry.term)} was committed, and is on no disk of ${core}, who are a quorum`,
     );
   }
 }

@@ -12,12 +12,15 @@
 
 import type { Index, MemberId, Raft } from 'seedraft/core';
 import type { Phase } from '../engine/system.ts';
-import { type ClientOperation, type MemberView, Violation } from '../plan/observer.ts';
+import type { ClientOperation, MemberView } from '../plan/observer.ts';
 import { everySetting, longestTimeout } from '../plan/settings.ts';
 import type { Ledger } from '../properties/ledger.ts';
 import { votersEver } from '../properties/quorum.ts';
 import { type RuleDefinition, seconds } from '../properties/rule.ts';
 import type { Micros } from '../time/clock.ts';
+import type { Part, Text } from '../violations/text.ts';
+import { join, msg, ref } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import { type CoreWorld, Excuse, pickCore } from './liveness-core.ts';
 import { bearableForAll, type Calm } from './timing.ts';
 
@@ -330,8 +333,8 @@ class LivenessPhase {
       bound,
       () => silent().length === 0,
       () => {
-        const open = silent().map((id) => `${this.#ledger.name(id)} ${this.#world.unanswered(id)}`);
-        return `owes its clients answers after ${within}: ${open.join(', ')}`;
+        const open = silent().map((id) => msg`${ref.member(id)} ${this.#world.unanswered(id)}`);
+        return msg`owes its clients answers after ${within}: ${join(open)}`;
       },
     );
   }
@@ -379,11 +382,11 @@ class LivenessPhase {
     };
     const caughtUp = () => this.#leader() !== null && behind().length === 0;
     yield* this.#demand('L5', bound, caughtUp, () => {
-      const names = behind().map(
-        ({ name, replica, raft }) =>
-          `${name} at ${replica?.appliedIndex ?? 0}${(raft?.repairUntil ?? 0) > 0 ? ', repairing' : ''}`,
+      const members = behind().map(
+        ({ id, replica, raft }) =>
+          msg`${ref.member(id)} at ${replica?.appliedIndex ?? 0}${(raft?.repairUntil ?? 0) > 0 ? ', repairing' : ''}`,
       );
-      return `has members that have not applied ${target} after ${within}: ${names.join(', ')}`;
+      return msg`has members that have not applied ${target} after ${within}: ${join(members)}`;
     });
   }
 
@@ -394,7 +397,7 @@ class LivenessPhase {
       this.#cut(before);
       if (yield* this.#keptFor(bound)) throw this.#livelock(before, 'does not keep its leader');
     }
-    throw this.#violation('L3', `does not keep its leader for ${TENURE} election timeouts`);
+    throw this.#violation('L3', msg`does not keep its leader for ${TENURE} election timeouts`);
   }
 
   /**
@@ -422,7 +425,7 @@ class LivenessPhase {
     return yield { until: this.#world.now + within, isMet };
   }
 
-  #demand(rule: string, bound: Micros, isMet: () => boolean, failing: () => string): Phase<void> {
+  #demand(rule: string, bound: Micros, isMet: () => boolean, failing: () => Part): Phase<void> {
     return this.#insist(rule, () => this.#runUntil(isMet, bound), failing);
   }
 
@@ -430,7 +433,7 @@ class LivenessPhase {
    * Checks a demand while the world runs. If it fails, finds out whether an outsider that can only
    * receive or send is the cause.
    */
-  *#insist(rule: string, demanded: () => Phase<boolean>, failing: () => string): Phase<void> {
+  *#insist(rule: string, demanded: () => Phase<boolean>, failing: () => Part): Phase<void> {
     if (yield* this.#holds(demanded)) return;
     const sentence = failing();
     const before = this.#oneWay;
@@ -478,19 +481,20 @@ class LivenessPhase {
     this.#oneWay = this.#oneWay.filter((view) => !outsiders.includes(view));
   }
 
-  #livelock(outsiders: readonly MemberView[], sentence: string): Violation {
-    const names = outsiders.map(({ name }) => name).join(', ');
+  #livelock(outsiders: readonly MemberView[], what: Part): Violation {
     return this.#violation(
       'L6',
-      `${sentence}, but does once ${names}, connected in one direction only, is cut off`,
+      msg`${what}, but does once ${join(outsiders)}, connected in one direction only, is cut off`,
     );
   }
 
-  #violation(rule: string, sentence: string): Violation {
-    const states = this.#core.map((id) => describe(this.#world.member(id)));
-    const core = `the healed core {${this.#ledger.names(this.#core)}}`;
-    const at = seconds(this.#world.now);
-    return new Violation(rule, `${core} ${sentence} (at ${at}: ${states.join('; ')})`);
+  #violation(rule: string, what: Part): Violation {
+    const states = join(
+      this.#core.map((id) => describe(this.#world.member(id))),
+      '; ',
+    );
+    const message = msg`the healed core {${ref.members(this.#core)}} ${what}`;
+    return new Violation(rule, message, msg`(at ${seconds(this.#world.now)}: ${states})`);
   }
 }
 
@@ -507,8 +511,9 @@ function isBehind({ replica, raft }: MemberView, target: number, leader: Raft): 
   return raft.repairUntil > 0 && raft.repairUntil <= leader.log.lastIndex;
 }
 
-function describe({ name, raft, status }: MemberView): string {
-  if (raft === null) return `${name} ${status}`;
+/** Describes a member's state. Its indexes are not part of the subject, since none is at fault. */
+function describe({ id, raft, status }: MemberView): Text {
+  if (raft === null) return msg`${ref.member(id)} ${status}`;
   const { role, currentTerm, commitIndex, log } = raft;
-  return `${name} ${role} in term ${currentTerm}, log to ${log.lastIndex}@${log.lastTerm}, commit ${commitIndex}`;
+  return msg`${ref.member(id)} ${role} in term ${ref.term(currentTerm)}, log to ${log.lastIndex}@${ref.term(log.lastTerm)}, commit ${commitIndex}`;
 }

@@ -2,10 +2,12 @@
  * What a member must do without being asked, and the steps of its core do not show. It is checked
  * at its ticks, except while it waits for rows on its disk, which may take any time.
  */
+
 import type { Replica } from 'seedraft/replica';
 import type { Submission } from '../clients/connection.ts';
-import { Violation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
+import { msg } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 import type { Order, SimMember } from './member.ts';
 
 /** One for each boot. */
@@ -42,7 +44,7 @@ export class MemberProgressRules {
     for (const asked of open) {
       if (!('client' in asked)) continue;
       const what = `the ${asked.request.type} of client ${asked.client}`;
-      throw new Violation('S23', `${this.#member.name} knows no leader, and lets ${what} wait`);
+      throw violated('S23.leaderless', msg`${this.#member} knows no leader, and lets ${what} wait`);
     }
   }
 
@@ -62,9 +64,9 @@ export class MemberProgressRules {
       raft.configurationIndex > appliedIndex || raft.configuration.members.length === 0;
     const waits = raft.snapshot === null && isUnknown;
     if (!isDue || waits || member.store!.isWritingSnapshot) return;
-    throw new Violation(
-      'S22',
-      `${member.name} has applied ${entries} entries since its snapshot and takes none, although one is due after ${everyEntries}`,
+    throw violated(
+      'S22.snapshot-due',
+      msg`${member} has applied ${entries} entries since its snapshot and takes none, although one is due after ${everyEntries}`,
     );
   }
 }

@@ -34,12 +34,13 @@ import type { Flight } from '../engine/link.ts';
 import type { Network } from '../engine/network.ts';
 import { Process, type ProcessWorld } from '../engine/process.ts';
 import type { Waiting } from '../engine/turn.ts';
-import type { RowStep } from '../plan/observer.ts';
-import { type Digest, type MemberView, Violation } from '../plan/observer.ts';
+import type { Digest, MemberView, RowStep } from '../plan/observer.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Clock, Micros } from '../time/clock.ts';
 import type { Stream } from '../time/random.ts';
+import { msg } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { tryGreeting } from './greeting.ts';
 import { Limits } from './limits.ts';
@@ -337,7 +338,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
 
   send(message: MemberMessage): void {
     if (message.to === 0) {
-      throw new Violation('S22', `${this.name} sends ${message.type} to nobody`);
+      throw violated('S22.output', msg`${this} sends ${message.type} to nobody`);
     }
     this.#world.hosting += 1;
     this.#world.network.sendPeer(this.id, this.incarnation, this.#asSpoken(message));
@@ -351,7 +352,7 @@ export class SimMember extends Process implements MemberView, Transport, Tracer,
   reply(requestId: number, reply: ClientReply): void {
     const asked = this.#requests.get(requestId);
     if (asked === undefined) {
-      throw new Violation('S22', `${this.name} answers request ${requestId}, which is not open`);
+      throw violated('S22.output', msg`${this} answers request ${requestId}, which is not open`);
     }
     this.#limits!.answered(requestId, reply, this.#requests.size);
     this.#world.hosting += 1;

@@ -185,9 +185,7 @@ export class Nemesis extends Injector<SimMember> implements LivenessHost {
 
   freezeFaults(): void {
     this.#frozen = true;
-    this.#world.faultEpoch += 1;
-    this.#world.timeLimit = Infinity;
-    this.#world.clearWatchers();
+    this.stopFaults();
     this.#oldCopies.giveUp();
     for (const member of this.#world.members) member.forgetOrders();
     this.#clients.retire();

@@ -8,6 +8,7 @@
 
 import type { Index, MemberId, Term } from 'seedraft/core';
 import type { Micros } from '../time/clock.ts';
+import { msg } from '../violations/text.ts';
 import type { SimMember } from './member.ts';
 import type { Nemesis } from './nemesis.ts';
 import type { World } from './world.ts';
@@ -88,7 +89,7 @@ export class OldCopies {
       this.#world.roster.setBack(member, copy, memory.until);
       links.get(memory.leader)!();
       this.#faults.restart(member.id);
-      this.#faults.report('old-copy', `${member.name} is set back to an old copy of its disk`, [
+      this.#faults.report('old-copy', msg`${member} is set back to an old copy of its disk`, [
         'old-copy',
       ]);
       this.#awaitWord(member, memory, reconnect);

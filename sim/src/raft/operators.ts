@@ -10,9 +10,10 @@ import { checkCareless } from '../clients/careless.ts';
 import { passedRequest } from '../clients/passage.ts';
 import type { RaftFaultWorld } from '../engine/fault.ts';
 import { keepsQuorum, memberOf, replaceMember } from '../faults/operator.ts';
-import { Violation } from '../plan/observer.ts';
 import { EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
+import { msg } from '../violations/text.ts';
+import { violated } from '../violations/violation.ts';
 import { Backup } from './backup.ts';
 import type { Order, SimMember } from './member.ts';
 import type { World } from './world.ts';
@@ -89,15 +90,15 @@ export class Operators {
   raiseLevel(): void {
     const leader = this.#faults.leader();
     if (leader === null) return;
-    const { name, level, replica } = this.#world.member(leader.id);
+    const { level, replica } = this.#world.member(leader.id);
     const before = replica!.level;
     const request = { type: 'RaiseLevel' } as const;
     this.#order(this.#world.member(leader.id), request, (reply) => {
       this.#count(request, reply);
       if (reply.type !== 'Ok' || Number(reply.value) > before || before >= level) return;
-      throw new Violation(
-        'S23',
-        `${name} answers that the cluster has all features, but its level is still ${before}, and that of ${name} ${level}`,
+      throw violated(
+        'S23.level',
+        msg`${leader} answers that the cluster has all features, but its level is still ${before}, and that of ${leader} ${level}`,
       );
     });
   }

@@ -13,10 +13,12 @@ import {
 } from 'seedraft/replica';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
 import type { Network } from '../engine/network.ts';
-import { type CrashFate, type DiskFault, Violation } from '../plan/observer.ts';
+import type { CrashFate, DiskFault } from '../plan/observer.ts';
 import { hasVersions, memberLimits, settingsAt } from '../plan/settings.ts';
 import { EventKind } from '../time/choices.ts';
 import { Clock, type Micros } from '../time/clock.ts';
+import { msg } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import { bootstrapConfiguration, bootstrapMember, incarnationOf } from './bootstrap.ts';
 import { type MemberWorld, SimMember } from './member.ts';
 import { Versions } from './versions.ts';
@@ -210,12 +212,12 @@ export class Roster {
     if (recovery.outcome === 'damaged') {
       this.#world.acting = null;
       this.#world.note('recovery:damaged');
-      this.#world.tell('recovery', `${member.name} finds its disk damaged: ${recovery.sentence}`);
+      this.#world.tell('recovery', msg`${member} finds its disk damaged: ${recovery.sentence}`);
       return false;
     }
     if (recovery.outcome === 'repairable') {
       this.#world.note('recovery:repairable');
-      this.#world.tell('recovery', `${member.name} must repair its log: ${recovery.sentence}`);
+      this.#world.tell('recovery', msg`${member} must repair its log: ${recovery.sentence}`);
     }
     member.faultsOfDisk.recovered();
     if (member.disk.willFailRead) member.faultsOfDisk.damaged();
@@ -301,7 +303,7 @@ export class Roster {
     if (this.#world.atlas.impaired.includes(member.id)) return;
     throw new Violation(
       'S11',
-      `${member.name} declares its disk damaged, and nothing was done to it since it was whole: ${sentence}`,
+      msg`${member} declares its disk damaged, and nothing was done to it since it was whole: ${sentence}`,
     );
   }
 }

@@ -3,11 +3,14 @@
  * anything else, so it is read as a whole only for somebody (S25). Frozen views and dropped rows
  * take space until they are given up (S22).
  */
-import type { RowBatch, RowStore } from 'seedraft/replica';
-import { Violation } from '../plan/observer.ts';
 
-/** Batches that may name a dropped prefix before its rows are looked for. */
-const MAX_UNSWEPT = 2;
+import type { RowBatch, RowStore } from 'seedraft/replica';
+import type { CheckId } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/checks.ts';
+import type { Part } from '../violations/text.ts';
+import { msg } from '../violations/text.ts';
+import type { Violation } from '../violations/violation.ts';
+import { violated } from '../violations/violation.ts';
 
 export class WatchedRows implements RowStore {
   readonly #rows: RowStore;
@@ -54,7 +57,10 @@ export class WatchedRows implements RowStore {
     this.#viewOf.set(snapshot, this.#newest);
     this.#newest = 0;
     if (!this.#hasBackups && this.#ended.some((view) => this.#views.has(view))) {
-      throw this.#violation('S22', 'keeps the frozen view of a snapshot that it has dropped');
+      throw this.#violation(
+        'S22.rows-space',
+        'keeps the frozen view of a snapshot that it has dropped',
+      );
     }
     this.#ended = [];
   }
@@ -65,7 +71,8 @@ export class WatchedRows implements RowStore {
   }
 
   freeze(): number {
-    if (!this.#isWanted) throw this.#violation('S25', 'reads its whole state, which nobody needs');
+    if (!this.#isWanted)
+      throw this.#violation('S25.scan', 'reads its whole state, which nobody needs');
     this.#newest = this.#rows.freeze();
     this.#views.add(this.#newest);
     return this.#newest;
@@ -81,8 +88,11 @@ export class WatchedRows implements RowStore {
     if (prefix === undefined) {
       this.#isSweeping = false;
       this.#unswept.clear();
-    } else if (!this.#isSweeping && this.#unswept.add(batch).size > MAX_UNSWEPT) {
-      throw this.#violation('S22', `does not delete the dropped rows ${JSON.stringify(prefix)}`);
+    } else if (!this.#isSweeping && this.#unswept.add(batch).size > BOUNDS.writesUntilDeleted) {
+      throw this.#violation(
+        'S22.rows-space',
+        msg`does not delete the dropped rows ${JSON.stringify(prefix)}`,
+      );
     }
     this.#awaited.add(token);
     this.#rows.write(token, batch);
@@ -114,7 +124,7 @@ export class WatchedRows implements RowStore {
     this.#rows.prefetch?.(names);
   }
 
-  #violation(rule: string, what: string): Violation {
-    return new Violation(rule, `${this.#name} ${what}`);
+  #violation(check: CheckId, what: Part): Violation {
+    return violated(check, msg`${{ name: this.#name }} ${what}`);
   }
 }

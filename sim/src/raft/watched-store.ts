@@ -4,21 +4,21 @@
  * asked only now and then (S25); a snapshot that was replaced is deleted once no follower asks for
  * it any more (S22). A member does not count on entries that it has let the disk delete (S8).
  */
+
 import type { Configuration, Index, Persist, SnapshotMetadata } from 'seedraft/core';
 import type { Store } from 'seedraft/replica';
-import { Violation } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { longestTimeout } from '../plan/settings.ts';
 import type { Micros } from '../time/clock.ts';
+import type { CheckId } from '../violations/checks.ts';
+import { BOUNDS } from '../violations/checks.ts';
+import type { Part } from '../violations/text.ts';
+import { msg, ref } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import type { WatchedRows } from './watched-rows.ts';
 
 /** A transfer that was broken off leaves a snapshot behind until the next one. */
 const LEFT = 1;
-/** Longest election timeouts for which a replaced snapshot may be kept. */
-const RETAINED = 8;
-
-/** Times within a heartbeat at which a full disk may refuse something. */
-const MAX_REFUSALS = 10;
 
 interface User {
   readonly name: string;
@@ -52,7 +52,7 @@ export class WatchedStore implements Store {
   constructor(store: Store, user: User, plan: Pick<Plan, 'raft' | 'mixed'>) {
     this.#store = store;
     this.#user = user;
-    this.#retained = RETAINED * longestTimeout(plan);
+    this.#retained = BOUNDS.snapshotTimeouts * longestTimeout(plan);
     this.#heartbeat = plan.raft.heartbeatInterval * 1000;
     if (store.readEntries !== undefined) this.readEntries = store.readEntries.bind(store);
   }
@@ -90,13 +90,16 @@ export class WatchedStore implements Store {
     if (code !== 'NO_SPACE' || this.#refusals.at(-1) === now) return;
     if (now - (this.#refusals[0] ?? 0) >= this.#heartbeat) this.#refusals = [];
     this.#refusals.push(now);
-    if (this.#refusals.length <= MAX_REFUSALS) return;
-    throw this.#violation('S25', 'asks its full disk again and again, without a pause');
+    if (this.#refusals.length <= BOUNDS.fullDiskWrites) return;
+    throw this.#violation('S25.full-disk', 'asks its full disk again and again, without a pause');
   }
 
   persist(write: Persist): void {
     if (write.seq <= this.#lastDurable) {
-      throw this.#violation('S25', `issues write ${write.seq} again, although it is durable`);
+      throw this.#violation(
+        'S25.rewrite',
+        msg`issues write ${write.seq} again, although it is durable`,
+      );
     }
     if (write.snapshot !== null) {
       this.#replace(write.snapshot.id);
@@ -118,7 +121,7 @@ export class WatchedStore implements Store {
     if (storedFrom !== undefined && storedFrom < this.#storedFrom) {
       throw this.#violation(
         'S8',
-        `counts on index ${storedFrom} on its disk, which it has given up`,
+        msg`counts on index ${ref.index(storedFrom)} on its disk, which it has given up`,
       );
     }
     this.#sealing.set(metadata.id, Math.min(compactTo + 1, storedFrom ?? Infinity));
@@ -151,13 +154,16 @@ export class WatchedStore implements Store {
     const oldest = this.#replacedAt - this.#retained;
     const left = [...this.#used].filter(([id, at]) => id !== this.#base && at < oldest);
     if (left.length > LEFT && this.#user.diskFaults !== 'damaged') {
-      throw this.#violation('S22', `keeps old snapshots: ${left.map(([id]) => id).join(', ')}`);
+      throw this.#violation(
+        'S22.old-snapshots',
+        msg`keeps old snapshots: ${left.map(([id]) => id).join(', ')}`,
+      );
     }
     this.#base = by;
     this.#replacedAt = this.#user.clock();
   }
 
-  #violation(rule: string, what: string): Violation {
-    return new Violation(rule, `${this.#user.name} ${what}`);
+  #violation(rule: CheckId | 'S8', what: Part): Violation {
+    return new Violation(rule, msg`${this.#user} ${what}`);
   }
 }

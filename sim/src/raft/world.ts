@@ -3,6 +3,7 @@
  * atlas of their disks, and the committed configuration. Faults use it through Nemesis, clients
  * through Clients, operators through Operators.
  */
+
 import type { Configuration, Entry, Index, MemberId } from 'seedraft/core';
 import type { ClientReply, Replica, StateMachine } from 'seedraft/replica';
 import type { Disk, DiskOptions } from '../disk/disk.ts';
@@ -14,6 +15,7 @@ import type { Observer, WorldView } from '../plan/observer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
 import { EventKind } from '../time/choices.ts';
+import { msg } from '../violations/text.ts';
 import type { Order, SimMember } from './member.ts';
 import { Roster } from './roster.ts';
 
@@ -85,7 +87,7 @@ export class World extends Engine<SimMember> implements WorldView {
   protected processFailed(member: SimMember, thrown: unknown): void {
     if (!this.roster.excuses(member, thrown)) throw unhandledError(member.name, thrown);
     this.note(`stopped:${thrown.code}`);
-    this.tell('stop', `${member.name} stops: ${thrown.message}`);
+    this.tell('stop', msg`${member} stops: ${thrown.message}`);
     this.roster.fell(member);
     this.onStopped(member);
   }

@@ -1,16 +1,20 @@
 /**
- * The test for shrinking: does a new run of the plan still break the same rule? Another rule, an
- * inconclusive run or a mistake in the user's workload does not count.
+ * The test for shrinking: does a new run of the plan still fail the same check of the same rule?
+ * Another check, an inconclusive run or an error in the user's workload does not count.
  */
+
 import type { RunResult } from '../engine/result.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { RunOptions } from '../run/run.ts';
 import { run } from '../run/run.ts';
+import { CHECKS } from '../violations/checks.ts';
 
 /** The verdict and rule that must stay the same. */
 export interface Failure {
   readonly verdict: 'violation' | 'liveness';
   readonly rule: string;
+  /** The sub-id, such as `S22.frame`. Null matches only a check without one; absent matches any. */
+  readonly check?: string | null;
 }
 
 /** A run that failed in the same way. */
@@ -23,15 +27,17 @@ export interface Trial {
 export type SameFailure = (plan: Plan, atMost: number) => Trial | null;
 
 /** The result's failure; null if other plans cannot be compared with it. */
-export function failureOf({ verdict, rule }: RunResult): Failure | null {
+export function failureOf({ verdict, rule, check }: RunResult): Failure | null {
   if (verdict !== 'violation' && verdict !== 'liveness') return null;
   // EXPECT is about what did not happen.
-  return rule === null || rule === 'EXPECT' ? null : { verdict, rule };
+  if (rule === null || rule === 'EXPECT') return null;
+  const hasChecks = CHECKS.some((known) => known.rule === rule);
+  return { verdict, rule, ...(hasChecks && { check: check ?? null }) };
 }
 
 /**
- * Limits a run to `atMost` events, including the liveness phase, which a bug could prolong without
- * end.
+ * Returns the test for `failure`. It limits a run to `atMost` events, including the liveness phase,
+ * which a bug could prolong without end.
  */
 export function sameFailureAs(
   failure: Failure,
@@ -42,8 +48,10 @@ export function sameFailureAs(
     const limited = { ...plan, limits: { ...plan.limits, maxEvents } };
     // The limit ends a plan's run, the other a schedule's.
     const result = run(limited, { ...options, stopAt: maxEvents + 1 });
-    const { verdict, rule, events, simulatedMicros } = result;
+
+    const { verdict, rule, check = null, events, simulatedMicros } = result;
     if (verdict !== failure.verdict || rule !== failure.rule || events > atMost) return null;
+    if (failure.check !== undefined && check !== failure.check) return null;
     return { events, simulatedMicros };
   };
 }

@@ -9,12 +9,12 @@ import type { Entry, MemberId } from 'seedraft/core';
 import type { ClientReply, MemberMessage, StateMachine } from 'seedraft/replica';
 import type { Submission, Submitted } from '../clients/connection.ts';
 import { createByteDisk } from '../disk/byte.ts';
-import { DISK_FAULT_MESSAGES } from '../disk/disk.ts';
+import { describeDiskFault } from '../disk/disk.ts';
 import { createObjectDisk } from '../disk/object.ts';
 import { CLIENT_BASE, Flight, typeNumber } from '../engine/link.ts';
 import type { Mail } from '../engine/network.ts';
 import { Atlas } from '../faults/atlas.ts';
-import { type CrashFate, type Observer, Violation, type WorldView } from '../plan/observer.ts';
+import type { CrashFate, Observer, WorldView } from '../plan/observer.ts';
 import { Observers } from '../plan/observers.ts';
 import type { Plan } from '../plan/plan.ts';
 import { unhandledError } from '../properties/s22-bounds.ts';
@@ -23,6 +23,9 @@ import { Roster, type RosterWorld } from '../raft/roster.ts';
 import { ChoiceLog, EventKind } from '../time/choices.ts';
 import type { Micros } from '../time/clock.ts';
 import { Randomness } from '../time/random.ts';
+import type { Text } from '../violations/text.ts';
+import { msg } from '../violations/text.ts';
+import { Violation } from '../violations/violation.ts';
 import type { DiskStep } from './step.ts';
 
 /** World time per step. */
@@ -133,7 +136,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     this.#inDisk = false;
     this.acting = null;
     this.note(`stopped:${thrown.code}`);
-    this.tell('stop', `${member.name} stops: ${thrown.message}`);
+    this.tell('stop', msg`${member} stops: ${thrown.message}`);
     this.roster.fell(member);
   }
 
@@ -192,7 +195,7 @@ export class ScheduleWorld implements WorldView, RosterWorld {
   spoil(member: SimMember, kind: DiskStep): boolean {
     if (!this.roster.spoil(member, { kind })) return false;
     this.executed(EventKind.Inject, member.id, 0, 0);
-    this.tell(kind, DISK_FAULT_MESSAGES[kind](member.name));
+    this.tell(kind, describeDiskFault(kind, member));
     return true;
   }
 
@@ -328,8 +331,8 @@ export class ScheduleWorld implements WorldView, RosterWorld {
     this.notes.set(name, (this.notes.get(name) ?? 0) + 1);
   }
 
-  tell(fault: string, message: string): void {
-    for (const observer of this.observers.fault) observer.onFault(fault, 'inject', message);
+  tell(fault: string, message: string | Text): void {
+    this.observers.reportFault(fault, 'inject', message);
   }
 
   /** Adds the final state to the hash. */

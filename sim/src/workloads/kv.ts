@@ -3,6 +3,7 @@
  * is distinct, so that a read identifies the write that it saw. Keys that expire are separate, and
  * no client reads them, since the model has no clock.
  */
+
 import type { Operation } from 'seedraft/check';
 import type { Ask } from 'seedraft/client/engine';
 import type { Entry } from 'seedraft/core';
@@ -20,10 +21,11 @@ import {
 } from 'seedraft/kv';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
 import { addressOf } from '../plan/addresses.ts';
-import { Violation } from '../plan/observer.ts';
 import type { Plan, WorkloadPlan } from '../plan/plan.ts';
 import { assertHistory, type HistoryVerdict } from '../properties/history.ts';
 import type { Randomness, Stream } from '../time/random.ts';
+import { msg } from '../violations/text.ts';
+import { Violation, violated } from '../violations/violation.ts';
 import {
   ANSWER_BYTES,
   anyBatch,
@@ -337,7 +339,10 @@ function distinctValue(id: number, bytes: number): string {
 function unexpectedAnswer(f: string, answer: unknown): Violation {
   const shown =
     typeof answer === 'string' ? answer : Array.isArray(answer) ? 'a list' : `${answer}`;
-  return new Violation('LIN', `a client's ${f} received an answer that does not fit it: ${shown}`);
+  return new Violation(
+    'LIN',
+    msg`a client's ${f} received an answer that does not fit it: ${shown}`,
+  );
 }
 
 function askFor(intent: Intent): OperationAsk {
@@ -441,7 +446,10 @@ function checkAnswerShape(f: 'any' | 'malformed', answer: KvResult): number | nu
     .filter((item) => item !== null);
   const bytes = items.reduce((sum, { key, value }) => sum + bytesOfItem(key, value), 0);
   if (items.length <= 1 || bytes <= ANSWER_BYTES) return null;
-  throw new Violation('S22', `an answer has ${bytes} bytes of items, above ${ANSWER_BYTES}`);
+  throw violated(
+    'S22.answer-size',
+    msg`an answer has ${bytes} bytes of items, above ${ANSWER_BYTES}`,
+  );
 }
 
 export function pick<T>(from: readonly Weighted<T>[], stream: Stream): T | null {

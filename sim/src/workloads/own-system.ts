@@ -8,7 +8,7 @@
 import type { Model } from 'seedraft/check';
 import type { ReadMode, StateMachine } from 'seedraft/replica';
 import { OwnMistake } from '../engine/stop-reason.ts';
-import { Violation } from '../plan/observer.ts';
+import { Violation } from '../violations/violation.ts';
 
 /**
  * The next operation of a client. The model gets `f`, `input` and the output; the state machine

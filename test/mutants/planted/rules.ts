@@ -53,8 +53,8 @@ export const BLINDINGS: readonly Blinding[] = [
     id: 'CHECK-S10',
     title: 'granted votes are not compared with the disk',
     file: `${PROPERTIES}/s10-one-durable-vote.ts`,
-    find: '    if (shadow.votes.get(message.term) === message.to) return;',
-    replace: '    if (message.term > 0) return;',
+    find: 'durableVote === to) return null;',
+    replace: 'durableVote >= 0) return null;',
     golden: swarm('M1', 'S10'),
   },
   {
@@ -69,8 +69,8 @@ export const BLINDINGS: readonly Blinding[] = [
     id: 'CHECK-S12',
     title: 'the length of a log is not looked at when a vote is granted',
     file: `${PROPERTIES}/s12-up-to-date-log.ts`,
-    find: 'lastLogTerm === lastTerm && lastLogIndex >= lastIndex)) return;',
-    replace: 'lastLogTerm === lastTerm)) return;',
+    find: 'if (compareLogs(request, own) >= 0) return null;',
+    replace: 'if (request.lastLogTerm >= own.lastTerm) return null;',
     golden: swarm('M4', 'S12'),
   },
   {
@@ -85,8 +85,8 @@ export const BLINDINGS: readonly Blinding[] = [
     id: 'CHECK-S14',
     title: 'two changes of membership may be in flight',
     file: `${PROPERTIES}/s14-configuration-safety.ts`,
-    find: '    if (previous.index > commit) {',
-    replace: '    if (previous.index < 0) {',
+    find: 'if (previous.index > commit) {',
+    replace: 'if (previous.index < 0) {',
     golden: swarm('M20', 'S14'),
   },
   {

@@ -21,12 +21,12 @@ describe('a store', () => {
     };
     return {
       chain,
-      thrift: new StoreEfficiencyRules({ chain }, { deletes: 3, reclaimedChunks: 1 }),
+      rules: new StoreEfficiencyRules({ chain }, { deletes: 3, reclaimedChunks: 1 }),
     };
   }
 
   it('syncs no empty batch, and its witness only with a reason', () => {
-    const { thrift } = store();
+    const { rules } = store();
     const witness = (term) =>
       encodeTailMarker({
         incarnation: '',
@@ -35,47 +35,47 @@ describe('a store', () => {
         hardState: { ...hardState, term },
         lastIndex: 0,
       });
-    thrift.syncsWitness(witness(1), true);
-    thrift.syncsWitness(witness(2), false);
+    rules.syncsWitness(witness(1), true);
+    rules.syncsWitness(witness(2), false);
     expectViolation('S25', 'term and vote are the same', () =>
-      thrift.syncsWitness(witness(2), false),
+      rules.syncsWitness(witness(2), false),
     );
-    expectViolation('S25', 'nothing in it', () => thrift.wrote(putting()));
+    expectViolation('S25', 'nothing in it', () => rules.wrote(putting()));
   });
 
-  it('frees the space of deleted groups within two batches', () => {
-    const { thrift } = store();
+  it('frees the space of deleted groups within ten writes', () => {
+    const { rules } = store();
     const deleteAndGoOn = () => {
-      thrift.wrote(deleting(...[1, 2, 3, 4].map(groupKey)));
-      for (const seq of [5, 6]) thrift.wrote(putting(groupKey(seq)));
+      rules.wrote(deleting(...[1, 2, 3, 4].map(groupKey)));
+      for (let seq = 5; seq < 15; seq += 1) rules.wrote(putting(groupKey(seq)));
     };
     deleteAndGoOn();
-    thrift.reclaims(groupKey(1), groupKey(4));
-    thrift.wrote(putting(groupKey(7)));
+    rules.reclaims(groupKey(1), groupKey(4));
+    rules.wrote(putting(groupKey(7)));
     deleteAndGoOn();
-    expectViolation('S22', 'does not free', () => thrift.wrote(putting(groupKey(7))));
+    expectViolation('S22.store-space', 'does not free', () => rules.wrote(putting(groupKey(7))));
   });
 
-  it('gives up the groups that a snapshot has replaced with the next batch', () => {
-    const { thrift, chain } = store();
-    thrift.seals('s', 40);
+  it('gives up the groups that a snapshot has replaced within ten writes', () => {
+    const { rules, chain } = store();
+    rules.seals('s', 40);
     chain.snapshot = { id: 's' };
-    thrift.checkLog();
-    expectViolation('S22', 'keeps group 1', () => thrift.checkLog());
+    for (let write = 0; write <= 10; write += 1) rules.checkLog();
+    expectViolation('S22', 'keeps group 1', () => rules.checkLog());
     chain.base.firstSeq = 5;
-    thrift.checkLog();
+    rules.checkLog();
   });
 
   it('deletes the chunks of a dropped snapshot, and has few compacted at once', () => {
-    const { thrift } = store();
-    thrift.wrote(putting(...chunks));
-    thrift.checkSnapshots();
-    thrift.drops('s');
-    expectViolation('S22', 'keeps 3 chunks', () => thrift.checkSnapshots());
-    thrift.wrote(deleting(...chunks));
-    thrift.checkSnapshots();
+    const { rules } = store();
+    rules.wrote(putting(...chunks));
+    rules.checkSnapshots();
+    rules.drops('s');
+    expectViolation('S22', 'keeps 3 chunks', () => rules.checkSnapshots());
+    rules.wrote(deleting(...chunks));
+    rules.checkSnapshots();
     expectViolation('S22', '3 chunks compacted at once', () =>
-      thrift.reclaims(chunks[0], chunks[2]),
+      rules.reclaims(chunks[0], chunks[2]),
     );
   });
 });
@@ -90,7 +90,7 @@ describe('rows', () => {
 
   it('are frozen only for somebody, and released with their snapshot', () => {
     const rows = watched();
-    expectViolation('S25', 'nobody needs', () => rows.freeze());
+    expectViolation('S25.scan', 'nobody needs', () => rows.freeze());
     rows.wanted('follower');
     const take = (snapshot) => {
       const view = rows.freeze();
@@ -103,10 +103,10 @@ describe('rows', () => {
     expectViolation('S22', 'keeps the frozen view', () => take('c'));
   });
 
-  it('that were dropped are looked for within two batches', () => {
+  it('that were dropped are looked for within ten writes', () => {
     const write = (rows) => rows.write(1, { saved: { dropped: ['p'] } });
     const [idle, sweeping] = [watched(), watched()];
-    for (const rows of [idle, sweeping, idle, sweeping]) write(rows);
+    for (let count = 0; count < 10; count += 1) [idle, sweeping].forEach(write);
     sweeping.read(2, 0, 'p', 'q', 10, false);
     write(sweeping);
     expectViolation('S22', 'does not delete the dropped rows', () => write(idle));

@@ -50,14 +50,14 @@ describe('a watched store', () => {
 
   it('catches snapshots that stay after they were replaced, but for those that followers still ask for', () => {
     const { take } = watched();
-    for (const [place, id] of ['a', 'b', 'c'].entries()) take(id, place * 1000);
+    for (const [place, id] of ['a', 'b', 'c'].entries()) take(id, place * 2500);
     expectViolation('S22', 'n1 keeps old snapshots: a, b', () => {
-      take('d', 3000);
-      take('e', 4000);
+      take('d', 7500);
+      take('e', 10_000);
     });
     const tidy = watched();
     for (const [place, id] of ['a', 'b', 'c', 'd', 'e'].entries()) {
-      tidy.take(id, place * 1000);
+      tidy.take(id, place * 2500);
       tidy.store.readSnapshot('a', 0, 1);
       if (id !== 'a') tidy.store.dropSnapshot(String.fromCharCode(id.charCodeAt(0) - 1));
     }

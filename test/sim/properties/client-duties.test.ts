@@ -42,47 +42,40 @@ describe('a client', () => {
     members: [1],
     silence: 500,
     idle: 1000,
-    batching: { maxCommands: 64, maxBytes: 65_536 },
     backoff: { initial: 10, max: 100 },
   };
   const put = (key: string) => new Call({ type: 'command', command: key, apart: key }, 0, () => {});
 
   function connected(...members: number[]): ClientProgressRules {
-    const diligence = new ClientProgressRules(0, duties);
+    const rules = new ClientProgressRules(0, duties);
     for (const id of members) {
-      diligence.dials(0, id, id);
-      diligence.hears(0, id, { type: 'welcome', credits: 8 } as never);
+      rules.dials(0, id, id);
+      rules.hears(0, id, { type: 'welcome', credits: 8 } as never);
     }
-    return diligence;
+    return rules;
   }
 
   it('waits no longer than its longest delay', () => {
-    const diligence = connected(1);
-    diligence.endsTurn(0, [put('a')]);
-    diligence.beginsTurn(100);
-    expect(() => diligence.beginsTurn(101)).toThrow('has asked nobody for 101 ms');
-  });
-
-  it('stops waiting when it hears of a leader', () => {
-    const diligence = connected(1);
-    diligence.hears(5, 1, { type: 'cluster', leader: 2, leaderAddress: 'n2:1', addresses: [] });
-    expect(() => diligence.endsTurn(5, [put('a')])).toThrow('is told that n2 leads');
+    const rules = connected(1);
+    rules.endsTurn(0, [put('a')]);
+    rules.beginsTurn(100);
+    expect(() => rules.beginsTurn(101)).toThrow('has asked nobody for 101 ms');
   });
 
   it('asks a silent member for a sign of life', () => {
-    const diligence = connected(1);
-    diligence.sends(0, 1, { type: 'request', requestId: 1, request: { type: 'Snapshot' } });
-    diligence.beginsTurn(500);
-    expect(() => diligence.beginsTurn(501)).toThrow('asks for no sign of life');
+    const rules = connected(1);
+    rules.sends(0, 1, { type: 'request', requestId: 1, request: { type: 'Snapshot' } });
+    rules.beginsTurn(500);
+    expect(() => rules.beginsTurn(501)).toThrow('asks for no sign of life');
   });
 
   it('tries the members that it was told of', () => {
-    const diligence = connected();
-    diligence.learns(['n1:1', 'n2:1']);
+    const rules = connected();
+    rules.learns(['n1:1', 'n2:1']);
     const dialsForEver = () => {
       for (let id = 1; id < 20; id += 1) {
-        diligence.dials(id, id, 1);
-        diligence.loses(id, id);
+        rules.dials(id, id, 1);
+        rules.loses(id);
       }
     };
     expect(dialsForEver).toThrow('never tries n2');
@@ -91,10 +84,5 @@ describe('a client', () => {
   it('keeps one unused connection at most', () => {
     connected(1).endsTurn(2000, []);
     expect(() => connected(1, 2).endsTurn(2000, [])).toThrow('keeps 2 connections');
-  });
-
-  it('sends writes together unless they have one key', () => {
-    connected().groups([put('a')], put('a'));
-    expect(() => connected().groups([put('a')], put('b'))).toThrow('although they waited together');
   });
 });

@@ -243,7 +243,7 @@ describe('S19 snapshot and tail equal full replay, S20 equal states', () => {
       const more = { id: 'x', configurationIndex: 2 };
       cluster.member(1).seal(snapshotAt(3, 1, cluster.bootstrap, more));
     });
-    expectViolation('S19', 'has a snapshot named snapshot 3@1', () => {
+    expectViolation('S19', 'has a snapshot named snapshot-3-1', () => {
       cluster.member(1).seal(snapshotAt(3, 1, cluster.bootstrap, { checksum: 99 }));
     });
   });

@@ -218,7 +218,7 @@ describe('S12 votes only for an up-to-date log', () => {
     expectViolation('S12', 'n3 asks for votes in term 3', () => {
       voter()
         .member(3)
-        .step({ send: [ask(5, 2)] });
+        .step({ send: [{ ...ask(5, 2), from: 3, to: 1 }] });
     });
   });
 

@@ -93,7 +93,7 @@ export function snapshotAt(
   more: Partial<SnapshotMetadata> = {},
 ): SnapshotMetadata {
   return {
-    id: `snapshot ${index}@${term}`,
+    id: `snapshot-${index}-${term}`,
     lastIncludedIndex: index,
     lastIncludedTerm: term,
     configuration,

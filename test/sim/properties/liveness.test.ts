@@ -160,7 +160,7 @@ describe('the core', () => {
   it('is our own error when members stay away whose disks nobody touched', () => {
     const tick = (cluster: FakeCluster): void => follow(cluster, 2);
     const away = () => phase(settled(), { tick, dead: [1, 2], impaired: [1] });
-    expect(away).toThrow('n2, n3 are whole and were not revived');
+    expect(away).toThrow('n2, n3 are undamaged and were not revived');
   });
 
   it('holds the last committed entry on one of its disks, or it never was committed', () => {

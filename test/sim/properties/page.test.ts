@@ -4,7 +4,7 @@
  */
 import fs from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { FAULTS, LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
+import { CHECKS, FAULTS, LINEARIZABILITY, LIVENESS_RULES, RULES } from 'seedraft/sim';
 import { expect, it } from 'vitest';
 import { keysOf } from '../../../sim/src/scenario/schema-walk.ts';
 
@@ -15,14 +15,17 @@ const words = (text: string): string => text.replace(/\s+/g, ' ').replace(/-{3,}
 
 const MARKED = /(?<=<!-- rules:.*-->\n)[\s\S]*(?=<!-- \/rules -->)/;
 
-it('lists every rule with its definition and what it counts', () => {
+it('lists every rule and every sub-id with its definition', () => {
   const definitions = [...RULES.map((rule) => rule.definition), LINEARIZABILITY, ...LIVENESS_RULES];
-  const rows = definitions.map(
-    ({ id, name, definition, antecedent }) => `| ${id} | ${name} | ${definition} | ${antecedent} |`,
-  );
-  const table = ['| id | name | definition | counted |', '| --- | --- | --- | --- |', ...rows].join(
-    '\n',
-  );
+  const table = [
+    '| id | name | definition |',
+    '| --- | --- | --- |',
+    ...definitions.map(({ id, name, definition }) => `| ${id} | ${name} | ${definition} |`),
+    '',
+    '| sub-id | kind | definition |',
+    '| --- | --- | --- |',
+    ...CHECKS.map(({ id, kind, definition }) => `| ${id} | ${kind} | ${definition} |`),
+  ].join('\n');
   if (process.env.WRITE_README === '1') fs.writeFileSync(file, text.replace(MARKED, `${table}\n`));
   else expect(words(MARKED.exec(text)![0])).toBe(words(`${table}\n`));
 });

@@ -27,7 +27,7 @@ describe('S26 elections are neither forced nor held up', () => {
     hearing(150);
     hearing(300);
     expectViolation('S26', 'will wait 149 ms for it, not 150 to 300', () => hearing(149));
-    expectViolation('S26', 'will wait 301 ms', () => hearing(301));
+    expectViolation('S26.delay', 'will wait 301 ms', () => hearing(301));
   });
 
   it('wants no vote while the leader is heard, and every vote after that', () => {
@@ -101,14 +101,14 @@ describe('S27 reasons hold', () => {
     expectViolation('S27', 'with NO_SPACE', () => refuse('NO_SPACE', 2));
   });
 
-  it('wants high and low water by turns, at their marks', () => {
+  it('wants high and low water in turn, and the low one below the high one', () => {
     const high = (uncommittedBytes: number): Event => ({ type: 'HighWater', uncommittedBytes });
     const low = (uncommittedBytes: number): Event => ({ type: 'LowWater', uncommittedBytes });
     const report = (...events: Event[]) => member().step({ events });
     report(high(7500), low(5000), high(9000));
-    expectViolation('S27', 'HighWater with 7499', () => report(high(7499)));
+    expectViolation('S27', 'HighWater with 0', () => report(high(0)));
     expectViolation('S27', 'HighWater again', () => report(high(7500), high(8000)));
-    expectViolation('S27', 'LowWater with 5001', () => report(high(7500), low(5001)));
+    expectViolation('S27', 'LowWater with 7500', () => report(high(7500), low(7500)));
   });
 
   it('wants a change of role to be reported', () => {

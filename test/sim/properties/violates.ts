@@ -1,16 +1,28 @@
-/** How the tests of the rules say "this rule, and with these words". */
+/** Asserts which rule a test breaks, with which words, and that its fields match these words. */
 import { Violation } from 'seedraft/sim';
 import { expect } from 'vitest';
+import { aboutViolation } from '../../../sim/src/recording/explanation/about.ts';
 
-/** Runs `act` and expects a violation of `rule` whose sentence contains `words`. */
-export function expectViolation(rule: string, words: string, act: () => void): void {
+/** Runs `act`, and expects a violation of `id` (a rule or a sub-id) whose message has `words`. */
+export function expectViolation(id: string, words: string, act: () => void): void {
   let thrown: unknown = null;
   try {
     act();
   } catch (error) {
     thrown = error;
   }
-  if (!(thrown instanceof Violation)) throw new Error(`nothing violated ${rule}: ${thrown}`);
-  expect(`${thrown.rule}: ${thrown.message}`).toContain(words);
-  expect(thrown.rule).toBe(rule);
+  if (!(thrown instanceof Violation)) throw new Error(`nothing violated ${id}: ${thrown}`);
+
+  const { rule, check, message, summary, subject } = thrown;
+  expect(`${rule}: ${message}`).toContain(words);
+  expect(id.includes('.') ? check : rule).toBe(id);
+  if (['S22', 'S23', 'S25'].includes(rule)) expect(check).not.toBeNull();
+
+  // A member, term or index that was written into the message without `ref` is missing here.
+  const { members, terms, indexes } = aboutViolation({ sentence: summary }, [], false);
+  expect(subject, message).toMatchObject({
+    members: expect.arrayContaining([...members]),
+    terms: expect.arrayContaining([...terms]),
+    indexes: expect.arrayContaining([...indexes]),
+  });
 }

@@ -1,6 +1,6 @@
 /**
  * The past of an event is closed under causes and comes before it; thinning and cutting keep order
- * and states and say what they left out; what a violation is about is read from its sentence.
+ * and states and say what they left out.
  */
 import {
   causalPast,
@@ -15,7 +15,6 @@ import {
   thinned,
 } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
-import { aboutSentence } from '../../../sim/src/recording/explanation/about.ts';
 
 const read = readScenario({
   name: 'storm',
@@ -99,45 +98,4 @@ describe('a cut recording', () => {
 
 test('a run that broke nothing has nothing that mattered', () => {
   expect(relevantPast(recording)).toEqual({ steps: [], leftOut: 0 });
-});
-
-describe('what a sentence is about', () => {
-  const about = (sentence: string) => aboutSentence(sentence, recording.operations);
-
-  test.each([
-    ['n5 acknowledges 1 to n1, but its durable log ends at 0@0', ['n5', 'n1'], [], [1]],
-    ['n1 votes for n2 in term 2, whose log ends at 1@1', ['n1', 'n2'], [2, 1], [1]],
-    [
-      'n7, leader of term 7, advances commitIndex from 0 to 2, an entry of term 3',
-      ['n7'],
-      [7, 3],
-      [2],
-    ],
-    ['n3 went back from term 5 to 4', ['n3'], [5], []],
-    [
-      'the healed core {n1, n2} owes its clients answers: n2 1 (at 9.1 s: n1 leader in term 6, log to 44@6, commit 44)',
-      ['n1', 'n2'],
-      [6],
-      [],
-    ],
-    ['client 2 was told at 1.204 s that its put is at index 40', [], [], [40]],
-  ])('%s', (sentence, members, terms, indexes) => {
-    expect(about(sentence)).toMatchObject({ members, terms, indexes });
-  });
-
-  test('finds operations by their session, their moment and their place in the history', () => {
-    const write = recording.operations.find(
-      ({ sessionId, outcome }) => sessionId > 0 && outcome === 'ok',
-    );
-    const { sessionId = 0, sequence = 0, invoked = 0, id = 0, f, client = '' } = write ?? {};
-    expect(
-      about(`n1 executed session ${sessionId}, sequence ${sequence} at index 4`).operations,
-    ).toEqual([id]);
-    expect(
-      about(`${f} (process 4, event ${invoked}) at index 14 is impossible`).operations,
-    ).toEqual([id]);
-    const at = ((write?.completedAt ?? 0) / 1e6).toFixed(3);
-    const told = `client ${client.slice(1)} was told at ${at} s that its ${f} is at index 9`;
-    expect(about(told).operations).toContain(id);
-  });
 });

@@ -135,26 +135,16 @@ export class ProgramNemesis extends Injector<Host> {
   /** No fault strikes or lasts from here on; connections are as the faults left them. */
   healAll(latency: number): void {
     const world = this.#world;
-    world.faultEpoch += 1;
-    world.timeLimit = Infinity;
-    world.clearWatchers();
     const all = world.members.map(({ id }) => id);
-    world.network.heal(all, latency);
-    for (const host of world.members) {
+    this.healEverything(all, latency, (host) => {
       host.isSupervised = true;
-      host.slowness = 0;
-      host.pauses = 0;
-      host.busyUntil = world.now;
-      host.time.settle(world.now, 1_000);
       host.files.heal(latency);
       world.hastenDisk(host, latency);
       world.boot(host);
       let hasNews = false;
       while (host.install()) hasNews = true;
       if (hasNews) host.signal('SIGHUP');
-      host.rearm();
-      host.resume();
-    }
+    });
   }
 }
 

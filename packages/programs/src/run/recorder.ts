@@ -116,8 +116,7 @@ export class ProgramRecorder {
     };
     this.#notes = new ProgramNotes(moment);
     this.#states = new StateLog(moment);
-    const names = world.members.map(({ name }) => name).join('|');
-    this.#faults = new FaultLog(moment, false, new RegExp(`\\b(${names})\\b`, 'g'));
+    this.#faults = new FaultLog(moment, false);
 
     const contents = {
       types: ['Segment'],

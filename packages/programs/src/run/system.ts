@@ -6,10 +6,13 @@ import type { RunningNode } from 'seedraft/node';
 import { type Observer, type Plan, type PlayOptions, Violation } from 'seedraft/sim';
 import {
   checkAgainstModel,
+  join,
+  msg,
   outcomeOfError,
   PASS,
   type Phase,
   type RunOutcome,
+  ref,
   type System,
   type Wait,
 } from '#simulator';
@@ -137,7 +140,9 @@ export class ProgramsSystem implements System {
     const isStopped = code === INTERRUPTED && !host.isSupervised;
     if (code === 0 || isStopped || host.diskFaults !== 'none') return;
     const last = this.world.printed.findLast((printed) => printed.host === name)?.line;
-    this.world.fail(new Violation(ALIVE, `${name} ended with code ${code}: ${last}`));
+    this.world.fail(
+      new Violation(ALIVE, msg`${host} ended with code ${code}: ${last ?? 'no output'}`),
+    );
   }
 
   start(earlyObservers: readonly Observer[], observers: readonly Observer[]): void {
@@ -168,8 +173,11 @@ export class ProgramsSystem implements System {
       const what =
         open === undefined
           ? 'an iteration of a client has not finished'
-          : `${open.client} still waits for operation ${open.id} (${open.name})`;
-      throw new Violation(ANSWERED, `${what}, ${DRAIN_TIMEOUT / 1e6} s after every fault was over`);
+          : msg`${open.client} still waits for ${ref.operation(open.id)} (${open.name})`;
+      throw new Violation(
+        ANSWERED,
+        msg`${what}, ${DRAIN_TIMEOUT / 1e6} s after every fault was over`,
+      );
     }
 
     const { settles = SETTLES_MS } = this.#config;
@@ -195,10 +203,10 @@ export class ProgramsSystem implements System {
       const states = (): string[] => names.map((name) => stateOf(this.#nodes.get(name)));
       const isMet = (): boolean => new Set(states()).size <= 1;
       if (yield { until: world.now + CONVERGE_TIMEOUT, isMet }) continue;
-      const found = names.map((name, at) => `${name} ${states()[at]}`).join(', ');
+      const found = join(names.map((name, at) => msg`${{ name }} ${states()[at]!}`));
       throw new Violation(
         SAME,
-        `the members are not in one state ${CONVERGE_TIMEOUT / 1e6} s after every fault was over: ${found}`,
+        msg`the members are not in one state ${CONVERGE_TIMEOUT / 1e6} s after every fault was over: ${found}`,
       );
     }
   }

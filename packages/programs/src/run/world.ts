@@ -13,7 +13,7 @@ import {
   Violation,
   type WorldView,
 } from 'seedraft/sim';
-import { Engine, OwnMistake, type Wait } from '#simulator';
+import { Engine, msg, OwnMistake, type Wait } from '#simulator';
 import { PROGRAM_WIRE } from '../kernel/wire.ts';
 import { runsWith } from '../loader/shared.ts';
 import { withSourceLines } from '../loader/source-lines.ts';
@@ -104,7 +104,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
       return;
     }
     this.executed(EventKind.Boot, host.id, 0, host.boots);
-    if (this.now > 0) this.tell('start', `${host.name} starts`);
+    if (this.now > 0) this.tell('start', msg`${host} starts`);
     this.earlyObserver?.onStart(host);
     host.start();
   }
@@ -146,7 +146,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   #died(host: Host, thrown: unknown): void {
     if (!host.isAlive) return;
     const what = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
-    this.fail(new Violation('ALIVE', `${host.name} ended by itself: ${withSourceLines(what)}`));
+    this.fail(new Violation('ALIVE', msg`${host} ended by itself: ${withSourceLines(what)}`));
     host.kill();
   }
 
@@ -156,7 +156,7 @@ export class ProgramWorld extends Engine<Host> implements WorldView {
   }
 
   exited(host: Host, code: number): void {
-    this.tell('exit', `${host.name} ends with code ${code}`);
+    this.tell('exit', msg`${host} ends with code ${code}`);
     host.kill();
     host.options.ended?.(code);
     if (!host.isSupervised) return;

@@ -156,8 +156,8 @@ export class ChaosWorld implements RaftFaultWorld {
     return this.#workload.tune(ratePpm);
   }
 
-  report(_fault: string, sentence: string): void {
-    this.#tell(sentence);
+  report(_fault: string, message: Parameters<RaftFaultWorld['report']>[1]): void {
+    this.#tell(String(message));
   }
 
   // --- time

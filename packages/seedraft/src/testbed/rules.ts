@@ -1,5 +1,7 @@
 /** Definitions of all rules, for --help and for descriptions of failures. */
 import {
+  CHECKS,
+  type CheckDefinition,
   LINEARIZABILITY,
   LIVENESS_RULES,
   type RecordingHeader,
@@ -11,6 +13,8 @@ interface Definition {
   readonly id: string;
   readonly name: string;
   readonly definition: string;
+  /** Set for a check that has a sub-id. */
+  readonly kind?: CheckDefinition['kind'];
 }
 
 /** S1..S29, LIN, L1..L7, in this order. */
@@ -39,22 +43,44 @@ export const ruleDefinition = (id: string): Definition | undefined =>
   [...RULE_DEFINITIONS, ...OTHERS].find((rule) => rule.id === id);
 
 /**
- * The definition of a broken rule: a built-in one, or one of the user's protocol, which has only a
- * name.
+ * The definition of what a run broke: a check with a sub-id, a built-in rule, or a rule of the
+ * user's protocol, which has only a name.
  */
 export function brokenRule({
   rule,
+  check,
   definition,
-}: Pick<RunResult, 'rule' | 'definition'>): Definition | undefined {
+}: Pick<RunResult, 'rule' | 'check' | 'definition'>): Definition | undefined {
   if (rule === null) return undefined;
+
+  const failed = CHECKS.find(({ id }) => id === check);
+  if (failed !== undefined) {
+    const { id, kind } = failed;
+    const name = `${ruleDefinition(rule)!.name}${kind === 'efficiency' ? ' (efficiency)' : ''}`;
+    return { id, name, definition: failed.definition, kind };
+  }
+
   const own = definition === undefined ? undefined : { id: rule, name: '', definition };
   return ruleDefinition(rule) ?? own;
 }
 
 /** The same for a recorded run. */
-export function recordedRule({ rule, protocol }: RecordingHeader): Definition | undefined {
+export function recordedRule({ rule, check, protocol }: RecordingHeader): Definition | undefined {
   const definition = protocol?.definition ?? undefined;
-  return brokenRule({ rule, ...(definition !== undefined && { definition }) });
+  return brokenRule({
+    rule,
+    ...(check !== undefined && { check }),
+    ...(definition !== undefined && { definition }),
+  });
+}
+
+/** The JSON keys for a check with a sub-id. Both are null for other failures. */
+export function checkJson({
+  check,
+}: {
+  readonly check?: string;
+}): Record<'check' | 'checkKind', string | null> {
+  return { check: check ?? null, checkKind: CHECKS.find(({ id }) => id === check)?.kind ?? null };
 }
 
 const PLACE = new Map(RULE_DEFINITIONS.map(({ id }, place) => [id, place]));

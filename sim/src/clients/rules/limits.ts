@@ -2,6 +2,7 @@
  * Rules for the engine of the production client, whatever happens to it: its limits hold (S22), it
  * makes no useless work for members (S25), and it finds those that answer (L2).
  */
+
 import {
   type Ask,
   type Batching,
@@ -12,21 +13,17 @@ import {
 import { encode } from 'seedraft/codec';
 import type { ClientReply } from 'seedraft/replica';
 import type { RequestFrame } from 'seedraft/wire';
-import { type ClientOperation, Violation } from '../../plan/observer.ts';
+import type { ClientOperation } from '../../plan/observer.ts';
 import { seconds } from '../../properties/rule.ts';
 import type { Micros } from '../../time/clock.ts';
+import type { CheckId } from '../../violations/checks.ts';
+import { BOUNDS } from '../../violations/checks.ts';
+import type { Text } from '../../violations/text.ts';
+import { msg, ref } from '../../violations/text.ts';
+import { Violation } from '../../violations/violation.ts';
 import type { Connection } from '../connection.ts';
 
-/** A client gives up its session after five timeouts without a write. */
-const MAX_IDLE = 6;
-/**
- * In a search for the leader it asks a member some 30 times a second, and more often if elections
- * follow each other.
- */
-const MAX_ASKED = 100;
 const SECOND: Micros = 1_000_000;
-/** A request may have been refused because of others that were sent with it. */
-const MAX_REFUSED = 2;
 
 export interface Limits {
   /** Most requests of a session that are open. */
@@ -34,7 +31,7 @@ export interface Limits {
   readonly batching: Batching;
   /** Of sessions, in ms; null: there are none. */
   readonly sessionTimeout: number | null;
-  /** In ms; a member that is silent for a quarter of it is asked for a sign of life. */
+  /** The client's `timeouts.silence`, in ms. */
   readonly silence: number;
   /** In ms: within this time it must reach a member that answers. */
   readonly search: number;
@@ -66,7 +63,7 @@ export class ClientLimitRules {
     const took = now - this.#searchesSince;
     this.#searchesSince = Infinity;
     if (took <= this.#limits.search * 1000) return;
-    throw this.#broken('L2', `needed ${seconds(took)} to find a member that answers`);
+    throw this.#broken('L2', msg`needed ${seconds(took)} to find a member that answers`);
   }
 
   /** `operation`: the first one in the request; null: no caller asked for it. */
@@ -78,15 +75,18 @@ export class ClientLimitRules {
   ): void {
     at.open += 1;
     if (at.open > at.credits) {
-      const what = `has ${at.open} requests open at n${at.member}, which allows ${at.credits}`;
-      throw this.#broken('S22', what);
+      const what = msg`has ${at.open} requests open at ${ref.member(at.member)}, which allows ${at.credits}`;
+      throw this.#broken('S22.client-limit', what);
     }
     if (request.type === 'Status') {
       if (operation === null) this.#probes(now, at);
       return;
     }
-    if (operation !== null && (this.#refused.get(operation) ?? 0) >= MAX_REFUSED) {
-      throw this.#broken('S25', `repeats operation ${operation.id}, which was refused for good`);
+    if (operation !== null && (this.#refused.get(operation) ?? 0) >= BOUNDS.refusedAttempts) {
+      throw this.#broken(
+        'S25.client-retry',
+        msg`repeats ${ref.operation(operation.id)}, which was refused for good`,
+      );
     }
     if ('sequence' in request) this.#writes(now, request);
     if (request.type === 'Watch') return;
@@ -98,19 +98,28 @@ export class ClientLimitRules {
     if (calls.length <= 1) return;
     const { maxCommands, maxBytes } = this.#limits.batching;
     if (calls.length > maxCommands) {
-      throw this.#broken('S22', `sends ${calls.length} commands as one, above ${maxCommands}`);
+      throw this.#broken(
+        'S22.client-limit',
+        msg`sends ${calls.length} commands as one, above ${maxCommands}`,
+      );
     }
     const { length } = encode(calls.map(({ ask }) => ('command' in ask ? ask.command : null)));
     // The limit is rough: it counts a character as one byte.
     if (length <= 3 * maxBytes) return;
-    throw this.#broken('S22', `sends ${length} bytes of commands as one, far above ${maxBytes}`);
+    throw this.#broken(
+      'S22.client-limit',
+      msg`sends ${length} bytes of commands as one, far above ${maxBytes}`,
+    );
   }
 
   /** Reads, and writes in a session, can be repeated. A member that was named may not be there. */
   settles({ id, readOnly, sessionId }: ClientOperation, ask: Ask, outcome: Outcome): void {
     if (outcome.ok || !['CONNECTION_LOST', 'UNKNOWN_OUTCOME'].includes(outcome.code)) return;
     if (readOnly ? 'address' in ask && ask.address !== null : sessionId === 0) return;
-    throw this.#broken('S25', `gives up operation ${id} with ${outcome.code}, and could repeat it`);
+    throw this.#broken(
+      'S25.client-retry',
+      msg`gives up ${ref.operation(id)} with ${outcome.code}, and could repeat it`,
+    );
   }
 
   /** A member has answered a request of this session by saying that it has expired. */
@@ -122,7 +131,10 @@ export class ClientLimitRules {
   closes(sessionId: number, open: Iterable<ClientOperation>): void {
     for (const { id, sessionId: used } of open) {
       if (used !== sessionId) continue;
-      throw this.#broken('S25', `closes the session of operation ${id}, which is open`);
+      throw this.#broken(
+        'S25.client-session',
+        msg`closes the session of ${ref.operation(id)}, which is open`,
+      );
     }
   }
 
@@ -153,28 +165,32 @@ export class ClientLimitRules {
     const { sessionId, sequence, firstIncomplete } = request;
     if (this.#lost.has(sessionId)) {
       throw this.#broken(
-        'S25',
-        `uses session ${sessionId}, although it was told that it has expired`,
+        'S25.client-session',
+        msg`uses session ${sessionId}, although it was told that it has expired`,
       );
     }
     if (request.type === 'Command' || request.commands.length > 0) {
       this.#usedAt = now;
       if (sequence - firstIncomplete <= window) return;
-      const what = `sends sequence ${sequence} although it still waits for ${firstIncomplete}: more than ${window} are open`;
-      throw this.#broken('S22', what);
+      const what = msg`sends sequence ${sequence} although it still waits for ${firstIncomplete}: more than ${window} are open`;
+      throw this.#broken('S22.client-limit', what);
     }
     const idle = now - this.#usedAt;
-    if (firstIncomplete < sequence || idle <= MAX_IDLE * sessionTimeout! * 1000) return;
-    throw this.#broken('S25', `keeps a session that it has not used for ${seconds(idle)}`);
+    if (firstIncomplete < sequence || idle <= BOUNDS.idleSessionTimeouts * sessionTimeout! * 1000)
+      return;
+    throw this.#broken(
+      'S25.client-session',
+      msg`keeps a session that it has not used for ${seconds(idle)}`,
+    );
   }
 
   #probes(now: Micros, at: Connection): void {
     const since = now - at.probedAt;
     at.probedAt = now;
-    if (since >= this.#limits.silence * 200) return;
+    if (since * BOUNDS.probes >= this.#limits.silence * 1000) return;
     throw this.#broken(
-      'S25',
-      `asks n${at.member} for a sign of life again after ${seconds(since)}`,
+      'S25.client-probe',
+      msg`asks ${ref.member(at.member)} for a sign of life again after ${seconds(since)}`,
     );
   }
 
@@ -186,11 +202,14 @@ export class ClientLimitRules {
     }
     const times = (this.#vain.get(member) ?? 0) + 1;
     this.#vain.set(member, times);
-    if (times <= MAX_ASKED) return;
-    throw this.#broken('S25', `has asked n${member} ${times} times in a second, in vain`);
+    if (times <= BOUNDS.requestsPerSecond) return;
+    throw this.#broken(
+      'S25.client-retry',
+      msg`has asked ${ref.member(member)} ${times} times in a second, in vain`,
+    );
   }
 
-  #broken(rule: string, what: string): Violation {
-    return new Violation(rule, `${this.#name} ${what}`);
+  #broken(rule: CheckId | 'L2', what: Text): Violation {
+    return new Violation(rule, msg`${this.#name} ${what}`);
   }
 }

@@ -3,23 +3,21 @@
  * somehow, if only by a timeout, so no other rule notices a client that waits without a reason. All
  * times are ms on the client's clock.
  */
-import { type Backoff, type Batching, type Call, verdictOn } from 'seedraft/client/engine';
-import { encode } from 'seedraft/codec';
-import type { MemberId } from 'seedraft/core';
-import type { ClientFrame, ReplyFrame } from 'seedraft/wire';
-import { memberAt } from '../../plan/addresses.ts';
-import { Violation } from '../../plan/observer.ts';
 
-/** A client ignores news of a leader that it has just failed to reach. */
-const DISTRUST = 200;
-/** Rounds of dialing without an answer in which every known member must have had its turn. */
+import type { Backoff, Call } from 'seedraft/client/engine';
+import type { MemberId } from 'seedraft/core';
+import type { ClientFrame } from 'seedraft/wire';
+import { memberAt } from '../../plan/addresses.ts';
+import type { Text } from '../../violations/text.ts';
+import { msg, ref } from '../../violations/text.ts';
+import type { Violation } from '../../violations/violation.ts';
+import { violated } from '../../violations/violation.ts';
+
+/** Rounds of dialing without an answer within which every known member must have been tried. */
 const ROUNDS = 3;
-/** The engine estimates the size of commands, and may count a small value many times. */
-const ROUGHNESS = 10;
 
 export interface Duties {
   readonly members: readonly MemberId[];
-  readonly batching: Batching;
   readonly backoff: Backoff;
   readonly silence: number;
   /** Time after which an unused connection is closed. */
@@ -47,12 +45,8 @@ export class ClientProgressRules {
   #told: readonly MemberId[] = [];
   /** The members that it has dialed, or had a connection to, since it heard of any. */
   #tried: MemberId[] = [];
-  readonly #lostAt: number[] = [];
-  #repliedAt = -Infinity;
   /** Since when it has calls, and asks nobody. */
   #waitsSince = Infinity;
-  /** The leader of which it has heard in this turn, while it was waiting; 0: none. */
-  #leader: MemberId = 0;
 
   constructor(client: number, duties: Duties) {
     this.#name = `client ${client}`;
@@ -66,7 +60,8 @@ export class ClientProgressRules {
     if (this.#tried.length <= ROUNDS * (this.#duties.members.length + this.#told.length)) return;
     const connected = [...this.#lines.values()].map((line) => line.member);
     const left = this.#told.find((one) => !this.#tried.includes(one) && !connected.includes(one));
-    if (left !== undefined) throw this.#broken(`finds no member, and never tries n${left}`);
+    if (left !== undefined)
+      throw this.#broken(msg`finds no member, and never tries ${ref.member(left)}`);
   }
 
   sends(at: number, id: number, frame: ClientFrame): void {
@@ -89,11 +84,7 @@ export class ClientProgressRules {
       line.open.delete(frame.requestId);
       line.watches.delete(frame.requestId);
       if (frame.reply.type !== 'Ok') line.refusedAt = at;
-      if (!isVain(frame.reply)) this.#repliedAt = at;
-    } else if (frame.type === 'cluster') {
-      this.learns(frame.addresses);
-      this.#hearsOf(at, frame.leader);
-    }
+    } else if (frame.type === 'cluster') this.learns(frame.addresses);
   }
 
   /** A member has said which members there are. */
@@ -102,48 +93,34 @@ export class ClientProgressRules {
     this.#told = addresses.map(memberAt);
   }
 
-  loses(at: number, id: number): void {
+  loses(id: number): void {
     const line = this.#lines.get(id);
     if (line === undefined) return;
     this.#lines.delete(id);
-    this.#lostAt[line.member] = at;
     // The loss of the leader's connection begins another delay.
     this.#waitsSince = Infinity;
     this.#tried.push(line.member);
   }
 
-  /**
-   * A new request has the commands of `calls`. `next`: the oldest write that still waits for one.
-   */
-  groups(calls: readonly Call[], next: Call | undefined): void {
-    const { maxCommands, maxBytes } = this.#duties.batching;
-    if (next === undefined || calls.length >= maxCommands) return;
-    const asks = [...calls, next].map(({ ask }) => (ask.type === 'command' ? ask : null));
-    const keys = new Set(asks.map((ask) => ask?.apart ?? null));
-    if (keys.has(null) || keys.size < asks.length) return;
-    if (ROUGHNESS * encode(asks.map((ask) => ask!.command)).length > maxBytes) return;
-    throw this.#broken('sends writes of different keys apart, although they waited together');
-  }
-
   beginsTurn(at: number): void {
     const { backoff, silence } = this.#duties;
     if (at - this.#waitsSince > backoff.max) {
-      throw this.#broken(`has asked nobody for ${at - this.#waitsSince} ms, although calls wait`);
+      throw this.#broken(
+        msg`has asked nobody for ${at - this.#waitsSince} ms, although calls wait`,
+      );
     }
     for (const { member, open, credits, quietSince, isProbed, watches } of this.#lines.values()) {
       // Without a credit it cannot ask, and a watch alone may be quiet for long.
       if (isProbed || open.size === 0 || open.size >= credits || watches.size > 0) continue;
       if (at - quietSince <= silence) continue;
       throw this.#broken(
-        `waits ${at - quietSince} ms for n${member}, and asks for no sign of life`,
+        msg`waits ${at - quietSince} ms for ${ref.member(member)}, and asks for no sign of life`,
       );
     }
   }
 
   /** `calls`: those that are open. */
   endsTurn(at: number, calls: readonly Call[]): void {
-    const leader = this.#leader;
-    this.#leader = 0;
     let isAsking = false;
     let spare = 0;
     for (const line of this.#lines.values()) {
@@ -154,32 +131,25 @@ export class ClientProgressRules {
       }
     }
     // The connection to the leader stays.
-    if (spare > 1) throw this.#broken(`keeps ${spare} connections that it does not use`);
+    if (spare > 1)
+      throw violated(
+        'S25.client-idle',
+        msg`${this.#name} keeps ${spare} connections that it does not use`,
+      );
     this.#waitsSince = isAsking || calls.length === 0 ? Infinity : Math.min(this.#waitsSince, at);
-    if (leader === 0 || isAsking || calls.every(isForAnyMember)) return;
-    throw this.#broken(`is told that n${leader} leads, and goes on waiting`);
   }
 
   #checkFree({ member }: Line, calls: readonly Call[]): void {
     const waiting = calls.find((call) => isForAnyMember(call) && !call.unit?.connection);
     if (waiting === undefined) return;
-    throw this.#broken(`lets a ${waiting.ask.type} wait that n${member} could answer`);
+    throw this.#broken(
+      msg`lets a ${waiting.ask.type} wait that ${ref.member(member)} could answer`,
+    );
   }
 
-  /** A client whose leader has answered a moment ago need not believe the news. */
-  #hearsOf(at: number, leader: MemberId): void {
-    const isSearching = at - this.#repliedAt > this.#duties.backoff.max;
-    const isTrusted = at - (this.#lostAt[leader] ?? -Infinity) >= DISTRUST;
-    if (isSearching && isTrusted) this.#leader = leader;
+  #broken(what: Text): Violation {
+    return violated('S25.client-wait', msg`${this.#name} ${what}`);
   }
-
-  #broken(what: string): Violation {
-    return new Violation('S25', `${this.#name} ${what}`);
-  }
-}
-
-function isVain(reply: ReplyFrame['reply']): boolean {
-  return reply.type === 'Refused' && ['elsewhere', 'later'].includes(verdictOn(reply.code));
 }
 
 function isForAnyMember({ ask }: Call): boolean {

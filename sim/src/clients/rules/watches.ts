@@ -3,12 +3,16 @@
  * once and in the order of the log, so a mirror that is built from them equals the store. Only a
  * malformed watch is refused as such.
  */
+
 import type { Ask, Outcome } from 'seedraft/client/engine';
 import type { Index } from 'seedraft/core';
 import { type KvChange, type KvWatch, MAX_KEY_LENGTH } from 'seedraft/kv';
-import { Violation } from '../../plan/observer.ts';
 import { anyWatch, type ChangesByIndex, mistakeOfWatch } from '../../properties/watch-oracle.ts';
 import type { Stream } from '../../time/random.ts';
+import type { Text } from '../../violations/text.ts';
+import { msg, ref } from '../../violations/text.ts';
+import type { Violation } from '../../violations/violation.ts';
+import { violated } from '../../violations/violation.ts';
 
 interface Watch {
   readonly client: number;
@@ -53,7 +57,7 @@ export class Watches {
       hear(watch, index, value as KvChange | null);
     const onSettled = (outcome: Outcome): void => {
       if (outcome.ok || outcome.code !== 'BAD_REQUEST') return;
-      throw broken(client, `is refused as malformed: ${JSON.stringify(query)}`);
+      throw broken(client, msg`is refused as malformed: ${JSON.stringify(query)}`);
     };
     return { ask: { type: 'watch', query, onEvent }, onSettled };
   }
@@ -64,7 +68,10 @@ export class Watches {
       for (let index = first + 1; index < last; index += 1) {
         const mistake = mistakeOfWatch(query, heard.get(index) ?? [], changes[index]);
         if (mistake === null) continue;
-        throw broken(client, `begins after index ${first}, and at index ${index} ${mistake}`);
+        throw broken(
+          client,
+          msg`begins after index ${ref.index(first)}, and at index ${ref.index(index)} ${mistake}`,
+        );
       }
     }
   }
@@ -73,7 +80,7 @@ export class Watches {
 function malformed(client: number, stream: Stream): Begun {
   const query = MALFORMED[stream.below(MALFORMED.length)];
   const onEvent = (): never => {
-    throw broken(client, `is malformed, and begins: ${JSON.stringify(query)}`);
+    throw broken(client, msg`is malformed, and begins: ${JSON.stringify(query)}`);
   };
   return { ask: { type: 'watch', query, onEvent }, onSettled: () => {} };
 }
@@ -83,12 +90,16 @@ function hear(watch: Watch, index: Index, change: KvChange | null): void {
     change === null
       ? watch.first < 0
       : watch.first >= 0 && index > watch.first && index >= watch.last;
-  if (!isInOrder) throw broken(watch.client, `hears of index ${index} after index ${watch.last}`);
+  if (!isInOrder)
+    throw broken(
+      watch.client,
+      msg`hears of index ${ref.index(index)} after index ${ref.index(watch.last)}`,
+    );
   watch.last = index;
   if (change === null) watch.first = index;
   else watch.heard.set(index, [...(watch.heard.get(index) ?? []), change]);
 }
 
-function broken(client: number, what: string): Violation {
-  return new Violation('S23', `a watch of client ${client} ${what}`);
+function broken(client: number, what: Text): Violation {
+  return violated('S23.watch', msg`a watch of client ${client} ${what}`);
 }

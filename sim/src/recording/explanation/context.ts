@@ -32,7 +32,7 @@ export function contextOf(
     // it happens.
     const isDamage = DAMAGE.has(bar.name);
     if (bar.to === null && bar.event < since && !LASTING.has(bar.name) && !isDamage) continue;
-    if (bar.name === 'crash' && / will crash /.test(bar.sentence)) continue;
+    if (bar.isPending) continue;
     const weight = isDamage && touches(bar, new Set(header.about.members)) ? 6 : 3;
     if (isDamage || !found.has(bar.event)) found.set(bar.event, { why: sentenceOf(bar), weight });
   }

@@ -16,7 +16,8 @@ import type { Weighed } from './relevant-past.ts';
 export abstract class EventReasons {
   /** By event: the message that it received. */
   protected readonly taken: ReadonlyMap<EventNumber, RecordedMessage>;
-  readonly #described = new Set<number>();
+  /** The full description of each operation that was mentioned, by id. */
+  readonly #described = new Map<number, string>();
 
   constructor({ messages }: Recording) {
     this.taken = new Map(messages.map((message) => [message.deliveredAt ?? -1, message]));
@@ -25,12 +26,21 @@ export abstract class EventReasons {
   /** Null: the event is not relevant. Call it for events in ascending order. */
   abstract of(event: RecordedEvent): Weighed | null;
 
-  /** In full the first time, by number from then on. */
+  /** Describes an operation in full the first time, and by its number from then on. */
   protected named({ id, f, input, mode, readOnly }: RecordedOperation): string {
-    if (this.#described.has(id)) return `operation ${id}`;
-    this.#described.add(id);
+    if (this.#described.has(id)) return shortName(id);
+
     const how = readOnly && mode !== 'read' ? `${mode} ` : '';
-    return `operation ${id} (${how}${f}${input === null ? '' : ` ${shown(input, 60)}`})`;
+    const full = `${shortName(id)} (${how}${f}${input === null ? '' : ` ${shown(input, 60)}`})`;
+    this.#described.set(id, full);
+    return full;
+  }
+
+  /** Returns a reason as it would read if all its operations had been mentioned before. */
+  shortened(why: string): string {
+    let short = why;
+    for (const [id, full] of this.#described) short = short.replace(full, shortName(id));
+    return short;
   }
 
   /** Null: the action is neither the beginning nor the end of an operation. */
@@ -49,6 +59,8 @@ export abstract class EventReasons {
     return `${client} learns${from} of ${this.named(operation)}: ${end}`;
   }
 }
+
+const shortName = (id: number): string => `operation ${id}`;
 
 const ENDINGS = {
   fail: 'it did not happen',

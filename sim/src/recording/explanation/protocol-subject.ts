@@ -6,6 +6,7 @@
  * the request that became a transaction.
  */
 
+import { RECOVERS } from '../../protocol/protocol.ts';
 import type { EventNumber, RecordedOperation, Recording } from '../format/recording.ts';
 import { marksOf } from '../format/shown.ts';
 import { meantOperations } from './named-operations.ts';
@@ -88,14 +89,16 @@ function seedsOf(
   return [...named, ...(taken?.facts.marks ?? []), ...ofOperations];
 }
 
-/**
- * The marks with a value in the sentence, or all if there are none. Names of members do not count.
- */
+/** Returns the marks whose value the violation mentions, or all if it mentions none. */
 function namedFirst(marks: readonly string[], { header }: Recording): readonly string[] {
   const members = new Set(header.members.map(({ name }) => name));
   const things = marks.filter((mark) => !members.has(valueIn(mark)));
-  const sentence = plain(header.sentence ?? '');
-  const named = things.filter((mark) => sentence.includes(plain(valueIn(mark))));
+  // Only the message of a user's rule is searched for values.
+  if (header.rule === 'LIN' || header.rule === RECOVERS || header.check !== undefined)
+    return things;
+
+  const message = plain(header.sentence ?? '');
+  const named = things.filter((mark) => message.includes(plain(valueIn(mark))));
   return named.length > 0 ? named : things;
 }
 

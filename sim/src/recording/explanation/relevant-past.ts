@@ -10,6 +10,7 @@
 import type { EventNumber, RecordedEvent, Recording } from '../format/recording.ts';
 import { causalPast, numbered } from './causal-past.ts';
 import { contextOf } from './context.ts';
+import type { EventReasons } from './event-reasons.ts';
 import { meantOperations } from './named-operations.ts';
 import { ProtocolReasons } from './protocol-reasons.ts';
 import { subjectOf } from './protocol-subject.ts';
@@ -60,7 +61,7 @@ export function relevantPast(recording: Recording, limit: number = LIMIT): Relev
   }
   const final = found.get(violation);
   found.delete(violation);
-  const weighed = folded(found);
+  const weighed = folded(found, reasons);
   const last = numbered(recording.events).get(violation);
   if (last !== undefined) weighed.set(violation, finale(recording, last, final));
   for (const [event, found] of contextOf(recording, [...weighed.keys()])) {
@@ -71,11 +72,14 @@ export function relevantPast(recording: Recording, limit: number = LIMIT): Relev
 }
 
 /** Repetitions are one step, the first of them, with their number. */
-function folded(found: ReadonlyMap<EventNumber, Weighed>): Map<EventNumber, Weighed> {
+function folded(
+  found: ReadonlyMap<EventNumber, Weighed>,
+  reasons: EventReasons,
+): Map<EventNumber, Weighed> {
   const kinds = new Map<string, EventNumber[]>();
   for (const [event, { why, kind }] of found) {
     // Only the first reason describes the operation in full.
-    const key = kind ?? why.replace(/\boperation (\d+) \(.*\)/, 'operation $1');
+    const key = kind ?? reasons.shortened(why);
     kinds.set(key, [...(kinds.get(key) ?? []), event]);
   }
   const result = new Map(found);

@@ -40,8 +40,12 @@ export interface RecordingHeader {
   readonly verdict: 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'mistake' | 'error';
   /** `S1`, `L1`, `LIN`, `EXPECT` or a protocol's own rule; null: none was broken. */
   readonly rule: string | null;
-  /** What broke the rule; null: none was broken. */
+  /** The sub-id of the failed check, such as `S22.frame`. Absent if it has none. */
+  readonly check?: string;
+  /** The violation's message, or null if no rule was broken. */
   readonly sentence: string | null;
+  /** `sentence` without the states of the members. Absent if it lists none. */
+  readonly summary?: string;
   /** The likely cause of the violation, in a sentence or two; absent: none is known. */
   readonly cause?: string;
   /** Why the run is inconclusive, or an error. */
@@ -298,8 +302,10 @@ export interface FaultBar {
   /** `partition`, `crash`, ...; `stop` and `recovery` for events that members cause themselves. */
   readonly name: string;
   readonly sentence: string;
-  /** The members in the sentence. */
+  /** The members that the fault affects. */
   readonly members: readonly string[];
+  /** True if this only announces the fault, and a later bar shows its effect. */
+  readonly isPending?: boolean;
   readonly event: EventNumber;
   readonly from: Micros;
   /** Null: the fault has no duration, or was never healed. */

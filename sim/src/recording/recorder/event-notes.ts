@@ -73,7 +73,8 @@ export class EventNotes implements Observer {
   onInvoke(operation: AnyOperation, event: EventNumber = this.moment.event): void {
     const line = lineOf(operation);
     const { id } = operation;
-    const asked = clip(`${clientOf(operation)} asks ${line.replace(/^\S+ /, '')}`);
+    const client = clientOf(operation);
+    const asked = clip(`${client} asks${line.slice(client.length)}`);
     if (event === this.moment.event) this.input(asked);
     this.at(event).push({
       type: 'invoke',

@@ -1,5 +1,5 @@
 /** Faults from injection to end. A fault that took members down ends when they are all up again. */
-import type { MemberView, Observer } from '../../plan/observer.ts';
+import type { FaultFacts, MemberView, Observer } from '../../plan/observer.ts';
 import type { FaultBar } from '../format/recording.ts';
 import type { Moment } from './message-log.ts';
 
@@ -10,7 +10,8 @@ export class FaultLog implements Observer {
   readonly #moment: Moment;
   /** In a schedule a crash is a step, so no fault is reported for it. */
   readonly #isSchedule: boolean;
-  readonly #names: RegExp;
+  /** The bars of planned faults, by the id of the fault. */
+  readonly #byId = new Map<number, Bar>();
   /** Members that this event took down; the fault itself is reported after that. */
   #downed: { readonly event: number; readonly names: Set<string> } = {
     event: -1,
@@ -18,9 +19,7 @@ export class FaultLog implements Observer {
   };
   readonly #down = new Map<Bar, Set<string>>();
 
-  /** `names`: matches the members in a sentence. */
-  constructor(moment: Moment, isSchedule: boolean, names = /\bn[1-9][0-9]*\b/g) {
-    this.#names = names;
+  constructor(moment: Moment, isSchedule: boolean) {
     this.#moment = moment;
     this.#isSchedule = isSchedule;
   }
@@ -29,7 +28,7 @@ export class FaultLog implements Observer {
     const { event } = this.#moment;
     if (this.#downed.event !== event) this.#downed = { event, names: new Set() };
     this.#downed.names.add(name);
-    if (this.#isSchedule) this.onFault('crash', 'inject', `${name} crashes`);
+    if (this.#isSchedule) this.onFault('crash', 'inject', `${name} crashes`, { members: [name] });
   }
 
   onBoot({ name }: MemberView): void {
@@ -41,19 +40,20 @@ export class FaultLog implements Observer {
     }
   }
 
-  onFault(name: string, phase: 'inject' | 'heal', sentence: string): void {
+  onFault(name: string, phase: 'inject' | 'heal', sentence: string, facts: FaultFacts = {}): void {
     const { event, now } = this.#moment;
+    const { id, members = [], isPending } = facts;
     if (phase === 'heal') {
-      const injected = sentence.replace(/^over: /, '');
-      const bar = this.bars.find(
-        (open) => open.name === name && open.to === null && open.sentence === injected,
-      );
+      const bar = id === undefined ? undefined : this.#byId.get(id);
       if (bar !== undefined) this.#end(bar);
       return;
     }
-    const members = [...new Set(sentence.match(this.#names) ?? [])];
+
     const bar: Bar = { name, sentence, members, event, from: now, to: null, healedBy: null };
+    if (isPending) bar.isPending = true;
     this.bars.push(bar);
+    if (id !== undefined) this.#byId.set(id, bar);
+
     const { event: when, names } = this.#downed;
     if (when === event && names.size > 0) this.#down.set(bar, new Set(names));
   }

@@ -1,9 +1,10 @@
 /** The header of a recording: the run's verdict, and the subject of its violation. */
+
 import type { RunResult } from '../../engine/result.ts';
 import type { MemberView } from '../../plan/observer.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Protocol } from '../../protocol/protocol.ts';
-import { aboutSentence } from '../explanation/about.ts';
+import { aboutViolation } from '../explanation/about.ts';
 import {
   RECORDING_FORMAT,
   type RecordedOperation,
@@ -16,7 +17,7 @@ interface WorldWords {
   readonly protocol?: Pick<Protocol, 'name' | 'messages'>;
 }
 
-/** Numbers in sentences of these are not terms and indexes. */
+/** Returns true for systems that are not Raft, and so have no terms and indexes. */
 const isOwnKind = (kind: Plan['workload']['kind']): boolean =>
   kind === 'protocol' || kind === 'programs';
 
@@ -28,7 +29,7 @@ export function headerOf(
   { isOver, liveness }: Pick<EventNotes, 'isOver' | 'liveness'>,
   world: WorldWords | null,
 ): RecordingHeader {
-  const { verdict, rule, sentence, reason, hash, events, simulatedMicros } = result;
+  const { verdict, rule, check, sentence, summary, reason, hash, events, simulatedMicros } = result;
   const isBroken = verdict === 'violation' || verdict === 'liveness';
   const { members = [], protocol } = world ?? {};
   const known = members.length > 0 ? members : planned.map(({ name }, n) => ({ id: n + 1, name }));
@@ -38,7 +39,9 @@ export function headerOf(
     seed,
     verdict,
     rule,
+    ...(check !== undefined && { check }),
     sentence,
+    ...(summary !== undefined && { summary }),
     reason,
     hash,
     eventCount: events,
@@ -48,7 +51,11 @@ export function headerOf(
     isSchedule: schedule !== undefined,
     violation: isBroken ? events - 1 : null,
     isJudgedAtEnd: isBroken && (verdict === 'liveness' || isOver),
-    about: aboutSentence(isBroken ? sentence : null, operations, isOwnKind(workload.kind)),
+    about: aboutViolation(
+      isBroken ? result : { sentence: null },
+      operations,
+      isOwnKind(workload.kind),
+    ),
     liveness,
     leftOut: null,
     ...(protocol !== undefined && { protocol: wordsOf(protocol, result.definition) }),

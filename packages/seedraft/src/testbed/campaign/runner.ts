@@ -145,7 +145,7 @@ export const seedOf = (work: CampaignWork, unit: number): string =>
   seedText(work.root, placeOf(work, unit).seed);
 
 function summary(unit: number, plan: Plan, result: RunResult): UnitResult {
-  const { verdict, rule, definition, hash, events, simulatedMicros } = result;
+  const { verdict, rule, check, definition, hash, events, simulatedMicros } = result;
   const { faults, rules, messages, sometimes } = result;
   return {
     unit,
@@ -153,6 +153,7 @@ function summary(unit: number, plan: Plan, result: RunResult): UnitResult {
     seed: plan.seed,
     verdict,
     rule,
+    ...(check !== undefined && { check }),
     ...(definition !== undefined && { definition }),
     sentence: result.sentence ?? result.reason,
     hash,

@@ -11,7 +11,7 @@ export type UnitVerdict = RunResult['verdict'] | 'nondeterminism' | 'unfinished'
 
 /** The result of one run in a campaign; small plain data that can be sent between threads. */
 export interface UnitResult
-  extends Pick<RunResult, 'rule' | 'definition' | 'hash' | 'events' | 'simulatedMicros'>,
+  extends Pick<RunResult, 'rule' | 'check' | 'definition' | 'hash' | 'events' | 'simulatedMicros'>,
     Pick<RunResult, 'faults' | 'rules' | 'messages' | 'sometimes'> {
   /** Seed number times the number of scenarios, plus the position of its scenario. */
   readonly unit: number;
@@ -52,5 +52,6 @@ export function notReproduced(
     return { ...first, sentence: `${first.sentence}. Besides, ${difference}. ${CAUSES}` };
   }
   const sentence = `${difference}. ${CAUSES}`;
-  return { ...first, verdict: 'nondeterminism', rule: 'determinism', sentence };
+  const { check: _, ...unit } = first;
+  return { ...unit, verdict: 'nondeterminism', rule: 'determinism', sentence };
 }

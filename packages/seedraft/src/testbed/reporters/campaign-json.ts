@@ -1,5 +1,6 @@
 /** The JSON object of `fuzz --json` and `corpus merge --json`. */
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
+import { checkJson } from '../rules.ts';
 import type { CampaignReport } from './campaign-report.ts';
 
 export function campaignJson(report: CampaignReport): Record<string, unknown> {
@@ -45,7 +46,19 @@ export function campaignJson(report: CampaignReport): Record<string, unknown> {
 function failureJson(failure: DetailedFailure): Record<string, unknown> {
   const { unit, replay, folder, picture, note, shrunk = null } = failure;
   const { scenario, seed, rule, verdict, sentence } = unit;
-  return { scenario, seed, rule, verdict, sentence, folder, replay, picture, note, shrunk };
+  return {
+    scenario,
+    seed,
+    rule,
+    ...checkJson(unit),
+    verdict,
+    sentence,
+    folder,
+    replay,
+    picture,
+    note,
+    shrunk,
+  };
 }
 
 function sorted(counts: Readonly<Record<string, number>>): Record<string, number> {

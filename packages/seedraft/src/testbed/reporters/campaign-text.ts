@@ -49,8 +49,8 @@ export function campaignText(report: CampaignReport): string {
 /** The first failures are described in full, the others in one line each. */
 function failureLines({ unit, ...detail }: DetailedFailure, index: number): string {
   if (index < FAILURES_IN_FULL) return `${failureText({ ...unit, ...detail })}\n`;
-  const { rule, verdict, scenario, seed } = unit;
-  return `${pc.red('also failed:')} ${harmlessLine(`${rule ?? verdict} ${scenario}, seed ${seed}`)}: ${detail.replay}`;
+  const { rule, check, verdict, scenario, seed } = unit;
+  return `${pc.red('also failed:')} ${harmlessLine(`${check ?? rule ?? verdict} ${scenario}, seed ${seed}`)}: ${detail.replay}`;
 }
 
 function seedsLine(report: CampaignReport): string {

@@ -16,7 +16,7 @@ import {
   whoWaits,
 } from 'seedraft/sim';
 import { harmless, harmlessLine } from '../../support/escape.ts';
-import { recordedRule } from '../rules.ts';
+import { checkJson, recordedRule } from '../rules.ts';
 import { table } from './table.ts';
 
 export interface Explanation {
@@ -49,15 +49,15 @@ const seconds = (micros: number): string => (micros / 1e6).toFixed(3);
 /** Formats the summary, the rule, the waiting members, and the events. */
 export function explanationText(explanation: Explanation): string {
   const { recording, past, waiting } = explanation;
-  const { scenario, seed, rule, cause } = recording.header;
+  const { scenario, seed, rule, check, cause } = recording.header;
   const definition = recordedRule(recording.header);
-  const heading = pc.red(pc.bold(harmlessLine(`${rule}: ${scenario}, seed ${seed}`)));
+  const heading = pc.red(pc.bold(harmlessLine(`${check ?? rule}: ${scenario}, seed ${seed}`)));
   const lines = [heading];
   if (cause !== undefined) lines.push(...wrapped(harmless(cause), WIDTH), '');
   lines.push(...wrapped(harmless(paragraph(explanation)), WIDTH));
   if (definition !== undefined) {
     const { name, definition: text } = definition;
-    const title = harmlessLine(`${rule} ${name}`.trimEnd());
+    const title = harmlessLine(`${definition.id} ${name}`.trimEnd());
     lines.push('', pc.bold(`${title}:`), ...wrapped(harmless(text), WIDTH));
   }
 
@@ -131,14 +131,9 @@ export function paragraph({ recording }: Pick<Explanation, 'recording'>): string
   }
 
   const end = isJudgedAtEnd
-    ? `At the end it shows: ${withoutStates(header.sentence ?? '')}`
-    : `${moment(violation ?? 0)} ${header.sentence}: that breaks ${header.rule}.`;
+    ? `At the end it shows: ${header.summary === undefined ? header.sentence : `${header.summary}.`}`
+    : `${moment(violation ?? 0)} ${header.sentence}: that breaks ${header.check ?? header.rule}.`;
   return [...sentences, end].join(' ');
-}
-
-/** Removes the member states from a liveness message, since they are shown as a table. */
-function withoutStates(sentence: string): string {
-  return sentence.replace(/ \(at [0-9.]+ s: [^()]*\)$/, '.');
 }
 
 function count(number: number, what: string): string {
@@ -156,6 +151,7 @@ export function explanationJson(explanation: Explanation): Record<string, unknow
     seed,
     verdict,
     rule,
+    ...checkJson(recording.header),
     name: definition?.name ?? null,
     definition: definition?.definition ?? null,
     sentence,

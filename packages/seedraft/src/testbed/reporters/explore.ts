@@ -11,7 +11,7 @@ import {
   type Found,
   formatStep,
 } from 'seedraft/sim';
-import { ruleDefinition } from '../rules.ts';
+import { brokenRule, checkJson } from '../rules.ts';
 import { compact } from './status-line.ts';
 
 export interface Explored {
@@ -41,6 +41,7 @@ export function exploreJson(explored: Explored): Record<string, unknown> {
         ? null
         : {
             rule: found.rule,
+            ...checkJson(found),
             sentence: found.sentence,
             schedule: lines.flatMap(({ steps }) => steps.map(formatStep)),
             steps: lines,
@@ -86,7 +87,7 @@ function verdictLines({ ended, status, exploration }: Explored): string[] {
 }
 
 function foundLines(exploration: Exploration, found: Found): string[] {
-  const definition = ruleDefinition(found.rule);
+  const definition = brokenRule(found);
   const lines = explainCounterexample(exploration, found);
   const steps = lines.map(({ steps: words }) => words.map(formatStep).join(', '));
   const width = Math.max(...steps.map((step) => step.length));
@@ -102,7 +103,7 @@ function foundLines(exploration: Exploration, found: Found): string[] {
     '',
     ...(definition === undefined
       ? []
-      : [`${pc.bold(`${found.rule} ${definition.name}`)}: ${definition.definition}`, '']),
+      : [`${pc.bold(`${definition.id} ${definition.name}`)}: ${definition.definition}`, '']),
     ...table,
     '',
     pc.bold('As a schedule:'),

@@ -15,6 +15,8 @@ export interface FailureReport {
   readonly seed: string;
   readonly verdict: string;
   readonly rule: string | null;
+  /** The sub-id of the failed check, if it has one. */
+  readonly check?: string;
   /** The definition of the rule, if it belongs to the user's protocol. */
   readonly definition?: string;
   readonly sentence: string | null;
@@ -42,11 +44,16 @@ const HEADINGS: Record<string, string> = {
   error: 'SEEDRAFT ITSELF FAILED (not a finding about your cluster)',
 };
 
+function headingOf(report: FailureReport): string {
+  if (report.rule === 'EXPECT') return 'NOT AS EXPECTED';
+  if (brokenRule(report)?.kind === 'efficiency') return 'EFFICIENCY VIOLATION';
+  return HEADINGS[report.verdict] ?? report.verdict;
+}
+
 export function failureText(report: FailureReport): string {
-  const heading =
-    report.rule === 'EXPECT' ? 'NOT AS EXPECTED' : (HEADINGS[report.verdict] ?? report.verdict);
-  const { scenario, seed, rule, note } = report;
+  const { scenario, seed, note } = report;
   const definition = brokenRule(report);
+  const heading = headingOf(report);
   const lines = [
     pc.red(pc.bold(`${heading}: ${harmlessLine(`${scenario}, seed ${seed}`)}`)),
     `At ${lastEvent(report)}: ${harmlessBlock(report.sentence ?? 'no reason was given')}`,
@@ -55,7 +62,7 @@ export function failureText(report: FailureReport): string {
   if (definition !== undefined) {
     lines.push(
       '',
-      `${pc.bold(harmlessLine(`${rule} ${definition.name}`.trim()))}: ${harmlessBlock(definition.definition)}`,
+      `${pc.bold(harmlessLine(`${definition.id} ${definition.name}`.trim()))}: ${harmlessBlock(definition.definition)}`,
     );
   }
   if (report.divergence && report.verdict === 'nondeterminism')

@@ -4,6 +4,7 @@ import pc from 'picocolors';
 import type { Plan, RunResult } from 'seedraft/sim';
 import { harmlessBlock, harmlessLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
+import { checkJson } from '../rules.ts';
 import { failureText } from './failure.ts';
 
 export interface RunReport {
@@ -29,8 +30,17 @@ export function runJson({
   picture = null,
   note = null,
 }: RunReport): Record<string, unknown> {
-  const { choices: _c, history: _h, checkpoints: _p, ...rest } = result;
-  return { scenario: plan.scenario, seed: plan.seed, ...rest, folder, replay, picture, note };
+  const { choices: _c, history: _h, checkpoints: _p, subject: _s, summary: _m, ...rest } = result;
+  return {
+    scenario: plan.scenario,
+    seed: plan.seed,
+    ...rest,
+    ...checkJson(result),
+    folder,
+    replay,
+    picture,
+    note,
+  };
 }
 
 export function runText(report: RunReport): string {

@@ -5,7 +5,7 @@
 import pc from 'picocolors';
 import { harmlessBlock, harmlessLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
-import { brokenRule } from '../rules.ts';
+import { brokenRule, checkJson } from '../rules.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
 import { lastEvent } from './last-event.ts';
 
@@ -29,6 +29,7 @@ export function shrunkJson(report: ShrunkReport): Record<string, unknown> {
   const { failure, plan, result, rawEvents, planEvents, runs, finished, story, artifacts } = shrunk;
   return {
     ...failure,
+    ...checkJson(result),
     sentence: result.sentence,
     scenario: plan.scenario,
     seed: plan.seed,
@@ -70,7 +71,7 @@ export function shrunkText(report: ShrunkReport): string {
   const lines = [
     pc.red(
       pc.bold(
-        `${harmlessLine(`${failure.rule} ${rule?.name ?? ''}`.trim())}, in ${result.events} events (before: ${rawEvents})`,
+        `${harmlessLine(`${failure.check ?? failure.rule} ${rule?.name ?? ''}`.trim())}, in ${result.events} events (before: ${rawEvents})`,
       ),
     ),
     `${left.join(', ')}; ${count(runs, 'run')} in ${seconds.toFixed(1)} s${earlyStopNote(report)}`,

@@ -21,11 +21,12 @@ export const matchers = {
   },
 
   /**
-   * A run that breaks this rule: S1..S22, L1..L7, LIN; `.not`: a run that was decided and does not.
+   * A run that breaks this rule: S1..S29, L1..L7, LIN or a sub-id; `.not`: a run that was decided
+   * and does not.
    */
   toBreak(this: { readonly isNot?: boolean }, result: RunResult, rule: string): Matched {
     const undecided = result.verdict === 'inconclusive' || result.verdict === 'error';
-    const pass = undecided ? this.isNot === true : result.rule === rule;
+    const pass = undecided ? this.isNot === true : result.rule === rule || result.check === rule;
     const wanted = this.isNot === true ? `anything but ${rule}` : rule;
     return {
       pass,
@@ -49,7 +50,7 @@ export const matchers = {
 export interface SimulationMatchers<R = unknown> {
   /** The run's verdict is pass; the message says what else it was. */
   toPass(): R;
-  /** The run breaks this rule: S1..S22, L1..L7, LIN. */
+  /** The run breaks this rule: S1..S29, L1..L7, LIN or a sub-id. */
   toBreak(rule: string): R;
   /** Some order of the history's operations that respects real time is legal by the model. */
   toBeLinearizable(model: Model): R;

@@ -1,0 +1,177 @@
+/**
+ * The checks that have a sub-id. S22, S23 and S25 each cover several subjects, so every one of
+ * their violations names its check. In other rules, only checks of efficiency have a sub-id.
+ *
+ * A check of efficiency compares the product with a setting of the run, or with one of the bounds
+ * below. It never repeats a tuning constant of the product: a better back-off is not a bug.
+ */
+
+/** A failed `efficiency` check means waste or delay: no data was lost and no answer was wrong. */
+export type CheckKind = 'safety' | 'efficiency';
+
+export interface CheckDefinition {
+  /** The sub-id, such as `S22.frame`. Ids never change. */
+  readonly id: string;
+  /** The rule that it belongs to, such as `S22`. */
+  readonly rule: string;
+  readonly kind: CheckKind;
+  /** One sentence, shown with every violation and in the manual. */
+  readonly definition: string;
+}
+
+/** Bounds that the manual promises. They leave the product room to be tuned. */
+export const BOUNDS = {
+  /** Items in any list of the core's state, other than the log, at the end of a run. */
+  listItems: 100,
+  /** Writes until the store has deleted the entries or rows that it no longer needs. */
+  writesUntilDeleted: 10,
+  /** Longest election timeouts for which a replaced snapshot may stay unused. */
+  snapshotTimeouts: 20,
+  /** Longest election timeouts for which a read may wait for another member. */
+  readTimeouts: 2,
+  /** Sends of the same data within a heartbeat, or within an election timeout for a snapshot. */
+  resends: 10,
+  /** Writes that a full disk refuses within one heartbeat. */
+  fullDiskWrites: 10,
+  /** Fruitless requests of a client to one member within a second. */
+  requestsPerSecond: 100,
+  /** Attempts of an operation that was refused for good, perhaps because of others in its batch. */
+  refusedAttempts: 5,
+  /** Probes of one member within `timeouts.silence`. */
+  probes: 10,
+  /** Session timeouts without a write. Simulated clients pause for eight, so it must be less. */
+  idleSessionTimeouts: 7,
+  /** Longest election timeouts for which a member may wait if other voters have priority. */
+  outrankedTimeouts: 10,
+} as const;
+
+const safety = (definition: string) => ({ kind: 'safety', definition }) as const;
+const efficiency = (definition: string) => ({ kind: 'efficiency', definition }) as const;
+
+const DEFINITIONS = {
+  'S16.round': efficiency(
+    'A leader starts a heartbeat round for a waiting read and for no other request, and serves the read once a quorum has answered.',
+  ),
+
+  'S22.error': safety('No error escapes from a member or from its state machine.'),
+  'S22.contract': safety("A member of a user's protocol keeps the contract of `defineProtocol`."),
+  'S22.livelock': safety(
+    'Simulated time advances: no instant has more events than the plan allows.',
+  ),
+  'S22.frame': safety(
+    'An intact frame arrives as it was sent, and a damaged or malformed one is refused.',
+  ),
+  'S22.handshake': safety("One side's proof in a handshake is not valid for the other side."),
+  'S22.output': safety('A member sends only to members, and answers only open requests.'),
+  'S22.limit': safety(
+    'Entries, messages, appends in flight and the log stay within their configured limits.',
+  ),
+  'S22.state-size': safety(
+    'A member accepts no put while its state is above the configured limit.',
+  ),
+  'S22.answer-size': safety(
+    'An answer with several items stays within the size limit of the key-value store.',
+  ),
+  'S22.client-limit': safety(
+    'A client stays within its credits, its session window and its batch size.',
+  ),
+  'S22.client-close': safety('A closed client ends when its last operation does.'),
+  'S22.store': safety(
+    'The store writes readable tail markers, and compacts only ranges that it has deleted.',
+  ),
+  'S22.memory': efficiency(
+    `Held-back messages are bounded by the writes in progress, and no list of the core ends a run with more than ${BOUNDS.listItems} items.`,
+  ),
+  'S22.log-growth': efficiency(
+    'A member asks for a snapshot before its log grows by `maxLogBytes`.',
+  ),
+  'S22.snapshot-due': efficiency(
+    'A member takes a snapshot after the configured number of entries.',
+  ),
+  'S22.catch-up': efficiency(
+    'A leader sends entries as soon as a follower reports that it has the snapshot.',
+  ),
+  'S22.store-space': efficiency(
+    `The store deletes dropped snapshots, and compacted entries within ${BOUNDS.writesUntilDeleted} writes.`,
+  ),
+  'S22.store-batch': efficiency(
+    'The store compacts at most twice the configured number of chunks at once.',
+  ),
+  'S22.page': efficiency('A state on disk reads at most one page of values at once.'),
+  'S22.rows-space': efficiency(
+    `A state on disk releases the views of dropped snapshots, and starts to delete dropped rows within ${BOUNDS.writesUntilDeleted} writes.`,
+  ),
+  'S22.old-snapshots': efficiency(
+    `A member keeps at most one replaced snapshot that has been unused for ${BOUNDS.snapshotTimeouts} election timeouts.`,
+  ),
+
+  'S23.forward': safety(
+    'A forwarded command is appended at most once, and never if it was rejected.',
+  ),
+  'S23.change': safety(
+    'A membership change is refused as invalid exactly if it is invalid. It does what was asked, and is answered once its last configuration is committed.',
+  ),
+  'S23.transfer': safety(
+    'A leadership transfer succeeds only if its target leads, and is refused only for a true reason.',
+  ),
+  'S23.level': safety(
+    'A request to raise the feature level does not succeed while a member holds the level back.',
+  ),
+  'S23.malformed': safety('A malformed request is refused.'),
+  'S23.outcome': safety(
+    'A client is served only by its own cluster, no read ends with an unknown outcome, and no small command is refused as too large.',
+  ),
+  'S23.watch': safety(
+    'A valid watch receives every change after its first event, once and in order; a malformed watch is refused.',
+  ),
+  'S23.read-timeout': efficiency(
+    `A read waits for another member for at most ${BOUNDS.readTimeouts} election timeouts.`,
+  ),
+  'S23.leaderless': efficiency('A member that knows no leader lets no request wait.'),
+
+  'S25.resend': efficiency(
+    `A leader sends a follower the same entries at most ${BOUNDS.resends} times per heartbeat, and the same part of a snapshot at most ${BOUNDS.resends} times per election timeout.`,
+  ),
+  'S25.reply': efficiency(
+    'A follower answers before entries are durable only to confirm a new round.',
+  ),
+  'S25.rewrite': efficiency('A member does not repeat a write that is durable.'),
+  'S25.full-disk': efficiency(
+    `A member tries a full disk at most ${BOUNDS.fullDiskWrites} times per heartbeat.`,
+  ),
+  'S25.sync': efficiency(
+    'The store syncs no empty batch, and syncs its tail marker only for a new term or vote, or on request.',
+  ),
+  'S25.collect': efficiency(
+    'A state on disk moves values only if they take more than the configured spare space.',
+  ),
+  'S25.scan': efficiency('A member reads its whole state on disk only for a follower or a backup.'),
+  'S25.client-retry': efficiency(
+    `A client retries what is safe to retry. It tries a refused operation at most ${BOUNDS.refusedAttempts} times, and asks a member in vain at most ${BOUNDS.requestsPerSecond} times a second.`,
+  ),
+  'S25.client-probe': efficiency(
+    `A client probes a member at most ${BOUNDS.probes} times per \`timeouts.silence\`.`,
+  ),
+  'S25.client-session': efficiency(
+    `A client keeps its session while operations use it, and drops it when it has expired or was unused for ${BOUNDS.idleSessionTimeouts} session timeouts.`,
+  ),
+  'S25.client-wait': efficiency(
+    'A client waits no longer than its longest back-off, probes a silent member, and tries every member that it knows.',
+  ),
+  'S25.client-idle': efficiency('A client closes all but one of its idle connections.'),
+
+  'S26.delay': efficiency(
+    `Nothing delays an election: a follower waits one election timeout (at most ${BOUNDS.outrankedTimeouts} if others have priority), voters grant what they may, a quorum takes effect at once, and so does a handover.`,
+  ),
+} as const;
+
+export type CheckId = keyof typeof DEFINITIONS;
+
+/** All checks that have a sub-id, in the order of their rules. */
+export const CHECKS: readonly CheckDefinition[] = Object.entries(DEFINITIONS).map(
+  ([id, definition]) => ({ id, rule: id.slice(0, id.indexOf('.')), ...definition }),
+);
+
+export function checkNamed(id: string): CheckDefinition | undefined {
+  return CHECKS.find((check) => check.id === id);
+}
