@@ -23,4 +23,4 @@ export {
 export { type CodecCode, CodecError, type Refused } from './error.ts';
 export { type Digest, Hash64, hash64, hexOf } from './hash64.ts';
 export { asciiDecode, isWellFormed, utf8Decode, utf8Encode, utf8Length } from './text.ts';
-export { MICROS, microsOf, TIME_FORM } from './time.ts';
+export { MICROS, microsOf, TIME_FORM, timerDelay } from './time.ts';

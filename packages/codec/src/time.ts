@@ -1,4 +1,4 @@
-/** Parses durations such as `250us` or `1.5h`, for flags, settings and scenarios. */
+/** Durations: parsing `250us` or `1.5h` in flags, settings and scenarios, and timer delays. */
 
 /** Microseconds per unit, smallest unit first. */
 export const MICROS: Readonly<Record<string, number>> = {
@@ -20,4 +20,14 @@ export function microsOf(text: string): number | null {
   const [, count, unit] = TIME_FORM.exec(text) ?? [];
   const micros = Math.round(Number(count) * (MICROS[unit ?? ''] ?? 0));
   return Number.isSafeInteger(micros) ? micros : null;
+}
+
+const MAX_DELAY = 0x7fff_ffff;
+
+/**
+ * Clamps a timer's delay, in ms. Node treats a delay that is too long as 1 ms; the clamped one
+ * fires after 24 days.
+ */
+export function timerDelay(milliseconds: number): number {
+  return Math.min(Math.max(milliseconds, 0), MAX_DELAY);
 }

@@ -1,3 +1,7 @@
+export {
+  /** @deprecated Import it from `seedraft/codec`. */
+  timerDelay,
+} from 'seedraft/codec';
 export type {
   /** @deprecated Use `AddressUpdate`. */
   AddressUpdate as Whereabouts,
@@ -11,7 +15,6 @@ export {
 } from './address-update.ts';
 export * from './backup.ts';
 export * from './client.ts';
-export { timerDelay } from './delay.ts';
 export * as field from './field.ts';
 export {
   decodeFrame,
