@@ -92,8 +92,7 @@ function pair(
     process: invocation.process,
     f: invocation.f,
     input: invocation.value,
-    // An absent value is null, never undefined: undefined would mean that the output is
-    // unknown.
+    // An absent value is null, never undefined: that would mean an unknown output.
     output: end === Infinity ? undefined : (completion!.value ?? null),
     invoked,
     returned: end,

@@ -53,7 +53,7 @@ export function encodeBy<T>(
   writer(subject);
   const slab = target;
   const bytes = copyOut(slab, position);
-  // One huge value must not keep its memory allocated for ever.
+  // One huge value must not keep its memory allocated forever.
   if (slab.length > SLAB_BYTES) target = new Uint8Array(SLAB_BYTES);
   return bytes;
 }

@@ -18,7 +18,8 @@ import * as field from './field.ts';
 const EMPTY = new Uint8Array(0);
 
 /**
- * `demoted` is a learner that was demoted for good; members below feature level 2 cannot read it.
+ * `demoted` is a learner that was demoted permanently; members below feature level 2 cannot read
+ * it.
  */
 const ROLES = ['voter', 'learner', 'leaving', 'demoted'] as const;
 export const ENTRY_KINDS = ['command', 'noop', 'configuration'] as const;

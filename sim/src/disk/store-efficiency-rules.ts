@@ -126,7 +126,8 @@ export class StoreEfficiencyRules {
 
   /**
    * The engine is asked to compact a range, and writes wait meanwhile. Chunks that were deleted
-   * earlier may lie in between. `kept` is a key in the range that still has a value, if there is one.
+   * earlier may lie in between. `kept` is a key in the range that still has a value, if there is
+   * one.
    */
   reclaims(first: string, last: string, kept?: string): void {
     if (kept !== undefined)

@@ -143,7 +143,9 @@ export class FairElections extends Rule implements Hooks {
     throw wait < least ? this.violation(message) : violated('S26.delay', message);
   }
 
-  /** With PreVote and without leases, a follower is free to vote once its leader is reported gone. */
+  /**
+   * With PreVote and without leases, a follower is free to vote once its leader is reported gone.
+   */
   #noteAlarm({ raft, role }: Step, elector: Elector, gone: MemberId): void {
     const { now, boundUntil, config } = elector;
     const isHeeded = config.preVote && !config.leaseReads && now >= boundUntil;

@@ -2,7 +2,7 @@
  * A breadth-first search over all configurations, rank by rank. Within a rank, those that used
  * fewer crashed operations come first. Depth-first search may follow a large bag to the end before
  * it learns that a smaller one does as much; here the smaller one is always known first. So the
- * sweep is good at proving that target is no order, and at finding one among many crashed
+ * sweep is good at proving that there is no order, and at finding one among many crashed
  * operations. It frees each rank when it leaves it.
  */
 import type { Operation } from '../history.ts';
@@ -94,7 +94,7 @@ export class Sweep implements Strategy {
     return progress;
   }
 
-  /** Loads the next configuration of this rank. Returns false if target is none. */
+  /** Loads the next configuration of this rank. Returns false if there is none. */
   private take(): boolean {
     const here = this.ranks.get(this.rank);
     const level = here?.waiting.find((records) => records.length > 0);

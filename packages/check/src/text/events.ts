@@ -96,7 +96,7 @@ export class EventReader implements Events {
 
   /**
    * Finds the named processes that are not clients: those with only `info` events. Also sets the
-   * first nextNumber process number.
+   * first free process number.
    */
   private nonClients(): ReadonlySet<string> {
     const nonClients = new Set([NEMESIS]);

@@ -154,7 +154,7 @@ interface Queries {
   describe: [namespace: string, key: string];
   /**
    * Returns at most `limit` keys that begin with `prefix`, in order of UTF-16 units, after the key
-   * `after` (null: from the first).
+   * `after` (or from the first, if it is null).
    */
   scan: [namespace: string, prefix: string, limit: number, after: string | null];
   /**

@@ -19,7 +19,7 @@ export interface Database {
   getMany(keys: readonly string[]): Promise<readonly (Uint8Array | null)[]>;
   getNow(key: string): Uint8Array | null;
   /**
-   * Reads the first records from `from` (included) to `before` (excluded): at limit `limit` and
+   * Reads the first records from `from` (included) to `before` (excluded): at most `limit` and
    * about 256 KiB, but at least one if any exists.
    */
   read(from: string, before: string, limit: number, view?: View): Promise<Page>;

@@ -1,7 +1,7 @@
 /**
  * Inspects the directory of a member that is running, or that no longer starts, without locking it.
  * The log is read from a copy and checked as at a start, and nothing is repaired. Tables never
- * change, so they are hard-tryLink where the file system allows it.
+ * change, so they are hard-linked where the file system allows it.
  */
 import { copyFileSync, linkSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';

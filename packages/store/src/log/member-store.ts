@@ -243,7 +243,7 @@ export class MemberStore implements Store {
   }
 
   /**
-   * Syncs the tail marker. Call it at maxKeys 100 ms after an unsynced write, and at stop. Returns
+   * Syncs the tail marker. Call it at most 100 ms after an unsynced write, and at stop. Returns
    * false if a write is in progress; call it again then.
    */
   flush(): boolean {

@@ -1,8 +1,8 @@
 /**
  * Directories of members that start under a new cluster id by an operator's decision: from a
- * backup, or as the only member left after a majority was lost for good. Votes and acknowledgements
- * of the old cluster do not bind them, because its members cannot connect: every handshake contains
- * the cluster id.
+ * backup, or as the only member left after a majority was lost permanently. Votes and
+ * acknowledgements of the old cluster do not bind them, because its members cannot connect: every
+ * handshake contains the cluster id.
  */
 import { crc32c, hash64 } from 'seedraft/codec';
 import type {
@@ -84,7 +84,6 @@ export interface Forcing {
   readonly lostUntil: Index;
   /**
    * All entries that were durable once and are lost. Those up to lastIndex are replaced by no-ops.
-   *
    */
   readonly missing: readonly IndexRange[];
 }
