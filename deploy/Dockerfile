@@ -17,17 +17,19 @@ COPY --from=build /app/node_modules node_modules
 COPY --from=build /app/packages packages
 COPY --from=build /app/sim sim
 COPY --from=build /app/scenarios scenarios
-# Data belongs on a volume: without one a restart would be a wiped member, whom its peers refuse.
+# Data belongs on a volume. Without one, a restart would wipe the member, and its peers would
+# refuse it.
 RUN mkdir /data && chown node:node /data
 USER node
 VOLUME /data
 EXPOSE 7400 7401 7402
-# What a member keeps lives long, what it hands on dies young: a small nursery costs it nothing and saves some 45 MB (docs/deployment.md, Memory).
+# A member's objects live either long or very briefly, so a small young generation saves memory at
+# no cost in speed (docs/deployment.md, Memory).
 ENV NODE_OPTIONS=--max-semi-space-size=4
 ENV SEEDRAFT_DATA=/data SEEDRAFT_LOG_FORMAT=json
 HEALTHCHECK --interval=5s --timeout=2s --start-period=10s \
   CMD ["node", "-e", "fetch('http://127.0.0.1:7402/healthz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
-# SIGTERM hands leadership over and lets clients finish (10 s at most).
+# On SIGTERM the member transfers leadership and lets clients finish, within 10 s.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["node", "packages/seedraft/bin/seedraft.js"]
 CMD ["serve"]

@@ -1,6 +1,7 @@
 # Three members on one host, for trying out: docker compose -f deploy/compose.yaml up
-# The first start begins the cluster; later ones find their data in the volumes, and a member whose volume was removed joins anew. Clients on the host
-# reach the members at 127.0.0.1:7401, 127.0.0.1:7411 and 127.0.0.1:7421, whoever leads. Secrets come from files beside this one:
+# The first start bootstraps the cluster, and later ones find their data in the volumes. A member
+# whose volume was removed joins again as a new one. Clients on the host can use any of
+# 127.0.0.1:7401, 127.0.0.1:7411 and 127.0.0.1:7421. Secrets come from files beside this one:
 #   openssl rand -hex 32 > deploy/secret ; echo "admin $(openssl rand -hex 16)" > deploy/tokens
 name: seedraft
 x-member: &member

@@ -1,6 +1,8 @@
-# A campaign on many machines: an Indexed Job, each index one shard of the seeds, no broker. Afterwards, over the volume:
+# A campaign on many machines: an Indexed Job in which each index runs one shard of the seeds.
+# Afterwards, merge the results on the volume:
 #   seedraft corpus merge /results/*.ndjson --seeds 160000
-# First: a claim named seedraft-results. All pods write to it, each a file of its own: ReadWriteMany, unless one node runs them all.
+# First create a volume claim named seedraft-results. Each pod writes its own file there, so the
+# claim must be ReadWriteMany unless all pods run on one node.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -9,13 +11,13 @@ spec:
   completionMode: Indexed
   completions: 16
   parallelism: 8
-  # A pod that was evicted begins again; what it had written already is counted once.
+  # An evicted pod starts again. Results that it had already written are counted once.
   backoffLimitPerIndex: 2
-  # The other shards go on, whatever one of them finds.
+  # The other shards continue, whatever one of them finds.
   maxFailedIndexes: 16
   podFailurePolicy:
     rules:
-      # The same seeds give the same runs: findings and mistakes in the arguments are not tried again.
+      # The same seeds give the same runs, so findings and usage errors are not retried.
       - action: FailIndex
         onExitCodes:
           containerName: fuzz
@@ -24,11 +26,12 @@ spec:
   template:
     spec:
       restartPolicy: Never
-      # The image's user. Volumes belong to root at first; fsGroup gives him this one. Some kinds ignore it (NFS): then the share itself must let him write.
+      # The image's user. Volumes belong to root at first, and fsGroup makes this one writable.
+      # Some volume types (NFS) ignore fsGroup; the share itself must then allow this user to write.
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
       containers:
         - name: fuzz
-          # Made by deploy/Dockerfile. With a tag, Kubernetes takes an image that the node has already.
+          # Built from deploy/Dockerfile. With a tag, Kubernetes uses an image that the node has.
           image: seedraft:0.3.0
           command: [sh, -c]
           args:

@@ -1,13 +1,15 @@
-# Three members as a StatefulSet. First: kubectl create secret generic seedraft --from-file=secret --from-file=tokens
-# The same settings serve every start. The first three pods begin the cluster; a pod that is added later (kubectl scale) joins it. A pod keeps its name and
-# its volume, so it is the same member on any host. One whose volume was lost joins with an empty one, and takes the place of the member that is lost.
-# Fewer pods: remove the last member first (seedraft member remove ID), then scale, then delete its volume claim.
+# Three members as a StatefulSet. First:
+#   kubectl create secret generic seedraft --from-file=secret --from-file=tokens
+# The same settings serve every start. The first three pods bootstrap the cluster, and pods that
+# are added later (kubectl scale) join it. A pod keeps its name and volume, so it is the same member
+# on any host. A pod that has lost its volume joins as a new member and replaces the old one.
+# To scale down, remove the last member (seedraft member remove ID), scale, then delete its claim.
 apiVersion: v1
 kind: Service
 metadata: { name: seedraft-members, labels: { app: seedraft } }
 spec:
   clusterIP: None
-  # Members find each other before they are ready: they become ready by finding each other.
+  # Members must find each other before they can become ready.
   publishNotReadyAddresses: true
   selector: { app: seedraft }
   ports:
@@ -43,9 +45,10 @@ spec:
       labels: { app: seedraft }
       annotations: { prometheus.io/scrape: "true", prometheus.io/port: "7402" }
     spec:
-      # SIGTERM hands leadership over and lets clients finish within 10 s.
+      # On SIGTERM the member transfers leadership and lets clients finish, within 10 s.
       terminationGracePeriodSeconds: 30
-      # Otherwise the services named seedraft put SEEDRAFT_PORT and the like into the environment, which are no settings and would be refused.
+      # Otherwise the services named seedraft would set variables such as SEEDRAFT_PORT, which
+      # the member would refuse as unknown settings.
       enableServiceLinks: false
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
       affinity:
@@ -76,7 +79,7 @@ spec:
             - name: SEEDRAFT_MEMBERS
               value: >-
                 1=seedraft-0.seedraft-members.$(NAMESPACE).svc:7400/seedraft-0.seedraft-members.$(NAMESPACE).svc:7401,2=seedraft-1.seedraft-members.$(NAMESPACE).svc:7400/seedraft-1.seedraft-members.$(NAMESPACE).svc:7401,3=seedraft-2.seedraft-members.$(NAMESPACE).svc:7400/seedraft-2.seedraft-members.$(NAMESPACE).svc:7401
-            # Ready members answer there, so nobody does before the cluster has begun.
+            # Only ready members answer there, so nothing does before the cluster is bootstrapped.
             - { name: SEEDRAFT_JOIN, value: "seedraft:7401" }
             - { name: SEEDRAFT_DATA, value: /data }
             - { name: SEEDRAFT_PEER_LISTEN, value: "0.0.0.0:7400" }

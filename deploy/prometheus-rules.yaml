@@ -1,6 +1,6 @@
-# Alerts on the figures of /metrics, for any number of clusters in one Prometheus. They need no name of a job and no label of a target: every
-# member says by seedraft_member_info and seedraft_cluster_voters which cluster it is of (label raft_cluster). Figures of a cluster of which
-# nothing answers any more are known for a day.
+# Alerts on /metrics, for any number of clusters in one Prometheus. They need no job name or target
+# label: each member names its cluster in the label raft_cluster of seedraft_member_info and
+# seedraft_cluster_voters. A cluster whose members are all down is remembered for a day.
 groups:
   - name: seedraft
     rules:

@@ -9,8 +9,8 @@ description: Fuzz a replicated state machine under a seeded, simulated world; fa
 #     - uses: OWNER/seedraft/deploy/github-action@v1
 #       with: { seeds: 4000, shard: '${{ matrix.shard }}' }
 #
-# Annotations and the summary of the step come from the command itself. A later job adds the shards up:
-# download the artifacts, then `npx seedraft corpus merge */results.ndjson --seeds 4000`.
+# The command itself writes the annotations and the step summary. To combine the shards, download
+# the artifacts in a later job and run `npx seedraft corpus merge */results.ndjson --seeds 4000`.
 inputs:
   scenarios:
     description: Files, folders or names of scenarios, separated by spaces (default, those of seedraft.config.ts, or all shipped ones)
@@ -38,7 +38,7 @@ runs:
   steps:
     - shell: bash
       working-directory: ${{ inputs.working-directory }}
-      # Through the environment: an input must not become part of a script.
+      # Inputs are passed through the environment, so that they cannot inject shell code.
       env:
         SCENARIOS: ${{ inputs.scenarios }}
         SEEDS: ${{ inputs.seeds }}

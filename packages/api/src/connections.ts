@@ -1,6 +1,6 @@
 /**
- * A dialect that consists of independent connections: each socket becomes one, and a drain ends
- * when the last is closed.
+ * Builds a dialect from independent connections, one for each socket. Draining ends when the last
+ * one has closed.
  */
 import type { Socket } from 'node:net';
 import type { Dialect } from './listener.ts';
@@ -11,12 +11,13 @@ export interface DialectConnection {
   destroy(): void;
 }
 
-/** `open` must call `onGone` when the connection is closed. */
+/** `open` must call `onClosed` when the connection has closed. */
 export function overConnections(
-  open: (socket: Socket, onGone: () => void) => DialectConnection,
+  open: (socket: Socket, onClosed: () => void) => DialectConnection,
 ): Dialect {
   const connections = new Set<DialectConnection>();
   let onEmpty: () => void = () => {};
+
   return {
     accept(socket: Socket): void {
       const connection = open(socket, () => {

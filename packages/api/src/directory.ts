@@ -1,27 +1,29 @@
 /**
  * The addresses at which members serve a protocol. Each member writes its own address into the
- * replicated state when it begins to serve, so that any member can redirect a client. The
+ * replicated state when it starts serving, so that any member can redirect a client. The Raft
  * configuration has no field for these addresses, and guessing them from port numbers would fail
- * behind a proxy. They are read from this member's own state: a late or missing address costs a
- * detour, but never gives a wrong answer. An address counts only in the cluster and for the data
- * directory that announced it, because a restored backup contains addresses of the old cluster, to
- * which no client may be sent.
+ * behind a proxy.
+ *
+ * Addresses are read from the local state: a late or missing one costs a detour, but never gives a
+ * wrong answer. An address is valid only for the cluster and data directory that announced it,
+ * because a restored backup still contains the addresses of the old cluster.
+ */
  */
 import { get, type KvResult, type KvValue, put, scan } from 'seedraft/kv';
 import type { Gateway } from './gateway.ts';
 import { DIRECTORY_NAMESPACE } from './namespace.ts';
 
 const RETRY_MS = 200;
-/** Most members that are read; clusters are small. */
+/** Limit of the scan for addresses; real clusters are far smaller. */
 const MAX_MEMBERS = 256;
 
-/** The member that announces: one data directory in one cluster. */
+/** The stored value: an address, and the cluster and data directory that announced it. */
 type Announcement = readonly [clusterId: string, incarnation: string, address: string];
 
 export class Directory {
   readonly #gateway: Gateway;
   readonly #protocol: string;
-  #isOver = false;
+  #isStopped = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(gateway: Gateway, protocol: string) {
@@ -36,7 +38,8 @@ export class Directory {
     const isMember = configuration.members.some((member) => member.id === id);
     const announcement = [clusterId, incarnation, address] as const;
     if (isMember && (await this.#write(`${this.#protocol}/${id}`, announcement))) return;
-    if (this.#isOver) return;
+
+    if (this.#isStopped) return;
     this.#timer = setTimeout(() => {
       this.announce(address).catch(() => {});
     }, RETRY_MS);
@@ -48,13 +51,14 @@ export class Directory {
     if (known.type !== 'Ok') return false;
     const found = known.value as KvResult;
     if (found.status === 'found' && isSame(found.item.value, announcement)) return true;
+
     const command = put(DIRECTORY_NAMESPACE, key, [...announcement]);
     const reply = await this.#gateway.ask({ type: 'Command', command });
     return reply.type === 'Ok';
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     clearTimeout(this.#timer);
   }
 
@@ -63,17 +67,18 @@ export class Directory {
     const prefix = `${this.#protocol}/`;
     const query = scan(DIRECTORY_NAMESPACE, prefix, MAX_MEMBERS);
     const reply = await this.#gateway.ask({ type: 'Query', mode: 'stale', query });
+
     const found = new Map<number, string>();
     if (reply.type !== 'Ok') return found;
     const result = reply.value as KvResult;
     if (result.status !== 'scanned') return found;
+
     const { clusterId, configuration } = this.#gateway.status();
     const members = new Map(configuration.members.map((member) => [member.id, member]));
     for (const { key, value } of result.items) {
       const id = Number(key.slice(prefix.length));
       const incarnation = members.get(id)?.incarnation ?? '';
-      // The id is not bound to a data directory yet, so the announcement cannot be attributed to
-      // it.
+// Until the id is bound to a data directory, no announcement can be attributed to it.
       if (incarnation === '' || !Array.isArray(value)) continue;
       const address: unknown = value[2];
       if (typeof address !== 'string') continue;

@@ -1,14 +1,13 @@
 /**
- * The interface between a protocol and the member that serves it. It works on every member, whoever
- * leads, and answers have the same meaning for all protocols. Every request ends within its time
- * limit with exactly one reply. A write is applied at most once, and exactly once if the answer is
- * Ok. `Refused` means that it had no effect and never will; `Unknown` means that the outcome is not
- * known.
+ * The interface between a protocol and the member that serves it. It works on leaders and followers
+ * alike, and its replies mean the same in all protocols. Every request gets exactly one reply within
+ * its timeout. A write is applied at most once, and exactly once if the reply is `Ok`. `Refused`
+ * means that it had no effect and never will; after `Unknown` it may or may not take effect.
  */
 import type { ClientReply, ClientRequest } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 
-/** A ClientRequest without a session, which this interface manages itself. */
+/** A ClientRequest without a session: the gateway manages the session. */
 export type GatewayRequest =
   | { readonly type: 'Command'; readonly command: unknown }
   /**
@@ -23,10 +22,10 @@ export type GatewayRequest =
 export interface Gateway {
   ask(request: GatewayRequest): Promise<ClientReply>;
   /**
-   * Reports each change that `query` selects, in order, as this member applies it, until the
-   * returned function is called. `onLost`: changes were missed, and no more follow. Null: the state
-   * machine does not know this watch. `notify` is called while an entry is applied, and must not
-   * throw.
+   * Reports each change that `query` selects, in order, as this member applies it. `notify` runs
+   * while an entry is applied, and must not throw. `onLost` is called if changes were missed, and
+   * ends the watch. Returns a function that cancels the watch, or null if the state machine does not
+   * support the query.
    */
   watch(
     query: unknown,
@@ -37,31 +36,31 @@ export interface Gateway {
   status(): MemberStatus;
   /**
    * Calls `notify` with each role that this member takes, and again with its role when the members
-   * change, until the returned function is called. It runs in the middle of the member's work, and
+   * change, until the returned function is called. `notify` runs in the middle of a Raft step, and
    * must not throw.
    */
   onChange(notify: (role: MemberStatus['role']) => void): () => void;
 }
 
-/** The functions of a member that are needed here; a RunningNode has them. */
+/** What a gateway needs from a member. A RunningNode provides it. */
 export interface GatewayHost extends Pick<Gateway, 'watch' | 'status' | 'onChange'> {
   request(request: ClientRequest): Promise<ClientReply>;
 }
 
 export interface GatewayOptions extends Partial<GatewayLimits> {
   /**
-   * Sends changes of membership and transfers to the leader, since members do not forward them.
-   * Default: these work only on the leader.
+   * Sends membership changes and leadership transfers to the leader, since members do not forward
+   * them. Without it, these requests work only on the leader.
    */
   readonly askLeader?: (request: ClientRequest, within: number) => Promise<ClientReply>;
 }
 
 export interface GatewayLimits {
-  /** Time limit from request to reply, ms. */
+  /** Timeout of a request, in ms. */
   readonly within: number;
-  /** How long a request waits while no leader is known, ms. */
+  /** How long a request waits while no leader is known, in ms. */
   readonly leaderless: number;
-  /** Most requests that may be open; further ones are answered with OVERLOADED at once. */
+  /** Maximum number of open requests. Further ones are refused with OVERLOADED at once. */
   readonly maxOpen: number;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Received bytes that are not processed yet. Appending copies little more than the new bytes,
- * however small the pieces are. Joining buffers for each piece would let a client that sends byte
- * by byte keep the process busy.
+ * A queue of received bytes that have not been processed yet. Appending takes amortised linear time,
+ * however small the chunks are. Concatenating buffers for each chunk would let a client that sends
+ * byte by byte keep the process busy.
  */
 export class HeldBytes {
   #held: Buffer = Buffer.alloc(0);
@@ -28,6 +28,7 @@ export class HeldBytes {
       this.#from = 0;
       this.#to = length;
     }
+
     this.#held.set(piece, this.#to);
     this.#to += piece.length;
   }

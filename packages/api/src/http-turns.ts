@@ -1,7 +1,7 @@
 /**
- * Handles pipelined requests of a connection one after another, each when the client has received
- * the previous answer, so that unread answers do not pile up. The order is kept, and the number of
- * waiting requests is limited; beyond that, the connection is not read.
+ * Handles the pipelined HTTP requests of a connection in order, each after the previous response has
+ * been sent. Node would start all of them at once, so a client that reads nothing could fill the
+ * memory with responses. If too many requests wait, the connection is not read.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -19,8 +19,8 @@ export class HttpTurns {
   readonly #queues = new WeakMap<Socket, Queue>();
 
   /**
-   * Runs `work`, which answers the request, when it is its turn; skips it if the connection is
-   * closed by then.
+   * Runs `work`, which answers the request, after all earlier requests of the connection. Skips it if
+   * the connection has closed by then.
    */
   async take(
     { socket }: IncomingMessage,
@@ -33,11 +33,13 @@ export class HttpTurns {
     queue.last = new Promise((resolve) => {
       isOver = resolve;
     });
+
     queue.waiting += 1;
     if (queue.waiting === MAX_WAITING) socket.pause();
     await before;
     queue.waiting -= 1;
     if (socket.isPaused() && queue.waiting < MAX_WAITING / 2) socket.resume();
+
     if (!socket.writable) isOver();
     else {
       response.once('close', isOver);

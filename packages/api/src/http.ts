@@ -1,6 +1,7 @@
 /**
- * HTTP for protocols: complete requests in, answers out, and errors in the format of the protocol.
- * The listener passes sockets in, so that one port can serve several protocols.
+ * The HTTP server that protocols share. It passes complete requests to a service, and reports errors
+ * in the service's format. The listener hands it sockets, so that one port can serve several
+ * protocols.
  */
 import { isUtf8 } from 'node:buffer';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -21,7 +22,7 @@ export interface HttpRequest {
   readonly target: string;
   readonly contentType: string;
   readonly body: Buffer;
-  /** Rights of the token in `Authorization: Bearer`. */
+  /** The role of the token in `Authorization: Bearer`. */
   readonly access: Access;
 }
 
@@ -35,16 +36,16 @@ export interface HttpAnswer {
 export interface HttpService {
   /** Must not reject, whatever the client sent. */
   answer(request: HttpRequest): Promise<HttpAnswer>;
-  /** An error in the format of the protocol: 400, 403, 408, 413, 429, 431, 500, 503. */
+  /** Formats an error for this protocol. The status is 400, 403, 408, 413, 429, 431, 500 or 503. */
   error(status: number, code: string, sentence: string): HttpAnswer;
-  /** Null: the socket was taken over. Otherwise the reason why not. */
+  /** Takes over the socket and returns null, or returns a refusal. */
   upgrade?(
     request: IncomingMessage,
     socket: Duplex,
     head: Buffer,
     access: Access,
   ): HttpAnswer | null;
-  /** Closes upgraded connections, either in order or at once. */
+  /** Close the upgraded connections: the first gracefully, the second at once. */
   drainUpgraded?(): Promise<void>;
   closeUpgraded?(): void;
 }
@@ -58,8 +59,8 @@ const HEADERS_WITHIN_MS = 10_000;
 const REQUEST_WITHIN_MS = 30_000;
 const CHECK_EVERY_MS = 1000;
 /**
- * After an early answer, the rest of the request is read and dropped for this long, because a reset
- * would destroy the answer.
+ * After an early response such as 413, the rest of the request is read and dropped for this long,
+ * because a TCP reset would destroy the response.
  */
 const LINGER_MS = 1000;
 
@@ -68,7 +69,7 @@ export class HttpDialect implements Dialect {
   readonly #service: HttpService;
   readonly #server: Server;
   readonly #turns = new HttpTurns();
-  /** Connections with a complete request that is being carried out. */
+  /** Connections whose request has arrived completely and is being executed. */
   readonly #busy = new Set<Duplex>();
   #open = 0;
   #isDraining = false;
@@ -88,6 +89,7 @@ export class HttpDialect implements Dialect {
       (request, response) => void this.#onRequest(request, response),
     );
     this.#server.timeout = stall;
+
     // Clients that close their sending side early (`| nc -N`) still get their answers.
     Object.assign(this.#server, { httpAllowHalfOpen: true });
     this.#server.on('clientError', (error, socket) => this.#onClientError(error, socket));
@@ -145,15 +147,17 @@ export class HttpDialect implements Dialect {
     const foreign = validateOrigin(request.headers, origins);
     if (foreign !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', foreign);
     if (isPreflight(request.method ?? '', request.headers)) return { status: 204, body: '' };
+
     const body = await bodyOf(request, limits.maxRequestBytes);
     if (body === 'too large') {
       const sentence = `A request has at most ${limits.maxRequestBytes} bytes.`;
       return this.#service.error(413, 'TOO_LARGE', sentence);
     }
-    // Without a way back, the client was told that the request came too late.
+    // A socket that is no longer writable has already been answered with a timeout.
     if (body === 'aborted' || !request.socket.writable) {
       return this.#service.error(400, 'ABORTED', 'The request ended early.');
     }
+
     const read = readTarget(request.url ?? '/');
     if (read === null) {
       return this.#service.error(
@@ -162,6 +166,7 @@ export class HttpDialect implements Dialect {
         'The path must begin with /, and the path and the query must be percent-encoded UTF-8.',
       );
     }
+
     this.#busy.add(request.socket);
     try {
       return await this.#service.answer({
@@ -194,6 +199,7 @@ export class HttpDialect implements Dialect {
       'content-length': Buffer.byteLength(body),
       ...(isLast && { connection: 'close' }),
     });
+
     const sent = request.method === 'HEAD' ? '' : body;
     if (request.complete) response.end(sent);
     else {
@@ -222,7 +228,7 @@ export class HttpDialect implements Dialect {
   }
 
   #onClientError(error: NodeJS.ErrnoException, socket: Duplex): void {
-    // The client would take a refusal for the answer to the request before.
+    // On a busy connection, the client would mistake an error for the response to its last request.
     if (error.code === 'ECONNRESET' || !socket.writable || this.#busy.has(socket)) {
       socket.destroy();
       return;
@@ -233,7 +239,7 @@ export class HttpDialect implements Dialect {
   }
 }
 
-/** The answer has been sent; the end of the request closes the connection. */
+/** Ends a response that was sent early, once the request has ended or after LINGER_MS. */
 function endAfterRequest(request: IncomingMessage, response: ServerResponse): void {
   const end = (): void => {
     clearTimeout(timer);
@@ -244,8 +250,8 @@ function endAfterRequest(request: IncomingMessage, response: ServerResponse): vo
 }
 
 /**
- * Sends the last answer on a connection that Node's HTTP server no longer handles: from here on,
- * this code must read and close it.
+ * Sends the last response on a connection that Node's HTTP server has given up, and that must
+ * therefore be read and closed here.
  */
 function endWith(socket: Duplex, text: string): void {
   const timer = setTimeout(() => socket.destroy(), LINGER_MS);
@@ -292,7 +298,7 @@ export function areEscapesUtf8(form: string): boolean {
   return runs.every((run) => isUtf8(Buffer.from(run.replaceAll('%', ''), 'hex')));
 }
 
-/** Null: an invalid escape, or not a path. */
+/** Parses the request target. Returns null if it is not a path or has an invalid escape. */
 function readTarget(url: string): Pick<HttpRequest, 'segments' | 'query' | 'target'> | null {
   // Proxies send the absolute form.
   const target = url.replace(/^https?:\/\/[^/?]*\/?/i, '/');

@@ -3,7 +3,7 @@
  * UTF-8, otherwise base64.
  */
 
-/** A replacement for values in JSON.stringify; stored values never contain `undefined`. */
+/** Prepares a stored value for JSON.stringify. Stored values never contain `undefined`. */
 export function jsonOf(value: unknown): unknown {
   if (value instanceof Uint8Array) return textOf(value) ?? { base64: base64Of(value) };
   if (Array.isArray(value)) return value.map(jsonOf);

@@ -1,7 +1,7 @@
 /**
- * Parses JSON into values that can be stored without a change. Numbers are doubles. Integers that a
- * double cannot represent, numbers that are too large, and bytes that are not UTF-8 would change,
- * so they are refused, and the client can send a string instead.
+ * Parses JSON into values that can be stored unchanged. Numbers are doubles, so integers that a
+ * double cannot represent and numbers that overflow are refused; the client can send them as
+ * strings. Text that is not UTF-8 is refused too.
  */
 import { isUtf8 } from 'node:buffer';
 import type { KvValue } from 'seedraft/kv';
@@ -18,7 +18,7 @@ export type ParsedJson =
       readonly ok: false;
       readonly code: 'NOT_JSON' | 'BAD_VALUE' | 'BAD_REQUEST';
       readonly sentence: string;
-      /** The readable part, only for answering in the right format. */
+      /** The inexact value, if there is one. It serves only to choose the format of the error. */
       readonly readable?: KvValue;
     };
 
@@ -30,6 +30,7 @@ export function parseJson(text: string): ParsedJson {
     const sentence = `Invalid JSON: ${(thrown as Error).message}.`;
     return { ok: false, code: 'NOT_JSON', sentence };
   }
+
   const token = text.match(TOKENS)?.find(wouldChange);
   if (token === undefined) return { ok: true, value };
   const sentence = `The number ${token.slice(0, 32)} cannot be stored exactly: send it as a string.`;
@@ -40,12 +41,13 @@ export function parseJsonBytes(bytes: Buffer): ParsedJson {
   const text = bytes.toString('utf8');
   const parsed = parseJson(text);
   if (isUtf8(bytes)) return parsed;
+
   const readable = parsed.ok ? parsed.value : parsed.readable;
   const sentence = 'The JSON text is not UTF-8. Send binary values as base64.';
   return { ok: false, code: 'BAD_REQUEST', sentence, ...(readable !== undefined && { readable }) };
 }
 
-/** Fractions are rounded to the nearest double, as usual. */
+/** Whether storing the token would change it. Rounding a fraction to a double does not count. */
 function wouldChange(token: string): boolean {
   if (token.startsWith('"')) return false;
   if (/[.eE]/.test(token)) return !Number.isFinite(Number(token));

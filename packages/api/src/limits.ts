@@ -3,18 +3,15 @@
  * counts separately.
  */
 export interface ApiLimits {
-  /** Largest request in bytes; after a larger one, the connection is closed. */
+  /** Maximum size of a request in bytes. After a larger one, the connection is closed. */
   readonly maxRequestBytes: number;
   readonly maxConnections: number;
-  /**
-   * Requests per second from one address. As many may arrive at once after a second without
-   * requests.
-   */
+  /** Requests per second from one address, and the size of a burst after an idle second. */
   readonly requestsPerSecond: number;
-  /** Time limits for silent connections, ms: before the first request, and between requests. */
+  /** Timeouts for silent connections, in ms: before the first request, and between requests. */
   readonly firstRequest: number;
   readonly idle: number;
-  /** A client that reads nothing of its answers for this long is disconnected, ms. */
+  /** A client that reads none of its replies for this long, in ms, is disconnected. */
   readonly stall: number;
   /** While a client has more unread bytes than this, its next request waits. */
   readonly maxBacklogBytes: number;
@@ -24,8 +21,8 @@ export interface ApiLimits {
    */
   readonly maxPushedBytes: number;
   /**
-   * Limit for the unread bytes of all connections. Beyond it, the clients with the most are
-   * disconnected.
+   * Limit for the unread bytes of all connections. Above it, the clients with the largest backlog
+   * are disconnected.
    */
   readonly maxAllBacklogBytes: number;
 }
@@ -43,8 +40,8 @@ export const defaultApiLimits: ApiLimits = Object.freeze({
 });
 
 /**
- * Most addresses that are remembered. The one that was idle longest is dropped, which only resets
- * its limit.
+ * Maximum number of addresses that are tracked. The least recently used one is dropped, which only
+ * resets its limit.
  */
 const MAX_ADDRESSES = 4096;
 
@@ -65,6 +62,7 @@ export class RateGate {
       if (this.#buckets.size >= MAX_ADDRESSES && !oldest.done) this.#buckets.delete(oldest.value);
     } else this.#buckets.delete(address);
     this.#buckets.set(address, bucket);
+
     bucket.tokens = Math.min(
       this.#perSecond,
       bucket.tokens + ((now - bucket.at) / 1000) * this.#perSecond,

@@ -1,12 +1,12 @@
 /**
- * A port for one protocol. This code counts and limits connections, and the protocol handles their
- * contents. Stopping accepts no further connections, lets open requests finish, and ends within its
- * time limit.
+ * A TCP listener for one protocol. It counts and limits connections, and the protocol handles their
+ * contents. When it stops, it accepts no more connections and lets open requests finish, up to a
+ * timeout.
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import type { ApiLimits } from './limits.ts';
 
-/** A protocol, as a port uses it. After `accept`, the protocol must close the socket. */
+/** The server side of a protocol on one port. It owns the sockets that it accepts. */
 export interface Dialect {
   accept(socket: Socket): void;
   /** Refuses new requests, and resolves when all open ones are answered. */
@@ -17,13 +17,13 @@ export interface Dialect {
 
 export interface ApiAddress {
   readonly host: string;
-  /** 0: any free port. */
+  /** The port, or 0 for any free one. */
   readonly port: number;
 }
 
 /**
- * Handles connections before the protocol: passes each one on, or another one on top of it (TLS),
- * or closes it.
+ * A filter in front of the protocol. It passes each connection on, wraps it first (TLS), or closes
+ * it.
  */
 export interface Gate {
   accept(socket: Socket): void;
@@ -40,21 +40,19 @@ export interface ApiListener {
   stop(within: number): Promise<void>;
 }
 
-/**
- * Half-open connections: clients that close their sending side early (`| nc`) still get an answer.
- */
 const OPTIONS = {
   noDelay: true,
+  // Clients that close their sending side early (`| nc`) still get an answer.
   allowHalfOpen: true,
-  // The default delay is two hours, for which a vanished client would keep its connection.
+  // By default a client that has vanished would keep its connection for two hours.
   keepAlive: true,
   keepAliveInitialDelay: 10_000,
 };
 
-/** Interval between checks of all unread bytes, ms. */
+/** Interval at which the total backlog of all connections is checked. */
 const LOOK_MS = 200;
 
-/** Rejects if the port is in use. */
+/** Opens the port. Rejects if it is in use. */
 export async function listen(
   address: ApiAddress,
   dialect: Dialect,
@@ -72,11 +70,11 @@ export async function listen(
       sockets.delete(socket);
       if (sockets.size === 0) clearInterval(looking);
     });
-    // Errors of a connection concern no other one, and must not be fatal before the protocol
-    // handles them.
+    // An error on one connection must not end the process before the protocol has its own handler.
     socket.on('error', () => {});
     dialect.accept(socket);
   };
+
   const gate = openGate?.(accept);
   const server = createServer(OPTIONS, (socket) => {
     if (gate === undefined) accept(socket);
@@ -84,6 +82,7 @@ export async function listen(
   });
   server.maxConnections = limits.maxConnections;
   await begin(server, address);
+
   const { port } = server.address() as { port: number };
   return {
     host: address.host,
@@ -102,6 +101,7 @@ function cutLargest(sockets: ReadonlySet<Socket>, bound: number): void {
   let all = 0;
   for (const { writableLength } of sockets) all += writableLength;
   if (all <= bound) return;
+
   const largestFirst = [...sockets].sort((one, other) => other.writableLength - one.writableLength);
   for (const socket of largestFirst) {
     if (all <= bound) return;
@@ -115,7 +115,7 @@ function begin(server: Server, { host, port }: ApiAddress): Promise<void> {
     server.once('error', reject);
     server.listen({ host, port }, () => {
       server.off('error', reject);
-      // For instance when there are no file descriptors left; existing connections continue.
+      // Later errors, such as running out of file descriptors, leave existing connections alone.
       server.on('error', () => {});
       resolve();
     });

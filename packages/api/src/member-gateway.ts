@@ -1,9 +1,14 @@
 /**
- * Implements the interface of protocols (door.ts) over the member's own `request`. The core
- * forwards commands of followers, and reads through the leader. This class waits, within the time
- * limit, until elections, overload and lost answers have passed. A write is repeated only with the
- * same session and sequence. For at-most-once execution, a refused attempt had no effect, but after
- * an Unknown one the outcome stays unknown until an Ok: a later refusal does not change that.
+ * Implements the gateway (gateway.ts) on the member's own `request`. The core forwards a follower's
+ * commands and reads to the leader. Compared with a client of its own, that needs no second session,
+ * and the reply arrives only after this member has applied the command.
+ *
+ * Requests are retried through elections, overload and lost replies until their deadline. A write is
+ * retried only with the same session and sequence number, so it is applied at most once. After an
+ * `Unknown` attempt the outcome stays unknown until an `Ok`; a later refusal does not change that.
+ *
+ * All clients share one session, because opening one costs a log entry and many clients connect for
+ * a single request.
  */
 import { Session, verdictOn } from 'seedraft/client/engine';
 import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
@@ -24,8 +29,8 @@ type Refused = Extract<ClientReply, { type: 'Refused' }>;
 const SESSION_TIMEOUT = 60_000;
 
 /**
- * Time may change the answer: an election, a handover, back-pressure. A member that serves nobody
- * any more goes on refusing.
+ * Whether a retry may succeed, as after an election, a leadership transfer or back-pressure. A
+ * stopped or damaged member will keep refusing.
  */
 function isPassing(code: ClientRefusalCode): boolean {
   const verdict = verdictOn(code);
@@ -36,7 +41,7 @@ function isPassing(code: ClientRefusalCode): boolean {
 const FIRST_PAUSE_MS = 10;
 const LONGEST_PAUSE_MS = 100;
 
-/** The time limit of one request. */
+/** The deadline of one request, with the back-off between its attempts. */
 class Deadline {
   readonly until: number;
   readonly #leaderless: number;
@@ -48,13 +53,14 @@ class Deadline {
     this.#leaderless = leaderless;
   }
 
-  /** Waits after a reply that may change. False: the time is over. */
+  /** Waits before the next attempt. Returns false if the deadline has passed. */
   async wait(isLeaderKnown: boolean): Promise<boolean> {
     const now = performance.now();
     if (isLeaderKnown) this.#leaderlessSince = Infinity;
     else this.#leaderlessSince = Math.min(this.#leaderlessSince, now);
     const end = Math.min(this.until, this.#leaderlessSince + this.#leaderless);
     if (now >= end) return false;
+
     const pause = Math.min(this.#pause, end - now);
     this.#pause = Math.min(2 * this.#pause, LONGEST_PAUSE_MS);
     await new Promise((resolve) => setTimeout(resolve, pause));
@@ -95,6 +101,7 @@ export class MemberGateway implements Gateway {
 
   async ask(request: GatewayRequest): Promise<ClientReply> {
     if (this.#open >= this.#limits.maxOpen) return this.#refused('OVERLOADED');
+
     this.#open += 1;
     try {
       const patience = new Deadline(this.#limits);
@@ -144,13 +151,14 @@ export class MemberGateway implements Gateway {
             continue;
           }
         }
+
         const reply = await this.#submit(request, session!, sequence, patience);
         if (reply.type === 'Ok') return reply;
         if (reply.type === 'Unknown') doubt = reply;
         else if (reply.code === 'SESSION_EXPIRED') {
           if (this.#session === session) this.#session = null;
           if (doubt !== null) return doubt;
-          // Nothing was or will be done with this sequence, so a new one is used.
+          // This sequence number had no effect and never will, so the write starts over with a new one.
           sequence = 0;
           continue;
         } else if (!isPassing(reply.code)) return doubt ?? reply;
@@ -174,10 +182,10 @@ export class MemberGateway implements Gateway {
     return reply;
   }
 
-  /** All requests that need a session share one attempt to open it. */
+  /** Returns the current session, or opens one. Concurrent requests share one attempt to open it. */
   async #sessionBy(patience: Deadline): Promise<Session | ClientReply> {
     const session = this.#session;
-    // One that may expire soon is not used: a command that is begun in it could lose its result.
+    // A session that may expire soon is not used, since a command could lose its result with it.
     const isFresh = session !== null && performance.now() - session.usedAt <= SESSION_TIMEOUT / 3;
     if (isFresh) return session;
     this.#opening ??= this.#openSession();
@@ -189,6 +197,7 @@ export class MemberGateway implements Gateway {
       const reply = await this.#host.request({ type: 'OpenSession', timeout: SESSION_TIMEOUT });
       // If a session was opened and its answer lost, it expires by itself.
       if (reply.type !== 'Ok') return reply.type === 'Unknown' ? this.#refused('NOT_READY') : reply;
+
       const session = new Session(SESSION_TIMEOUT);
       session.id = reply.index;
       session.usedAt = performance.now();
@@ -208,8 +217,8 @@ export class MemberGateway implements Gateway {
   }
 
   /**
-   * The reply, or after the time limit an answer without it. `isHarmless`: the request has no
-   * effect, whatever happens to it.
+   * Waits for `work` until the deadline. After that, the reply is a refusal if the request
+   * `isHarmless` (it changes nothing), and `Unknown` otherwise.
    */
   async #within<T>(
     patience: Deadline,

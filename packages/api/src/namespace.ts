@@ -4,7 +4,8 @@
  */
 
 /**
- * Keys of protocols without namespaces. They share one, so that each can read what others wrote.
+ * The namespace of protocols that have none. They share it with `seedraft kv`, so that each can read
+ * what the others wrote.
  */
 export const DEFAULT_NAMESPACE = 'default';
 /** Addresses of members by protocol (directory.ts). */

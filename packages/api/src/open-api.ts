@@ -15,7 +15,10 @@ import { type NativeAccept, sniffing } from './sniff.ts';
 export interface ApiOptions {
   readonly protocol: ProtocolName;
   readonly listen: ApiAddress;
-  readonly door: Gateway;
+  /** The member behind the port. Required, unless it is given as `door`. */
+  readonly gateway?: Gateway;
+  /** @deprecated Use `gateway`. */
+  readonly door?: Gateway;
   /** The host that is announced to others, if it differs from the one listened on. */
   readonly advertiseHost?: string;
   /**
@@ -27,7 +30,7 @@ export interface ApiOptions {
   readonly native?: NativeAccept;
   /** Handles connections before the protocol, for instance TLS. */
   readonly gate?: OpenGate;
-  /** Default: all clients have full access. */
+  /** Returns the role of a token. By default all clients have full access. */
   readonly access?: (token: string) => Access;
   /**
    * Origins of web pages that have access (`https://host:port`; `*`: all). Default: only pages from
@@ -52,13 +55,16 @@ export interface OpenedApi {
 
 const STOP_WITHIN_MS = 2000;
 
-/** Rejects if the port is in use. */
+/** Opens a port for a protocol. Rejects if the port is in use. */
 export async function openApi(options: ApiOptions): Promise<OpenedApi> {
-  const { protocol, door: gateway } = options;
+  const { protocol, gateway = options.door } = options;
+  if (gateway === undefined) throw new TypeError('openApi: give the option gateway.');
+
   const limits = { ...defaultApiLimits, ...options.limits };
   const directory = new Directory(gateway, protocol);
   let own = '';
   const context: ApiContext = {
+    gateway,
     door: gateway,
     limits,
     gate: new RateGate(limits.requestsPerSecond),
@@ -73,9 +79,11 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
     testing: options.testing ?? null,
     answers: options.answers ?? 'head',
   };
+
   const dialect = (await PROTOCOLS[protocol]())(context);
   const spoken = options.native === undefined ? dialect : sniffing(options.native, dialect, limits);
   const listener = await listen(options.listen, spoken, limits, options.gate);
+
   const address = formatAddress(listener);
   own = formatAddress({ host: options.advertiseHost ?? listener.host, port: listener.port });
   if (options.isClientAddress !== true) directory.announce(own).catch(() => {});

@@ -1,18 +1,18 @@
 /**
- * Access of web pages. A browser sends requests of any page to 127.0.0.1 and internal networks, and
- * opens WebSockets there, so a foreign page could write to a cluster that its visitor can reach.
- * The browser names the page's origin (`Origin`, RFC 6454). Pages with another origin than the
- * port's own are refused unless they are listed, and listed ones get the headers that browsers need
- * (Fetch Standard, CORS). Programs send no origin, and are not affected.
+ * Access control for web pages. A browser lets any page send requests and open WebSockets to
+ * 127.0.0.1 and internal networks, so a foreign page could write to any cluster that its visitor can
+ * reach. The browser names the page's origin (`Origin`, RFC 6454). Origins other than the port's own
+ * are refused unless they are listed, and listed ones get CORS headers. Clients that are not browsers
+ * send no origin, and are not affected.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** In `ApiContext.origins`: allows all pages. */
+/** The entry of `ApiContext.origins` that allows all pages. */
 export const ANY_ORIGIN = '*';
 
 /**
- * The text of a refusal, with a remedy. Null: the request comes from no page, a page of this port,
- * or a listed one.
+ * Checks the origin of a request, and returns an error message if it is not allowed. Returns null if
+ * there is no origin, or if it is the port's own or a listed one.
  */
 export function validateOrigin(
   { origin, host }: IncomingHttpHeaders,
@@ -25,7 +25,7 @@ export function validateOrigin(
 }
 
 /**
- * Headers for answers to listed pages; for a preflight request (OPTIONS), allows everything that it
+ * Returns the CORS headers for a listed origin. A preflight request is allowed everything that it
  * asks for.
  */
 export function corsHeaders(

@@ -7,16 +7,18 @@ import type { Dialect } from './listener.ts';
 import type { Reason } from './reason.ts';
 
 /**
- * `read`: reads, watches, status. `write`: also commands. `admin`: also changes of members,
- * transfers, snapshots.
+ * The role of a client. `read` allows reads, watches and status; `write` also commands; `admin` also
+ * membership changes, leadership transfers and snapshots.
  */
 export type Access = 'none' | 'read' | 'write' | 'admin';
 
 export interface ApiContext {
+  readonly gateway: Gateway;
+  /** @deprecated Use `gateway`. */
   readonly door: Gateway;
   readonly limits: ApiLimits;
   readonly gate: RateGate;
-  /** Rights of a client with this token ('': none). */
+  /** Returns the role of a token. Pass '' for a client without one. */
   access(token: string): Access;
   /**
    * Origins of web pages that have access, besides those of this port (`http://host:port`); `*`:
@@ -27,13 +29,13 @@ export interface ApiContext {
   ownAddress(): string;
   /** Addresses at which members serve this protocol, by id, as known to this member. */
   addresses(): Promise<ReadonlyMap<number, string>>;
-  /** Adds members by their number alone; null: not supported here. */
+  /** Adds members by their number alone. Null if the member does not support that. */
   readonly membership: Membership | null;
-  /** Routes for tests; null: disabled. */
+  /** Controls for the test routes. Null if they are disabled. */
   readonly testing: TestingControls | null;
   /**
-   * `doc`: where the documentation and the later code of the original system give different answers
-   * on one path, the documented one.
+   * Which answer to give where the original system's documentation (`doc`) and its latest code
+   * (`head`) disagree.
    */
   readonly answers: 'head' | 'doc';
 }
@@ -48,15 +50,15 @@ export interface TestingControls {
   isUp(): boolean;
 }
 
-/** Knows the addresses of members that have not joined yet. */
+/** Adds members that have not joined yet, whose addresses it knows. */
 export interface Membership {
   /** Resolves with null once the change is committed, otherwise with the reason. */
   add(id: number): Promise<Reason | null>;
-  /** Joins the cluster at these addresses. Absent: the member is already in one. */
+  /** Joins the cluster at these addresses. Absent if the member is already in one. */
   join?(endpoints: readonly string[]): Promise<Reason | null>;
   /**
-   * Explains that this member was started without a cluster and has not been told of one. Null: it
-   * is in a cluster, or joining.
+   * Returns the reason to give clients while this member waits to be told which cluster to join, and
+   * null once it is joining or has joined.
    */
   waiting?(): Reason | null;
 }
@@ -69,7 +71,7 @@ export function mayDo(access: Access, needed: Access): boolean {
   return RANK[access] >= RANK[needed];
 }
 
-/** For clients of HTTP that may not do it. */
+/** The error message for an HTTP client that lacks a role. */
 export function roleNeeded(needed: Access): string {
   return `This request needs the role ${needed}: send "Authorization: Bearer" with a token of that role.`;
 }

@@ -1,6 +1,5 @@
 /**
- * Describes why a request was not carried out, for all protocols: a code for programs and a
- * sentence for people.
+ * Describes why a request failed, for all protocols: a code for programs and a message for people.
  */
 import type { KvRefused } from 'seedraft/kv';
 import { type ClientReply, refusalMessage } from 'seedraft/replica';
@@ -8,8 +7,9 @@ import type { MemberStatus } from 'seedraft/wire';
 
 export interface Reason {
   readonly code: string;
+  /** The message for people. */
   readonly sentence: string;
-  /** False: the request may have taken effect, or may still do so. */
+  /** True if the request certainly had no effect. Otherwise it may have one, now or later. */
   readonly isDefinite: boolean;
 }
 
@@ -21,14 +21,15 @@ const UNKNOWN: Reason = Object.freeze({
 });
 
 /**
- * While first members are missing or the disk is full there is no leader, and trying again does not
- * help. The reason then says so.
+ * Describes a reply other than `Ok`. If there is no leader because first members are missing or the
+ * disk is full, the message says so, since retrying would not help.
  */
 export function reasonOf(
   reply: Exclude<ClientReply, { type: 'Ok' }>,
   { founding, problems }: Pick<MemberStatus, 'founding' | 'problems'>,
 ): Reason {
   if (reply.type === 'Unknown') return UNKNOWN;
+
   const { code } = reply;
   const obstacle = founding ?? problems?.find((problem) => problem.code === 'DISK_FULL')?.sentence;
   if (obstacle && LEADERLESS.has(code)) {

@@ -1,7 +1,7 @@
 /**
- * Waits until a client has read its replies: while too many bytes are unread, its next request
- * waits. A client that reads nothing for `stall` ms is disconnected, even if it continues to send,
- * but a slow one is not. (The timeout of a socket would be reset by every byte that arrives.)
+ * Back-pressure on replies: while a client has too many unread bytes, its next request waits. A
+ * client that reads nothing for `stall` ms is disconnected, even if it keeps sending; a slow reader
+ * is not. The socket's own timeout would not do, since every byte that arrives resets it.
  */
 import type { Socket } from 'node:net';
 import type { ApiLimits } from './limits.ts';
@@ -16,6 +16,7 @@ export async function untilTaken(
 ): Promise<void> {
   if (socket.writableLength <= maxBacklogBytes || !socket.writableNeedDrain) return;
   if (socket.destroyed) return;
+
   socket.pause();
   socket.setTimeout(0);
   let left = untaken(socket);
@@ -26,6 +27,7 @@ export async function untilTaken(
     else if (performance.now() - takenAt >= stall) socket.destroy();
     left = now;
   }, stall / 4);
+
   await new Promise<void>((resolve) => {
     const go = (): void => {
       clearInterval(looking);
@@ -37,8 +39,8 @@ export async function untilTaken(
 }
 
 /**
- * Unread bytes. `writableLength` counts a write until it is complete; only the handle below knows
- * the rest of the current one.
+ * The number of bytes not yet sent. `writableLength` counts a write in full until it completes;
+ * only the underlying handle shows progress within it.
  */
 function untaken(socket: Socket): number {
   const { _handle: handle } = socket as { _handle?: { readonly writeQueueSize?: number } | null };

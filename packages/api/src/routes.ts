@@ -12,16 +12,16 @@ export type Handler<C> = (
 ) => Promise<HttpAnswer>;
 
 /**
- * By the role that they need, then by method and path: `PUT /store/:key/:value`. A part `:number`
- * only takes positive numbers.
+ * Handlers by required role, then by method and path, such as `PUT /store/:key/:value`. The segment
+ * `:number` matches only positive integers.
  */
 export type Routes<C> = Readonly<
   Record<Exclude<Access, 'none'>, Readonly<Record<string, Handler<C>>>>
 >;
 
 /**
- * `refuse` puts into the protocol's words that there is no route (404), not with this method (405),
- * or not for this client (401).
+ * Builds a request handler from a table of routes. `refuse` formats the protocol's errors for an
+ * unknown path (404), a wrong method (405) and a missing role (401).
  */
 export function router<C>(
   routes: Routes<C>,
@@ -33,16 +33,19 @@ export function router<C>(
       return { method, parts: path.split('/'), needs, handler };
     }),
   );
+
   return async (request, context) => {
     const { segments, access } = request;
     const there = all.filter(({ parts }) => fits(parts, segments));
     if (there.length === 0) return refuse(404, 'there is no such route.');
+
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     const route = there.find((one) => one.method === method);
     if (route === undefined) {
       const allow = there.map((one) => one.method).join(', ');
       return { ...refuse(405, `use ${allow}.`), headers: { allow } };
     }
+
     if (!mayDo(access, route.needs)) return refuse(401, roleNeeded(route.needs));
     const [first = '', second = ''] = segments.filter((_, at) => route.parts[at]!.startsWith(':'));
     return await route.handler([first, second], context, request);

@@ -1,9 +1,9 @@
 /**
- * Combines writes of several clients in one turn of the event loop into one entry, because an entry
- * has the same cost on every member, however small it is. Each client gets the results of its own
- * commands. If the combined entry is refused, each write is sent alone, so that an invalid one
- * affects no others. Only commands with small answers are combined, since the results of an entry
- * share a limit. Each client has one write in progress, so its writes keep their order.
+ * Batches the writes that arrive in one turn of the event loop into one log entry, because every
+ * entry has a fixed cost on every member. Each client gets the results of its own commands. If the
+ * batch is refused, each write is sent alone, so that an invalid one affects no others. Only commands
+ * with small results are batched, since the results of an entry share a size limit. Each client has
+ * one write in progress, so its writes keep their order.
  */
 import { smallWriteBytes } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
@@ -35,7 +35,7 @@ export class SharedEntries {
   #commands = 0;
   #bytes = 0;
 
-  /** `carryOut` ends each write with one reply, and rejects only for a broken invariant. */
+  /** `submit` resolves with the reply to a write, and rejects only for a broken invariant. */
   constructor(carryOut: (write: Write) => Promise<ClientReply>) {
     this.#carryOut = carryOut;
   }
@@ -44,6 +44,7 @@ export class SharedEntries {
     const commands = commandsOf(write);
     const bytes = bytesOf(commands);
     if (bytes > MAX_BYTES) return this.#carryOut(write);
+
     if (this.#bytes + bytes > MAX_BYTES || this.#commands + commands.length > MAX_COMMANDS) {
       this.#send();
     }
@@ -61,6 +62,7 @@ export class SharedEntries {
     this.#waiting = [];
     this.#commands = 0;
     this.#bytes = 0;
+
     const [first, ...others] = all;
     if (first === undefined) return;
     if (others.length === 0) first.resolve(this.#carryOut(first.write));
@@ -87,7 +89,7 @@ export class SharedEntries {
           : results.slice(from, from + write.commands.length);
       return { type: 'Ok', index: reply.index, value };
     }
-    // The combined entry had no effect, so each write can be repeated.
+    // The batch had no effect, so each write can be retried alone.
     if (reply.type === 'Refused' && OF_THE_REQUEST.has(reply.code)) return this.#carryOut(write);
     return reply;
   }

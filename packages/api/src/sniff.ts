@@ -1,8 +1,7 @@
 /**
- * Serves members, native clients and one other protocol on the same port, as the systems do whose
- * command lines `compat` imitates. The first bytes of a connection tell them apart. Everything that
- * is not a native frame goes to the other protocol, which also answers invalid input in its own
- * format.
+ * Serves members, native clients and one other protocol on the same port, like the systems that
+ * `seedraft compat` imitates. The first bytes of a connection tell them apart. Everything that is not
+ * a native frame goes to the other protocol, which also answers invalid input in its own format.
  */
 import type { Socket } from 'node:net';
 import type { ApiLimits } from './limits.ts';
@@ -31,6 +30,7 @@ export function sniffing(
   const onSilence = function (this: Socket): void {
     this.destroy();
   };
+
   return {
     accept(socket): void {
       undecided.add(socket);
@@ -41,6 +41,7 @@ export function sniffing(
       socket.setTimeout(firstRequest, onSilence);
       // The connection ended without data.
       socket.once('end', onGone).once('close', onGone);
+
       untilKnown(socket, Buffer.alloc(0), (first) => {
         undecided.delete(socket);
         socket.setTimeout(0, onSilence);

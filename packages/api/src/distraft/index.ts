@@ -1,8 +1,8 @@
 /**
  * The HTTP protocol of distraft: keys are paths, values are forms, and `/` shows the member's
  * status. As in distraft, a follower redirects clients to the leader. If it does not know the
- * leader's address for this protocol, it forwards the request itself. Answers follow after the
- * command was applied.
+ * leader's address for this protocol, it forwards the request itself. A write is answered after it
+ * has been applied.
  */
 import { isUtf8 } from 'node:buffer';
 import { get, type KvResult, put } from 'seedraft/kv';
@@ -28,20 +28,24 @@ async function answer(request: HttpRequest, context: ApiContext): Promise<HttpAn
   const { method, segments } = request;
   const isRead = method === 'GET' || method === 'HEAD';
   if (!isRead && method !== 'POST') return notAllowed();
-  const no = unauthorized(request, isRead ? 'read' : 'write');
-  if (no !== null) return no;
+  const denial = unauthorized(request, isRead ? 'read' : 'write');
+  if (denial !== null) return denial;
+
   if (isRead && segments.length === 0) {
     return json(200, { ok: true, status: await distraftStatus(context) });
   }
+
   const isEmpty = segments.every((one) => one === '');
   if (segments.length > 1 && !isEmpty) return json(404, { ok: false, error: 'not found' });
   const key = segments[0] ?? '';
   if (isRead && (key === 'stop' || key === 'start') && context.testing !== null) {
-    const isAdmin = unauthorized(request, 'admin');
-    if (isAdmin !== null) return isAdmin;
+    const adminDenial = unauthorized(request, 'admin');
+    if (adminDenial !== null) return adminDenial;
+    // As distraft's clients expect, `stop` isolates the member and leaves its process running.
     await context.testing[key]();
     return json(200, { ok: true });
   }
+
   return isRead ? await read(key, request, context) : await write(key, request, context);
 }
 
@@ -50,6 +54,7 @@ async function read(key: string, request: HttpRequest, context: ApiContext): Pro
   const isStale = request.query.has('stale');
   const elsewhere = isStale ? null : await redirect(302, request, context);
   if (elsewhere !== null) return elsewhere;
+
   const mode = isStale ? 'stale' : 'linearizable';
   const query = get(DEFAULT_NAMESPACE, key);
   return await ask({ type: 'Query', mode, query }, context, (result) => {
@@ -65,6 +70,7 @@ async function write(key: string, request: HttpRequest, context: ApiContext): Pr
     return json(400, { ok: false, error, code: 'BAD_REQUEST' });
   }
   if (key === '' || value === '') return json(503, { ok: false, error: 'empty key or value' });
+
   const elsewhere = await redirect(307, request, context);
   if (elsewhere !== null) return elsewhere;
   const command = put(DEFAULT_NAMESPACE, key, value);
@@ -73,15 +79,16 @@ async function write(key: string, request: HttpRequest, context: ApiContext): Pr
   );
 }
 
-/** Null: this member answers the request itself. */
+/** Redirects the client to the leader. Returns null if this member should answer by itself. */
 async function redirect(
   status: 302 | 307,
   { scheme, target }: HttpRequest,
   context: ApiContext,
 ): Promise<HttpAnswer | null> {
-  const { id, leader } = context.door.status();
+  const { id, leader } = context.gateway.status();
   if (leader === 0 || context.testing?.isUp() === false) return NO_LEADER;
   if (leader === id) return null;
+
   const address = (await context.addresses()).get(leader);
   if (address === undefined) return null;
   const location = `${scheme}://${address}${target}`;
@@ -93,20 +100,21 @@ async function ask(
   context: ApiContext,
   say: (result: KvResult) => HttpAnswer,
 ): Promise<HttpAnswer> {
-  const reply = await context.door.ask(request);
+  const reply = await context.gateway.ask(request);
   if (reply.type !== 'Ok') {
-    const { code, sentence } = reasonOf(reply, context.door.status());
+    const { code, sentence } = reasonOf(reply, context.gateway.status());
     if (code === 'NO_LEADER') return NO_LEADER;
     return json(503, { ok: false, error: sentence, code });
   }
+
   const result = reply.value as KvResult;
   if (result.status !== 'refused') return say(result);
   return json(400, { ok: false, error: result.reason, code: result.code });
 }
 
 /**
- * The value from a form in the body or in the query. '': there is none; null: its bytes are not
- * UTF-8.
+ * Reads the field `value` from a form in the body or in the query. Returns '' if it is missing, and
+ * null if it is not UTF-8.
  */
 async function formValue({ contentType, body, query }: HttpRequest): Promise<string | null> {
   if (!isUtf8(body)) return null;

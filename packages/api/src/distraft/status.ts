@@ -13,12 +13,13 @@ type Endpoint = readonly [host: string, port: number];
 export async function distraftStatus(
   context: ApiContext,
 ): Promise<Readonly<Record<string, unknown>>> {
-  const status = context.door.status();
+  const status = context.gateway.status();
   const addresses = await context.addresses();
   const isUp = context.testing?.isUp() ?? true;
   const isLeader = isUp && status.role === 'leader';
   const names = new Map(status.configuration.members.map(({ id, name }) => [id, name || `n${id}`]));
   const progress = isLeader ? status.progress : [];
+
   return {
     id: names.get(status.id) ?? status.name,
     leader: isUp ? (names.get(status.leader) ?? null) : null,

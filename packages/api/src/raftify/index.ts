@@ -30,11 +30,11 @@ const OK = text(200, 'OK');
 const ROUTES: Routes<ApiContext> = {
   read: {
     'GET /store/:key': read,
-    'GET /leader': async (_, { door: gateway }) => {
+    'GET /leader': async (_, { gateway }) => {
       const { leader } = gateway.status();
       return leader === 0 ? text(503, 'NO_LEADER: no leader is known.') : text(200, `${leader}`);
     },
-    'GET /size': async (_, { door: gateway }) =>
+    'GET /size': async (_, { gateway }) =>
       text(200, `${gateway.status().configuration.members.length}`),
     'GET /peers': peers,
   },
@@ -64,13 +64,13 @@ function transferTo(written: string): GatewayRequest | 'bad' {
   return target < 0 ? 'bad' : { type: 'TransferLeadership', target };
 }
 
-type Status = ReturnType<ApiContext['door']['status']>;
+type Status = ReturnType<ApiContext['gateway']['status']>;
 
-/** An operation. Null: nothing needs to be done. */
+/** Builds the handler of an admin route. `request` returns null if there is nothing to do. */
 function order(
   request: (operands: Operands, status: Status) => GatewayRequest | 'bad' | null,
 ): Handler<ApiContext> {
-  return async (given, { door: gateway }) => {
+  return async (given, { gateway }) => {
     const asked = request(given, gateway.status());
     if (asked === null) return OK;
     if (asked === 'bad') return text(400, 'BAD_REQUEST: give the id of a member, a number.');
@@ -79,7 +79,7 @@ function order(
   };
 }
 
-async function store([key, value]: Operands, { door: gateway }: ApiContext): Promise<HttpAnswer> {
+async function store([key, value]: Operands, { gateway }: ApiContext): Promise<HttpAnswer> {
   const command = put(DEFAULT_NAMESPACE, key, value);
   const reply = await gateway.ask({ type: 'Command', command });
   if (reply.type !== 'Ok') return failed(reasonOf(reply, gateway.status()));
@@ -89,7 +89,7 @@ async function store([key, value]: Operands, { door: gateway }: ApiContext): Pro
 
 async function read(
   [key]: Operands,
-  { door: gateway }: ApiContext,
+  { gateway }: ApiContext,
   { query }: HttpRequest,
 ): Promise<HttpAnswer> {
   const mode = query.has('stale') ? 'stale' : 'linearizable';
@@ -104,7 +104,7 @@ async function read(
 
 async function peers(_: Operands, context: ApiContext): Promise<HttpAnswer> {
   const addresses = await context.addresses();
-  const { members } = context.door.status().configuration;
+  const { members } = context.gateway.status().configuration;
   const told = members.map(({ id, peerAddress, role }) => {
     const addr = addresses.get(id) ?? peerAddress;
     return [id, { addr, role: role === 'voter' ? 'Voter' : 'Learner' }] as const;
@@ -116,7 +116,7 @@ function failed({ code, sentence, isDefinite }: Reason): HttpAnswer {
   return text(isDefinite ? (UNDOABLE.has(code) ? 400 : 503) : 504, `${code}: ${sentence}`);
 }
 
-/** Refusals that do not depend on the leader. */
+/** Refusals that a retry cannot fix. */
 const UNDOABLE: ReadonlySet<string> = new Set([
   'UNKNOWN_MEMBER',
   'NOT_VOTER',

@@ -15,8 +15,8 @@ import { JsonScanner } from './json-scanner.ts';
 import { type Answer, answer, errorAnswer, unreadable } from './requests.ts';
 
 /**
- * After closing, remaining input is read and dropped for this long, because a reset would destroy
- * the answer.
+ * After closing, remaining input is read and dropped for this long, because a TCP reset would
+ * destroy the answer.
  */
 const LINGER_MS = 1000;
 const NEWLINE = 0x0a;
@@ -61,7 +61,7 @@ export class RaftnodeConnection {
     else this.#next();
   }
 
-  /** Stops reading, so that further input waits in the kernel. */
+  /** Stops reading once a request's worth of input waits, so that the rest stays in the kernel. */
   #holdBack(): void {
     if (this.#unread.length > this.#context.limits.maxRequestBytes) this.#socket.pause();
   }
@@ -69,28 +69,31 @@ export class RaftnodeConnection {
   /** Handles the next object, if it is complete. */
   #next(): void {
     const scanned = this.#scanner.scan(this.#unread.view, this.#scanned);
-    if (scanned.at === 'flaw') {
+    if (scanned.at === 'invalid') {
       this.#refuse('NOT_JSON', 'A request must be one JSON object.');
       return;
     }
+
     const { maxRequestBytes } = this.#context.limits;
     const length = scanned.at === 'end' ? scanned.end : this.#unread.length;
     if (length > maxRequestBytes) {
       this.#refuse('TOO_LARGE', `A request has at most ${maxRequestBytes} bytes.`);
       return;
     }
+
     if (scanned.at === 'more') {
       this.#scanned = this.#unread.length;
       if (this.#scanner.isBetween) this.#forget(this.#unread.length);
       if (this.#hasEnded) this.#onTruncated();
       return;
     }
+
     const parsed = parseJsonBytes(this.#unread.view.subarray(0, length));
     this.#forget(length);
     this.#isBusy = true;
     this.#answer(parsed).then(
       (answered) => this.#onAnswered(answered),
-      // No request can cause this. The process continues, and the client gets an error.
+      // Only a bug gets here. The process continues, and the client gets an error.
       (thrown: unknown) => this.#onAnswered(errorAnswer('error', 'INTERNAL', String(thrown))),
     );
   }
@@ -125,11 +128,12 @@ export class RaftnodeConnection {
       this.#end();
       return;
     }
+
     this.#isBusy = true;
+    // The next request waits until the client has read its answers.
     void untilTaken(this.#socket, this.#context.limits).then(() => this.#onTaken());
   }
 
-  /** Stops answering while the client does not read. */
   #onTaken(): void {
     this.#isBusy = false;
     if (this.#isEnding) return;
@@ -159,8 +163,7 @@ export class RaftnodeConnection {
   }
 
   #onSilence(): void {
-    // The current request ends within its own time limit; a client that does not read is not waited
-    // for.
+    // A request in progress has its own timeout. A client that does not read gets no more time.
     if (this.#isBusy && this.#socket.writableLength === 0) return;
     if (this.#isEnding || this.#socket.writableLength > 0) this.#socket.destroy();
     else if (this.#unread.length > 0) {
@@ -168,7 +171,7 @@ export class RaftnodeConnection {
     } else this.#end();
   }
 
-  /** The client sends no more; its requests are still answered. */
+  /** Handles the end of the client's input. Requests that have arrived are still answered. */
   #onEnd(): void {
     this.#hasEnded = true;
     if (!this.#isBusy) this.#onTruncated();

@@ -1,7 +1,7 @@
 /**
  * Finds the end of a JSON object in a stream without framing, and detects invalid input as early as
  * possible. It checks the structure; JSON.parse checks the rest (digits of numbers, letters of
- * `true`). Its state has a few words, whatever arrives.
+ * `true`). Its memory use is bounded, whatever arrives.
  */
 
 /** Deeper nesting is refused, since the data model does not allow it. */
@@ -21,10 +21,10 @@ type Expects =
 
 export type Scanned =
   | { readonly at: 'end'; readonly end: number }
-  | { readonly at: 'more' | 'flaw' };
+  | { readonly at: 'more' | 'invalid' };
 
 const MORE: Scanned = { at: 'more' };
-const FLAW: Scanned = { at: 'flaw' };
+const FLAW: Scanned = { at: 'invalid' };
 const code = (text: string): number => text.charCodeAt(0);
 const QUOTE = code('"');
 const BACKSLASH = code('\\');
@@ -54,7 +54,7 @@ export class JsonScanner {
     return this.#expects === 'start';
   }
 
-  /** False: no JSON object can continue like this. */
+  /** Consumes one byte. Returns false if no JSON object can continue with it. */
   #take(byte: number): boolean {
     switch (this.#expects) {
       case 'string':

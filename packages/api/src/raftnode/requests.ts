@@ -23,8 +23,8 @@ export function errorAnswer(type: string, code: string, sentence: string): Answe
 }
 
 /**
- * The answer to a request whose values cannot be represented, in the format of its type as far as
- * that is known.
+ * The error for a request that cannot be parsed exactly, in the format of its type if that is
+ * known.
  */
 export function unreadable({
   code,
@@ -40,7 +40,7 @@ export function unreadable({
     : errorAnswer('error', code, sentence);
 }
 
-/** Never rejects, whatever the client sent. */
+/** Executes a request. Never rejects, whatever the client sent. */
 export async function answer(request: Fields, context: ApiContext): Promise<Answer> {
   const { type } = request;
   switch (type) {
@@ -70,6 +70,7 @@ export async function answer(request: Fields, context: ApiContext): Promise<Answ
 async function answerPut(request: Fields, context: ApiContext): Promise<Answer> {
   const no = refused(request, context, 'write') ?? flawOf(request, true);
   if (no !== null) return { ...no, success: false, data: false };
+
   const { value } = request;
   const command = put(namespaceOf(request), request.key as string, value as KvValue);
   const result = await ask({ type: 'Command', command }, context);
@@ -81,12 +82,14 @@ async function answerPut(request: Fields, context: ApiContext): Promise<Answer> 
 async function answerGet(request: Fields, context: ApiContext): Promise<Answer> {
   const no = refused(request, context, 'read') ?? flawOf(request, false);
   if (no !== null) return { ...no, data: null };
+
   const mode: ReadMode = request.stale === true ? 'stale' : 'linearizable';
   const query = get(namespaceOf(request), request.key as string);
   const result = await ask({ type: 'Query', mode, query }, context);
   if (!('status' in result)) {
     return { ...errorAnswer('get', result.code, result.sentence), data: null };
   }
+
   const { token: _, ...echo } = request;
   const value = result.status === 'found' ? jsonOf(result.item.value) : null;
   return { type: 'get', data: { ...echo, value } };
@@ -95,6 +98,7 @@ async function answerGet(request: Fields, context: ApiContext): Promise<Answer> 
 async function answerDelete(request: Fields, context: ApiContext): Promise<Answer> {
   const no = refused(request, context, 'write') ?? flawOf(request, false);
   if (no !== null) return { ...no, data: null };
+
   const command = remove(namespaceOf(request), request.key as string);
   const result = await ask({ type: 'Command', command }, context);
   if ('status' in result) return { type: 'delete', data: result.status === 'deleted' };
@@ -109,6 +113,7 @@ async function answerSketch(
   const type = request.type as string;
   const no = refused(request, context, needs) ?? validateNamespace(request, needs === 'write');
   if (no !== null) return { ...no, data: null };
+
   const asked = read(namespaceOf(request), request);
   if (typeof asked === 'string') return { ...errorAnswer(type, 'BAD_REQUEST', asked), data: null };
   const result = await ask(asked, context);
@@ -121,7 +126,7 @@ async function answerSketch(
  * protocol are left out.
  */
 async function answerPeers(context: ApiContext): Promise<Answer> {
-  const { leader, configuration } = context.door.status();
+  const { leader, configuration } = context.gateway.status();
   const addresses = await context.addresses();
   const others = configuration.members.filter(({ id }) => id !== leader);
   return { type: 'peers', peers: others.flatMap(({ id }) => addresses.get(id) ?? []) };
@@ -131,8 +136,8 @@ async function ask(
   request: GatewayRequest,
   context: ApiContext,
 ): Promise<Exclude<KvResult, { status: 'refused' }> | Reason> {
-  const reply = await context.door.ask(request);
-  if (reply.type !== 'Ok') return reasonOf(reply, context.door.status());
+  const reply = await context.gateway.ask(request);
+  if (reply.type !== 'Ok') return reasonOf(reply, context.gateway.status());
   const result = reply.value as KvResult;
   return result.status === 'refused' ? refusalReason(result) : result;
 }

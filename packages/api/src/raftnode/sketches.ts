@@ -21,7 +21,7 @@ type Fields = { readonly [name: string]: KvValue };
 
 export interface Sketching {
   readonly needs: Access;
-  /** Returns a string that describes an invalid request. */
+  /** Builds the request, or returns an error message if the fields are invalid. */
   request(namespace: string, fields: Fields): GatewayRequest | string;
   /** The value of `data` in the answer. */
   data(result: KvResult): unknown;

@@ -18,7 +18,7 @@ export function arityFailure(name: string): Failure {
 }
 
 /**
- * Quotes an argument in an error message: at most `most` bytes, each as one character, up to the
+ * Shortens an argument for an error message: at most `maxBytes` bytes, one character each, up to the
  * first zero byte.
  */
 export function shown(argument: Buffer, most = 128): string {
@@ -27,12 +27,12 @@ export function shown(argument: Buffer, most = 128): string {
   return zero < 0 ? text : text.slice(0, zero);
 }
 
-/** In capitals, for comparing options. */
+/** An argument in upper case, for comparing options. */
 export function wordOf(argument: Buffer | undefined): string {
   return argument === undefined ? '' : argument.toString('latin1').toUpperCase();
 }
 
-/** A 64-bit integer. */
+/** Parses a signed 64-bit integer. */
 export function integerOf(argument: Buffer | undefined, sentence = NOT_AN_INTEGER): bigint {
   const text = argument?.toString('latin1', 0, 21) ?? '';
   const integer = DECIMAL.test(text) ? BigInt(text) : null;
@@ -40,7 +40,7 @@ export function integerOf(argument: Buffer | undefined, sentence = NOT_AN_INTEGE
   return integer;
 }
 
-/** An integer within these bounds, which must be safe integers. */
+/** Parses an integer from `min` to `max`, which must be safe integers. */
 export function numberOf(
   argument: Buffer | undefined,
   least: number,
@@ -52,7 +52,7 @@ export function numberOf(
   return number;
 }
 
-/** Options from argument `from` on: names, each with its number of operands. */
+/** Parses the options from argument `from` on. `known` gives each one's number of operands. */
 export function optionsOf(
   args: Arguments,
   from: number,

@@ -1,4 +1,4 @@
-/** Sends one request to the state machine, for commands that need several. */
+/** Sends one request to the state machine, and throws a Failure if it fails. */
 import type { KvResult } from 'seedraft/kv';
 import type { Gateway, GatewayRequest } from '../gateway.ts';
 import { failureOf } from './gateway-failure.ts';

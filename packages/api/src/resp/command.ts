@@ -8,7 +8,7 @@ import type { RedisSession } from './session.ts';
 export interface RedisCommand {
   /** Number of arguments, including the name; a negative number is a minimum. */
   readonly arity: number;
-  /** `none`: also allowed before AUTH. */
+  /** The required role. Commands with `none` are allowed before AUTH. */
   readonly needs: Access;
   readonly group:
     | 'connection'
@@ -23,22 +23,23 @@ export interface RedisCommand {
   readonly summary: string;
   /** Positions of the keys: the first, the last (-1: the last argument), and the step. */
   readonly keys?: readonly [first: number, last: number, step: number];
-  /** Not available in scripts. */
+  /** True if scripts may not use the command. */
   readonly isForConnections?: boolean;
   /** Executed at once, even in a transaction. */
   readonly isImmediate?: boolean;
-  /** Throws a Failure. */
+  /** Plans the command. Throws a Failure for invalid arguments. */
   plan(args: Arguments, session: RedisSession): Plan;
 }
 
 export type CommandTable = Readonly<Record<string, RedisCommand>>;
 
+/** Plans a command, and turns a Failure into an immediate reply. */
 export function planned(command: RedisCommand, args: Arguments, session: RedisSession): Plan {
   const plan = orFailure(() => command.plan(args, session));
   return plan instanceof Failure ? answer(plan) : plan;
 }
 
-/** Defines commands with common properties. */
+/** Returns a function that defines commands with these common properties. */
 export function commandsOf(common: Omit<RedisCommand, 'needs' | 'arity' | 'summary' | 'plan'>) {
   return (
     needs: Access,

@@ -1,4 +1,4 @@
-/** Commands about the connection itself: authentication, version of the protocol, database. */
+/** Commands about the connection itself: authentication, protocol version, database. */
 import { type Access, mayDo } from '../protocol.ts';
 import { arityFailure, failure, numberOf, SYNTAX, shown, wordOf } from './arguments.ts';
 import { type CommandTable, commandsOf } from './command.ts';
@@ -99,6 +99,7 @@ function planHello(args: Arguments, session: RedisSession): Plan {
   const version =
     asked === undefined ? session.version : numberOf(asked, -(2 ** 31), 2 ** 31 - 1, notANumber);
   if (version !== 2 && version !== 3) throw failure('NOPROTO unsupported protocol version');
+
   let token: Buffer | null = null;
   let { name } = session;
   for (let at = 2; at < args.length; at += 1) {
@@ -111,12 +112,14 @@ function planHello(args: Arguments, session: RedisSession): Plan {
     else name = nameOf(args[at + 1]!);
     at += isAuth ? 2 : 1;
   }
+
   if (token !== null) authenticate(session, token);
   if (!mayDo(session.access, 'read')) {
     throw failure(
       'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time',
     );
   }
+
   session.name = name;
   session.version = version;
   return answer(
@@ -132,7 +135,7 @@ function planHello(args: Arguments, session: RedisSession): Plan {
   );
 }
 
-/** The name is stored as long as the connection exists, and appears in every CLIENT LIST. */
+/** Names are limited because they stay in memory and appear in every CLIENT LIST. */
 const MAX_NAME = 256;
 
 function nameOf(argument: Buffer): string {
@@ -144,7 +147,7 @@ function nameOf(argument: Buffer): string {
   throw failure('ERR Client names cannot contain spaces, newlines or special characters.');
 }
 
-/** Number of arguments, including the two words. */
+/** The arity of each subcommand, counting command and subcommand. */
 const CLIENT_ARITY: Readonly<Record<string, number>> = {
   ID: 2,
   GETNAME: 2,
@@ -160,6 +163,7 @@ function planClient(args: Arguments, session: RedisSession): Plan {
     throw failure(`ERR unknown subcommand '${shown(args[1]!)}'. Try CLIENT HELP.`);
   }
   if (args.length !== CLIENT_ARITY[word]) throw arityFailure(`client|${word.toLowerCase()}`);
+
   switch (word) {
     case 'ID':
       return answer(session.id);

@@ -11,15 +11,15 @@ import { Failure, type Reply, ReplyWriter, type RespVersion } from './reply.ts';
 import { type Arguments, type Parsed, RequestParser } from './request-parser.ts';
 import { type RedisServer, RedisSession } from './session.ts';
 
-/** Most commands that are handled together. */
+/** Maximum number of pipelined commands that are executed as one batch. */
 const MAX_TOGETHER = 512;
-/** As in Redis. The limit for the bytes of a request applies first. */
+/** The same limit as in Redis. The limit on the size of a request applies first. */
 const MAX_ARGUMENTS = 1024 * 1024;
 /** Replies are sent when this many bytes have accumulated. */
 const SEND_BYTES = 64 * 1024;
 /**
- * After closing, remaining input is read and dropped for this long, because a reset would destroy
- * the last replies.
+ * After closing, remaining input is read and dropped for this long, because a TCP reset would
+ * destroy the last replies.
  */
 const LINGER_MS = 1000;
 const THROTTLE_MS = 5;
@@ -43,6 +43,7 @@ export class RedisConnection implements ReplySink {
     this.#parser = new RequestParser({ maxRequestBytes, maxArguments: MAX_ARGUMENTS });
     this.#pipeline = new Pipeline(this.#session, this);
     server.sessions.add(this.#session);
+
     socket.on('timeout', () => this.#onSilence());
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('end', () => this.#onEnd());
@@ -93,7 +94,7 @@ export class RedisConnection implements ReplySink {
     this.#socket.setTimeout(0);
     this.#carryOut().then(
       () => this.#onDone(),
-      // No command can cause this. The process continues, and the client gets an error.
+      // Only a bug gets here. The process continues, and the client gets an error.
       (thrown: unknown) => this.#onBroken(thrown),
     );
   }
@@ -106,15 +107,17 @@ export class RedisConnection implements ReplySink {
         await this.#admitted(commands.length);
         await this.#pipeline.run(commands);
       }
+
       if (last.at === 'refused' && !this.#session.isOver) {
         if (this.#session.queue !== null) this.#session.queue.isFlawed = true;
         this.write(new Failure(`ERR ${last.sentence}`), this.#session.version);
       }
-      if (last.at === 'flaw' && !this.#session.isOver) {
+      if (last.at === 'invalid' && !this.#session.isOver) {
         this.write(new Failure(`ERR ${last.sentence}`), this.#session.version);
       }
+
       this.#send();
-      if (last.at === 'flaw' || this.#session.isOver || this.#isDraining) this.#end();
+      if (last.at === 'invalid' || this.#session.isOver || this.#isDraining) this.#end();
       else if (last.at === 'more') return;
     }
   }
@@ -131,8 +134,8 @@ export class RedisConnection implements ReplySink {
   }
 
   /**
-   * Too many requests per second are delayed instead of refused, because Redis clients do not know
-   * such a refusal.
+   * Waits until the rate limit admits `count` commands. They are delayed instead of refused, because
+   * Redis clients do not expect such a refusal.
    */
   async #admitted(count: number): Promise<void> {
     const { gate } = this.#session.server.context;
@@ -181,7 +184,7 @@ export class RedisConnection implements ReplySink {
     else this.#end();
   }
 
-  /** The client sends no more; its commands are still answered. */
+  /** Handles the end of the client's input. Commands that have arrived are still answered. */
   #onEnd(): void {
     this.#session.hasLeft = true;
     if (!this.#isBusy) this.#end();

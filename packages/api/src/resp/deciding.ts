@@ -1,16 +1,16 @@
 /**
- * Commands that read a key before they change it, where the state machine has no single command for
- * both.
+ * Plans commands that read a key before they change it, where the state machine has no single
+ * command for both. They run as optimistic transactions.
  */
 import type { KvResult } from 'seedraft/kv';
-import { later, orFailure, type Plan, type Step, write } from './plan.ts';
+import { later, orFailure, type Plan, type Step } from './plan.ts';
 import type { Reply } from './reply.ts';
 import type { Work } from './scripts/optimist.ts';
 import type { RedisSession } from './session.ts';
 
-const NOT_HERE: unique symbol = Symbol('not here yet');
+const DATA_MISSING: unique symbol = Symbol('data missing');
 
-/** `decide` is called again if the key has changed in between. */
+/** `decide` is called again if the key changes before the commit. */
 export function deciding(
   session: RedisSession,
   key: string,
@@ -22,14 +22,14 @@ export function deciding(
     isStale: false,
     run: (state) => {
       const carryOut = (step: Step): KvResult => {
-        const results = state.carryOut(write([step], () => null));
-        if (results === undefined) throw NOT_HERE;
+        const results = state.carryOut([step]);
+        if (results === undefined) throw DATA_MISSING;
         return results![0]!;
       };
       try {
         return orFailure(() => decide(carryOut));
       } catch (thrown) {
-        if (thrown === NOT_HERE) return undefined;
+        if (thrown === DATA_MISSING) return undefined;
         throw thrown;
       }
     },

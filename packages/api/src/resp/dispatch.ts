@@ -1,6 +1,5 @@
 /**
- * Finds the command for the arguments, checks whether it is allowed, and plans it for now or for
- * the end of a transaction.
+ * Looks up a command, checks that it is allowed, and plans it or queues it in the transaction.
  */
 import { MAX_LIST_LENGTH } from 'seedraft/kv';
 import { ownEntry } from '../own-entry.ts';
@@ -14,7 +13,7 @@ import type { RedisSession } from './session.ts';
 import { COMMANDS } from './table.ts';
 
 const QUEUED = new Line('QUEUED');
-/** Most bytes of an unknown command that an error message quotes. */
+/** Maximum number of bytes of an unknown command that an error message quotes. */
 const SHOWN = 128;
 
 /**
@@ -28,12 +27,14 @@ export function dispatch(args: Arguments, session: RedisSession): Plan {
     session.isOver = true;
     return answer(failure('ERR Protocol error: this port speaks Redis, and not HTTP'));
   }
+
   const command = find(args[0]!);
   const flaw = flawOf(command, args, session);
   if (flaw !== null || command === undefined) {
     if (session.queue !== null) session.queue.isFlawed = true;
     return answer(flaw);
   }
+
   if (session.queue !== null && command.isImmediate !== true) {
     return answer(enqueue(command, args, session));
   }
@@ -45,7 +46,7 @@ function find(name: Buffer): RedisCommand | undefined {
   return ownEntry(COMMANDS, known);
 }
 
-/** Null if the command is allowed. */
+/** Checks the name, arity and permission of a command. Returns null if it may run. */
 function flawOf(
   command: RedisCommand | undefined,
   args: Arguments,

@@ -4,13 +4,13 @@
  */
 import { failure, integerOf } from './arguments.ts';
 
-/** Limit at which adding cluster time is still exact. */
+/** Up to this many ms, adding cluster time is exact. */
 const FARTHEST = 2n ** 52n;
 
 export type ExpiryUnit = 'EX' | 'PX' | 'EXAT' | 'PXAT';
 export const EXPIRY_UNITS: readonly ExpiryUnit[] = ['EX', 'PX', 'EXAT', 'PXAT'];
 
-/** 0 or negative if the time has passed. */
+/** The ms until an expiry. Zero or negative if it has passed. */
 export function timeLeft(argument: Buffer | undefined, unit: ExpiryUnit, command: string): number {
   const given = integerOf(argument);
   const ms = unit === 'EX' || unit === 'EXAT' ? given * 1000n : given;

@@ -12,7 +12,7 @@ const LEADERLESS: ReadonlySet<ClientRefusalCode> = new Set<ClientRefusalCode>([
   'NOT_READY',
   'TOO_MANY_HOPS',
 ]);
-/** These concern only this command, and would occur again. */
+/** Refusals that the command itself causes, so that a retry would fail too. */
 const OF_THE_COMMAND: ReadonlySet<ClientRefusalCode> = new Set<ClientRefusalCode>([
   'BAD_REQUEST',
   'ENTRY_TOO_LARGE',
@@ -20,13 +20,24 @@ const OF_THE_COMMAND: ReadonlySet<ClientRefusalCode> = new Set<ClientRefusalCode
   'STATE_LIMIT',
 ]);
 
+/** There is no leader, or the outcome is unknown. Later commands of a pipeline must not run. */
+export class ClusterFailure extends Failure {
+  readonly isOutcomeUnknown: boolean;
+
+  constructor(message: string, isOutcomeUnknown: boolean) {
+    super(message);
+    this.isOutcomeUnknown = isOutcomeUnknown;
+  }
+}
+
 export const notTried = (): Failure =>
   new Failure('TRYAGAIN not carried out, because the outcome of an earlier command is unknown.');
 
 export function failureOf(reply: NotDone, status: Pick<MemberStatus, 'founding'>): Failure {
   const { sentence } = reasonOf(reply, status);
-  if (reply.type === 'Unknown') return new Failure(`UNKNOWN ${sentence}`);
-  if (LEADERLESS.has(reply.code)) return new Failure(`CLUSTERDOWN no leader: ${sentence}`);
+  if (reply.type === 'Unknown') return new ClusterFailure(`UNKNOWN ${sentence}`, true);
+  if (LEADERLESS.has(reply.code))
+    return new ClusterFailure(`CLUSTERDOWN no leader: ${sentence}`, false);
   if (reply.code === 'STATE_LIMIT') return new Failure(`OOM ${sentence}`);
   return new Failure(`${OF_THE_COMMAND.has(reply.code) ? 'ERR' : 'TRYAGAIN'} ${sentence}`);
 }

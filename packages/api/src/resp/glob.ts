@@ -32,7 +32,7 @@ export function matches(pattern: Uint8Array, text: Uint8Array): boolean {
   return p >= pattern.length;
 }
 
-/** Position in the pattern after the element at `p`, if that matches the byte; otherwise -1. */
+/** Matches the element at `p` against a byte. Returns the position after it, or -1. */
 function oneMatches(pattern: Uint8Array, p: number, byte: number): number {
   switch (pattern[p]) {
     case QUESTION:
@@ -47,7 +47,7 @@ function oneMatches(pattern: Uint8Array, p: number, byte: number): number {
   }
 }
 
-/** A class without a closing bracket extends to the end of the pattern. */
+/** Like `matchElement`, for a class. Without a closing bracket it extends to the pattern's end. */
 function classMatches(pattern: Uint8Array, from: number, byte: number): number {
   const isNegated = pattern[from] === CARET;
   let p = isNegated ? from + 1 : from;

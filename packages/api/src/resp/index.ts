@@ -9,7 +9,7 @@ import type { RedisServer } from './session.ts';
 import { COMMANDS } from './table.ts';
 
 export function redis(context: ApiContext): Dialect {
-  const transaction = new OptimisticTransaction(context.door);
+  const transaction = new OptimisticTransaction(context.gateway);
   const server: RedisServer = {
     context,
     sessions: new Set(),

@@ -105,7 +105,7 @@ export function chunksOf(keys: readonly string[]): string[][] {
   );
 }
 
-/** Queries that must see the same state, which are sent as one entry of the log. */
+/** Plans queries that must see the same state. Several are sent as one log entry. */
 export function readTogether(queries: readonly KvQuery[], say: Say): Plan {
   return queries.length === 1 ? read(queries, say) : write(queries, say);
 }
@@ -116,6 +116,7 @@ function expiring(unit: ExpiryUnit, name: string, summary: string): RedisCommand
     const key = keyOf(args[1]!);
     const when = conditionOf(args);
     const left = timeLeft(args[2], unit, name);
+
     if (when === 'set and earlier') {
       return deciding(session, key, (carryOut) => {
         const found = expectResult(carryOut(describe(namespace, key)), 'described', 'missing');
@@ -124,6 +125,7 @@ function expiring(unit: ExpiryUnit, name: string, summary: string): RedisCommand
         return expectResult(done, 'lives', 'conflict').status === 'lives' ? 1 : 0;
       });
     }
+
     if (left <= 0 && when === undefined) {
       return write([remove(namespace, key)], ([result]) =>
         expectResult(result, 'deleted', 'missing').status === 'deleted' ? 1 : 0,
@@ -152,6 +154,7 @@ function conditionOf(args: Arguments): KvExpireWhen | 'set and earlier' | undefi
   if (given.has('GT') && given.has('LT')) {
     throw failure('ERR GT and LT options at the same time are not compatible');
   }
+
   if (given.has('XX') && given.has('LT')) return 'set and earlier';
   // A key without an expiry counts as expiring last, so GT implies XX.
   if (given.has('GT')) return 'later';
@@ -160,8 +163,8 @@ function conditionOf(args: Arguments): KvExpireWhen | 'set and earlier' | undefi
 }
 
 /**
- * Sent through the log: the remaining time depends on cluster time, which stands still while nobody
- * writes.
+ * Defines TTL or PTTL. They go through the log, because the remaining time depends on cluster time,
+ * which advances only with writes.
  */
 function remaining(summary: string, of: (ms: number) => number): RedisCommand {
   return onKey('read', 2, summary, ([, key], { namespace }) =>

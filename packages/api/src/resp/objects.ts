@@ -1,4 +1,4 @@
-/** The command OBJECT, as far as it has a meaning here. */
+/** The subcommands of OBJECT that have a meaning here. */
 import { describe, getMany } from 'seedraft/kv';
 import { arityFailure, failure, shown, wordOf } from './arguments.ts';
 import { type CommandTable, commandsOf } from './command.ts';
@@ -17,7 +17,7 @@ export const OBJECTS: CommandTable = {
   ),
 };
 
-/** Redis stores longer strings separately. */
+/** Redis reports longer strings as `raw` instead of `embstr`. */
 const MAX_EMBEDDED = 44;
 
 function planObject(args: Arguments, { namespace }: RedisSession): Plan {
@@ -31,6 +31,7 @@ function planObject(args: Arguments, { namespace }: RedisSession): Plan {
     throw failure(`ERR unknown subcommand '${shown(args[1]!)}'. Try OBJECT HELP.`);
   }
   if (args.length !== 3) throw arityFailure(`object|${word.toLowerCase()}`);
+
   const key = keyOf(args[2]!);
   return read([describe(namespace, key), getMany(namespace, [key])], ([found, values]) => {
     if (expectResult(found, 'described', 'missing').status === 'missing') return null;

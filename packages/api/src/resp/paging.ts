@@ -19,11 +19,11 @@ import type { RedisSession } from './session.ts';
 /** Cursors of the state machine are 32-bit hashes. */
 const LAST_CURSOR = 0x1_0000_0000n;
 const CURSOR = /^[-+]?\d{1,20}$/;
-/** Limit for one answer. */
+/** Maximum size of a reply to KEYS. */
 const MAX_BYTES = 8 * 1024 * 1024;
 /**
- * Limit for pattern bytes times key bytes, the cost of the worst patterns: some tenths of a second,
- * during which the member does nothing else.
+ * Limit for pattern bytes times key bytes, which is the cost of the worst patterns. At this limit,
+ * matching blocks the member for some tenths of a second.
  */
 const MAX_MATCHING = 2 ** 28;
 
@@ -48,9 +48,11 @@ function planScan(args: Arguments, session: RedisSession): Plan {
   const options = optionsOf(args, 2, { MATCH: 1, COUNT: 1, TYPE: 1 });
   const wanted = options.has('COUNT') ? integerOf(options.get('COUNT')!) : 10n;
   if (wanted < 1n) throw failure(SYNTAX);
+
   const from = BigInt(given);
   // A negative cursor would otherwise mean the last page.
   if (from < 0n || from > LAST_CURSOR) return answer(['0', []]);
+
   const limit = wanted > MAX_SCAN_LIMIT ? MAX_SCAN_LIMIT : Number(wanted);
   const query = keysFrom(session.namespace, Number(from), limit);
   const pattern = options.get('MATCH') ?? null;
@@ -61,6 +63,7 @@ function planScan(args: Arguments, session: RedisSession): Plan {
       return [String(cursor), matching(keys, pattern)];
     });
   }
+
   return later(async () => {
     const { keys, cursor } = await pageOf(session, query, true);
     const types = await Promise.all(keys.map((key) => typeOf(session, key)));
@@ -72,8 +75,8 @@ function planScan(args: Arguments, session: RedisSession): Plan {
 type Page = Extract<KvResult, { status: 'keys' }>;
 
 /**
- * The first read of a command ensures that this member is up to date; further ones read its own
- * state.
+ * Reads one page of keys. The first read of a command is linearizable and brings this member up to
+ * date, so later ones can read its local state.
  */
 async function pageOf(
   { server, readsStale }: RedisSession,
@@ -81,12 +84,12 @@ async function pageOf(
   isFirst: boolean,
 ): Promise<Page> {
   const mode = isFirst && !readsStale ? 'linearizable' : 'stale';
-  return expectResult(await ask(server.context.door, { type: 'Query', mode, query }), 'keys');
+  return expectResult(await ask(server.context.gateway, { type: 'Query', mode, query }), 'keys');
 }
 
 async function typeOf({ server, namespace }: RedisSession, key: string): Promise<string | null> {
   const query = describe(namespace, key);
-  const result = await ask(server.context.door, { type: 'Query', mode: 'stale', query });
+  const result = await ask(server.context.gateway, { type: 'Query', mode: 'stale', query });
   return result.status === 'described' ? TYPES[result.type] : null;
 }
 
@@ -100,6 +103,7 @@ function planKeys([, pattern]: Arguments, session: RedisSession): Plan {
       `ERR in a transaction KEYS takes at most ${MAX_SCAN_LIMIT} keys: use SCAN before`,
     );
   });
+
   return later(async () => {
     const found: Reply[] = [];
     let bytes = 0;

@@ -1,16 +1,20 @@
 /**
  * Executes pipelined commands in order, with as few requests as possible. All commands from the
- * first write to the last one form one entry, including the reads between them. If there are only
- * reads, the first one confirms that this member is up to date, and the others read its state. This
- * is linearizable: all commands had been sent when the first one began, and the state of one member
- * never goes back. Each command gets one reply, in order. Once the cluster cannot be reached, the
- * following commands are refused at once. After a disconnection nothing more is executed.
+ * first write to the last one form one log entry. That includes the reads between them, which keeps
+ * their order at the cost of replicating them.
+ *
+ * If there are only reads, the first one confirms that this member is up to date, and the others read
+ * its local state. This is linearizable: all commands had been sent when the first one began, and a
+ * member's state never goes back.
+ *
+ * Each command gets one reply, in order. Once the cluster cannot be reached, the following commands
+ * are refused at once. After the client has disconnected, nothing more is executed.
  */
 import type { KvCommand, KvResult } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
 import type { GatewayRequest } from '../gateway.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
-import { failureOf, isAboutCluster, notTried } from './gateway-failure.ts';
+import { ClusterFailure, failureOf, isAboutCluster, notTried } from './gateway-failure.ts';
 import { type Joined, type Later, said } from './plan.ts';
 import { bytesOfReply, Failure, type Reply, type RespVersion } from './reply.ts';
 import type { Arguments } from './request-parser.ts';
@@ -20,18 +24,18 @@ export interface ReplySink {
   write(reply: Reply, version: RespVersion): void;
   /** So many replies are unread that further commands should be executed one by one. */
   readonly isLaden: boolean;
-  /** Resolves when the client has read enough; false: it has disconnected. */
+  /** Waits until the client has read enough. Resolves with false if it has disconnected. */
   room(): Promise<boolean>;
 }
 
 interface Step {
   readonly plan: Joined;
-  /** Version of the protocol when the command was planned. */
+  /** The protocol version at the time the command was planned. */
   readonly version: RespVersion;
   readonly readsStale: boolean;
 }
 
-/** Most reads with small answers that are sent at once: each answer may have the full size. */
+/** Maximum number of concurrent reads. It is small, because each reply may be large. */
 const READS_AT_ONCE = 16;
 /** Approximate limit for the commands of one entry, and for replies that need no request. */
 const MAX_ENTRY_BYTES = 1024 * 1024;
@@ -51,6 +55,7 @@ export class Pipeline {
   async run(commands: readonly Arguments[]): Promise<void> {
     this.#isFresh = false;
     this.#failure = null;
+
     let steps: Step[] = [];
     let bytes = 0;
     for (const args of commands) {
@@ -62,6 +67,7 @@ export class Pipeline {
         bytes = 0;
         continue;
       }
+
       steps.push({ plan, version, readsStale });
       bytes += bytesIn(args) + (plan.kind === 'answer' ? bytesOfReply(plan.reply) : 0);
       if (this.#session.isOver) break;
@@ -71,10 +77,11 @@ export class Pipeline {
       steps = [];
       bytes = 0;
     }
+
     await this.#settle(steps);
   }
 
-  /** False if the client has disconnected. */
+  /** Executes the steps and sends their replies. Returns false if the client has disconnected. */
   async #settle(steps: readonly Step[]): Promise<boolean> {
     const first = steps.findIndex(({ plan }) => plan.kind === 'write');
     const last = steps.findLastIndex(({ plan }) => plan.kind === 'write');
@@ -86,9 +93,8 @@ export class Pipeline {
 
   async #carryOut(plan: Later, version: RespVersion): Promise<boolean> {
     const reply = (plan.part === null ? null : this.#failure) ?? (await plan.run());
-    if (plan.part !== null && reply instanceof Failure) {
-      if (reply.message.startsWith('CLUSTERDOWN ')) this.#failure = reply;
-      else if (reply.message.startsWith('UNKNOWN ')) this.#failure = notTried();
+    if (plan.part !== null && reply instanceof ClusterFailure) {
+      this.#failure = reply.isOutcomeUnknown ? notTried() : reply;
     }
     this.#sink.write(reply, version);
     return await this.#sink.room();
@@ -117,6 +123,7 @@ export class Pipeline {
   async #ask(step: Step): Promise<Reply> {
     const { plan } = step;
     if (plan.kind === 'answer') return plan.reply;
+
     const results: KvResult[] = [];
     for (const query of plan.commands) {
       if (this.#failure !== null && !isOwn(plan)) return this.#failure;
@@ -136,6 +143,7 @@ export class Pipeline {
     const reply = this.#failure ?? (await this.#enter(all));
     const isAboutOne = reply instanceof Failure && this.#failure === null;
     if (isAboutOne && steps.length > 1) return await this.#oneByOne(steps);
+
     let at = 0;
     for (const step of steps) {
       const { plan, version } = step;
@@ -151,7 +159,7 @@ export class Pipeline {
     return await this.#sink.room();
   }
 
-  /** The entry was refused for the sake of one of its commands, and had no effect. */
+  /** Retries the steps separately, after their entry was refused because of one of them. */
   async #oneByOne(steps: readonly Step[]): Promise<boolean> {
     for (const step of steps) {
       const done = step.plan.kind === 'write' ? this.#write([step]) : this.#read([step]);
@@ -167,13 +175,13 @@ export class Pipeline {
       isOne ? { type: 'Command', command: only } : { type: 'Batch', commands },
     );
     if (reply instanceof Failure) return reply;
-    // The answer to a write arrives after this member has applied it, so its own state contains it.
+    // A write is answered after this member has applied it, so the local state is now fresh.
     this.#isFresh = true;
     return isOne ? [reply.value as KvResult] : (reply.value as readonly KvResult[]);
   }
 
   async #gateway(request: GatewayRequest): Promise<Extract<ClientReply, { type: 'Ok' }> | Failure> {
-    const { door: gateway } = this.#session.server.context;
+    const { gateway } = this.#session.server.context;
     const reply = await gateway.ask(request);
     if (reply.type === 'Ok') return reply;
     const failure = failureOf(reply, gateway.status());

@@ -1,7 +1,7 @@
 /**
  * The plan of a Redis command: an immediate reply, or commands for the state machine and a function
- * that converts their results. Commands are written without knowing whether they run alone, in a
- * pipeline or in a transaction.
+ * that converts their results. A plan does not depend on whether it runs alone, in a pipeline or in
+ * a transaction.
  */
 import type { KvCommand, KvQuery, KvRefusalCode, KvResult, KvTransact } from 'seedraft/kv';
 import { Failure, type Reply } from './reply.ts';
@@ -16,27 +16,27 @@ export type Say = (results: readonly KvResult[]) => Reply;
 
 export type Plan = Joined | Later;
 
-/** Plans that can be sent to the state machine together. */
+/** A plan that can share a log entry with others. */
 export type Joined =
   | { readonly kind: 'answer'; readonly reply: Reply }
   /** Commands that change the state. */
   | (Asked & { readonly kind: 'write'; readonly commands: readonly KvCommand[] })
   /**
-   * Sent as queries; in a transaction, or between writes of a pipeline, as commands. `isOwn`: reads
-   * this member's own state, even without a leader.
+   * Reads. They are sent as queries, or as commands inside a transaction or between the writes of a
+   * pipeline. With `isLocal` they read this member's state, even without a leader.
    */
   | (Asked & {
       readonly kind: 'read';
       readonly commands: readonly KvQuery[];
       readonly isOwn: boolean;
-      /** The reply if nothing can be read, as when the member is stopping. Default: the failure. */
+      /** The reply if the read fails, as when the member is stopping. By default, the failure. */
       readonly without?: () => Reply;
     });
 
-/** Executed separately, after all earlier commands are answered. */
+/** A plan that runs by itself, after all earlier commands are answered. */
 export interface Later {
   readonly kind: 'later';
-  /** The form for transactions and scripts; null: not allowed there. */
+  /** Its form inside a transaction or script. Null if it is not allowed there. */
   readonly part: Work | Joined | null;
   run(): Promise<Reply>;
 }
@@ -45,7 +45,7 @@ export type Asking = Exclude<Joined, { kind: 'answer' }>;
 
 interface Asked {
   readonly say: Say;
-  /** Later commands of the pipeline are planned only after this one is answered. */
+  /** True if later commands of the pipeline may be planned only after this one is answered. */
   readonly settles: boolean;
 }
 
@@ -62,7 +62,7 @@ export function read(commands: readonly KvQuery[], say: Say, settles = false): A
 }
 
 /**
- * Queries about this member are answered at once, since clients send them before they use a
+ * Plans queries about this member. They need no leader, since clients send them before they use a
  * connection.
  */
 export function readOwn(commands: readonly KvQuery[], say: Say, without?: () => Reply): Asking {
@@ -88,7 +88,7 @@ export function wrongType(): Failure {
   return new Failure(REFUSED.WRONG_TYPE);
 }
 
-/** The result, if it has one of these statuses; otherwise throws its Failure. */
+/** Returns the result if it has one of these statuses, and throws a refusal as a Failure. */
 export function expectResult<S extends KvResult['status']>(
   result: KvResult | undefined,
   ...statuses: readonly S[]
@@ -102,12 +102,12 @@ export function expectResult<S extends KvResult['status']>(
   throw new Error(`invariant broken: ${statuses.join(' or ')} was answered by ${result?.status}`);
 }
 
-/** The reply for these results; a Failure is a reply too. */
+/** Converts the results of a plan to its reply, which may be a Failure. */
 export function said(plan: Joined, results: readonly KvResult[]): Reply {
   return plan.kind === 'answer' ? plan.reply : orFailure(() => plan.say(results));
 }
 
-/** Any other error is a bug. */
+/** Runs `work`, and returns a Failure that it throws. Any other error is a bug, and passes. */
 export function orFailure<T>(work: () => T): T | Failure {
   try {
     return work();

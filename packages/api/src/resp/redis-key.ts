@@ -12,7 +12,7 @@ const BASE = 0x10_ff00;
 const UNUSUAL = /\ufffd|\udbff[\udf80-\udfff]/;
 const STANDS_FOR_BYTE = /\udbff[\udf80-\udfff]/;
 
-/** Throws a Failure if the key is too long. */
+/** Converts bytes to a key. Throws a Failure if it is too long. */
 export function keyOf(bytes: Buffer): string {
   const text = textOf(bytes);
   if (text.length <= MAX_KEY_LENGTH) return text;
@@ -46,8 +46,8 @@ function byPieces(bytes: Buffer): string {
 }
 
 /**
- * Length of the character that begins here; 0 if there is none, or if it is one that stands for a
- * byte.
+ * The length of the UTF-8 character at `at`. Returns 0 if it is invalid, or one of those that stand
+ * for a single byte.
  */
 function characterAt(bytes: Buffer, at: number): number {
   const first = bytes[at]!;

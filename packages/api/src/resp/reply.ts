@@ -3,7 +3,7 @@
  * kinds of null) are encoded there as Redis does.
  */
 
-/** A short line without length, such as OK; each character is a byte. */
+/** A simple string in RESP, such as OK. Each character is a byte. */
 export class Line {
   readonly text: string;
   constructor(text: string) {
@@ -12,8 +12,8 @@ export class Line {
 }
 
 /**
- * An error: a code in capitals, then a sentence. Each character is a byte, since client input may
- * be quoted. Commands throw it, and it always becomes a reply.
+ * An error reply: a code in capitals, then a message. Each character is a byte, since client input
+ * may be quoted. Commands throw it, and it always becomes a reply.
  */
 export class Failure extends Error {
   override readonly name = 'Failure';
@@ -35,7 +35,7 @@ export class Pushes {
   }
 }
 
-/** The null of lists, for an EXEC that did nothing. */
+/** The null array, which EXEC returns if a watched key has changed. */
 export const NO_LIST: unique symbol = Symbol('no list');
 
 export type Reply =

@@ -3,6 +3,9 @@
  * limits before memory is allocated. The result does not depend on how the network divided the
  * bytes, and no byte is read twice. A command that is too large is skipped without being stored.
  * After invalid input nothing more is returned, since the start of the next command is unknown.
+ *
+ * The parsers of Redis client libraries would not do: they read replies, and check no length before
+ * they wait for data.
  */
 import { HeldBytes } from '../held-bytes.ts';
 import { wordsOf } from './words.ts';
@@ -15,10 +18,10 @@ export type Parsed =
   | { readonly at: 'more' }
   /** A command was too large and was skipped; the following ones are valid. */
   | { readonly at: 'refused'; readonly sentence: string }
-  | { readonly at: 'flaw'; readonly sentence: string };
+  | { readonly at: 'invalid'; readonly sentence: string };
 
 export interface RequestLimits {
-  /** Limit for one command with its overhead. */
+  /** Maximum size of one command, including its framing. */
   readonly maxRequestBytes: number;
   readonly maxArguments: number;
 }
@@ -39,9 +42,9 @@ export class RequestParser {
   readonly #held = new HeldBytes();
   /** Position up to which the stored bytes, beginning with the current command, were parsed. */
   #at = 0;
-  /** Number of missing arguments; 0: between commands. */
+  /** Number of arguments still missing, or 0 between commands. */
   #missing = 0;
-  /** Length of the current argument; -1: not known yet. */
+  /** Length of the current argument, or -1 if it is not known yet. */
   #awaited = -1;
   /** Start and end of each complete argument. */
   #spans: number[] = [];
@@ -83,7 +86,7 @@ export class RequestParser {
     }
   }
 
-  /** Null: continue. */
+  /** Parses the array header. Like the other steps, it returns null if parsing can continue. */
   #header(view: Buffer): Parsed | null {
     const count = this.#number(view, 1, 'mbulk count string', 'invalid multibulk length');
     if (typeof count !== 'number') return count;
@@ -101,6 +104,7 @@ export class RequestParser {
         const shown = mark >= 0x20 && mark < 0x7f ? String.fromCharCode(mark) : '?';
         return this.#refuse(`expected '$', got '${shown}'`);
       }
+
       const { maxRequestBytes } = this.#limits;
       const length = this.#number(view, this.#at + 1, 'bulk count string', 'invalid bulk length');
       if (typeof length !== 'number') return length;
@@ -115,6 +119,7 @@ export class RequestParser {
       }
       this.#awaited = length;
     }
+
     const end = this.#at + this.#awaited;
     if (view.length < end + 2) return MORE;
     if (view[end] !== CR || view[end + 1] !== LF) {
@@ -161,6 +166,7 @@ export class RequestParser {
       this.#at = view.length;
       return MORE;
     }
+
     const command = wordsOf(view.subarray(0, view[end - 1] === CR ? end - 1 : end));
     if (command === null) return this.#refuse('unbalanced quotes in request');
     this.#at = end + 1;
@@ -188,7 +194,7 @@ export class RequestParser {
   }
 
   #refuse(sentence: string): Parsed {
-    this.#flaw = { at: 'flaw', sentence: `Protocol error: ${sentence}` };
+    this.#flaw = { at: 'invalid', sentence: `Protocol error: ${sentence}` };
     this.#held.drop(this.#held.length);
     return this.#flaw;
   }

@@ -34,7 +34,7 @@ export const SENTINEL: CommandTable = {
   punsubscribe: subscribing('punsubscribe', -1),
 };
 
-/** Number of arguments, including the two words. */
+/** The arity of each subcommand, counting command and subcommand. */
 const ARITY: Readonly<Record<string, number>> = {
   'GET-MASTER-ADDR-BY-NAME': 3,
   MASTER: 3,
@@ -50,11 +50,12 @@ function planSentinel(args: Arguments, { server: { context } }: RedisSession): P
     throw failure(`ERR unknown subcommand '${shown(args[1]!)}'. Try SENTINEL MASTERS.`);
   }
   if (args.length !== ARITY[word]) throw arityFailure(`sentinel|${word.toLowerCase()}`);
+
   const name = args[2]?.toString() ?? MASTER;
   const own = context.ownAddress();
   if (word === 'GET-MASTER-ADDR-BY-NAME') return answer(partsOf(own));
   return later(async () => {
-    const { id } = context.door.status();
+    const { id } = context.gateway.status();
     const others = [...(await context.addresses())].filter(([member]) => member !== id);
     const master = stateOf(name, own, 'master', {
       'num-slaves': others.length,
@@ -85,8 +86,8 @@ function partsOf(address: string): readonly [host: string, port: string] {
 }
 
 /**
- * Channels to which libraries subscribe. No messages are sent on them: clients notice a member that
- * is down by its connections.
+ * The channels to which client libraries subscribe. Nothing is published on them: clients notice that
+ * a member is down when its connections close.
  */
 const OF_SENTINELS =
   /^(\[[-+]+\]|[-+])?(switch-master|sdown|odown|slave|sentinel|slave-reconf-done)$/;

@@ -40,6 +40,7 @@ function planInfo(args: Arguments, session: RedisSession): Plan {
   const queries = isWanted('keyspace')
     ? Array.from({ length: DATABASES }, (_, database) => count(namespaceOf(database)))
     : [];
+
   const { context, sessions } = session.server;
   const tell = (counts: readonly number[]): Verbatim => {
     const sections = [...facts(context, sessions.size), ['Keyspace', keyspace(counts)] as const];
@@ -56,7 +57,7 @@ function planInfo(args: Arguments, session: RedisSession): Plan {
 }
 
 function facts(
-  { door: gateway, ownAddress }: ApiContext,
+  { gateway, ownAddress }: ApiContext,
   clients: number,
 ): (readonly [string, readonly string[]])[] {
   const status = gateway.status();
@@ -129,8 +130,8 @@ function planCommand(args: Arguments, table: CommandTable): Plan {
 }
 
 /**
- * In the format of Redis 7: name, arity, flags, keys; then categories, tips, key specifications,
- * subcommands.
+ * Describes a command as Redis 7 does: name, arity, flags and keys, then categories, tips, key
+ * specifications and subcommands.
  */
 function infoOf(name: string, { arity, needs, keys = [0, 0, 0] }: RedisCommand): Reply {
   const flags = needs === 'write' ? ['write'] : needs === 'none' ? ['no_auth'] : ['readonly'];

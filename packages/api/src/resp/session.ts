@@ -1,7 +1,7 @@
 /**
- * The state of a connection: database, protocol version, name, rights, and a transaction that is
- * being queued. Queued commands are executed as one entry or not at all; they are not executed if
- * any of them was refused, or if a watch could not be set.
+ * The state of a connection: database, protocol version, name, role, and the transaction that is
+ * being queued. Queued commands are executed as one log entry or not at all. They are not executed if
+ * any of them was refused, or if a WATCH failed.
  */
 import type { KvGuard } from 'seedraft/kv';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
@@ -18,7 +18,7 @@ export interface Queue {
   /** Planned at EXEC, so that an earlier SELECT takes effect. */
   readonly plans: (() => Plan)[];
   bytes: number;
-  /** A command was refused, so EXEC refuses all of them. */
+  /** True if a command was refused, so that EXEC refuses all of them. */
   isFlawed: boolean;
 }
 
@@ -38,20 +38,20 @@ export class RedisSession {
   access: Access;
   name = '';
   database = 0;
-  /** Reads return this member's own state, which may be old. */
+  /** True if reads may return the local state, which can be stale. */
   readsStale = false;
   queue: Queue | null = null;
-  /** By namespace and key. */
+  /** The guards of watched keys, by namespace and key. */
   guards = new Map<string, KvGuard>();
   /**
-   * Watches that could not be set, as in `guards`. A transaction would run without them, so it is
-   * refused.
+   * Keys whose WATCH has not succeeded. EXEC refuses to run without their guards.
    */
   unguarded = new Set<string>();
   /** Subscribed channels. */
   readonly channels = new Set<string>();
+  /** True if the connection must close after the current reply. */
   isOver = false;
-  /** The client has closed the connection, or at least its own direction of it. */
+  /** True if the client has closed the connection, or at least its sending side. */
   hasLeft = false;
 
   constructor(id: number, address: string, server: RedisServer) {
@@ -80,7 +80,7 @@ export class RedisSession {
     };
   }
 
-  /** The session of a script. Its own changes, such as SELECT, end with it. */
+  /** Creates the session of a script. Changes to it, such as SELECT, end with the script. */
   forScript(): RedisSession {
     const { access, database, readsStale } = this;
     const own = new RedisSession(this.id, this.address, this.server);

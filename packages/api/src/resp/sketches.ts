@@ -107,6 +107,7 @@ function planReserve(args: Arguments, { namespace }: RedisSession): Plan {
     const given = options.get('EXPANSION')!;
     numberOf(given, EXPANSION, EXPANSION, `ERR only the expansion ${EXPANSION} is supported`);
   }
+
   const how = { capacity, error, ...(options.has('NONSCALING') && { fixed: true }) };
   return write([bloomReserve(namespace, keyOf(args[1]!), how)], ([result]) => {
     if (expectResult(result, 'stored', 'conflict').status === 'stored') return OK;

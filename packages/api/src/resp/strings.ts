@@ -110,6 +110,7 @@ function planGetex(args: Arguments, session: RedisSession): Plan {
   const options = optionsOf(args, 2, { EX: 1, PX: 1, EXAT: 1, PXAT: 1, PERSIST: 0 });
   if (options.size > 1) throw failure(SYNTAX);
   if (options.size === 0) return read([get(namespace, key)], ([found]) => foundValue(found));
+
   const unit = EXPIRY_UNITS.find((one) => options.has(one));
   return deciding(session, key, (carryOut) => {
     const value = foundValue(carryOut(get(namespace, key)));
@@ -151,6 +152,7 @@ function planSet(args: Arguments, session: RedisSession): Plan {
   const units = EXPIRY_UNITS.filter((unit) => options.has(unit));
   const ends = units.length + Number(options.has('KEEPTTL'));
   if (ends > 1 || (options.has('NX') && options.has('XX'))) throw failure(SYNTAX);
+
   const [unit] = units;
   const isGet = options.has('GET');
   const how: PutOptions = {

@@ -1,7 +1,7 @@
 /**
- * MULTI to EXEC as one entry. Queued commands are planned at EXEC, and executed with guards on the
- * watched keys. A watch remembers the current revision of a key. If a key is created and deleted
- * again between WATCH and EXEC, it counts as unchanged only if it was absent before.
+ * MULTI and EXEC, as one log entry. Queued commands are planned at EXEC, and executed with guards on
+ * the watched keys. WATCH records the revision of a key, so a key that was absent, and is created and
+ * deleted again before EXEC, counts as unchanged.
  */
 import { describe, type KvGuard, type KvResult, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import { failure } from './arguments.ts';
@@ -69,6 +69,7 @@ function planWatch(args: Arguments, session: RedisSession): Plan {
   if (session.guards.size + keys.length > MAX_LIST_LENGTH) {
     throw failure(`ERR at most ${MAX_LIST_LENGTH} keys can be watched at a time`);
   }
+
   const { guards, unguarded } = session;
   // Until the answer arrives the keys count as unguarded, because a client may not wait for it.
   for (const key of keys)
@@ -107,6 +108,7 @@ function planExec(session: RedisSession): Plan {
   }
   if (unguarded.size > 0)
     throw failure('EXECABORT Transaction discarded because a WATCH had failed.');
+
   const undo = session.remember();
   const { maxRequestBytes } = session.server.context.limits;
   const plans = plansOf(queue.plans, maxRequestBytes)?.map(asPart) ?? null;
@@ -116,13 +118,16 @@ function planExec(session: RedisSession): Plan {
       `EXECABORT commands about the member itself may take at most ${maxRequestBytes} bytes in a transaction.`,
     );
   }
+
   if (!plans.every((plan) => plan.kind !== 'later')) {
     const redo = session.remember();
     undo();
     return withScripts(plans, [...guards.values()], session, redo);
   }
+
   const steps = plans.flatMap((plan) => (plan.kind === 'answer' ? [] : (plan.commands as Step[])));
   if (steps.length === 0 && guards.size === 0) return answer(plans.map((plan) => said(plan, [])));
+
   // Changes of the session (such as SELECT) take effect only if the transaction is executed, and
   // later commands must see them.
   const redo = session.remember();
@@ -130,12 +135,13 @@ function planExec(session: RedisSession): Plan {
   if (steps.length > MAX_LIST_LENGTH) {
     throw failure(`EXECABORT a transaction may have at most ${MAX_LIST_LENGTH} commands.`);
   }
+
   const settles = plans.some(({ kind }) => kind === 'answer');
   const say: Say = ([result]) => {
     const done = expectResult(result, 'done', 'unmet');
     if (done.status === 'unmet') return NO_LIST;
-    // Otherwise nothing was changed here, and later commands of the pipeline may have changed
-    // something since.
+    // Without such commands there is nothing to redo, and `redo` could undo what later commands of
+    // the pipeline have changed since.
     if (settles) redo();
     return repliesOf(plans, done.results);
   };
@@ -143,8 +149,8 @@ function planExec(session: RedisSession): Plan {
 }
 
 /**
- * Null: the replies about the member itself would be too large. They are much longer than their
- * commands, and all of them must be complete before the first is sent.
+ * Plans the queued commands. Returns null if their immediate replies exceed `maxBytes`: these can be
+ * much longer than the commands, and all are kept until the first is sent.
  */
 function plansOf(queued: readonly (() => Plan)[], most: number): Plan[] | null {
   const plans: Plan[] = [];
@@ -162,8 +168,8 @@ const NOT_BESIDE =
   'ERR a transaction cannot combine commands on sketches or whole databases with scripts, GETEX or EXPIRE XX LT';
 
 /**
- * A script decides by the values that it reads, so the whole transaction runs where the script
- * does.
+ * Plans a transaction that contains scripts. A script's writes depend on what it reads, so the whole
+ * transaction runs optimistically.
  */
 function withScripts(
   plans: readonly Plan[],
@@ -175,6 +181,7 @@ function withScripts(
   if (works.includes(null)) {
     throw failure('EXECABORT a transaction may hold only commands on keys and scripts.');
   }
+
   const work: Work = {
     places: works.flatMap((one) => one!.places),
     guards,
@@ -196,7 +203,7 @@ function withScripts(
   });
 }
 
-/** Some commands need fewer steps in a transaction. */
+/** Returns the simpler plan that some commands have inside a transaction. */
 function asPart(plan: Plan): Plan {
   const part = plan.kind === 'later' ? plan.part : null;
   return part !== null && 'kind' in part ? part : plan;

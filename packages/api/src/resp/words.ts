@@ -14,7 +14,7 @@ const ESCAPES: ReadonlyMap<number, number> = new Map([
   [0x61, 0x07], // \a
 ]);
 
-/** Null: a quote is not closed, or is closed in the middle of a word. */
+/** Splits a line into words. Returns null if a quote is not closed, or closes within a word. */
 export function wordsOf(line: Uint8Array): Buffer[] | null {
   const words: Buffer[] = [];
   for (let at = 0; at < line.length; ) {
@@ -31,7 +31,7 @@ export function wordsOf(line: Uint8Array): Buffer[] | null {
   return words;
 }
 
-/** End of the word that begins at `from`; -1: invalid. */
+/** Reads the word at `from` into `word`. Returns its end, or -1 if it is invalid. */
 function wordAt(line: Uint8Array, from: number, word: number[]): number {
   let at = from;
   while (at < line.length && !isBlank(line[at]!)) {
@@ -47,7 +47,7 @@ function wordAt(line: Uint8Array, from: number, word: number[]): number {
   return at;
 }
 
-/** Position after the closing quote, or -1. */
+/** Reads quoted text into `word`. Returns the position after the closing quote, or -1. */
 function quotedAt(line: Uint8Array, from: number, quote: number, word: number[]): number {
   for (let at = from; at < line.length; at += 1) {
     const byte = line[at]!;
@@ -64,7 +64,7 @@ function quotedAt(line: Uint8Array, from: number, quote: number, word: number[])
   return -1;
 }
 
-/** The byte for `\xHH`; -1: not such an escape. */
+/** The byte of a `\xHH` escape, or -1 if there is none at this position. */
 function hexAt(line: Uint8Array, at: number): number {
   if (at + 3 >= line.length || line[at + 1] !== 0x78) return -1;
   const digits = String.fromCharCode(line[at + 2]!, line[at + 3]!);

@@ -30,8 +30,8 @@ export function subscribe(
 }
 
 /**
- * If a snapshot replaces the state, changes were missed. The subscriber is told, and the watch
- * continues.
+ * Publishes the changes of a namespace. If a snapshot replaces the state, changes are missed: the
+ * subscriber gets `Lost`, and the watch starts again.
  */
 function watching(
   gateway: Gateway,
@@ -56,7 +56,7 @@ function watching(
   return () => cancel?.();
 }
 
-/** Number of the service in uring; keys are the first. */
+/** uring's number for the key-value service. */
 const scope = 0;
 
 function kvMessage(change: KvChange): unknown {
@@ -108,6 +108,7 @@ function looking(gateway: Gateway, push: (message: unknown) => void): () => void
     const members = new Set(status.configuration.members.map(numberOf));
     return { id: numberOf(status), role, members };
   };
+
   let before = look(gateway.status().role);
   return gateway.onChange((role) => {
     const now = look(role);
@@ -115,6 +116,7 @@ function looking(gateway: Gateway, push: (message: unknown) => void): () => void
       const [prev_state, next_state] = [ROLES[before.role], ROLES[now.role]];
       push({ StateChange: { node: now.id, prev_state, next_state } });
     }
+
     for (const id of now.members) {
       if (!before.members.has(id)) push({ AddNode: { node: now.id, new_node: id } });
     }

@@ -36,7 +36,7 @@ export class UringCommands {
     this.#context = context;
   }
 
-  // --- the data
+  // --- keys
 
   get(key: string, isStale = false): Promise<Outcome> {
     const query = get(DEFAULT_NAMESPACE, key);
@@ -111,11 +111,11 @@ export class UringCommands {
   // --- the members
 
   isMember(number: number): boolean {
-    const { members } = this.#context.door.status().configuration;
+    const { members } = this.#context.gateway.status().configuration;
     return members.some((member) => numberOf(member) === number);
   }
 
-  /** `data` true: it is now a member. */
+  /** Adds a member. On success, `data` is true. */
   async addMember(number: number): Promise<Outcome> {
     const { membership } = this.#context;
     if (membership === null) {
@@ -123,6 +123,7 @@ export class UringCommands {
       const sentence = `There is no member ${number}: start it with \`npx seedraft serve --join ADDRESS\`.`;
       return bad(sentence, 'UNKNOWN_MEMBER', 500);
     }
+
     const waiting = membership.waiting?.() ?? null;
     if (waiting !== null) return { ...failed(waiting), code: 500 };
     const reason = await membership.add(number);
@@ -130,20 +131,21 @@ export class UringCommands {
   }
 
   async removeMember(number: number): Promise<Outcome> {
-    const { members } = this.#context.door.status().configuration;
+    const { members } = this.#context.gateway.status().configuration;
     const member = members.find((one) => numberOf(one) === number);
     if (member === undefined) return outcome(404, false);
-    const reply = await this.#context.door.ask({
+
+    const reply = await this.#context.gateway.ask({
       type: 'ChangeMembership',
       mode: 'single',
       changes: [{ type: 'remove', id: member.id }],
     });
     return reply.type === 'Ok'
       ? outcome(200, true)
-      : { ...failed(reasonOf(reply, this.#context.door.status())), code: 500 };
+      : { ...failed(reasonOf(reply, this.#context.gateway.status())), code: 500 };
   }
 
-  // --- asking
+  // --- requests to the gateway
 
   #command(command: unknown, say: (result: Answered) => Outcome): Promise<Outcome> {
     return this.#ask({ type: 'Command', command }, say);
@@ -152,8 +154,9 @@ export class UringCommands {
   async #ask(request: GatewayRequest, say: (result: Answered) => Outcome): Promise<Outcome> {
     const waiting = this.#context.membership?.waiting?.() ?? null;
     if (waiting !== null) return failed(waiting);
-    const reply = await this.#context.door.ask(request);
-    if (reply.type !== 'Ok') return failed(reasonOf(reply, this.#context.door.status()));
+
+    const reply = await this.#context.gateway.ask(request);
+    if (reply.type !== 'Ok') return failed(reasonOf(reply, this.#context.gateway.status()));
     const result = reply.value as KvResult;
     if (result.status !== 'refused') return say(result);
     return { ...failed(refusalReason(result)), code: 400 };

@@ -14,10 +14,12 @@ export function uring(context: ApiContext): Dialect {
   const sockets = new Set<UringSocket>();
   const { maxRequestBytes: maxPayload, idle } = context.limits;
   const upgrader = new WebSocketServer({ noServer: true, maxPayload, clientTracking: false });
+
   const probing = setInterval(() => {
     for (const socket of sockets) socket.probe();
   }, idle / 2);
   probing.unref();
+
   let onEmpty: () => void = () => {};
   return new HttpDialect(context, {
     answer: (request) => answerRest(request, { commands, context }),

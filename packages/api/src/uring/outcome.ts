@@ -14,7 +14,7 @@ export function outcome(code: number, data: unknown): Outcome {
 }
 
 export function failed({ code, sentence, isDefinite }: Reason): Outcome {
-  // 504: the outcome of a write is unknown, and the client must read before it repeats it.
+  // With 504 the outcome of a write is unknown, and the client must read before it retries.
   return { code: isDefinite ? 503 : 504, data: { error: sentence, code } };
 }
 

@@ -19,15 +19,15 @@ interface Uring {
 }
 
 export function answerRest(request: HttpRequest, uring: Uring): Promise<HttpAnswer> {
-  // A slash at the end changes nothing.
+  // Trailing slashes are ignored.
   const last = request.segments.findLastIndex((part) => part !== '');
   return answer({ ...request, segments: request.segments.slice(0, last + 1) }, uring);
 }
 
 const ROUTES: Routes<Uring> = {
   read: {
-    'GET /status': async (_, { context }) => json(200, uringStatus(context.door.status())),
-    'GET /version': async (_, { context }) => json(200, context.door.status().version),
+    'GET /status': async (_, { context }) => json(200, uringStatus(context.gateway.status())),
+    'GET /version': async (_, { context }) => json(200, context.gateway.status().version),
     'GET /kv/:key': async ([key], { commands }, { query }) =>
       saidOrMissing(await commands.get(key, query.has('stale'))),
     'GET /data/:key': async ([key], { commands }, { query }) =>
@@ -65,7 +65,7 @@ const ROUTES: Routes<Uring> = {
     'POST /node/:number': async ([id], { commands }) => said(await commands.addMember(Number(id))),
     'DELETE /node/:number': async ([id], { commands }) =>
       said(await commands.removeMember(Number(id))),
-    // Used by command lines: tells a member that was started without a cluster which one to join.
+    // Internal to `seedraft compat`: tells a member that has no cluster yet which one to join.
     'POST /node/:number/join': withFields(['endpoints'], joinCluster),
     'POST /uring/:number': async ([id], { commands }) => {
       const { code } = await commands.addMember(Number(id));
@@ -80,7 +80,7 @@ async function joinCluster(
   { context }: Uring,
 ): Promise<HttpAnswer> {
   const join = context.membership?.join;
-  if (join === undefined || Number(id) !== numberOf(context.door.status())) {
+  if (join === undefined || Number(id) !== numberOf(context.gateway.status())) {
     return json(404, 'not found');
   }
   if (!Array.isArray(endpoints)) return said(bad('"endpoints" must be a list of addresses.'));
@@ -108,6 +108,7 @@ function withFields(
     if (typeof value !== 'object' || value === null || Array.isArray(value)) {
       return said(bad('The body must be one JSON object.'));
     }
+
     const fields = value as Fields;
     const absent = names.find((name) => fields[name] === undefined);
     if (absent !== undefined) return said(bad(`The body needs a "${absent}".`));
@@ -119,12 +120,12 @@ function said({ code, data }: Outcome): HttpAnswer {
   return json(code, data);
 }
 
-/** In the format of the later code: a missing key as text. */
+/** The format of uring's later code, which reports a missing key as text. */
 function saidOrMissing(result: Outcome): HttpAnswer {
   return result.code === 404 ? json(404, 'not found') : said(result);
 }
 
-/** In the format of the documentation: key and value. `stored`: the answer to a write shows it. */
+/** The format of uring's documentation, with key and value. A write echoes `stored`. */
 function keyed(key: string, { code, data }: Outcome, stored?: KvValue): HttpAnswer {
   if (code === 404) return json(404, 'not found');
   if (code === 201) return json(code, { key, value: stored });

@@ -22,7 +22,7 @@ type Fields = { readonly [name: string]: KvValue };
 const PROTOCOLS = ['KV', 'MRing', 'URing', 'Version', 'Status'] as const;
 type UringProtocol = (typeof PROTOCOLS)[number];
 
-/** Most waiting commands; beyond them the socket is not read. */
+/** With this many commands waiting, the socket is not read. */
 const MAX_WAITING = 64;
 
 export interface UringSpeaker {
@@ -33,7 +33,7 @@ export interface UringSpeaker {
 
 export class UringSocket {
   readonly #socket: WebSocket;
-  /** The connection below the WebSocket. */
+  /** The TCP connection under the WebSocket. */
   readonly #wire: Socket;
   readonly #context: ApiContext;
   readonly #commands: UringCommands;
@@ -53,11 +53,12 @@ export class UringSocket {
     this.#commands = commands;
     this.#access = access;
     this.#address = wire.remoteAddress ?? '';
+
     socket.on('message', (data: RawData, isBinary: boolean) => this.#onMessage(data, isBinary));
     socket.on('pong', () => {
       this.#isAlive = true;
     });
-    // A message was too large or invalid; ws has told the client by a close code.
+    // A message was too large or invalid; `ws` has already sent a close code.
     socket.on('error', () => {});
     socket.on('close', () => this.#onClosed());
   }
@@ -121,6 +122,7 @@ export class UringSocket {
       this.#send(null, bad('Too many commands per second: send fewer.', 'OVERLOADED', 429));
       return;
     }
+
     const parsed = parseJson(text);
     if (!parsed.ok) {
       this.#send(ridOf(parsed.readable), bad(parsed.sentence, parsed.code));
@@ -131,6 +133,7 @@ export class UringSocket {
       this.#send(null, bad('A command must be an object with one field, its name: {"Get":{...}}.'));
       return;
     }
+
     const [name, fields] = named;
     const rid = fields.rid ?? null;
     if (name === 'Select') this.#select(rid, fields.protocol);
@@ -173,11 +176,12 @@ export class UringSocket {
       this.#send(rid, UNAUTHORIZED);
       return;
     }
+
     this.#subscriptions.get(channel)?.();
     this.#subscriptions.delete(channel);
     if (name === 'Subscribe') {
       const push = (msg: unknown): void => this.#push({ Msg: { channel, msg } });
-      this.#subscriptions.set(channel, subscribe(this.#context.door, channel, push));
+      this.#subscriptions.set(channel, subscribe(this.#context.gateway, channel, push));
     }
     if (rid !== null) this.#send(rid, outcome(200, channel));
   }
@@ -196,7 +200,7 @@ export class UringSocket {
     this.#push({ code, rid, data });
   }
 
-  /** Also called while an entry is applied, so it must not throw. */
+  /** Sends a message. Must not throw, because it is also called while an entry is applied. */
   #push(message: unknown): void {
     if (this.#socket.readyState !== this.#socket.OPEN) return;
     if (this.#socket.bufferedAmount > this.#context.limits.maxPushedBytes) {
@@ -213,7 +217,7 @@ const UNAUTHORIZED = bad(
   401,
 );
 
-/** `{"Name":{...}}`. A command without fields may also be only its name. */
+/** Parses `{"Name":{...}}`, or just `"Name"` for a command without fields. */
 function nameAndFields(value: KvValue | undefined): readonly [name: string, fields: Fields] | null {
   if (typeof value === 'string') return [value, {}];
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return null;
@@ -239,7 +243,7 @@ interface Command {
   run(fields: Fields, commands: UringCommands, context: ApiContext): Promise<Outcome>;
 }
 
-/** A command on a key; `operand`: another required field. */
+/** Defines a command on a key. `operand` names a further required field. */
 function onKey(
   needs: Access,
   operand: string | null,
@@ -276,11 +280,11 @@ const addMember = onMember('admin', (id, commands) => commands.addMember(id));
 const removeMember = onMember('admin', (id, commands) => commands.removeMember(id));
 const status: Command = {
   needs: 'read',
-  run: async (_, __, context) => outcome(200, uringStatus(context.door.status())),
+  run: async (_, __, context) => outcome(200, uringStatus(context.gateway.status())),
 };
 const version: Command = {
   needs: 'read',
-  run: async (_, __, context) => outcome(200, context.door.status().version),
+  run: async (_, __, context) => outcome(200, context.gateway.status().version),
 };
 
 const COMMANDS: Readonly<Record<UringProtocol, Readonly<Record<string, Command>>>> = {

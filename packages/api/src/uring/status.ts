@@ -1,4 +1,4 @@
-/** A member's status in uring's format, with times in its ticks. */
+/** A member's status in uring's format, with times in uring's ticks. */
 import type { MemberStatus } from 'seedraft/wire';
 
 const TICK = 100;

@@ -1,8 +1,9 @@
 /**
- * The requests of one client: gets, puts, swaps and deletes of a few shared keys with distinct
- * values, which only a linearizable store answers correctly, and puts of keys that are written
- * once, all of which must exist at the end; if there is a ring, also adding and removing nodes. For
- * an operation that failed, the history records exactly what the protocol guarantees.
+ * Draws, sends and records the operations of one client. Gets, puts, swaps and deletes go to a few
+ * shared keys with distinct values, which only a linearizable store answers correctly. Other puts go
+ * to keys that are written once, all of which must exist at the end. If the protocol has a ring,
+ * nodes are also added and removed. For a failed operation, the history records exactly what the
+ * protocol guarantees.
  */
 import type { Draw, Plan } from 'seedraft/sim';
 import { type ChaosApi, sharedKey } from './apis.ts';
@@ -11,7 +12,7 @@ import { NotDone, type RingStore, type Store, UnexpectedAnswer } from './store.t
 
 /** Prefix of keys that are written once. */
 export const KEPT = 'kept/';
-/** The ring's name in histories; a cluster has one. */
+/** The ring's name in histories. A cluster has only one ring. */
 const RING = 'mring';
 const RING_SIZE = 16;
 const RING_NODES = ['a', 'b', 'c', 'd', 'e'] as const;
@@ -41,13 +42,14 @@ export class Asker {
     this.#process = options.recorder.newProcess(options.api);
   }
 
-  /** False: no answer in time. */
+  /** Performs one operation. Resolves with false if it timed out. */
   ask(): Promise<boolean> {
     const { recorder, store, draw, plan, api } = this.#options;
     const { ring } = store;
     if (ring !== undefined && this.#isStore && draw.between('ring', 1, RING_SHARE) === 1) {
       return this.#askRing(ring);
     }
+
     const id = recorder.newOperation();
     const value = `<${id}>`.padEnd(plan.valueBytes, '.');
     const key = sharedKey(api, draw.between('key', 0, Math.max(1, this.#keys) - 1));
@@ -71,7 +73,7 @@ export class Asker {
     return this.#isStore ? this.#options.plan.keys : 1;
   }
 
-  /** If the store has no swap or no delete, puts take their share. */
+  /** Draws the kind of an operation. Puts replace the kinds that the protocol lacks. */
   #drawKind(): Kind {
     const { draw, plan, store } = this.#options;
     const { get, put, cas, delete: remove } = plan.mix;
@@ -134,7 +136,7 @@ export class Asker {
     }
   }
 
-  /** A failed read has no effect. For a write, the protocol tells whether it may have one. */
+  /** Runs and records an operation. A failed read has no effect; a failed write may have one. */
   async #perform(
     f: string,
     input: unknown,
@@ -142,6 +144,7 @@ export class Asker {
   ): Promise<boolean> {
     const { recorder, store, api } = this.#options;
     const process = this.#process;
+
     recorder.invoke(process, f, input);
     try {
       recorder.ok(process, f, await act(store));

@@ -11,14 +11,12 @@ export interface Evidence {
   readonly events: readonly HistoryEvent[];
   /** Keys that were written once, with their acknowledged values. */
   readonly acknowledged: ReadonlyMap<string, string>;
-  /** The values of those keys at the end; null: no member answered. */
+  /** The values of those keys at the end, or null if no member answered. */
   readonly readBack: ReadonlyMap<string, unknown> | null;
   readonly convergence: Convergence;
-  /** Members that ended unexpectedly and answers that violate a protocol, a sentence each. */
+  /** A message for each member that exited unexpectedly and each answer that broke its protocol. */
   readonly findings: readonly string[];
-  /**
-   * Number of answered operations by protocol; 0 in spite of clients means that nothing was tested.
-   */
+  /** Answered operations by protocol. A protocol with none was not tested. */
   readonly answered: ReadonlyMap<string, number>;
   readonly isInterrupted: boolean;
 }
@@ -26,9 +24,9 @@ export interface Evidence {
 export interface CheckResult {
   readonly verdict: 'pass' | 'violation' | 'liveness' | 'inconclusive' | 'interrupted';
   readonly exit: number;
-  /** Null: the run passed. */
+  /** Why the run did not pass, or null if it did. */
   readonly sentence: string | null;
-  /** Null: not decided. */
+  /** Null if the check was inconclusive. */
   readonly linearizable: boolean | null;
   readonly acknowledgedWrites: number;
   readonly lostWrites: number;
@@ -55,7 +53,7 @@ interface Searched {
   readonly explained: string;
 }
 
-/** An illegal history takes precedence over an undecided one, and that over a legal one. */
+/** Checks both histories, and returns the worst result: illegal, then undecided, then legal. */
 function search(events: readonly HistoryEvent[]): Searched {
   const parts = histories(events);
   const all = [searchOne(parts.store, kv()), searchOne(parts.ring, ring())];
@@ -83,6 +81,7 @@ export function judge(evidence: Evidence): CheckResult {
     exit: EXIT.safety,
     sentence,
   });
+
   if (searched.verdict === 'illegal') return violation(searched.explained);
   if (lost.length > 0) {
     const shown = lost.slice(0, LOST_SHOWN).join('; ');
@@ -90,14 +89,16 @@ export function judge(evidence: Evidence): CheckResult {
   }
   if (evidence.convergence.isDiverged) return violation(evidence.convergence.sentence);
   if (evidence.findings.length > 0) return violation(evidence.findings.join('\n'));
+
   if (evidence.isInterrupted) {
-    const sentence = 'interrupted: what was seen until then is legal';
+    const sentence = 'interrupted: the history up to that point is legal';
     return { ...shared, verdict: 'interrupted', exit: EXIT.interrupted, sentence };
   }
   const stuck = whyNotLive(evidence);
   if (stuck !== null) {
     return { ...shared, verdict: 'liveness', exit: EXIT.liveness, sentence: stuck };
   }
+
   if (searched.verdict === 'unknown') {
     const sentence = searched.explained;
     return { ...shared, verdict: 'inconclusive', exit: EXIT.inconclusive, sentence };
@@ -117,7 +118,7 @@ function lostWrites({ acknowledged, readBack }: Evidence): string[] {
 
 function whyNotLive({ convergence, readBack, answered }: Evidence): string | null {
   if (!convergence.converged) return convergence.sentence;
-  if (readBack === null) return 'nobody could be asked for what was written';
+  if (readBack === null) return 'no member answered when the writes were read back';
   const silent = [...answered].filter(([, count]) => count === 0).map(([api]) => api);
   return silent.length > 0 ? `no operation was answered through ${silent.join(', ')}` : null;
 }

@@ -1,7 +1,7 @@
 /**
- * The fault classes that `--faults` accepts, from which a schedule is drawn by a seed. Each class
- * draws faults in the format of scenario files, so that a drawn plan reads like a written one.
- * Their times are drawn too; their effect on a cluster in real time is not reproducible.
+ * The fault classes that `--faults` accepts, and the schedule that a seed draws from them. Faults are
+ * drawn in the format of scenario files, so that a drawn plan reads like a written one. The schedule
+ * is reproducible; its effect on a cluster in real time is not.
  */
 import { type Draw, expandSeed, type FaultPlan, faultNamed, Randomness } from 'seedraft/sim';
 
@@ -9,7 +9,7 @@ interface Drawn {
   readonly fault: string;
   /** In the units of a plan: microseconds, ppm. */
   readonly parameters: Readonly<Record<string, unknown>>;
-  /** Microseconds; 0: the fault ends by itself. */
+  /** In microseconds, or 0 for a fault that ends by itself. */
   readonly duration: number;
 }
 
@@ -48,7 +48,7 @@ const plain = (fault: string, draw: Draw): Drawn => {
 
 export const CHAOS_CLASSES = {
   kill: {
-    summary: 'kill -9, and a start some time later',
+    summary: 'kill -9, and a restart some time later',
     draw: (draw) => ({
       fault: 'crash',
       parameters: {
@@ -61,7 +61,7 @@ export const CHAOS_CLASSES = {
   },
   stop: { summary: 'SIGSTOP, and SIGCONT later', draw: (draw) => plain('pause', draw) },
   restart: {
-    summary: 'an orderly stop and a start',
+    summary: 'a graceful stop and a restart',
     draw: (draw) => ({
       fault: 'restart',
       parameters: { target: draw.pick('target', WHO) },
@@ -69,11 +69,11 @@ export const CHAOS_CLASSES = {
     }),
   },
   wipe: {
-    summary: 'a data directory is gone; a new member joins in its place',
+    summary: 'a data directory is deleted, and a new member replaces the old one',
     draw: (draw) => plain('wipe', draw),
   },
   transfer: {
-    summary: 'leadership is handed over on request',
+    summary: 'leadership is transferred on request',
     draw: () => ({ fault: 'transfer', parameters: { to: 'follower' }, duration: 0 }),
   },
   churn: {
@@ -88,7 +88,7 @@ export const CHAOS_CLASSES = {
       ]),
   },
   partition: {
-    summary: 'members do not hear each other, in eight shapes',
+    summary: 'the network is partitioned, in one of eight shapes',
     draw: (draw) => shaped(draw, 'symmetric'),
   },
   'one-way': {
@@ -96,7 +96,7 @@ export const CHAOS_CLASSES = {
     draw: (draw) => shaped(draw, draw.pick('direction', ['inbound', 'outbound'])),
   },
   delay: {
-    summary: 'what members say arrives later',
+    summary: 'messages between members are delayed',
     draw: (draw) => {
       const mean = draw.pick('mean', [5_000, 20_000, 50_000, 100_000]);
       const latency = { distribution: 'uniform', minimum: mean, mean };
@@ -108,7 +108,7 @@ export const CHAOS_CLASSES = {
     },
   },
   drop: {
-    summary: 'connections break, and what was under way on them is lost',
+    summary: 'connections break, and their data in flight is lost',
     draw: (draw) => ({
       fault: 'network',
       parameters: { drop: draw.pick('drop', [5_000, 20_000, 100_000]) },
@@ -116,7 +116,7 @@ export const CHAOS_CLASSES = {
     }),
   },
   hold: {
-    summary: 'what members say waits, then arrives all together',
+    summary: 'messages are held back, then delivered all at once',
     draw: (draw) => plain(draw.pick('which', ['hold', 'clog', 'swizzle']), draw),
   },
 } as const satisfies Readonly<Record<string, ChaosClass>>;
@@ -125,15 +125,15 @@ export type ChaosClassName = keyof typeof CHAOS_CLASSES;
 export const CHAOS_CLASS_NAMES = Object.keys(CHAOS_CLASSES) as ChaosClassName[];
 
 /**
- * There are no faults in this time at the beginning, so that the cluster can start, and at the end,
- * so that their effects can be observed. Microseconds.
+ * Periods without faults, in microseconds: at the beginning so that the cluster can start, and at
+ * the end so that the effects of the last fault can be observed.
  */
 const QUIET_BEGINNING = 500_000;
 const QUIET_END = 500_000;
 
 /**
- * The result is the same for the same seed, classes, duration and interval. `every`: average
- * microseconds between two faults.
+ * Draws a schedule of faults. The same arguments give the same result. `every` is the average time
+ * between two faults, in microseconds.
  */
 export function drawSchedule(
   seed: string,

@@ -1,7 +1,7 @@
 /**
- * The cluster under test: its processes, their proxies, and all operations on a process from
- * outside. Signals are only sent to processes that were started here. A member that ends
- * unexpectedly is a finding, and is restarted as a supervisor would do.
+ * The cluster under test: its processes, their proxies, and the operations on them. Signals are sent
+ * only to processes that were started here. A member that exits unexpectedly is a finding, and is
+ * restarted as a supervisor would restart it.
  */
 import { createWriteStream, mkdirSync, readFileSync, type WriteStream } from 'node:fs';
 import path from 'node:path';
@@ -20,9 +20,9 @@ export interface ClusterOptions {
   readonly apis: readonly ChaosApi[];
   readonly data: string;
   readonly logs: string;
-  /** Adds a sentence to the run's story. */
+  /** Adds a line to the run's log of events. */
   readonly tell: (sentence: string) => void;
-  /** Time in ms after which a member that was told to stop but still runs is a finding. */
+  /** A member that still runs this many ms after SIGTERM is a finding. */
   readonly stopWithin?: number;
 }
 
@@ -30,7 +30,7 @@ const SUPERVISION_MS = 1000;
 const LOOK_MS = 200;
 const JOIN_ATTEMPTS = 3;
 const STATUS_WITHIN_MS = 400;
-/** Members must end within 10 s of being told to; this allows for a busy machine. */
+/** Members must exit within 10 s of SIGTERM. The rest is an allowance for a busy machine. */
 const STOP_WITHIN_MS = 30_000;
 /**
  * While a member was down, another process may have taken its port. It is started again, and this
@@ -41,7 +41,7 @@ const PORT_LOST = /PORT_TAKEN|EADDRINUSE|address already in use|Another process 
 export class ChaosCluster {
   readonly rules = new LinkRules();
   readonly members: ChaosMember[] = [];
-  /** A sentence for each member that ended unexpectedly, or did not stop when told to. */
+  /** A message for each member that exited unexpectedly, or did not exit after SIGTERM. */
   readonly findings: string[] = [];
   /** Terms that had a leader. */
   readonly elections = new Set<number>();
@@ -62,6 +62,7 @@ export class ChaosCluster {
     const cluster = new ChaosCluster(options);
     const { raft, snapshot, members, state = 'memory' } = options.plan;
     const listen = { host: '127.0.0.1', port: 0 };
+
     mkdirSync(options.logs, { recursive: true });
     cluster.#local = await LocalCluster.plan(
       {
@@ -88,20 +89,21 @@ export class ChaosCluster {
       },
       (place, peer) => cluster.#proxied(place, peer),
     );
+
     cluster.#local.members.forEach((local, at) => {
       cluster.members.push(new ChaosMember(local, cluster.#proxies[at]!));
     });
     return cluster;
   }
 
-  /** Resolves when all members take part in the cluster. */
+  /** Starts all members, and resolves when they are ready. */
   async start(): Promise<void> {
     for (const member of this.members) this.#boot(member);
     this.#lookOn();
     await Promise.all(this.members.map(({ local }) => this.#local.processOf(local)!.ready));
   }
 
-  /** Client addresses of all members that are not gone. */
+  /** The client addresses of all members that have not been removed or wiped. */
   get endpoints(): string[] {
     return this.endpointsOf('native');
   }
@@ -159,7 +161,7 @@ export class ChaosCluster {
     this.#local.processOf(member.local)?.signal('SIGKILL');
   }
 
-  /** Starts the member once its last process has ended. */
+  /** Starts the member once its previous process has exited. */
   restart(member: ChaosMember): void {
     if (member.status !== 'down' || member.isWanted) return;
     member.isWanted = true;
@@ -169,10 +171,11 @@ export class ChaosCluster {
     });
   }
 
-  /** An orderly stop, then a start. */
+  /** Stops the member gracefully, and starts it again. */
   bounce(member: ChaosMember): void {
     if (member.status !== 'up') return;
     this.#down(member);
+
     const { stopWithin = STOP_WITHIN_MS } = this.#options;
     const process = this.#local.processOf(member.local);
     process?.signal('SIGTERM');
@@ -216,7 +219,7 @@ export class ChaosCluster {
     this.#local.wipe(member.local);
   }
 
-  /** The member was removed from the cluster. Its directory is kept. */
+  /** Kills a member that was removed from the cluster. Its directory is kept. */
   dismiss(member: ChaosMember): void {
     if (member.status === 'gone') return;
     this.#down(member);
@@ -224,7 +227,7 @@ export class ChaosCluster {
     this.#local.processOf(member.local)?.signal('SIGKILL');
   }
 
-  /** Starts a new member. Resolves once it takes part, with the id that the cluster assigned. */
+  /** Starts a new member. Resolves once it is ready and has its id from the cluster. */
   async join(flags: readonly string[]): Promise<ChaosMember> {
     for (let attempt = 1; ; attempt += 1) {
       try {
@@ -266,7 +269,7 @@ export class ChaosCluster {
     }
   }
 
-  /** Kills all processes immediately, if there is no time to wait. */
+  /** Kills all processes without waiting for them. */
   killAll(): void {
     for (const { local } of this.members) this.#local.processOf(local)?.signal('SIGKILL');
   }
@@ -339,7 +342,7 @@ export class ChaosCluster {
   }
 }
 
-/** Null: the member does not answer, or does not take part yet. */
+/** Fetches a member's status. Returns null if it does not answer or is still starting. */
 export async function statusOf(http: string): Promise<MemberStatus | null> {
   try {
     const signal = AbortSignal.timeout(STATUS_WITHIN_MS);
@@ -351,7 +354,7 @@ export async function statusOf(http: string): Promise<MemberStatus | null> {
   }
 }
 
-/** Describes the end of a process, with its own report if it wrote one. */
+/** Describes why a process exited, by its own report if it wrote one. */
 function endOf({ data }: LocalMember, { code, signal }: Exit): string {
   try {
     const text = readFileSync(path.join(data, 'last-stop.json'), 'utf8');

@@ -13,9 +13,9 @@ import type { HistoryRecorder } from './recorder.ts';
 
 export interface Convergence {
   readonly converged: boolean;
-  /** Two members had different states at the same index. */
+  /** True if two members had different states at the same index. */
   readonly isDiverged: boolean;
-  /** Of all members; null if they did not converge. */
+  /** The digest that all members share, or null if they did not converge. */
   readonly stateDigest: string | null;
   readonly sentence: string;
 }
@@ -31,7 +31,7 @@ const LOOK_MS = 100;
 const CALL_MS = 5000;
 const PAGE = 1000;
 
-/** `within`: ms. Also waits for a membership change in progress. */
+/** Waits up to `within` ms for the members to agree, and for a membership change in progress. */
 export async function converge(
   cluster: ChaosCluster,
   operator: Operator,
@@ -46,6 +46,7 @@ export async function converge(
     if (last.converged || last.isDiverged || performance.now() >= until) break;
     await sleep(LOOK_MS, undefined, { signal }).catch(() => {});
   }
+
   if (!operator.isBusy) await operator.idle();
   if (last.converged || last.isDiverged) return last;
   return { ...last, sentence: `${within / 1000} s after everything was healed: ${last.sentence}` };
@@ -54,12 +55,14 @@ export async function converge(
 function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
   const not = (sentence: string): Convergence => ({ ...NOT_CONVERGED, sentence });
   const leader = cluster.leader?.lastStatus;
-  if (leader == null) return not('nobody leads');
+  if (leader == null) return not('there is no leader');
+
   const running = cluster.members.filter(({ isRunning }) => isRunning);
   const statuses = running.flatMap(({ lastStatus }) => (lastStatus === null ? [] : [lastStatus]));
   const diverged = divergence(statuses);
   if (diverged !== null) return { ...not(diverged), isDiverged: true };
-  if (isBusy) return not('a change of members is not finished');
+
+  if (isBusy) return not('a membership change has not finished');
   const { members } = leader.configuration;
   const missing = members.find(({ id }) => !statuses.some((status) => status.id === id));
   if (missing !== undefined) return not(`${missing.name} does not answer`);
@@ -68,6 +71,7 @@ function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
   if (behind !== undefined) {
     return not(`${behind.name} has applied ${behind.appliedIndex} of ${leader.lastIndex} entries`);
   }
+
   return {
     converged: true,
     isDiverged: false,
@@ -77,7 +81,8 @@ function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
 }
 
 /**
- * Members must have the same state at the same index, even if they were asked at different times.
+ * Describes two members with different states at the same index, or returns null. This holds even if
+ * they were asked at different times.
  */
 function divergence(statuses: readonly MemberStatus[]): string | null {
   const byIndex = new Map<number, MemberStatus>();
@@ -92,7 +97,7 @@ function divergence(statuses: readonly MemberStatus[]): string | null {
 }
 
 /**
- * Reads the keys that were written once and, for the history, the shared ones. Null: no member
+ * Reads the write-once keys and, for the history, the shared ones. Returns null if no member
  * answered.
  */
 export async function readBack(
@@ -119,6 +124,7 @@ async function readAll(client: Client, recorder: HistoryRecorder, sharedKeys: re
     const item = await kv.get(key);
     recorder.ok(reader, 'get', textOf(item?.value));
   }
+
   // All keys are read by one scan, so each read begins before it and ends after it.
   const keys = [...recorder.acknowledged.keys()];
   const readers = keys.map(() => recorder.newProcess(null));

@@ -15,12 +15,13 @@ import { histories } from './check.ts';
 export class ChaosFolder {
   readonly path: string;
   readonly data: string;
-  /** With the model for checking each. */
+  /** The history files that were written, each with the model that checks it. */
   readonly histories: { readonly file: string; readonly model: 'kv' | 'ring' }[] = [];
   readonly #ownsData: boolean;
 
   /**
-   * `data`: the parent of the members' directories, if outside of this folder. Throws UsageError.
+   * Creates the folder, or throws UsageError. `data` is the parent of the members' data directories, if
+   * they are to be outside this folder.
    */
   constructor(parent: string, plan: Plan, data: string | null) {
     try {
@@ -55,7 +56,7 @@ export class ChaosFolder {
     this.#write('result.json', `${JSON.stringify(result, null, 1)}\n`);
   }
 
-  /** After a run without failures: deletes the files that only help to find a cause. */
+  /** Deletes logs and data, which a run that passed does not need. */
   dropEvidence(): void {
     rmSync(this.logs, { recursive: true, force: true });
     if (this.#ownsData) rmSync(this.data, { recursive: true, force: true });

@@ -34,7 +34,7 @@ export interface LinkState {
 }
 
 interface Placed {
-  /** Null: every member. */
+  /** The source, or null for every member. The same goes for `to`. */
   readonly from: MemberId | null;
   readonly to: MemberId | null;
   readonly rule: LinkRule;
@@ -44,7 +44,7 @@ export class LinkRules {
   readonly #placed = new Set<Placed>();
   readonly #listeners = new Set<() => void>();
 
-  /** Returns a function that removes the rule, which may be called more than once. */
+  /** Adds a rule, and returns an idempotent function that removes it. */
   place(from: MemberId | null, to: MemberId | null, rule: LinkRule): () => void {
     const placed = { from, to, rule };
     this.#placed.add(placed);
@@ -59,7 +59,7 @@ export class LinkRules {
     this.#tell();
   }
 
-  /** Losses are independent of each other; of several delays the longest applies. */
+  /** Combines the rules of a link. Losses are independent, and the longest delay applies. */
   stateOf(source: MemberId, target: MemberId): LinkState {
     let [lost, held, delay, arrives] = [false, false, 0, 1];
     for (const { from, to, rule } of this.#placed) {

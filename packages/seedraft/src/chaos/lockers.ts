@@ -1,15 +1,16 @@
 /**
- * Clients that compete for one lock while faults are injected. They run in one process, so one
- * clock tells whether two hold it. Each also writes its token under the lock, and reads the one
- * before.
+ * Clients that compete for one lock while faults are injected. They run in one process, so one clock
+ * shows whether two hold it at once. Each also writes its fencing token under the lock, and compares
+ * it with the previous one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Lock, SeedraftError } from 'seedraft/client';
 import { reach } from './clients/native.ts';
 
 export interface LockCounts {
-  /** Times that the lock was taken, and of these, lost before its holder was done. */
+  /** How often the lock was acquired. */
   readonly taken: number;
+  /** How often it was lost before its holder had finished. */
   readonly lost: number;
 }
 
@@ -17,11 +18,11 @@ const CLIENTS = 3;
 const NAME = 'chaos';
 const TTL = 2000;
 const TIMEOUT = 5000;
-/** Some holders vanish without a release, so that the lock has to expire. */
+/** The share of holders that vanish without releasing the lock, so that it has to expire. */
 const VANISHING = 0.1;
 
 export class Lockers {
-  /** Two holders at a time, or tokens out of order: a message each. */
+  /** A message for each case of two holders at once, or of tokens out of order. */
   readonly findings: string[] = [];
   readonly counts = { taken: 0, lost: 0 };
   readonly #endpoints: () => readonly string[];
@@ -38,7 +39,7 @@ export class Lockers {
     await Promise.all(Array.from({ length: CLIENTS }, () => this.#client()));
   }
 
-  /** Connects anew for each turn, since all members that it knew may have left. */
+  /** Runs one client. It reconnects for each round, since all members that it knew may have left. */
   async #client(): Promise<void> {
     while (!this.#signal.aborted) {
       const endpoints = this.#endpoints();

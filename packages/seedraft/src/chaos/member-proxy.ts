@@ -1,10 +1,10 @@
 /**
- * A proxy in front of the port on which one member listens for the others. The member advertises
- * the proxy's address, and each connection is forwarded according to the rules of its link. The
- * proxy reads the dialing member from the handshake at the start of every connection between
- * members (docs/wire-protocol.md, Handshake): a configuration contains only one address per member
- * for all others, so there cannot be one for each source, and the id of a joining member is not
- * known before it dials. Therefore members in chaos runs do not use TLS.
+ * A proxy in front of one member's peer port. The member advertises the proxy's address, and each
+ * connection is forwarded according to the rules of its link.
+ *
+ * The proxy learns who is dialing from the handshake (docs/wire-protocol.md, Handshake). There cannot
+ * be one proxy per link, because a configuration has one address per member, and the id of a joining
+ * member is not known before it dials. So members in chaos runs use neither TLS nor a secret.
  */
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -16,7 +16,7 @@ import { Passage } from './passage.ts';
 const HOST = '127.0.0.1';
 
 export class MemberProxy {
-  /** The id of the member behind it; 0 until a joining member has one. */
+  /** The id of the member behind the proxy. It is 0 until a joining member has one. */
   id: MemberId;
   readonly #rules: LinkRules;
   readonly #chance: () => number;
@@ -24,7 +24,7 @@ export class MemberProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
-  /** `chance`: random numbers in [0, 1) for losses and delays. `target`: the member's real port. */
+  /** `target` is the member's real port. `random` returns numbers in [0, 1) for losses and delays. */
   constructor(id: MemberId, target: number, rules: LinkRules, chance: () => number) {
     this.id = id;
     this.#target = target;
@@ -50,6 +50,7 @@ export class MemberProxy {
     socket.on('error', () => {});
     socket.once('close', () => this.#sockets.delete(socket));
     socket.setNoDelay(true);
+
     const decoder = new FrameDecoder();
     const heard: Buffer[] = [];
     const introduce = (chunk: Buffer): void => {
@@ -63,6 +64,7 @@ export class MemberProxy {
         socket.destroy();
         return;
       }
+
       const source = handshake.message.id;
       new Passage({
         incoming: socket,

@@ -16,13 +16,13 @@ export class ChaosMember implements MemberView {
   readonly metDamage = false;
   readonly diskFaults = 'none';
   status: MemberView['status'] = 'down';
-  /** Null: no status since its last start. */
+  /** Null if it has not reported a status since its last start. */
   lastStatus: MemberStatus | null = null;
   /** Whether its process should be running. */
   isWanted = false;
-  /** Its process was told to end, so its end is not a finding. */
+  /** True if its process was signalled to exit, so that the exit is not a finding. */
   isDying = false;
-  /** The operator is removing it, so it may end by itself at any time. */
+  /** True while the operator removes it, so that it may exit by itself at any time. */
   isLeaving = false;
   /** Number of overlapping pauses. */
   pauses = 0;
@@ -32,7 +32,7 @@ export class ChaosMember implements MemberView {
     this.proxy = proxy;
   }
 
-  /** 0: not assigned yet. */
+  /** Its id, or 0 if none is assigned yet. */
   get id(): MemberId {
     return this.proxy.id;
   }

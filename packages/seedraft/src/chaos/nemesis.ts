@@ -1,7 +1,7 @@
 /**
- * Executes the planned faults at their times, ends those that have a duration, and counts them.
- * Most are the simulator's own. OWN contains those that work differently with real processes (a
- * joining member gets its id from the cluster, so membership changes are made by the operator).
+ * Injects the planned faults at their times, ends those that have a duration, and counts them. Most
+ * faults are the simulator's. OVERRIDES has those that work differently with real processes: a joining
+ * member gets its id from the cluster, so the operator makes all membership changes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -39,7 +39,7 @@ function voters({ leader }: ChaosCluster): number {
   return members.filter(({ role }) => role === 'voter').length;
 }
 
-/** Null while the operator is busy, or there is no leader to ask. */
+/** Skips a fault while the operator is busy or there is no leader. */
 function operated(inject: Inject): Inject {
   return (world, parameters, draw) =>
     world.operator.isBusy || world.cluster.leader === null ? null : inject(world, parameters, draw);
@@ -60,7 +60,7 @@ const OWN: Readonly<Record<string, Inject>> = {
     const member = chosen(world, target, draw);
     if (member?.status !== 'up') return null;
     world.cluster.bounce(member);
-    return { sentence: `${member.name} is stopped in good order and started again` };
+    return { sentence: `${member.name} is stopped gracefully and restarted` };
   },
   add: (world, { role }) => {
     if (voters(world.cluster) >= MAX_VOTERS) return null;
@@ -86,11 +86,10 @@ const OWN: Readonly<Record<string, Inject>> = {
 
 /** These faults wait until the operator is free and there is a leader to ask. */
 const OPERATED: readonly string[] = ['add', 'remove', 'replace', 'promote', 'demote', 'wipe'];
+/** How long they wait, in microseconds. */
 const TIMEOUT = 10_000_000;
 
-/**
- * The classes by which planned faults are counted, where they are not called as in scenario files.
- */
+/** The classes whose names differ from those of their faults in scenario files. */
 const CLASSES: Readonly<Record<string, string>> = {
   crash: 'kill',
   'crash-all': 'kill',
@@ -150,7 +149,7 @@ export class Nemesis {
     await this.#until(plan.duration, signal);
   }
 
-  /** Cancels all later actions. */
+  /** Cancels all scheduled actions. */
   stop(): void {
     this.#world.clearTimers();
   }
@@ -187,9 +186,11 @@ export class Nemesis {
       this.missed += 1;
       return;
     }
+
     const name = classOf(planned);
     this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
     this.#tell(injected.sentence);
+
     const { heal } = injected;
     if (heal === undefined || duration === 0) {
       if (heal !== undefined) this.#heals.add(heal);

@@ -1,8 +1,10 @@
 /**
- * The operator, who makes all membership changes, one at a time, and repeats each request until it
- * is done. This makes the loss of a disk survivable: it may only happen while no other disk is
- * lost, no change is in progress or in doubt, and the remaining members are a majority. The loss is
- * only repaired once the configuration without the lost member is committed.
+ * The operator makes all membership changes, one at a time, and retries each until it is done.
+ *
+ * It also decides when a disk may be lost: only while no other disk is lost, no change is in progress
+ * or in doubt, and the remaining members are a majority. The rule is strict because the cluster's
+ * state is seen late from outside, and two overlapping losses destroy data in any system. A loss counts
+ * as repaired once the configuration without the lost member is committed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, SeedraftError } from 'seedraft/client';
@@ -24,7 +26,7 @@ export class Operator {
   /** The member whose disk is lost and that is not replaced yet; at most one. */
   #lost: ChaosMember | null = null;
 
-  /** `signal`: aborts the operation in progress. */
+  /** `signal` aborts the operation in progress. */
   constructor(cluster: ChaosCluster, signal: AbortSignal, tell: (sentence: string) => void) {
     this.#cluster = cluster;
     this.#signal = signal;
@@ -58,13 +60,13 @@ export class Operator {
 
   // --- procedures
 
-  /** `asLearner`: it is not promoted. */
+  /** Adds a member. With `asLearner`, it is not promoted. */
   add(asLearner: boolean): void {
     this.#begin(async () => {
       const joined = await this.#cluster.join(asLearner ? ['--learner'] : []);
       const wanted = asLearner ? 'learner' : 'voter';
       await this.#until((configuration) => roleIn(configuration, joined) === wanted);
-      this.#tell(`${joined.name} is in, as a ${wanted} with id ${joined.id}`);
+      this.#tell(`${joined.name} has joined as a ${wanted} with id ${joined.id}`);
     });
   }
 
@@ -79,7 +81,7 @@ export class Operator {
     });
   }
 
-  /** Its disk is lost now; `rejoin` ms later a new member replaces it. */
+  /** Deletes a member's disk now, and replaces the member after `rejoin` ms. */
   wipe(victim: ChaosMember, rejoin: number): void {
     this.#lost = victim;
     this.#begin(async () => {
@@ -111,7 +113,7 @@ export class Operator {
         roleIn(configuration, leaving) === null && roleIn(configuration, joined) === 'voter',
     );
     this.#cluster.dismiss(leaving);
-    this.#tell(`${joined.name} has taken the place of ${leaving.name}, with id ${joined.id}`);
+    this.#tell(`${joined.name} has replaced ${leaving.name}, with id ${joined.id}`);
   }
 
   async #remove(leaving: ChaosMember): Promise<void> {
@@ -124,7 +126,7 @@ export class Operator {
     this.#tell(`${leaving.name} is removed`);
   }
 
-  // --- persistence
+  // --- retries
 
   #begin(procedure: () => Promise<void>): void {
     if (this.#work !== null) throw new Error('the operator does one thing at a time');

@@ -1,11 +1,13 @@
 /**
  * One connection through a proxy. Data to the dialed member is forwarded according to the rules of
- * the link: immediately, late, or not before the link is restored. The only data in the other
- * direction is the end of the handshake, which is always forwarded. A partition behaves as with
- * TCP: neither side notices it, and a connection on which data was sent remains silent after it,
- * for up to the same time again, since retransmissions become less frequent. A connection that is
- * dialed during it is retried each second, so it works immediately afterwards. Invariants: bytes
- * are never reordered, and after a lost byte nothing follows: the connection ends instead.
+ * the link: at once, late, or only when the link is restored. The only data in the other direction is
+ * the end of the handshake, which is always forwarded.
+ *
+ * A partition behaves as it does with TCP: neither side notices it. A connection on which data was
+ * sent stays silent afterwards for up to the same time again, since retransmissions back off. A
+ * connection that is dialed during the partition works as soon as it ends.
+ *
+ * Bytes are never reordered, and nothing follows a lost byte: the connection ends instead.
  */
 import { connect, type Socket } from 'node:net';
 import { timerDelay } from 'seedraft/wire';
@@ -40,19 +42,16 @@ export class Passage {
   readonly #outgoing: Socket;
   readonly #queue: Piece[] = [];
   readonly #unwatch: () => void;
-  /** Whether it was dialed while the link was interrupted. */
+  /** Whether it was dialed during a partition. */
   readonly #isNew: boolean;
-  /**
-   * The time of the first byte on an interrupted link, on `performance.now`; null: there was none,
-   * or the link is restored.
-   */
+  /** When the first byte met the current partition, on `performance.now`. Null if none did. */
   #lostAt: number | null = null;
   #silentUntil = 0;
   #waiting = 0;
   #timer: NodeJS.Timeout | undefined;
-  /** The sender closed it. */
+  /** True once the sender has closed the connection. */
   #isEnded = false;
-  /** The dialed member closed it. */
+  /** True once the dialed member has closed the connection. */
   #isRefused = false;
 
   constructor(options: PassageOptions) {
@@ -62,6 +61,7 @@ export class Passage {
     this.#outgoing.setNoDelay(true);
     this.#outgoing.on('error', () => {});
     this.#isNew = options.state().lost;
+
     this.#outgoing.pipe(this.#incoming, { end: false });
     this.#outgoing.once('close', () => {
       this.#isRefused = true;
@@ -103,6 +103,7 @@ export class Passage {
       this.#end();
       return;
     }
+
     while (!this.#outgoing.writableNeedDrain) {
       const [first] = this.#queue;
       if (first === undefined) break;
@@ -115,6 +116,7 @@ export class Passage {
       this.#waiting -= first.bytes.length;
       this.#outgoing.write(first.bytes);
     }
+
     if (this.#waiting >= MAX_WAITING || this.#outgoing.writableNeedDrain) this.#incoming.pause();
     else this.#incoming.resume();
     if (this.#isEnded && this.#queue.length === 0) this.#outgoing.end();
@@ -127,9 +129,7 @@ export class Passage {
     this.#flush();
   }
 
-  /**
-   * Nothing is forwarded: the link is interrupted, or was, and the next retransmission is not due.
-   */
+  /** Whether the link is partitioned, or was and the next retransmission is not due yet. */
   #isSilent(): boolean {
     const now = performance.now();
     if (this.#options.state().lost) {

@@ -16,7 +16,7 @@ export class HistoryRecorder {
   readonly events: HistoryEvent[] = [];
   /** Keys that are written once, with their acknowledged values. */
   readonly acknowledged = new Map<string, string>();
-  /** Answers that violate a protocol, a sentence each. */
+  /** A message for each answer that broke its protocol. */
   readonly unexpected: string[] = [];
   /** By the protocol of the client. */
   readonly byApi = new Map<ChaosApi, Counts>();
@@ -24,13 +24,13 @@ export class HistoryRecorder {
   readonly #apiOf: (ChaosApi | null)[] = [];
   #operations = 0;
 
-  /** Null: the process that reads all values at the end, which is not counted. */
+  /** Returns the id of a new process. `api` is null for the final reads, which are not counted. */
   newProcess(api: ChaosApi | null): number {
     if (api !== null && !this.byApi.has(api)) this.byApi.set(api, { ok: 0, failed: 0, unknown: 0 });
     return this.#apiOf.push(api) - 1;
   }
 
-  /** Unique in the run, and used to create distinct values. */
+  /** Returns a number that is unique in the run, for distinct values. */
   newOperation(): number {
     return ++this.#operations;
   }
@@ -77,7 +77,7 @@ export class HistoryRecorder {
     if (api !== null) this.byApi.get(api)![how] += 1;
   }
 
-  /** The time is in integer nanoseconds since the start. */
+  /** Appends an event, with its time in integer nanoseconds since the start. */
   #note(process: number, type: Phase, f: string, value: unknown): void {
     const time = Math.round((performance.now() - this.#began) * 1e6);
     this.events.push({ process, type, f, value, time });

@@ -1,4 +1,4 @@
-/** The output of `chaos`: a progress line, and the result with its figures. */
+/** The output of `chaos`: a progress line, and the result with its statistics. */
 import pc from 'picocolors';
 import { harmlessBlock, harmlessLine } from '../support/escape.ts';
 import { commandLine, shellWord, shownPath } from '../support/shell.ts';
@@ -9,7 +9,7 @@ export interface ChaosReport {
   readonly scenario: string;
   readonly seed: string;
   readonly result: ChaosResult;
-  /** Path for people. */
+  /** The run folder, as it is shown to the user. */
   readonly folder: string;
   readonly histories: ChaosFolder['histories'];
 }
@@ -37,7 +37,7 @@ const HEADINGS = {
   interrupted: pc.yellow('interrupted'),
 } as const;
 
-/** Number of events that the description of a failure repeats. */
+/** Number of recent events that the report of a failure shows. */
 const TOLD = 14;
 const number = (count: number): string => count.toLocaleString('en');
 
@@ -56,10 +56,11 @@ export function chaosText({ scenario, seed, result, folder, histories }: ChaosRe
       '',
     );
   }
+
   lines.push(`run folder ${shellWord(folder)}`);
   for (const { file, model } of histories) {
     const named = model === 'kv' ? [] : ['--model', model];
-    lines.push(`judge the history again: ${commandLine('check', shownPath(file), ...named)}`);
+    lines.push(`check the history again: ${commandLine('check', shownPath(file), ...named)}`);
   }
   return lines.join('\n');
 }
@@ -73,14 +74,14 @@ function figures(result: ChaosResult): string[] {
     `${seconds.toFixed(1)} s, ${members} members at first; ${number(operations)} operations, ${rate.toFixed(0)} a second: ` +
       `${number(ok)} ok, ${number(failed)} failed, ${number(unknown)} unknown`,
     ...byApi(result),
-    `faults: ${faults.join(', ') || 'none'}${result.missed > 0 ? ` (${result.missed} found nobody)` : ''}; ` +
+    `faults: ${faults.join(', ') || 'none'}${result.missed > 0 ? ` (${result.missed} had no target)` : ''}; ` +
       `${result.kills} kills, ${result.elections} elections`,
     `a lock was taken ${number(result.locks.taken)} times, and lost ${number(result.locks.lost)} times`,
     `history ${judged}; ${number(acknowledgedWrites)} acknowledged writes read back, ${number(lostWrites)} lost; ${convergence.sentence}`,
   ];
 }
 
-/** Only if clients used other protocols than the native one. */
+/** The counts by protocol, unless all clients used the native one. */
 function byApi({ apis }: ChaosResult): string[] {
   const all = Object.entries(apis);
   if (all.every(([api]) => api === 'native')) return [];

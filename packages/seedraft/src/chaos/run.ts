@@ -1,6 +1,6 @@
 /**
- * One run against real processes: start, inject faults under load, heal, converge, read all values,
- * determine the verdict. In any case, every process that was started here has ended at the end.
+ * One run against real processes: start, inject faults under load, heal, converge, read everything
+ * back, and check. Whatever happens, every process that it started has exited when it returns.
  */
 import type { NetworkKnobs, Plan } from 'seedraft/sim';
 import { type ChaosApi, STORES, sharedKey } from './apis.ts';
@@ -26,7 +26,7 @@ export interface ChaosProgress {
 
 export interface ChaosOptions {
   readonly plan: Plan;
-  /** Permanent properties of the links. */
+  /** Latency and loss that apply to all links for the whole run. */
   readonly weather: Partial<NetworkKnobs>;
   readonly folder: ChaosFolder;
   /** The protocols of the clients; there are at least as many clients as protocols. */
@@ -54,8 +54,8 @@ export interface ChaosResult extends CheckResult, Omit<ChaosProgress, 'faults'>,
 }
 
 /**
- * Time limit for recovery after healing, ms: starts, elections, snapshots and a replacement, on a
- * busy machine.
+ * Timeout for recovery after healing, in ms. It allows for restarts, elections, snapshots and a
+ * replacement on a busy machine.
  */
 const BOUND = 60_000;
 const PROGRESS_MS = 250;
@@ -70,12 +70,14 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     story.push(line);
     options.onSentence(line);
   };
+
   const { data, logs } = folder;
   const cluster = await ChaosCluster.plan({ plan, apis, data, logs, tell });
   // No paused process may remain, even if this process crashes.
   const killAll = (): void => cluster.killAll();
   process.once('exit', killAll);
-  // The first ends the clients' requests, the second the whole run.
+
+  // The first stops the clients' requests, the second the operator.
   const [asking, over] = [new AbortController(), new AbortController()];
   let timer: NodeJS.Timeout | undefined;
   try {
@@ -85,6 +87,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
       ...(weather.latency !== undefined && { delay: weather.latency.mean / 1000 }),
       ...(weather.drop !== undefined && { loss: weather.drop }),
     });
+
     const recorder = new HistoryRecorder();
     const operator = new Operator(cluster, over.signal, tell);
     const workload = new Workload({
@@ -105,6 +108,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
       elections: cluster.elections.size,
     });
     timer = setInterval(() => options.onProgress(progress()), PROGRESS_MS);
+
     workload.start();
     const lockers = new Lockers(() => cluster.endpointsOf('native'), asking.signal);
     const locking = lockers.run();
@@ -114,6 +118,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     await nemesis.run(signal);
     const rate = recorder.operations / secondsSince(from);
     asking.abort();
+
     let convergence = NOT_CONVERGED;
     let found: Evidence['readBack'] = null;
     if (signal.aborted) nemesis.stop();
@@ -125,6 +130,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
       tell(convergence.sentence);
       if (!signal.aborted) found = await readBack(cluster, recorder, sharedKeys(plan, apis));
     }
+
     const { events, acknowledged, byApi, unexpected } = recorder;
     folder.writeHistory(events);
     const judgement = judge({

@@ -15,34 +15,32 @@ import {
   scenarioToPlan,
 } from 'seedraft/sim';
 
-/**
- * Checks whether a fault of a scenario file can be executed with these parameters. Returns a
- * sentence if not.
- */
+/** Returns why a fault cannot be injected with these parameters, or null if it can. */
 type Support = (parameters: Readonly<Record<string, unknown>>) => string | null;
 
 const always: Support = () => null;
 
 const killed: Support = ({ disk, when }) => {
-  if (when !== undefined) return `when: ${String(when)}: nobody sees that moment from outside`;
+  if (when !== undefined)
+    return `when: ${String(when)}: that moment cannot be observed from outside`;
   if (disk === 'kept' || disk === 'drawn') return null;
-  return `disk: ${String(disk)}: a killed process leaves to the system what it wrote`;
+  return `disk: ${String(disk)}: the operating system keeps what a killed process wrote`;
 };
 
 const partition: Support = ({ shape, types, clients }) => {
   if (types !== undefined) return 'types: a proxy sees bytes, not messages';
   const isAboutClients = shape === 'clients-cut-off' || clients === true;
-  return isAboutClients ? 'clients: no proxy stands between clients and members' : null;
+  return isAboutClients ? 'clients: there is no proxy between clients and members' : null;
 };
 
 const NOT_OF_TCP = ['duplicate', 'reorder', 'reorderWindow', 'corrupt', 'truncate', 'capacity'];
 
 const network: Support = (parameters) => {
   const given = NOT_OF_TCP.find((name) => parameters[name] !== undefined);
-  return given === undefined ? null : `${given}: TCP neither repeats, reorders nor damages`;
+  return given === undefined ? null : `${given}: TCP does not duplicate, reorder or corrupt data`;
 };
 
-/** By the names of the simulator's faults; missing ones only exist in the simulator. */
+/** The supported faults, by their names in the simulator. */
 const SUPPORTED: Readonly<Record<string, Support>> = {
   network,
   clog: always,
@@ -69,28 +67,32 @@ export const ELECTION_TIMEOUT = [300, 600] as const;
 const HEARTBEAT = 60;
 
 /**
- * Lists everything in the file that only the simulator supports, each with its location; empty: it
- * can run here.
+ * Lists everything in the scenario that only the simulator supports, each with its location. An empty
+ * list means that the scenario can run on real processes.
  */
 export function refusalsOf(scenario: Scenario): string[] {
   const { cluster, workload, swarm, clocks, disk, expect } = scenario;
   const { kind, mix, reads } = workload;
   const isBuiltIn = kind !== undefined && isBuiltInSystem(kind);
-  const drawn = 'what a seed draws for the simulator does not all exist here (--faults)';
+  const drawn = 'it draws faults that only the simulator has; use --faults';
   const refused: readonly (readonly [path: string, isGiven: boolean, why: string])[] = [
     ['swarm', swarm.length > 0, drawn],
-    ['clocks', Object.keys(clocks).length > 0, 'real clocks obey nobody'],
-    ['disk', Object.values(disk).some((knob) => knob !== undefined), 'real disks obey nobody'],
+    ['clocks', Object.keys(clocks).length > 0, 'real clocks cannot be controlled'],
+    [
+      'disk',
+      Object.values(disk).some((knob) => knob !== undefined),
+      'real disks cannot be controlled',
+    ],
     ['workload.kind', isUsersSystem(kind), 'members here run the built-in machine'],
     ['workload.kind', isBuiltIn, 'not in this workload'],
-    ['expect', expect !== 'pass', 'a run here is to pass'],
-    ['cluster.learners', (cluster.learners ?? 0) > 0, 'let them join: add'],
-    ['cluster.logs', cluster.logs !== undefined, 'real members begin with nothing'],
-    ['cluster.terms', cluster.terms !== undefined, 'real members begin with nothing'],
+    ['expect', expect !== 'pass', 'a chaos run is always expected to pass'],
+    ['cluster.learners', (cluster.learners ?? 0) > 0, 'let them join with the fault add'],
+    ['cluster.logs', cluster.logs !== undefined, 'real members start with an empty log'],
+    ['cluster.terms', cluster.terms !== undefined, 'real members start with an empty log'],
     ['cluster.turn', cluster.turn !== undefined, 'real members always work in turns'],
     ['cluster.state', cluster.state === 'mixed', 'a real member starts the same way each time'],
     ['cluster.snapshot.keep', cluster.snapshot?.keep !== undefined, 'serve has no such setting'],
-    ...OF_CLIENTS.map(
+    ...CLIENT_SETTINGS.map(
       (key) =>
         [
           `workload.${key}`,
@@ -98,7 +100,7 @@ export function refusalsOf(scenario: Scenario): string[] {
           'the real client decides that by itself',
         ] as const,
     ),
-    ...NOT_MIXED.map(
+    ...UNSUPPORTED_OPERATIONS.map(
       (key) => [`workload.mix.${key}`, (mix?.[key] ?? 0) > 0, 'not in this workload'] as const,
     ),
     ...(['lease', 'stale'] as const).map(
@@ -113,13 +115,28 @@ export function refusalsOf(scenario: Scenario): string[] {
     ...refused.flatMap(([path, isGiven, why]) => (isGiven ? [`${path}: ${why}`] : [])),
   ];
 }
-const OF_CLIENTS = [
-  ...(['retries', 'duplicates', 'sessionless', 'readers', 'visitors', 'strangers'] as const),
-  ...(['newcomers', 'watchers'] as const),
+
+/** Settings of simulated clients, which the real client does not have. */
+const CLIENT_SETTINGS = [
+  'retries',
+  'duplicates',
+  'sessionless',
+  'readers',
+  'visitors',
+  'strangers',
+  'newcomers',
+  'watchers',
   'sessionTimeout',
 ] as const;
-const NOT_MIXED = [
-  ...(['expire', 'batch', 'increment', 'transact', 'any', 'touch', 'add', 'remove'] as const),
+const UNSUPPORTED_OPERATIONS = [
+  'expire',
+  'batch',
+  'increment',
+  'transact',
+  'any',
+  'touch',
+  'add',
+  'remove',
   'merge',
 ] as const;
 
@@ -141,7 +158,7 @@ function raftRefusals({ raft = {} }: Scenario['cluster']): string[] {
     .filter(([key, value]) => value !== undefined && value !== AS_SERVED[key])
     .map(([key]) => `cluster.raft.${key}: serve has no such setting`);
   if (electionTimeout !== undefined && electionTimeout[1] !== 2 * electionTimeout[0]) {
-    refusals.push('cluster.raft.electionTimeout: serve waits from one time to twice that time');
+    refusals.push('cluster.raft.electionTimeout: in serve the maximum is always twice the minimum');
   }
   return refusals;
 }

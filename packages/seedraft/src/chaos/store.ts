@@ -6,10 +6,10 @@
 import type { RingNodes } from 'seedraft/check';
 
 export interface Store {
-  /** Null: the key does not exist. */
+  /** Returns the value, or null if the key does not exist. */
   get(key: string): Promise<string | null>;
   put(key: string, value: string): Promise<void>;
-  /** `expected` null: only if the key does not exist. Returns whether it was swapped. */
+  /** Returns whether the value was swapped. With `expected` null, the key must not exist. */
   cas?(key: string, expected: string | null, value: string): Promise<boolean>;
   /** Returns whether the key existed. */
   delete?(key: string): Promise<boolean>;
@@ -22,9 +22,9 @@ export interface Store {
  * vnodes moved.
  */
 export interface RingStore {
-  /** Returns whether it created the ring; false: it exists already. */
+  /** Creates the ring. Returns false if it exists already. */
   size(size: number): Promise<boolean>;
-  /** Returns the nodes after the change. Null: there is no ring. */
+  /** These return the nodes after the operation, or null if there is no ring. */
   add(node: string): Promise<RingNodes | null>;
   remove(node: string): Promise<RingNodes | null>;
   nodes(): Promise<RingNodes | null>;
@@ -34,7 +34,7 @@ export interface RingStore {
 export class NotDone extends Error {
   override readonly name = 'NotDone';
   readonly outcome: 'not applied' | 'unknown';
-  /** No answer came in time. */
+  /** True if no answer came in time. */
   readonly isSilence: boolean;
 
   constructor(outcome: NotDone['outcome'], message: string, isSilence = false) {
@@ -54,16 +54,16 @@ export class UnexpectedAnswer extends NotDone {
 }
 
 /**
- * `endpoints`: the current addresses of this protocol. A store uses any of them, and leaves one
- * that does not answer. `patience`: time limit of one operation in ms. Null: no member can be
- * reached now.
+ * Opens a store, or resolves with null if no member can be reached. `endpoints` returns the current
+ * addresses for the protocol; the store uses any of them, and leaves one that does not answer.
+ * `timeout` limits one operation, in ms.
  */
 export type OpenStore = (
   endpoints: () => readonly string[],
   patience: number,
 ) => Promise<Store | null>;
 
-/** Returns a random one; throws a refusal if there is none. */
+/** Picks a random endpoint. Throws an OperationError if there is none. */
 export function anyOf(endpoints: () => readonly string[]): string {
   const all = endpoints();
   const one = all[Math.floor(Math.random() * all.length)];

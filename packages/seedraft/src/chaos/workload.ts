@@ -1,6 +1,6 @@
 /**
  * The clients that send requests while faults are injected: their number, protocols and rate, and
- * when one of them reconnects. Each has one open request at a time; asker.ts chooses the requests.
+ * when they reconnect. Each has one open request at a time; operations.ts chooses the requests.
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -57,7 +57,7 @@ export class Workload {
     await this.#running;
   }
 
-  /** Returns a function that restores the planned rate. */
+  /** Scales the rate, and returns a function that restores the planned one. */
   tune(ratePpm: number): () => void {
     this.#pace = ratePpm;
     return () => {
@@ -86,6 +86,7 @@ export class Workload {
     const draw = this.#randomness.draw('client', at);
     const asker = new Asker({ store, api, recorder, draw, plan: plan.workload });
     const gap = (1000 * plan.workload.clients) / Math.max(1, plan.workload.rate);
+
     let silences = 0;
     let next = performance.now() + Math.random() * gap;
     while (!signal.aborted && silences < MAX_SILENCES) {

@@ -126,7 +126,7 @@ export class ChaosWorld implements RaftFaultWorld {
 
   // --- operations
 
-  /** Sent once, and the result is ignored. */
+  /** Sends the request once, and ignores the result. */
   ask(id: MemberId, request: ClientRequest): void {
     const { local } = this.cluster.byId(id);
     void reach([local.client], CALL_MS).then(async (client) => {
@@ -142,7 +142,7 @@ export class ChaosWorld implements RaftFaultWorld {
     });
   }
 
-  /** The client checks size and checksum. */
+  /** Downloads a backup and discards it. The client verifies its size and checksum. */
   backUp(id: MemberId): void {
     const { local } = this.cluster.byId(id);
     const read = async (): Promise<void> => {
@@ -184,7 +184,7 @@ export class ChaosWorld implements RaftFaultWorld {
     look();
   }
 
-  /** Cancels all later actions. */
+  /** Cancels all scheduled actions. */
   clearTimers(): void {
     for (const timer of this.#timers) clearTimeout(timer);
     this.#timers.clear();

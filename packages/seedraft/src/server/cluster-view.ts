@@ -1,8 +1,8 @@
 /**
- * The state of a cluster, combined from the answers of all members. For a member that does not
- * answer, only the configuration of the best informed member is known: that of the leader with the
- * highest term, otherwise that with the highest commit index. The cluster works if a majority
- * answers, of both halves during a joint change.
+ * The state of a cluster, combined from the answers of all members. A member that does not answer is
+ * known only from the best configuration: that of the leader with the highest term, or else the one
+ * with the highest commit index. The cluster works if a majority answers, which during a joint change
+ * means a majority of both halves.
  */
 import { type Client, SeedraftError, type SeedraftErrorCode } from 'seedraft/client';
 import { type Configuration, type Member, quorumSize } from 'seedraft/core';
@@ -20,7 +20,7 @@ export type Answer =
       readonly why: string;
     };
 
-/** `within`: a member that takes longer, in ms, counts as silent. */
+/** Asks one address for its status. A member that takes over `within` ms counts as silent. */
 export async function ask(
   client: Client | Promise<Client>,
   address: string,
@@ -36,30 +36,30 @@ export async function ask(
 
 /** A member, or an address whose member is unknown. */
 export interface Place {
-  /** 0: unknown. */
+  /** The member's id, or 0 if it is unknown. */
   readonly id: number;
-  /** Its entry in the best known configuration; null: not in it. */
+  /** Its entry in the best known configuration, or null if it has none. */
   readonly member: Member | null;
-  /** The address that was asked; '': it has announced no address for clients. */
+  /** The address that was asked. Empty if the member has announced no client address. */
   readonly address: string;
-  /** Null: it did not answer, or could not be asked. */
+  /** Null if it did not answer or could not be asked. */
   readonly status: MemberStatus | null;
   readonly code: SeedraftErrorCode | null;
   readonly why: string;
-  /** False: its id is reserved, and no data directory uses it yet. */
+  /** False if its id is reserved, but no data directory uses it yet. */
   readonly isStarted: boolean;
 }
 
 export interface Seen {
   readonly clusterId: string;
-  /** The leader with the highest term; null: no member that answered leads. */
+  /** The leader with the highest term, or null if no member that answered is a leader. */
   readonly leader: MemberStatus | null;
   readonly places: readonly Place[];
   /** Number of voters, and how many of them answered. */
   readonly voters: number;
   readonly answering: number;
   readonly hasMajority: boolean;
-  /** Number of voters that may still fail with a majority left; below 0: number of missing ones. */
+  /** How many more voters may fail. If negative, how many are missing for a majority. */
   readonly spare: number;
 }
 
@@ -70,8 +70,10 @@ export function see(answers: readonly Answer[]): Seen {
     .reduce<MemberStatus | null>((best, one) => (one.term > (best?.term ?? -1) ? one : best), null);
   const best = leader ?? statuses.reduce((one, other) => (knowsMore(other, one) ? other : one));
   const { configuration } = best;
+
   const places = placesOf(configuration, answers);
   const answered = new Set(places.flatMap(({ id, status }) => (status === null ? [] : [id])));
+
   const voters = configuration.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   const halves = [voters, configuration.outgoing ?? voters];
   const spares = halves.map((half) => countIn(half, answered) - quorumSize(half.length));
@@ -107,6 +109,7 @@ function placesOf({ members }: Configuration, answers: readonly Answer[]): reado
     for (const one of all) rest.delete(one);
     return all.find(({ status }) => status !== null) ?? all[0];
   };
+
   const known = members.map((member) => {
     const { id, clientAddress } = member;
     const answer = take(
@@ -115,6 +118,7 @@ function placesOf({ members }: Configuration, answers: readonly Answer[]): reado
     );
     return placeOf(id, member, clientAddress, answer);
   });
+
   const others: Place[] = [];
   for (const answer of answers) {
     if (!rest.has(answer)) continue;
@@ -144,7 +148,7 @@ function placeOf(
   };
 }
 
-/** The name of a member for people. */
+/** The display name of a member. */
 export function nameOf({ id, status, member, address }: Place): string {
   const known = status?.name || member?.name;
   if (known) return known;
@@ -161,8 +165,8 @@ export function title({ clusterId, leader, places, hasMajority }: Seen): string 
 }
 
 /**
- * The feature level, and what prevents a higher one; null: all members that answered have version
- * 0.1.0, without levels.
+ * One line about the feature level, and what prevents a higher one. Returns null if all members that
+ * answered run version 0.1.0, which has no levels.
  */
 export function levelLine({ leader, places }: Seen): string | null {
   const statuses = [leader, ...places.map(({ status }) => status)];
@@ -177,8 +181,9 @@ export function levelLine({ leader, places }: Seen): string | null {
 }
 
 /**
- * Problems with their remedies, one per line; empty if there are none. `startLine` returns the
- * command that starts the member at an address, if known. `ofSilent` introduces a silent member.
+ * Lists the cluster's problems with their remedies, one per line. `startLine` returns the command that
+ * starts the member at an address, if it is known. `introduceSilent` begins the line about a silent
+ * member.
  */
 export function advice(
   seen: Seen,
@@ -198,6 +203,7 @@ export function advice(
         `${name} has an id but has never been started: start it with the command that \`member ticket\` or \`member add\` printed, or run \`${commandLine('member', 'remove', `${place.id}`)}\`.`,
       );
     }
+
     const { damaged, founding, configuration } = place.status ?? {};
     if (damaged != null) lines.push(`${name} is damaged: ${damaged}`);
     if (founding != null) lines.push(`${name} waits for the first members: ${founding}`);
@@ -210,6 +216,7 @@ export function advice(
       if (isGone) lines.push(`${name} was removed from the cluster: stop it.`);
     }
   }
+
   const isElecting = leader === null && hasMajority;
   if (isElecting && !places.some((place) => hasReason(place, seen))) {
     const answer = answering === voters ? 'All voters answer' : 'A majority of the voters answers';

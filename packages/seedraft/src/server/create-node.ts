@@ -1,8 +1,4 @@
-/**
- * The front door to a real member: `startNode` of the room node, with words for the common case.
- * The same options serve the first start and every later one: a directory that holds a member is
- * started as that member, and only an empty one is told what to become.
- */
+/** Starts a member: `startNode` of seedraft/node with defaults. */
 import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
 import type { Ticket } from 'seedraft/client';
 import type { RaftConfig } from 'seedraft/core';
@@ -35,9 +31,7 @@ export interface PeerAddress {
   readonly clientAddress?: string;
 }
 
-/**
- * Options of `createNode`. Only `address` and `data` are required; a first member also needs `id`.
- */
+/** Options of `createNode`. Only `address` and `data` are required; a first member also needs `id`. */
 export interface CreateNodeOptions {
   /**
    * Id of this member: 1, 2, ... An id must never be used for another member. Leave it out to join
@@ -181,12 +175,13 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   const unusable = unusableOption(options, securityOf(options));
   if (unusable !== null) throw invalid(unusable);
 
-  // With the node come sockets and LevelDB; who only fuzzes needs neither.
+  // Imported late, so that programs which only simulate load neither sockets nor LevelDB.
   const { Credentials, parseAddress, startNode } = await import('seedraft/node');
   const { KvMachine } = await import('seedraft/kv');
   const { NodeHandle } = await import('./node-handle.ts');
   const { openApis } = await import('./serve/apis.ts').catch(blameBundle);
   const { asClient } = await import('./serve/ask-leader.ts');
+
   const listen = (name: 'address' | 'clientAddress'): Address | null => {
     const text = options[name];
     const address = text === undefined ? null : parseAddress(text);
@@ -203,6 +198,7 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   for (const { protocol } of wishes) await PROTOCOLS[protocol]().catch(blameBundle);
   refuseOpen(options, peerListen, clientListen, wishes);
   const credentials = new Credentials(securityOf(options));
+
   let machine: StateMachine | null = null;
   const started = await startNode({
     directory: options.data,
@@ -228,6 +224,7 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
     throw invalid(KEEP_OUTSIDE_BUNDLE);
   if (!started.ok) throw new NodeStartError(started.code, started.sentence);
   await refuseOther(started.node, options);
+
   const origins = options.apiOrigins ?? [];
   const ports = { wishes, credentials, isTlsOnly: false, origins, hasTesting: false };
   const apis = await openApis(started.node, ports).catch(
@@ -249,6 +246,7 @@ function wishesOf(
       "apis: other systems' protocols work only with the built-in key-value store: leave out machine, or apis.",
     );
   }
+
   return wished.map(([protocol, text]) => {
     const listen = parse(String(text));
     if (!Object.hasOwn(PROTOCOLS, protocol)) {
@@ -262,8 +260,8 @@ function wishesOf(
 }
 
 /**
- * A directory that holds a member is started as that one: a ticket for another was meant for
- * another directory.
+ * Stops the member if the ticket is for another id. A directory that holds a member always starts as
+ * that member, so the ticket was meant for another directory.
  */
 async function refuseOther(node: RunningNode, { ticket, data }: CreateNodeOptions): Promise<void> {
   if (ticket === undefined || ticket.reservedId === node.id) return;
@@ -287,6 +285,7 @@ function startOf(options: CreateNodeOptions): Start {
       );
     return entering;
   }
+
   const members = [{ id, address, clientAddress }, ...peers]
     .sort((one, other) => one.id - other.id)
     .map((member) => ({
@@ -313,10 +312,7 @@ function joinOf({ join, ticket, ...options }: CreateNodeOptions): Start | null {
   return { how: 'join', endpoints, token, id: ticket.reservedId, promote: false };
 }
 
-/**
- * What this member shows to the others' client ports; '': they ask for nothing, or it has nothing
- * to show.
- */
+/** The token that this member presents at the others' client ports, or '' if it has none. */
 function adminToken(options: CreateNodeOptions): string {
   const tokens = securityOf(options).clients?.tokens ?? [];
   return tokens.find(({ role }) => role === 'admin')?.token ?? '';
@@ -334,7 +330,7 @@ function securityOf({
   };
 }
 
-/** Off loopback whoever reaches the port could vote, or write. */
+/** Refuses ports beyond loopback without authentication, where anyone could vote or write. */
 function refuseOpen(
   options: CreateNodeOptions,
   peers: Address,
@@ -349,6 +345,7 @@ function refuseOpen(
       `address ${options.address}: anyone who can reach it could act as a member. Give secret, ${advice}`,
     );
   }
+
   if (security.clients?.tokens !== undefined) return;
   const doors: [string, Address | null][] = [
     [`clientAddress ${options.clientAddress}`, clients],

@@ -30,7 +30,7 @@ import { askStatus, leaderAsker } from './serve/ask-leader.ts';
 const TIMEOUT_MS = 10_000;
 
 /**
- * A running member, created by `createNode`. Its methods work on every member, whoever leads.
+ * A running member, created by `createNode`. Its methods work on leaders and followers alike.
  * Requests that fail throw a `SeedraftError` with a `code`, and an `outcome` that tells whether
  * they may have taken effect. They give up after 10 s.
  */
@@ -56,7 +56,7 @@ export class NodeHandle implements RunningNode {
   readonly #door: MemberGateway;
   readonly #credentials: () => Pick<ConnectOptions, 'token' | 'tls'>;
 
-  /** `credentials`: its own at the others, with the admin role. */
+  /** `credentials` returns the admin credentials with which this member connects to others. */
   constructor(
     node: RunningNode,
     stateMachine: StateMachine,
@@ -70,14 +70,14 @@ export class NodeHandle implements RunningNode {
     this.stateMachine = stateMachine;
     this.apis = apis.addresses;
     this.#apis = apis;
-    // Also where it ends by itself.
+    // The ports also close if the member stops by itself.
     void node.stopped.then(() => apis.stop());
     this.#credentials = credentials;
     const askLeader = leaderAsker(() => node.status(), credentials);
     this.#door = new MemberGateway(node, { askLeader, within: TIMEOUT_MS });
   }
 
-  // --- what it is like
+  // --- state
 
   /** Whether this member is the leader, as far as it knows. */
   get isLeader(): boolean {
@@ -98,7 +98,7 @@ export class NodeHandle implements RunningNode {
     return this.peers.length;
   }
 
-  // --- what it may be asked
+  // --- requests
 
   /**
    * Replicates a command, and returns the answer of the state machine once this member has applied
@@ -161,7 +161,7 @@ export class NodeHandle implements RunningNode {
   async campaign(): Promise<void> {
     if (this.isLeader) return;
     await this.transferLeader(this.id);
-    // The one that handed over may have heard of this term before this member counted its votes.
+    // The old leader may report the new term before this member has counted its votes.
     const patience = new Deadline({}, TIMEOUT_MS);
     await patience.until(() => Promise.resolve(this.isLeader || undefined));
   }
@@ -198,7 +198,7 @@ export class NodeHandle implements RunningNode {
     };
   }
 
-  // --- the member underneath
+  // --- delegated to the RunningNode
 
   /** Address on which this member listens for other members. */
   get peerAddress(): string {
@@ -212,7 +212,7 @@ export class NodeHandle implements RunningNode {
 
   /** The current state of this member: role, leader, log, members and problems. */
   status(): ReturnType<RunningNode['status']> {
-    // A copy has the problems of this moment, not those of the moment when they are read.
+    // Copied, because `problems` would otherwise be computed when it is read.
     return { ...this.#node.status() };
   }
 
@@ -241,7 +241,7 @@ export class NodeHandle implements RunningNode {
     return this.#node.watch(...watch);
   }
 
-  /** The figures that `/metrics` shows. */
+  /** The metrics that `/metrics` shows. */
   metrics(): ReturnType<RunningNode['metrics']> {
     return this.#node.metrics();
   }

@@ -1,7 +1,7 @@
 /**
- * Reads the options of `createNode`, which often come from JavaScript or the environment. Texts are
- * taken as `seedraft serve` takes them. Other mistakes are warnings, because programs that make
- * them have always started; those that prevent a start are refused (unusable-options.ts).
+ * Reads the options of `createNode`, which often come from untyped JavaScript or the environment.
+ * Strings are parsed as `seedraft serve` parses them. Invalid values cause only warnings, because
+ * earlier versions started with them. Those that prevent a start are refused (unusable-options.ts).
  */
 import { defaultConfig } from 'seedraft/core';
 import { didYouMean } from '../support/nearest-names.ts';
@@ -9,7 +9,7 @@ import type { CreateNodeOptions } from './create-node.ts';
 import { duration, size, toggle, whole } from './serve/settings.ts';
 
 type Warn = (message: string) => void;
-/** Returns the value to use; undefined: the default. `value` is neither null nor undefined. */
+/** Returns the value to use, or undefined for the default. `value` is never null or undefined. */
 type Reader = (value: unknown, name: string, warn: Warn) => unknown;
 
 /** The options, with sizes and times as numbers. */
@@ -43,7 +43,7 @@ const bytes = amount(size, 'a number of bytes, or ');
 const milliseconds = amount(duration, 'a number of ms, or ');
 const count = amount(whole, '');
 
-/** For values that the node refuses itself if they are wrong. */
+/** Parses a string if possible. The node itself refuses invalid values of these options. */
 const orText =
   (kind: typeof size): Reader =>
   (value) =>
@@ -55,7 +55,7 @@ const flag: Reader = (value, name, warn) => {
   return read ?? value;
 };
 
-/** `effect`: what a wrong value does; it is passed on, and none matches a choice. */
+/** An invalid value is passed on with a warning, in which `effect` says what it then does. */
 function oneOf(choices: readonly string[], effect: string): Reader {
   return (value, name, warn) => {
     if (!choices.includes(value as string)) {
@@ -66,7 +66,7 @@ function oneOf(choices: readonly string[], effect: string): Reader {
   };
 }
 
-/** Never shows the value, which may be a secret. */
+/** Checks the type. The warning never shows the value, which may be a secret. */
 function typed(type: 'string' | 'function'): Reader {
   return (value, name, warn) => {
     if (typeof value !== type) warn(`${name} must be a ${type}, not a ${typeof value}.`);
@@ -83,13 +83,13 @@ function listOf(item: Reader): Reader {
   };
 }
 
-/** An array, or one text with commas. */
+/** An array of strings, or one string with commas. */
 const texts: Reader = (value, name, warn) =>
   typeof value === 'string'
     ? value.split(',').map((one) => one.trim())
     : listOf(typed('string'))(value, name, warn);
 
-/** `others`: the option for each name that a user of `serve` or of the client may try. */
+/** Reads an object. `others` maps names known from `serve` or the client to the option to suggest. */
 function fields(
   readers: Readonly<Record<string, Reader>>,
   others: Readonly<Record<string, string>> = {},
@@ -99,6 +99,7 @@ function fields(
       warn(`${name} must be an object.`);
       return value;
     }
+
     const given = value as Record<string, unknown>;
     const prefix = name === '' ? '' : `${name}.`;
     for (const key of Object.keys(given)) {

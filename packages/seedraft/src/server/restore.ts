@@ -1,7 +1,8 @@
 /**
  * Creates a new cluster from a backup: its name, its first members, and their data directories. The
  * new name always differs from the old one. Every handshake contains it, so members of the two
- * clusters can never connect.
+ * clusters can never connect. They must not, since the old cluster knows of writes that the backup
+ * lacks.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { firstConfiguration } from 'seedraft/core';
@@ -15,8 +16,8 @@ import { UsageError } from '../support/exit-codes.ts';
 const SUFFIX = /-(restored|forced)-[0-9a-f]{8}$/;
 
 /**
- * The same for everybody who restores this backup for this `occasion`, and different for all
- * others.
+ * The name of a restored cluster. It depends only on the backup and the `occasion`, so hosts that
+ * restore separately with the same command get the same name.
  */
 export function restoredClusterId({ about, chunks }: BackupFile, occasion: string): string {
   const { clusterId, index, term, takenAt } = about;
@@ -29,7 +30,7 @@ export function forcedClusterId(clusterId: string): string {
   return `${clusterId.replace(SUFFIX, '')}-forced-${randomBytes(4).toString('hex')}`;
 }
 
-/** Whether a member like this process would be beyond its limit with the state in memory. */
+/** Whether the backup's state exceeds what a process like this one can keep in memory. */
 export function needsDisk(backup: BackupFile): boolean {
   const { maxStateBytes: bytes, maxHeapBytes: heapBytes } = stateLimits();
   if (backup.chunks.size > bytes) return true;

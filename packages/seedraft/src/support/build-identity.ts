@@ -20,7 +20,7 @@ export interface BuildIdentity {
 /** The packages whose code determines the result of a seed. */
 const ROOMS = ['core', 'codec', 'replica', 'kv', 'check', 'wire', 'store', 'sim', 'programs'];
 
-/** Sorted. Files whose source no longer exists remain from an earlier build, and are ignored. */
+/** The sorted compiled files, without leftovers of earlier builds whose source no longer exists. */
 function compiledFiles(dist: string): string[] {
   const source = path.join(dist, '..', 'src');
   return readdirSync(dist, { withFileTypes: true, recursive: true })
@@ -52,7 +52,7 @@ function git(folder: string, ...args: string[]): string {
   }
 }
 
-/** Only for this repository: an installed package lies inside another one. */
+/** The commit of seedraft's own checkout. An installed package is in the user's, and gets ''. */
 function commitOfCheckout(): string {
   const top = git(TOP, 'rev-parse', '--show-toplevel');
   if (top === '' || realpathSync(top) !== realpathSync(TOP)) return '';

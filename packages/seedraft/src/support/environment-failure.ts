@@ -1,6 +1,6 @@
 /**
- * Errors of the environment of a command: permissions, a full disk, a port in use. They are not
- * errors of this program.
+ * Errors that come from a command's environment, such as permissions, a full disk or a port in use.
+ * They are not bugs in seedraft.
  */
 import { EXIT } from './exit-codes.ts';
 import { reasonOf, writeProblem } from './write-problem.ts';
@@ -14,7 +14,7 @@ const FORBIDDEN: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS']);
 const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG']);
 const SCARCE: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE']);
 
-/** Null for other errors. */
+/** Returns the exit code and message for such an error, and null for any other. */
 export function environmentFailure(error: unknown): EnvironmentFailure | null {
   const {
     code = '',
@@ -27,6 +27,7 @@ export function environmentFailure(error: unknown): EnvironmentFailure | null {
     readonly address?: string;
   };
   const usage = (message: string): EnvironmentFailure => ({ code: EXIT.usage, message });
+
   if (syscall === 'uv_cwd') {
     return usage('the working directory no longer exists: change to another one, and try again.');
   }

@@ -1,11 +1,11 @@
 /**
- * Makes foreign text safe to print: sentences, names and values from runs, files and user code.
+ * Makes untrusted text safe to print: messages, names and values from runs, files and user code.
  * Such text must not move a terminal's cursor, ring its bell, change the reading direction, or be a
  * command for the runner of GitHub Actions. The runner executes lines that begin with `::`, also
- * after blanks, and `##[` anywhere.
+ * after blanks, and `##[` anywhere. Text is escaped only where it is printed; files keep it unchanged.
  */
 
-/** Includes line breaks. */
+/** Control characters, including line breaks. */
 export const CONTROL = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 
 const NAMED: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
@@ -15,7 +15,7 @@ function escaped(character: string): string {
   return NAMED[character] ?? `\\u${code}`;
 }
 
-/** Keeps line breaks, and inserts a backslash before possible commands. Apply it only once. */
+/** Escapes runner commands, and control characters other than line breaks. Apply it only once. */
 export function harmless(text: string): string {
   return text
     .replaceAll(CONTROL, (character) => (character === '\n' ? character : escaped(character)))
@@ -23,11 +23,11 @@ export function harmless(text: string): string {
     .replaceAll('##[', '##\\[');
 }
 
-/** On one line. */
+/** Escapes line breaks too. */
 export const harmlessLine = (text: string): string =>
   harmless(text.replaceAll('\n', () => escaped('\n')));
 
-/** Indents all lines but the first. */
+/** Escapes the text, and indents all lines but the first. */
 export const harmlessBlock = (text: string): string => harmless(text).replaceAll('\n', '\n  ');
 
 /** A value as JSON on one line, which parses to the same value. */

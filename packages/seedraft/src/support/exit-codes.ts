@@ -1,7 +1,7 @@
 /** Exit codes, the same for all commands. An error of the tool must never look like a finding. */
 export const EXIT = {
   pass: 0,
-  /** The answer is no. */
+  /** A negative result, such as a key that was not found. */
   missing: 1,
   safety: 10,
   liveness: 11,
@@ -20,7 +20,7 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
   [EXIT.pass, 'passed'],
   [
     EXIT.missing,
-    'the answer is no: key not found, value not as expected, no leader, or damaged backup',
+    'negative result: key not found, value not as expected, no leader, or damaged backup',
   ],
   [EXIT.safety, 'a safety rule or linearizability was violated'],
   [EXIT.liveness, 'a liveness rule was violated'],
@@ -37,7 +37,7 @@ export const EXIT_MEANINGS: readonly (readonly [code: number, meaning: string])[
   [EXIT.interrupted, 'interrupted, with a partial summary'],
 ];
 
-/** An error of the user. The message names its position and the remedy; the exit code is 64. */
+/** An error in the user's input. The message names its location and a remedy. Exits with 64. */
 export class UsageError extends Error {
   constructor(message: string) {
     super(message);

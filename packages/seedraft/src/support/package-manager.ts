@@ -4,10 +4,11 @@ import path from 'node:path';
 
 export interface PackageManager {
   readonly name: 'npm' | 'pnpm' | 'yarn';
-  /** Runs a program of a dependency: `npx`. */
+  /** The command that runs a dependency's program, such as `npx`. */
   readonly runs: string;
+  /** The command that adds a development dependency. */
   readonly adds: string;
-  /** On a CI service. */
+  /** The command that installs dependencies in CI. */
   readonly installs: string;
   readonly lockfile: string;
 }
@@ -39,11 +40,11 @@ const MANAGERS: readonly PackageManager[] = [
 ];
 
 export interface FoundManager extends PackageManager {
-  /** With the lockfile; null: there is none. */
+  /** The folder with the lockfile, or null if there is none. */
   readonly folder: string | null;
 }
 
-/** That of the nearest lockfile, from the working directory up to the repository's top. */
+/** Finds the nearest lockfile from the working directory up to the repository's root. */
 export function packageManager(): FoundManager {
   for (const folder of foldersUp()) {
     const found = MANAGERS.find(({ lockfile }) => existsSync(path.join(folder, lockfile)));

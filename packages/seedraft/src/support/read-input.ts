@@ -17,22 +17,22 @@ const REASONS: Readonly<Record<string, string>> = {
   ENAMETOOLONG: 'has too long a name',
 };
 
-/** Describes why a file cannot be used, to follow its name. */
+/** Describes why a file cannot be used, in words that follow its name. */
 export function fileProblem(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   return REASONS[code ?? ''] ?? `cannot be used (${message})`;
 }
 
 /**
- * The bytes of a file, pipe or standard input (`-`). Throws UsageError. `mostMebibytes` prevents a
- * device or a wrong file from filling the memory.
+ * Reads a file, a pipe or standard input (`-`). Throws UsageError. `maxMebibytes` keeps a device or a
+ * wrong file from filling the memory.
  */
-export function readInput(file: string, mostMebibytes: number, name = file): Buffer {
+export function readInput(file: string, maxMebibytes: number, name = file): Buffer {
   try {
     const descriptor = file === '-' ? 0 : openSync(file, 'r');
     try {
       if (fstatSync(descriptor).isDirectory()) throw new UsageError(`${name} is a folder.`);
-      return readAll(name, descriptor, mostMebibytes);
+      return readAll(name, descriptor, maxMebibytes);
     } finally {
       if (descriptor !== 0) closeSync(descriptor);
     }
@@ -42,15 +42,15 @@ export function readInput(file: string, mostMebibytes: number, name = file): Buf
   }
 }
 
-function readAll(name: string, descriptor: number, mostMebibytes: number): Buffer {
+function readAll(name: string, descriptor: number, maxMebibytes: number): Buffer {
   const parts: Buffer[] = [];
   for (let total = 0; ; ) {
     const part = Buffer.allocUnsafe(MEBIBYTE);
     const read = readSync(descriptor, part, 0, MEBIBYTE, null);
     if (read === 0) return Buffer.concat(parts, total);
     total += read;
-    if (total > mostMebibytes * MEBIBYTE) {
-      throw new UsageError(`${name} is larger than ${mostMebibytes} MiB.`);
+    if (total > maxMebibytes * MEBIBYTE) {
+      throw new UsageError(`${name} is larger than ${maxMebibytes} MiB.`);
     }
     parts.push(part.subarray(0, read));
   }

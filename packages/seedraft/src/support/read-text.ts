@@ -1,42 +1,44 @@
-/** Reads text that a user hands over: UTF-8, or UTF-16 with a byte-order mark. */
+/** Reads a user's text file: UTF-8, or UTF-16 with a byte-order mark. */
 import { isUtf8 } from 'node:buffer';
 import { UsageError } from './exit-codes.ts';
 import { readInput } from './read-input.ts';
 
-/** What one string can hold. */
+/** About the most that one string can hold. */
 const LARGEST_MEBIBYTES = 500;
 
-/** No format that users hand over begins like this. */
+/** A Markdown code fence, with which none of our input formats begins. */
 const FENCE = /^\s*```/;
 
 interface Reading {
-  /** What messages call the file, if not by its path. */
+  /** The file's name in messages. By default, its path. */
   readonly name?: string;
   readonly mostMebibytes?: number;
-  /** Bytes that are not UTF-8 carry no meaning here, and become U+FFFD. */
+  /** If true, bytes that are not UTF-8 become U+FFFD instead of an error. */
   readonly isLenient?: boolean;
 }
 
 /**
- * The text of a file, pipe or standard input (`-`), without its byte-order mark. Throws UsageError,
- * with the place of a byte that is not UTF-8.
+ * Reads the text of a file, a pipe or standard input (`-`), without its byte-order mark. Throws
+ * UsageError, with the position of the first byte that is not UTF-8.
  */
 export function readText(file: string, reading: Reading = {}): string {
   const { name = file, mostMebibytes = LARGEST_MEBIBYTES, isLenient = false } = reading;
   const bytes = readInput(file, mostMebibytes, name);
   const encoding = markedEncoding(bytes);
   if (encoding === 'utf-8' && !isLenient) refuseOtherBytes(name, bytes);
+
   const text = new TextDecoder(encoding).decode(bytes);
   if (FENCE.test(text)) {
     throw new UsageError(
       `${name}: This begins with \`\`\`, from a chat or a page; remove the lines with \`\`\`.`,
     );
   }
-  // Line ends of old Mac programs: a parser would take the whole file for one line.
+
+  // Converts classic Mac line endings, with which a parser would see only one line.
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
 
-/** By the byte-order mark. */
+/** The encoding that the byte-order mark indicates. Without one, UTF-8. */
 export function markedEncoding([first, second]: Uint8Array): string {
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
@@ -48,6 +50,7 @@ function refuseOtherBytes(name: string, bytes: Buffer): void {
   }
   if (isUtf8(bytes)) return;
   if (bytes.includes(0)) throw new UsageError(`${name} is not a text file.`);
+
   const asUtf8 = Buffer.from(bytes.toString('utf8'));
   const at = bytes.findIndex((byte, place) => byte !== asUtf8[place]);
   const lines = bytes.toString('utf8', 0, at).split(/\r\n|\r|\n/);

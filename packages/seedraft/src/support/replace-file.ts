@@ -1,7 +1,7 @@
 import { renameSync, statSync, writeFileSync } from 'node:fs';
 import { removeRest } from './write-problem.ts';
 
-/** Readers see the old text or the new one, also if this process is killed. */
+/** Replaces a file atomically: readers see the old or the new text, even after a kill. */
 export function replaceFile(file: string, text: string): void {
   const draft = `${file}.${process.pid}`;
   try {

@@ -12,8 +12,8 @@ import { foldersUp, packageManager } from './package-manager.ts';
 const PLAIN = /^[\w@%+=:,./-]+$/;
 
 /**
- * The text as one word of a POSIX shell. Unsafe characters (`harmless.ts`) are escaped, except line
- * breaks at the end.
+ * Quotes the text as one word of a POSIX shell. Unsafe characters (escape.ts) are escaped, except
+ * trailing line breaks.
  */
 export function shellWord(text: string): string {
   if (PLAIN.test(text)) return text;
@@ -48,8 +48,8 @@ export function shownPath(file: string, cwd: string = process.cwd()): string {
 }
 
 /**
- * `npx seedraft`, or the equivalent of the project's package manager, if that runs this program;
- * otherwise node with its path, since npx would query a registry.
+ * The command that starts this program: `npx seedraft` or its equivalent, if that finds this
+ * installation. Otherwise node with a path, since npx would query a registry.
  */
 function program(): string {
   const bin = fileURLToPath(new URL('../../bin/seedraft.js', import.meta.url));
@@ -66,7 +66,7 @@ function program(): string {
 const isWithoutModules = (bin: string): boolean =>
   process.versions.pnp !== undefined || bin.includes(`${path.sep}_npx${path.sep}`);
 
-/** npm creates a link. pnpm, and all package managers on Windows, create a script. */
+/** Whether `.bin/seedraft` is this program. npm creates a link; pnpm and Windows use a script. */
 function isLinked(modules: string, bin: string): boolean {
   const linked = path.join(modules, '.bin', 'seedraft');
   const installed = path.join(modules, 'seedraft');
@@ -98,8 +98,8 @@ export function commandLine(...words: readonly string[]): string {
 }
 
 /**
- * Members and clients write commands as `npx seedraft status`, in backticks. Returns the text with
- * the commands as this project runs them.
+ * Rewrites commands in a message to the form that works in this project. Members and clients write
+ * them as `npx seedraft status`, in backticks.
  */
 export const withLocalCommands = (text: string): string =>
   text.replaceAll('`npx seedraft ', () => `\`${commandLine()} `);

@@ -1,6 +1,6 @@
 import { UsageError } from './exit-codes.ts';
 
-/** The value of a flag; throws UsageError unless it is a whole number from `least` to `most`. */
+/** Parses the value of a flag as a whole number from `min` to `max`, or throws UsageError. */
 export function wholeNumber(flag: string, text: string, least = 0, most = Infinity): number {
   const value = /^\d{1,15}$/.test(text) ? Number(text) : -1;
   if (value >= least && value <= most) return value;

@@ -1,7 +1,4 @@
-/**
- * When a file that was to be written could not be: why, in words that go after its name, and what
- * is left of it.
- */
+/** Explains why a file could not be written, and cleans up after the attempt. */
 import { lstatSync, rmSync } from 'node:fs';
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -19,22 +16,20 @@ const REASONS: Readonly<Record<string, string>> = {
   ENAMETOOLONG: 'its name is too long',
 };
 
-/** `cannot be written: the disk is full` */
+/** The words that follow a file's name, such as `cannot be written: the disk is full`. */
 export const writeProblem = (error: unknown): string => `cannot be written: ${reasonOf(error)}`;
 
-/** `the disk is full` */
+/** The cause alone, such as `the disk is full`. */
 export function reasonOf(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   return REASONS[code ?? ''] ?? message;
 }
 
-/**
- * What was begun is no file to be found later. Leaves devices, pipes and links alone; never throws.
- */
+/** Deletes a partly written file. Leaves devices, pipes and links alone, and never throws. */
 export function removeRest(file: string): void {
   try {
     if (lstatSync(file).isFile()) rmSync(file);
   } catch {
-    // It was never made.
+    // The file was never created.
   }
 }

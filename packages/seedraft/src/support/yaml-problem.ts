@@ -2,13 +2,14 @@
 const SPECIAL = /^[*@`%]|^\[[\da-f:.]*\]:/i;
 
 /**
- * Rewords messages of the YAML parser about its own limits and terms. `line`: the text of the line
- * that it names.
+ * Rewords a message of the YAML parser for users, and adds a remedy. `line` is the text of the line
+ * with the error.
  */
 export function yamlProblem(message: string, line = ''): string {
   if (/^ *\t/.test(line)) return 'indented with a tab; YAML takes only spaces there';
   if (/call stack/.test(message)) return 'nested too deeply';
   if (/alias count/.test(message)) return 'its YAML aliases expand to too much data';
+
   const value = /^\s*(?:- +|[\w-]+: +)(.*?)\s*$/.exec(line.replace(/ #.*/, ''))?.[1] ?? '';
   if (/^Invalid escape/.test(message)) return `${message}; put a value with \\ in single quotes`;
   if (/\[[\da-f:.]*\]:\d/i.test(value) && !SPECIAL.test(value))

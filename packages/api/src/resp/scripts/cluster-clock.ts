@@ -1,7 +1,6 @@
 /**
- * Estimates cluster time between entries, to compute the remaining time of keys: the value that a
- * member knows stands still while nobody writes. The answer to each write gives a recent value,
- * from which this process's clock continues.
+ * Estimates cluster time between log entries, to compute the remaining time of keys. Cluster time
+ * advances only with writes, so the estimate continues from the last write by this process's clock.
  */
 import type { Gateway } from '../../gateway.ts';
 
@@ -18,19 +17,19 @@ export class ClusterClock {
     this.#gateway = gateway;
   }
 
-  /** Called after the answer to a write. */
+  /** Updates the estimate. Call it after the reply to a write. */
   learn(): void {
     const { clusterTime, term } = this.#gateway.status();
     const now = performance.now();
     const ahead = clusterTime - now;
-    // The answer with the shortest delay is the most exact; another leader has another clock.
+    // The reply with the shortest delay is the most exact. A new leader has a different clock.
     const isComparable = term === this.#term && now - this.#learnedAt < RECENT_MS;
     this.#ahead = isComparable ? Math.max(this.#ahead, ahead) : ahead;
     this.#term = term;
     this.#learnedAt = now;
   }
 
-  /** Null: there was no write for a while. */
+  /** The estimated cluster time, or null if there was no recent write. */
   get now(): number | null {
     const now = performance.now();
     return now - this.#learnedAt < RECENT_MS ? Math.round(now + this.#ahead) : null;

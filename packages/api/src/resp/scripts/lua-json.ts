@@ -4,7 +4,7 @@
  */
 import { JSON_NULL, type LuaValue } from './lua-values.ts';
 
-/** Lists longer than ten may have this many holes per element. */
+/** An array longer than ten may be at most this many times as long as it has elements. */
 const MAX_HOLES = 2;
 const MAX_NESTED = 1000;
 
@@ -18,12 +18,14 @@ export function jsonOf(value: LuaValue, depth = 0): string {
   if (depth === MAX_NESTED) {
     throw new JsonError(`Cannot serialise, excessive depth (${MAX_NESTED + 1})`);
   }
+
   const table = value as ReadonlyMap<number | string, LuaValue>;
   const length = lengthOf(table);
   if (length > 0) {
     const members = Array.from({ length }, (_, at) => jsonOf(table.get(at + 1) ?? null, depth + 1));
     return `[${members.join(',')}]`;
   }
+
   const fields = [...table].map(
     ([name, one]) =>
       `${quoted(typeof name === 'number' ? numberOf(name) : name)}:${jsonOf(one, depth + 1)}`,
@@ -31,7 +33,7 @@ export function jsonOf(value: LuaValue, depth = 0): string {
   return `{${fields.join(',')}}`;
 }
 
-/** 0: not a list. */
+/** The length of a table that is an array, or 0 for any other table. */
 function lengthOf(table: ReadonlyMap<number | string, LuaValue>): number {
   let length = 0;
   for (const name of table.keys()) {
@@ -44,7 +46,7 @@ function lengthOf(table: ReadonlyMap<number | string, LuaValue>): number {
   return length;
 }
 
-/** 14 digits, as C prints them. */
+/** Formats a number like C's `%.14g`. */
 function numberOf(value: number): string {
   if (!Number.isFinite(value))
     throw new JsonError('Cannot serialise number: must not be NaN or Inf');

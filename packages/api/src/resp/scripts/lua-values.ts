@@ -4,7 +4,7 @@ import { Failure, Line, NO_LIST, Pushes, type Reply, Verbatim } from '../reply.t
 /** The null of JSON, which Lua tables can contain, unlike nil. */
 export const JSON_NULL: unique symbol = Symbol('null of JSON');
 
-/** Strings are bytes, each as one character. */
+/** A Lua value. Strings hold bytes, one per character. */
 export type LuaValue =
   | null
   | boolean
@@ -21,6 +21,7 @@ export function replyOf(value: LuaValue): Reply {
   if (typeof value === 'number') return integerOf(value);
   if (value === true) return 1;
   if (!(value instanceof Map)) return null;
+
   const [error, status] = [value.get('err'), value.get('ok')];
   if (typeof error === 'string') return new Failure(toZero(error));
   if (typeof status === 'string') return new Line(toZero(status));
@@ -29,7 +30,7 @@ export function replyOf(value: LuaValue): Reply {
   return replies;
 }
 
-/** Redis ends such a line at a zero byte. */
+/** Cuts a status or error line at the first zero byte, as Redis does. */
 function toZero(text: string): string {
   const zero = text.indexOf('\0');
   return zero < 0 ? text : text.slice(0, zero);

@@ -1,14 +1,14 @@
 /**
  * Lua 5.1 in WebAssembly, the version for which Redis scripts are written (later versions print
- * numbers and overflow differently). A script ends within a number of steps and bytes, and the next
- * one starts with a clean environment.
+ * numbers and overflow differently). A script is limited in steps and memory, and each one starts
+ * with a clean environment.
  */
 import { createHash } from 'node:crypto';
 import { JsonError, jsonOf, valueOfJson } from './lua-json.ts';
 import { JSON_NULL, type LuaValue } from './lua-values.ts';
 import { PRELUDE } from './prelude.ts';
 
-/** Some tenths of a second, during which the member does nothing else. */
+/** This many steps block the member for some tenths of a second. */
 export const MAX_STEPS = 5_000_000;
 export const MAX_MEMORY = 16 * 1024 * 1024;
 const STEPS_BETWEEN_LOOKS = 10_000;
@@ -67,22 +67,27 @@ const TYPE = { nil: 0, boolean: 1, number: 3, string: 4, table: 5, userdata: 7 }
 
 export interface LuaJob {
   readonly sha: string;
-  /** Bytes, each as one character. */
+  /** The script's bytes, one per character. */
   readonly source: string;
   readonly keys: readonly string[];
   readonly args: readonly string[];
   /** The next 32 random bits. */
   random(): number;
-  /** Executes a command of the script. Null: the script cannot continue, and is abandoned. */
+  /** Executes a Redis command for the script. Returning undefined abandons the script. */
   command(words: readonly string[]): LuaValue | undefined;
 }
 
 export type LuaEnd =
   | { readonly how: 'returned'; readonly value: LuaValue }
-  /** `line`: line of the script; 0: none. */
-  | { readonly how: 'failed'; readonly text: string; readonly line: number }
+  /** `line` is the line in the script, or 0 if there is none. */
+  | {
+      readonly how: 'failed';
+      readonly text: string;
+      readonly line: number;
+      readonly isCompileError: boolean;
+    }
   /** The script used too many steps or bytes. */
-  | { readonly how: 'endless'; readonly text: string }
+  | { readonly how: 'exceeded'; readonly text: string }
   | { readonly how: 'abandoned' };
 
 export class Lua {
@@ -116,6 +121,7 @@ export class Lua {
     );
     this.#hook = module.addFunction((state) => this.#look(state!), 'vii');
     this.#enter = module.addFunction((state) => this.#begin(state!), 'ii');
+
     this.#state = module._lua_newstate(allocate, 0);
     module._luaL_openlibs(this.#state);
     const prepare = module.addFunction((state) => this.#prepare(state!), 'ii');
@@ -124,14 +130,14 @@ export class Lua {
     }
   }
 
-  /** Describes the error in a script; null: none. */
+  /** Compiles a script without running it. Returns the error message, or null if it is valid. */
   compile(sha: string, source: string): string | null {
     const job = { sha, source, keys: [], args: [], random: () => 0, command: () => null };
     const end = this.#carryOut(job, false);
     return end.how === 'failed' ? end.text : null;
   }
 
-  /** Throws if the Lua environment is broken; this instance must then not be used any more. */
+  /** Runs a script. Throws if the Lua state is broken, and the instance must then be discarded. */
   run(job: LuaJob): LuaEnd {
     return this.#carryOut(job, true);
   }
@@ -143,24 +149,26 @@ export class Lua {
     this.#end = null;
     this.#looks = 0;
     this.#isFull = false;
+
     module._lua_sethook(this.#state, this.#hook, ON_COUNTS, STEPS_BETWEEN_LOOKS);
     const status = module._lua_cpcall(this.#state, this.#enter, 0);
     const flaw = status === 0 ? '' : this.#textAt(this.#state, -1);
     module._lua_settop(this.#state, 0);
     // Frees memory of earlier scripts, so that it does not count for the next one.
     if (this.#used > MAX_MEMORY / 4) module._lua_gc(this.#state, COLLECT, 0);
+
     const isOver = this.#looks > MAX_STEPS / STEPS_BETWEEN_LOOKS;
     const end = this.#end as LuaEnd | null;
     if (end?.how === 'abandoned') return end;
-    if (isOver) return { how: 'endless', text: TOO_LONG };
+    if (isOver) return { how: 'exceeded', text: TOO_LONG };
     if (status !== 0 || this.#isFull)
-      return { how: 'endless', text: flaw === '' ? TOO_LARGE : flaw };
+      return { how: 'exceeded', text: flaw === '' ? TOO_LARGE : flaw };
     return end ?? { how: 'returned', value: null };
   }
 
   // --- called by Lua
 
-  /** 0: no memory is left, and Lua raises an error. */
+  /** Lua's allocator. Returns 0 at the memory limit, upon which Lua raises an error. */
   #allocate(from: Pointer, before: number, after: number): Pointer {
     const module = this.#module;
     const had = from === 0 ? 0 : before;
@@ -202,6 +210,7 @@ export class Lua {
     module._free(source);
     module._free(name);
     if (status !== 0) return module._lua_error(state);
+
     const callFirst = module.addFunction((caller) => this.#callFirst(caller!), 'ii');
     const given: readonly ((state: Pointer) => number)[] = [
       (caller) => this.#command(caller),
@@ -215,6 +224,7 @@ export class Lua {
       (caller) => this.#native(caller, callFirst),
       (caller) => this.#random(caller),
     ];
+
     for (const work of given) {
       const place = module.addFunction((caller) => work(caller!), 'ii');
       module._lua_pushcclosure(state, place, 0);
@@ -258,13 +268,16 @@ export class Lua {
     const value = this.#read(state, 1);
     if (typeof value === 'string' || !(value instanceof Error)) {
       this.#end ??= { how: 'returned', value: value as LuaValue };
-    } else this.#end ??= { how: 'failed', text: `ERR ${value.message}`, line: 0 };
+    } else
+      this.#end ??= { how: 'failed', text: `ERR ${value.message}`, line: 0, isCompileError: false };
     return 0;
   }
 
+  /** Called with (message, line, isCompileError). */
   #failed(state: Pointer): number {
     const line = this.#module._lua_tonumber(state, 2);
-    this.#end ??= { how: 'failed', text: this.#textAt(state, 1), line };
+    const isCompileError = this.#module._lua_toboolean(state, 3) === 1;
+    this.#end ??= { how: 'failed', text: this.#textAt(state, 1), line, isCompileError };
     return 0;
   }
 
@@ -301,7 +314,7 @@ export class Lua {
     return 1;
   }
 
-  /** Registers a C function that behaves like a Lua function. */
+  /** Wraps a Lua function in a C function. */
   #native(state: Pointer, callFirst: Pointer): number {
     this.#module._lua_pushcclosure(state, callFirst, 1);
     return 1;
@@ -317,7 +330,7 @@ export class Lua {
 
   // --- values
 
-  /** Returns an Error for a value that a reply cannot contain. */
+  /** Reads a value from the stack. Returns an Error if it is too large or too deep for a reply. */
   #read(state: Pointer, index: number): LuaValue | Error {
     this.#shown = 0;
     try {
@@ -378,7 +391,7 @@ export class Lua {
     return Buffer.from(bytes.buffer, bytes.byteOffset + from, length).toString('latin1');
   }
 
-  /** `nullAt`: position of the JSON null on the stack. */
+  /** Pushes a value onto the stack. `nullAt` is the stack position of the JSON null. */
   #push(state: Pointer, value: LuaValue, nullAt = 0): void {
     const module = this.#module;
     if (typeof value === 'string') {

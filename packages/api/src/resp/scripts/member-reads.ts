@@ -1,4 +1,4 @@
-/** Reads the data of a script from this member's state, and keeps it for the script's next run. */
+/** Reads the data of a transaction from the local state, and caches it for the next run. */
 import {
   count,
   describe,
@@ -42,7 +42,7 @@ export class MemberReads implements ReadData {
     }
   }
 
-  /** After a page of SCAN, reads ahead as many pages as were read before, to save runs. */
+  /** Reads a query. For SCAN, it also prefetches as many pages as were read before, to save runs. */
   async readQuery(first: KvQuery): Promise<void> {
     let query = first;
     for (let ahead = this.answers.size; ; ahead -= 1) {
@@ -57,7 +57,7 @@ export class MemberReads implements ReadData {
 
   async #readBatch(namespace: string, keys: readonly string[]): Promise<void> {
     const { items } = expectResult(await this.#ask(getMany(namespace, keys)), 'items');
-    // These are absent or of another type. One query tells if all of them are absent.
+    // These keys are absent or of another type. One query shows whether all are absent.
     const others = keys.filter((_, at) => items[at] === null);
     const areAbsent =
       others.length > 1 &&
@@ -72,7 +72,7 @@ export class MemberReads implements ReadData {
     }
   }
 
-  /** For keys that hold no plain value, or held none when the values were read. */
+  /** Describes a key that held no plain value when the values were read. */
   async #describe(namespace: string, key: string): Promise<Found['known']> {
     const result = await this.#ask(describe(namespace, key));
     return result.status !== 'described' || result.type === 'value' ? null : result;

@@ -1,8 +1,8 @@
 /**
- * Optimistic execution of work that reads keys, decides, and writes. It reads this member's state,
- * and proposes its changes as one transaction with a guard on each key that it read. If one of them
- * has changed, all of it is repeated. So the result is the same as without other clients, on every
- * member.
+ * Optimistic transactions: work that reads keys, decides, and writes. The work runs on the local
+ * state, and its changes are proposed as one transaction with a guard on each key that it read. If
+ * one of them has changed, the work is repeated. So the result is the same as if no other client
+ * existed, on every member.
  */
 import { count, type KvGuard, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
@@ -25,21 +25,21 @@ export interface Work {
    * is a null list.
    */
   readonly guards: readonly KvGuard[];
-  /** If it writes nothing, it may return old values. */
+  /** True if work that writes nothing may return stale values. */
   readonly isStale: boolean;
   /**
-   * May be called repeatedly. Undefined: the state needs data that must be read first. If it throws
-   * a Failure, nothing is done.
+   * Does the work, and may be called repeatedly. Returns undefined if data must be read first. If it
+   * throws a Failure, nothing is changed.
    */
   run(state: ScriptState): Reply | undefined;
 }
 
-/** Otherwise these keys have changed. */
+/** The result of one attempt: the reply, or the keys of a conflict. */
 type Attempt = { readonly reply: Reply } | { readonly changed: readonly string[] };
 
-/** After this many conflicts, members take turns. */
+/** After this many conflicts, the keys are locked against other members. */
 const MAX_CONFLICTS = 2;
-/** Work that was repeated this often for data that it lacked can be killed. */
+/** Work that has been rerun this often for missing data can be killed. */
 const BUSY_RUNS = 8;
 const TOO_MANY_KEYS = `ERR a script uses at most ${MAX_LIST_LENGTH} keys: nothing was changed. Split the work over several calls.`;
 
@@ -56,7 +56,7 @@ export class OptimisticTransaction {
     this.#shared = new SharedTurns(gateway);
   }
 
-  /** Throws a Failure. */
+  /** Runs the work until it commits. Throws a Failure if it must be given up. */
   async carryOut(work: Work, client: { readonly hasLeft: boolean }): Promise<Reply> {
     const limit = new TimeLimit(client);
     const { until } = limit;
@@ -64,8 +64,7 @@ export class OptimisticTransaction {
     let turn: Step | null = null;
     try {
       for (let conflicts = 0; performance.now() < until; conflicts += 1) {
-        // This member's own state is nearly always the newest. If not, the next attempt reads
-        // through the leader.
+        // The local state is nearly always current. If not, the next attempt reads through the leader.
         const attempt = await this.#try(work, conflicts === 0 ? 'stale' : 'linearizable', limit);
         if ('reply' in attempt) return attempt.reply;
         if (conflicts >= MAX_CONFLICTS) turn ??= await this.#shared.take(attempt.changed, until);
@@ -84,7 +83,7 @@ export class OptimisticTransaction {
     return this.#busy.size > 0;
   }
 
-  /** Ends work that keeps running again. None of it has changed anything yet. */
+  /** Aborts work that keeps being rerun. None of it has changed anything yet. */
   kill(): void {
     for (const limit of this.#busy) limit.kill();
   }
@@ -114,6 +113,7 @@ export class OptimisticTransaction {
     // Not kept after a conflict: the script would see a time before that of the write that won.
     const timeReplies: Reply[] = [];
     let mayGuess = true;
+
     for (let runs = 1; ; runs += 1) {
       const state = new ScriptState(reads, work.places, {
         time: this.#clock.now,
@@ -126,7 +126,7 @@ export class OptimisticTransaction {
         reply = work.run(state);
       } catch (thrown) {
         if (state.wanted === null || !(thrown instanceof Failure)) throw thrown;
-        // A guessed value may have led it into an endless loop, which is too slow to repeat.
+        // A guessed value may have caused an endless loop, which is too slow to risk again.
         mayGuess = false;
       }
       const { wanted } = state;
@@ -148,12 +148,13 @@ export class OptimisticTransaction {
     }
   }
 
-  /** `undefined`: a key has changed, and nothing was done. */
+  /** Commits the changes and returns the reply. Returns undefined if a key has changed. */
   async #conclude(work: Work, state: ScriptState, reply: Reply): Promise<Reply | undefined> {
     const steps = state.steps();
     if (steps.length === 0 && work.guards.length === 0) {
       return work.isStale || (await this.#stillHold(state.guards)) ? reply : undefined;
     }
+
     const guards = [...work.guards, ...state.guards];
     const command = transact(guards, steps);
     const result = await ask(this.#gateway, { type: 'Command', command });

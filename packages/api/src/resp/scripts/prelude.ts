@@ -1,7 +1,7 @@
 /**
  * The Lua part of scripts: the functions that Redis provides, without access to anything else. All
  * scripts share one Lua state, and must not leave anything behind for the next one: shared tables
- * are visible only through an empty table that refuses writes. Functions that could run long within
+ * are visible only through read-only proxies. Functions that could run long within
  * one Lua step are limited here, since nothing can interrupt them.
  */
 export const PRELUDE = `
@@ -15,8 +15,8 @@ local function readonly(members)
   return setmetatable({}, { __index = members, __newindex = refuse, __metatable = false })
 end
 
--- Ways to share so many characters among the repetitions of a pattern, from any beginning.
-local function isEndless(text, pattern)
+-- Estimates backtracking: the ways to divide the text among the pattern's repetitions, from any start.
+local function isTooSlow(text, pattern)
   local _, marks = gsub(gsub(gsub(pattern, '%%.', 'x'), '%b[]', 'x'), '[*+?-]', '')
   local ways = 1
   for mark = 1, marks + 1 do ways = ways * (#text + mark) / mark end
@@ -25,7 +25,7 @@ end
 for _, name in ipairs({ 'find', 'match', 'gmatch', 'gsub' }) do
   local plain = string[name]
   string[name] = function(text, pattern, ...)
-    if type(text) == 'string' and type(pattern) == 'string' and isEndless(text, pattern) then
+    if type(text) == 'string' and type(pattern) == 'string' and isTooSlow(text, pattern) then
       error('the pattern takes too long on a text of this length', 2)
     end
     return plain(text, pattern, ...)
@@ -34,13 +34,13 @@ end
 local rep, insert = string.rep, table.insert
 string.rep = function(text, times) return text == '' and '' or rep(text, times) end
 table.insert = function(list, ...)
-  local place = ...
-  if select('#', ...) > 1 and type(place) == 'number' and place < 1 then
-    error('a place in a list is 1 or more', 2)
+  local position = ...
+  if select('#', ...) > 1 and type(position) == 'number' and position < 1 then
+    error('position out of bounds: it must be 1 or more', 2)
   end
   return insert(list, ...)
 end
--- The generator of C is shared by all scripts, so each number is seeded unless the script did that.
+-- All scripts share C's generator, so it is seeded for each number unless the script has seeded it.
 local random, randomseed, isSeeded = math.random, math.randomseed, false
 math.randomseed = function(...)
   randomseed(...)
@@ -54,7 +54,7 @@ string.dump = nil
 getmetatable('').__metatable = false
 
 local function load(source, name)
-  if source:byte() == 27 then return nil, 'bytecode is not taken' end
+  if source:byte() == 27 then return nil, 'bytecode is not accepted' end
   return loadstring(source, name)
 end
 
@@ -73,7 +73,7 @@ local function ask(...)
   return command(unpack(words, 1, count))
 end
 
--- Native: a script that returns what such a function gives still has its place on the stack, and is named when it fails.
+-- native() prevents a tail call, so the script keeps its stack frame and an error can name its line.
 local redis = {
   pcall = ask,
   call = native(function(...)
@@ -106,8 +106,8 @@ local redis = {
 
 local function checked(work)
   return native(function(...)
-    local value, flaw = work(...)
-    if flaw then error(flaw, 3) end
+    local value, problem = work(...)
+    if problem then error(problem, 3) end
     return value
   end)
 end
@@ -145,8 +145,8 @@ local library = {
   getmetatable = getmetatable, setmetatable = setmetatable, gcinfo = gcinfo,
   _VERSION = _VERSION, loadstring = load,
 }
-local world = readonly(library)
-library._G = world
+local globals = readonly(library)
+library._G = globals
 function library.rawset(list, key, value)
   if getmetatable(list) == false then error('Attempt to modify a readonly table', 2) end
   return rawset(list, key, value)
@@ -181,18 +181,18 @@ local function explained(problem)
 end
 
 local compiled, count = {}, 0
-local function run(sha, source, isMeant)
+local function run(sha, source, shouldRun)
   local script = compiled[sha]
   if script == nil then
-    local flaw
-    script, flaw = load(source, '@user_script')
+    local problem
+    script, problem = load(source, '@user_script')
     if script == nil then
-      return failed('ERR Error compiling script (new function): ' .. flaw, 0)
+      return failed('ERR Error compiling script (new function): ' .. problem, 0, true)
     end
     if count == 500 then compiled, count = {}, 0 end
     compiled[sha], count = script, count + 1
   end
-  if not isMeant then return end
+  if not shouldRun then return end
   isSeeded = false
   local isDone, problem = xpcall(function()
     library.KEYS, library.ARGV = arguments()
@@ -202,6 +202,6 @@ local function run(sha, source, isMeant)
   if type(problem) ~= 'table' then problem = explained(problem) end
   failed(problem.text, problem.line)
 end
-setfenv(0, world)
+setfenv(0, globals)
 return run
 `;

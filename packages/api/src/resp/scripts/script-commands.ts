@@ -47,11 +47,13 @@ function planEval(
     throw failure("ERR Number of keys can't be greater than number of args");
   }
   if (given < 0n) throw failure("ERR Number of keys can't be negative");
+
   const { scripts } = session.server;
   const named = text!.toString('latin1');
   const sha = isBySha ? named.toLowerCase() : scripts.remember(named);
   const source = scripts.sourceOf(sha);
   if (source === undefined) throw failure('NOSCRIPT No matching script. Please use EVAL.');
+
   const [keys, args] = [rest.slice(0, Number(given)), rest.slice(Number(given))];
   const script: Script = { sha, source, keys, args, isReadOnly, seed: randomUUID() };
   const { namespace, readsStale } = session;
@@ -65,7 +67,7 @@ function planEval(
   return later(() => scripts.carryOut(work, session), work);
 }
 
-/** Number of arguments, including the two words; a negative number is a minimum. */
+/** The arity of each subcommand, counting command and subcommand. Negative means "at least". */
 const SCRIPT_ARITY: Readonly<Record<string, number>> = { LOAD: 3, EXISTS: -3, FLUSH: -2, KILL: 2 };
 
 function planScript(args: Arguments, { server, access }: RedisSession): Plan {
@@ -78,6 +80,7 @@ function planScript(args: Arguments, { server, access }: RedisSession): Plan {
   if (arity >= 0 ? args.length !== arity : args.length < -arity) {
     throw arityFailure(`script|${word.toLowerCase()}`);
   }
+
   switch (word) {
     case 'LOAD':
       return later(() => scripts.load(args[2]!.toString('latin1')));

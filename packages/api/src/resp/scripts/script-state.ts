@@ -1,12 +1,12 @@
 /**
- * The keys of a script, in a small instance of the replicated state machine that holds the values
- * read from the member. A script can read its own writes. Its changes become one transaction, which
- * does nothing if any value that was read has changed, including absent keys. Queries without keys
- * (KEYS, SCAN, DBSIZE) return the state at the beginning of the script, and are not guarded.
+ * The private state of an optimistic transaction: a small instance of the state machine that holds
+ * the values read from the member. The transaction can read its own writes. Its changes become one
+ * `transact` command, which does nothing if any key that was read has changed, including absent
+ * keys. Queries without keys (KEYS, SCAN, DBSIZE) return the state at the start, and are not guarded.
  *
- * A script that needs a key which was not read must run again. To learn more than one key per run,
- * it first goes on with guessed values, for as many commands as it has executed before. The result
- * of such a run is discarded. So a loop over n keys takes about log n runs, and O(n) commands.
+ * A script that needs a key which has not been read must run again. To discover more than one key per
+ * run, it first continues with guessed values, for as many commands as it has already executed. The
+ * result of such a run is discarded. So a loop over n keys takes about log n runs and O(n) commands.
  */
 
 import {
@@ -27,7 +27,7 @@ import {
   removeMany,
   ringSize,
 } from 'seedraft/kv';
-import type { Asking, Step } from '../plan.ts';
+import type { Step } from '../plan.ts';
 import type { Reply } from '../reply.ts';
 
 export interface Place {
@@ -37,9 +37,9 @@ export interface Place {
 
 /** The value of a key when it was read. */
 export interface Found extends Place {
-  /** Null: the key does not exist. */
+  /** The key's metadata, or null if it does not exist. */
   readonly known: Pick<KvDescribed, 'type' | 'revision' | 'expires'> | null;
-  /** Only for a plain value. */
+  /** The item, if the key holds a plain value. */
   readonly item: KvItem | null;
 }
 
@@ -47,35 +47,35 @@ export interface Found extends Place {
 export interface Wanted {
   readonly places: readonly Place[];
   readonly queries: readonly KvQuery[];
-  /** The script needs the remaining time of keys, and so cluster time. */
+  /** True if the script needs cluster time, for the remaining time of a key. */
   readonly time: boolean;
 }
 
 /** What was read from the member. */
 export interface ReadData {
-  /** By `idOf`. */
+  /** Keys, indexed by `keyId`. */
   readonly found: ReadonlyMap<string, Found>;
-  /** By the query as JSON. */
+  /** Query results, indexed by the query as JSON. */
   readonly answers: ReadonlyMap<string, KvResult>;
 }
 
 export interface RunOptions {
-  /** Cluster time, ms. Null: unknown. */
+  /** Cluster time in ms, or null if it is unknown. */
   readonly time: number | null;
   /** The replies to TIME in earlier runs, in order. A run appends those beyond them. */
   readonly timeReplies: Reply[];
   readonly mayGuess: boolean;
-  /** True: the run must end at once. */
+  /** Whether the run must end at once. */
   isLate(): boolean;
 }
 
 /** Commands that a run may execute on guessed values, beyond as many as it has executed before. */
 const MIN_GUESSES = 16;
-/** Marks keys that the script wrote; no entry has this index. */
+/** The revision that marks keys which the script wrote. No log entry has this index. */
 const WRITTEN = Number.MAX_SAFE_INTEGER;
-/** Marks keys of which it changed only the expiry, which is possible at the limit of the state. */
+/** Marks keys whose expiry alone was changed, which is allowed even when the state is full. */
 const RETIMED = WRITTEN - 1;
-/** Queries about all keys of a namespace, or about none. */
+/** Queries over a whole namespace. */
 const OF_ALL: ReadonlySet<string> = new Set(['keys', 'count']);
 const OF_MANY: ReadonlySet<string> = new Set(['deleteMany', 'getMany', 'exists']);
 const OF_ONE: ReadonlySet<string> = new Set([
@@ -104,7 +104,7 @@ export class ScriptState {
   #timeCalls = 0;
   #maxCommands = Infinity;
 
-  /** `declared`: keys that were read, and are guarded even if the script does not use them. */
+  /** The `declared` keys have been read, and are guarded even if the script does not use them. */
   constructor(read: ReadData, declared: readonly Place[], options: RunOptions) {
     this.#read = read;
     this.#options = options;
@@ -112,22 +112,24 @@ export class ScriptState {
     for (const place of declared) this.#use(place);
   }
 
-  /** The reply that this call of TIME had in earlier runs, since keys may be named after it. */
+  /** Returns the reply that this call of TIME had in earlier runs, since key names may depend on it. */
   repeatableTime(now: Reply): Reply {
     const { timeReplies } = this.#options;
     if (this.#timeCalls === timeReplies.length) timeReplies.push(now);
     return timeReplies[this.#timeCalls++]!;
   }
 
-  /** Null: the run had all the data that it needs. Otherwise its result must be discarded. */
+  /** The data that this run lacked. Unless it is null, the run's result must be discarded. */
   get wanted(): Wanted | null {
     const { places, queries, time } = this.#wanted;
     return places.length > 0 || queries.length > 0 || time ? this.#wanted : null;
   }
 
-  /** Null: not possible in a script. Undefined: the run must end, see `wanted` and `isLate`. */
-  carryOut({ commands: given }: Asking): KvResult[] | null | undefined {
-    const commands: readonly KvCommand[] = given;
+  /**
+   * Applies commands to the private state. Returns null if one is not supported here, and undefined
+   * if the run must end because data is missing or time is up.
+   */
+  carryOut(commands: readonly KvCommand[]): KvResult[] | null | undefined {
     if (!commands.every(([name]) => OF_ALL.has(name) || OF_MANY.has(name) || OF_ONE.has(name))) {
       return null;
     }
@@ -183,7 +185,7 @@ export class ScriptState {
     return before.status === 'described' && before.revision !== WRITTEN;
   }
 
-  /** The value at the beginning, combined with the changes of the script. */
+  /** Adjusts the result of a query over a namespace by the keys that the script added or deleted. */
   #asChanged(namespace: string, result: KvResult): KvResult {
     const isThere = (key: string): boolean =>
       this.#machine.query(describe(namespace, key)).status === 'described';
@@ -235,6 +237,7 @@ export class ScriptState {
     if (result?.status !== 'found') {
       return ttl === null ? persist(namespace, key) : expire(namespace, key, ttl);
     }
+
     const isKept = known !== null && known.expires === expires && expires !== null;
     const life = isKept ? { keepTtl: true } : ttl === null ? {} : { ttl };
     return put(namespace, key, result.item.value, { anyType: true, ...life });
@@ -244,6 +247,7 @@ export class ScriptState {
     const { namespace, key, known, item } = found;
     this.#found.set(idOf(found), found);
     if (known === null) return;
+
     const { type, revision, expires } = known;
     const context = { index: revision, time: this.#time, sessionId: 0 };
     if (type === 'value') this.#machine.apply(put(namespace, key, item!.value), context);

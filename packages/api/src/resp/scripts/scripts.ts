@@ -22,16 +22,13 @@ import type { ScriptState } from './script-state.ts';
  */
 const MAX_BYTES = 8 * 1024 * 1024;
 
-/** Beginning of the error for an invalid script. */
-const NO_SCRIPT = 'ERR Error compiling script';
-
 export interface Script {
   readonly sha: string;
   readonly source: string;
   readonly keys: readonly Buffer[];
   readonly args: readonly Buffer[];
   readonly isReadOnly: boolean;
-  /** Decides the random numbers of all runs of this call. */
+  /** The seed of the script's random numbers, the same for all runs of one call. */
   readonly seed: string;
 }
 
@@ -82,7 +79,7 @@ export class Scripts {
     this.#bytes = 0;
   }
 
-  /** Returns the SHA1 of the script, or an error. */
+  /** Compiles and caches a script. Returns its SHA1, or an error. */
   async load(source: string): Promise<Reply> {
     await this.#ready();
     const flaw = this.#lua!.compile(sha1Of(source), withoutMark(source));
@@ -117,8 +114,8 @@ export class Scripts {
     });
     if (end.how === 'abandoned') return undefined;
     if (end.how === 'returned') return replyOf(end.value);
-    if (end.how === 'endless') throw new Failure(end.text);
-    if (end.text.startsWith(NO_SCRIPT)) this.#forget(sha);
+    if (end.how === 'exceeded') throw new Failure(end.text);
+    if (end.isCompileError) this.#forget(sha);
     const where = end.line === 0 ? '' : ` script: ${sha}, on @user_script:${end.line}.`;
     return new Failure(`${end.text}${where}`);
   }
@@ -173,8 +170,7 @@ function flawOf(
 }
 
 /**
- * Handles a first line such as `#!lua flags=no-writes`, which contains options; line numbers stay
- * the same.
+ * Blanks a first line such as `#!lua flags=no-writes`, so that line numbers stay the same.
  */
 function withoutMark(source: string): string {
   return source.startsWith('#!') ? source.replace(/^[^\n]*/, '') : source;

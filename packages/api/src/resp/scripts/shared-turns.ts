@@ -1,8 +1,8 @@
 /**
- * Turns between members for keys that scripts change on several of them at once. The leader always
- * knows the newest values first, so a script on another member could find them changed for ever. A
- * turn is a separate key that the log gives to one member, while the others wait. Turns only ensure
- * progress: guards keep scripts correct, and a turn that is not returned expires.
+ * Advisory locks between members, for keys that transactions on several members change at once. The
+ * leader always sees new values first, so without them a follower could lose every conflict. A lock
+ * is a separate key in the replicated state. Locks only ensure progress: guards keep transactions
+ * correct, and a lock that is not released expires.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { type KvChange, type KvResult, put, removeMany, transact } from 'seedraft/kv';
@@ -16,7 +16,7 @@ const LASTS_MS = 2000;
 export class SharedTurns {
   readonly #gateway: Gateway;
   readonly #own = randomUUID();
-  /** Turns that other members hold. */
+  /** Locks that other members hold. */
   readonly #taken = new Set<string>();
   readonly #waiting = new Set<() => void>();
   #isWatching = false;
@@ -26,8 +26,8 @@ export class SharedTurns {
   }
 
   /**
-   * False: no other member holds a turn for these keys. Otherwise resolves with true when they are
-   * free, or at the time `until`.
+   * Waits until no other member holds a lock on these keys, or until the time `until`. Returns
+   * whether it had to wait.
    */
   async waited(keys: readonly string[], until: number): Promise<boolean> {
     this.#watch();
@@ -41,7 +41,7 @@ export class SharedTurns {
     return hasWaited;
   }
 
-  /** Returns the command that releases the turns; null: they were not free in time. */
+  /** Locks the keys. Returns the command that unlocks them, or null if they were not free in time. */
   async take(keys: readonly string[], until: number): Promise<Step | null> {
     const turns = keys.map(turnOf);
     const guards = turns.map((turn) => [DIRECTORY_NAMESPACE, turn, ['absent']] as const);
@@ -92,7 +92,7 @@ export class SharedTurns {
   }
 }
 
-/** Shortens long keys, since a turn's own name is limited like any key. */
+/** The name of a key's lock. It is a hash, since the name must fit into a key too. */
 function turnOf(key: string): string {
   return `${PREFIX}${createHash('sha1').update(key).digest('base64')}`;
 }

@@ -1,11 +1,11 @@
-/** Ends a script that takes too long, that was killed, or whose client has left. */
+/** Aborts a transaction that takes too long, that was killed, or whose client has disconnected. */
 import { Failure } from '../reply.ts';
 
-/** For waiting and for all runs together. It leaves a second for the commit. */
+/** The limit for waiting and all runs together. It leaves a second for the commit. */
 const MAX_MS = 4000;
 /**
- * For a client that has closed the connection. Some send a script and do not wait for the reply,
- * and others close only their own direction, which looks the same.
+ * The limit after the client has closed the connection. It is not zero, because some clients do not
+ * wait for the reply, and a half-closed connection looks the same.
  */
 const MAX_MS_AFTER_LEAVING = 1000;
 
@@ -13,7 +13,7 @@ const REMEDY = 'nothing was changed. Name its keys in KEYS, or split the work ov
 
 export class TimeLimit {
   readonly #began = performance.now();
-  /** A time of `performance.now()`. */
+  /** The deadline, on the clock of `performance.now()`. */
   readonly until = this.#began + MAX_MS;
   readonly #client: { readonly hasLeft: boolean };
   #isKilled = false;

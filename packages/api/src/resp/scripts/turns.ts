@@ -1,10 +1,8 @@
-/** Runs work on the same keys one after another, in the order of the requests. */
+/** Locks on keys within this process. They are granted in the order of the requests. */
 export class Turns {
   readonly #last = new Map<string, Promise<void>>();
 
-  /**
-   * Resolves when all earlier work on these keys is complete, with a function to call at the end.
-   */
+  /** Waits until all these keys are free, and returns a function that releases them. */
   async take(keys: readonly string[]): Promise<() => void> {
     let end = (): void => {};
     const mine = new Promise<void>((resolve) => {

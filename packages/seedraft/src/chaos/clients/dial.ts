@@ -1,6 +1,6 @@
 /**
- * One connection to a member. If it cannot be established, nothing was sent, so the operation was
- * certainly not applied. Once the first byte is sent this is no longer certain.
+ * Opens a connection to a member. If that fails, nothing was sent, so the operation was certainly not
+ * applied. Once the first byte is sent, its outcome is unknown until the answer arrives.
  */
 import { connect, type Socket } from 'node:net';
 import { NotDone } from '../store.ts';
@@ -14,14 +14,14 @@ export function dial(endpoint: string, patience: number): Promise<Socket> {
       socket.destroy();
       reject(new NotDone('not applied', `${endpoint}: ${why}`));
     };
-    const timer = setTimeout(() => refuse('nobody answers'), patience);
+    const timer = setTimeout(() => refuse('the connection attempt timed out'), patience);
     const refused = (error: Error): void => refuse(error.message);
     socket.once('error', refused);
     socket.once('connect', () => {
       // If nobody listens on the port, the system may assign this very port to the dialing socket,
       // which then connects to itself.
       if (socket.localPort === Number(port)) {
-        refuse('nobody listens');
+        refuse('nothing listens there');
         return;
       }
       clearTimeout(timer);
@@ -32,7 +32,7 @@ export function dial(endpoint: string, patience: number): Promise<Socket> {
   });
 }
 
-/** Rejects and ends the connection if `answer` takes longer than `patience` ms. */
+/** Waits for `answer`. After `timeout` ms it rejects and closes the connection. */
 export async function within<T>(patience: number, socket: Socket, answer: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {

@@ -19,12 +19,14 @@ export const openDistraft: OpenStore = async (endpoints, patience) => {
       },
       patience,
     );
+
     const said = parsed(text) as { ok?: boolean; code?: string; value?: unknown } | undefined;
     if (status === 200 && said?.ok === true) return said.value;
     const isRefusal = status === 503 && said?.ok === false;
     if (isRefusal) throw new NotDone(said.code === 'UNKNOWN' ? 'unknown' : 'not applied', text);
     throw new UnexpectedAnswer('distraft', path, `${status} ${text}`);
   };
+
   return {
     get: async (key) => (await ask(key)) as string | null,
     put: async (key, value) => {

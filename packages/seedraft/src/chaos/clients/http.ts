@@ -1,6 +1,6 @@
 /**
- * One HTTP request on a new connection, since an agent with reused connections would repeat a
- * request that may have been executed.
+ * Sends each HTTP request on a new connection. An agent that reuses connections would silently retry
+ * a request that may already have been executed.
  */
 import { request as begin } from 'node:http';
 import { NotDone } from '../store.ts';
@@ -19,13 +19,14 @@ export interface HttpAsked {
 export interface HttpAnswered {
   readonly status: number;
   readonly text: string;
-  /** Null: no redirect. */
+  /** The target of a redirect, or null. */
   readonly location: string | null;
 }
 
 export async function exchange(asked: HttpAsked, patience: number): Promise<HttpAnswered> {
   const { endpoint, method, path, body, type } = asked;
   const socket = await dial(endpoint, patience);
+
   const answer = new Promise<HttpAnswered>((resolve, reject) => {
     const lost = (error: Error): void => reject(new NotDone('unknown', error.message));
     const headers = {
@@ -52,6 +53,7 @@ export async function exchange(asked: HttpAsked, patience: number): Promise<Http
     request.once('error', lost);
     request.end(body);
   });
+
   try {
     const answered = await within(patience, socket, answer);
     // The member's clock jumped before the request was complete.
@@ -74,7 +76,7 @@ export async function follow(asked: HttpAsked, patience: number): Promise<HttpAn
     const { host, pathname, search } = new URL(answered.location);
     next = { ...next, endpoint: host, path: pathname + search };
   }
-  throw new NotDone('not applied', 'sent from member to member');
+  throw new NotDone('not applied', 'too many redirects');
 }
 
 export function parsed(text: string): unknown {

@@ -8,7 +8,7 @@ import { NotDone, type OpenStore } from '../store.ts';
 /** The clients of other systems use this namespace too. */
 export const NAMESPACE = 'default';
 
-/** Null: no member answers now. */
+/** Connects to the cluster. Returns null if no member answers. */
 export async function reach(endpoints: readonly string[], call: number): Promise<Client | null> {
   try {
     return await connect({

@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 import { anyOf, NotDone, type OpenStore, type Store, UnexpectedAnswer } from '../store.ts';
 import { dial, within } from './dial.ts';
 
-/** Null: nil. */
+/** A reply, with null for Redis's nil. */
 type Reply = string | number | null | RedisError | readonly Reply[];
 
 export class RedisError {
@@ -48,12 +48,14 @@ class RedisStore implements Store {
       const said = await this.#ask('SET', key, value, 'NX');
       return said === null ? false : exactly('SET NX', said, 'OK') === 'OK';
     }
+
     const before = await this.#watched(key);
     if (before !== expected) {
       // A failure here does not change the answer, and the next command reports it.
       await this.#ask('UNWATCH').catch(() => {});
       return false;
     }
+
     const [, , done] = await this.#askAll([['MULTI'], ['SET', key, value], ['EXEC']]);
     if (done instanceof RedisError) throw failureOf('EXEC', done);
     if (done === null) throw new NotDone('not applied', 'the key was touched meanwhile');
@@ -71,7 +73,7 @@ class RedisStore implements Store {
     this.#drop();
   }
 
-  /** Nothing has been written yet, so any failure means `not applied`. */
+  /** Watches and reads a key. Nothing has been written yet, so any failure means `not applied`. */
   async #watched(key: string): Promise<string | null> {
     try {
       const [watched, value] = await this.#askAll([
@@ -112,7 +114,7 @@ class RedisStore implements Store {
     return this.#connection;
   }
 
-  /** The keys are only watched on this connection. */
+  /** The current connection, which a transaction must use because its WATCH belongs to it. */
   #watchingOne(): RedisConnection {
     if (this.#connection?.socket.destroyed === false) return this.#connection;
     throw new NotDone('not applied', 'the connection ended before the transaction');
@@ -124,7 +126,7 @@ class RedisStore implements Store {
   }
 }
 
-/** Processes one request at a time. */
+/** A connection with one batch of commands in flight at a time. */
 export class RedisConnection {
   readonly socket: Socket;
   #held = Buffer.alloc(0);
@@ -139,7 +141,7 @@ export class RedisConnection {
     socket.once('close', () => this.#onBytes());
   }
 
-  /** `apart`: time between two commands in ms; 0: all are sent in one write. */
+  /** Sends the commands `spacing` ms apart, or by default in one write, and returns their replies. */
   ask(commands: readonly (readonly string[])[], apart = 0): Promise<Reply[]> {
     return new Promise((resolve, reject) => {
       const replies: Reply[] = [];
@@ -154,6 +156,7 @@ export class RedisConnection {
           reject(new NotDone('unknown', 'the connection ended before the answer'));
         }
       };
+
       if (apart === 0) this.socket.write(commands.map(encoded).join(''));
       for (const [at, command] of apart === 0 ? [] : commands.entries()) {
         setTimeout(() => this.socket.write(encoded(command)), at * apart);
@@ -162,7 +165,7 @@ export class RedisConnection {
     });
   }
 
-  /** Undefined: the reply is not complete yet. */
+  /** Takes the next reply from the buffer. Returns undefined if it is not complete yet. */
   #take(): Reply | undefined {
     const read = readReply(this.#held, 0);
     if (read === null) return undefined;
@@ -176,7 +179,7 @@ function encoded(words: readonly string[]): string {
   return `*${words.length}\r\n${parts.join('')}`;
 }
 
-/** Null: the reply is not complete yet. */
+/** Parses the reply at `from`. Returns null if it is not complete yet. */
 function readReply(bytes: Buffer, from: number): { reply: Reply; end: number } | null {
   const lineEnd = bytes.indexOf('\r\n', from);
   if (lineEnd < 0) return null;

@@ -9,7 +9,7 @@ interface Said {
 }
 
 export const openUring: OpenStore = async (endpoints, patience) => {
-  /** `legal`: the valid status codes for this request. */
+  /** Sends a request. `legal` lists the status codes that it may get. */
   const ask = async (
     method: HttpAsked['method'],
     path: string,
@@ -25,6 +25,7 @@ export const openUring: OpenStore = async (endpoints, patience) => {
     if (legal.includes(status) && data !== undefined) return { status, data };
     throw new UnexpectedAnswer('uring', `${method} ${path}`, `${status} ${text}`);
   };
+
   const of = (key: string): string => `/kv/${encodeURIComponent(key)}`;
   return {
     get: async (key) => {

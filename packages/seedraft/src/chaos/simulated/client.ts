@@ -15,7 +15,7 @@ const KEYS = ['a', 'b', 'c', 'd'];
 const BYTES = ['bytes/a', 'bytes/b'];
 const TIMEOUT_MS = 1500;
 const NATIVE_SHARE = 0.4;
-/** One visit in this many asks the port for monitoring. */
+/** One iteration in this many probes the monitoring port. */
 const MONITORING = 20;
 
 const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * Math.random())]!;
@@ -31,7 +31,7 @@ async function perform(name: string, input: object, act: () => Promise<unknown>)
     try {
       return await act();
     } catch (error) {
-      if (error instanceof UnexpectedAnswer) expose('flaw', error.message);
+      if (error instanceof UnexpectedAnswer) expose('badAnswer', error.message);
       throw error;
     }
   });
@@ -46,7 +46,7 @@ async function get(store: Store, key: string): Promise<void> {
   });
 }
 
-/** Null: no member answers. */
+/** Opens a store. Resolves with null if no member answers. */
 const open = (api: ChaosApi): Promise<Store | null> =>
   STORES[api](() => MEMBERS.map((name) => `${name}:${PORTS[api]}`), TIMEOUT_MS);
 
@@ -56,8 +56,10 @@ export default async function visit({ client, visit }: ClientIteration): Promise
     await look(pick(MEMBERS), pick(PAGES));
     await inform(pick(MEMBERS));
   }
+
   store ??= await open(api);
   if (store === null) return;
+
   const key = pick(own);
   const value = `${client}-${visit}`;
   const expected = seen.get(key) ?? null;
@@ -70,13 +72,13 @@ export default async function visit({ client, visit }: ClientIteration): Promise
   } else await perform('put', { key, value }, () => store!.put(key, value));
 }
 
-/** Returns the status; 0: no answer. */
+/** Requests a page of the monitoring port. Returns the HTTP status, or 0 without an answer. */
 async function look(member: string, path: string): Promise<number> {
   try {
     const endpoint = `${member}:${HTTP_PORT}`;
     const { status, text } = await exchange({ endpoint, method: 'GET', path }, 1000);
     if (![200, 404, 503].includes(status)) {
-      expose('flaw', `${member} answered GET ${path} with ${status} ${text}`);
+      expose('badAnswer', `${member} answered GET ${path} with ${status} ${text}`);
     }
     return status;
   } catch {
@@ -84,18 +86,18 @@ async function look(member: string, path: string): Promise<number> {
   }
 }
 
-/** Guarantees that need not be tried again. */
+/** Guarantees that have passed, and need not be checked again. */
 const kept = new Set<string>();
 
 /**
- * A Redis library asks this on each new connection. A member knows the answer, whatever the state
- * of the cluster.
+ * Sends INFO, as Redis libraries do on each new connection. A member must answer it, whatever the
+ * state of the cluster.
  */
 async function inform(member: string): Promise<void> {
   try {
     await askRedis(member, [['INFO']]);
   } catch (error) {
-    if (error instanceof UnexpectedAnswer) expose('flaw', error.message);
+    if (error instanceof UnexpectedAnswer) expose('badAnswer', error.message);
   }
 }
 
@@ -104,6 +106,7 @@ export async function afterwards(): Promise<void> {
   for (const key of reader === null ? [] : [...KEYS, ...BYTES]) await get(reader!, key);
   await reader?.close();
   await exposeWatched();
+
   const states = await Promise.all(MEMBERS.map((member) => look(member, '/readyz')));
   const ready = states.filter((status) => status === 200).length;
   expose('ready', ready);
@@ -116,7 +119,7 @@ export async function afterwards(): Promise<void> {
   }
 }
 
-/** Null: the cluster does what it should. */
+/** Checks a guarantee. Returns the error message, or null if it holds. */
 async function flawOf(guarantee: () => Promise<void>): Promise<string | null> {
   try {
     await guarantee();

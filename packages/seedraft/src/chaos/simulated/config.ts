@@ -11,7 +11,7 @@ import { MEMBERS, PORTS } from './ports.ts';
 const isAnswered = (operation: SeenOperation): boolean =>
   operation.outcome === 'ok' && !coordination.isCoordination(operation);
 
-/** An acknowledged write that is gone shows when somebody reads. */
+/** Whether every key was read after its last write, since only a read reveals a lost write. */
 function isReadBack({ operations }: Seen): boolean {
   const last = new Map<unknown, string>();
   for (const { name, input, outcome } of operations) {
@@ -21,7 +21,7 @@ function isReadBack({ operations }: Seen): boolean {
   return last.size > 0 && [...last.values()].every((name) => name === 'get');
 }
 
-/** The first client has tried it at every member. */
+/** The rule for a guarantee, which the first client checks and exposes. */
 const isKept =
   (guarantee: string) =>
   ({ exposed }: Seen): boolean | string => {
@@ -30,8 +30,8 @@ const isKept =
   };
 
 /**
- * Time in which clients give up older requests, and members find each other, elect a leader and
- * answer, however long a failure lasted.
+ * The time allowed for recovery, however long a fault lasted: clients give up older requests, and
+ * members reconnect, elect a leader and answer.
  */
 const SOON_MS = 6000;
 
@@ -55,7 +55,7 @@ export default defineConfig({
         'client-advertise': pick([`${machine}:${PORTS.native}`, `inside-${machine}:7001`]),
         // The others find a member that returns at a new address, as long as they keep theirs.
         'peer-listen': `${machine}:${machine === MOVING && start > 1 ? pick([7000, 7010]) : 7000}`,
-        // A member may be turned from one to the other at any start.
+        // A member may switch between the two at any start.
         state: pick(['memory', 'disk']),
       }),
     }),
@@ -65,9 +65,9 @@ export default defineConfig({
   always: {
     ...coordination.always,
     'every answer is one of its protocol': ({ exposed }) =>
-      Object.values(exposed).every(({ flaw }) => flaw === undefined) ||
+      Object.values(exposed).every(({ badAnswer }) => badAnswer === undefined) ||
       Object.values(exposed)
-        .map(({ flaw }) => flaw)
+        .map(({ badAnswer }) => badAnswer)
         .join(' '),
   },
   eventually: {

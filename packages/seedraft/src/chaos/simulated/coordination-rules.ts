@@ -1,4 +1,4 @@
-/** The manual's promises on locks, ttls and watches, checked by true time (coordination.ts). */
+/** Checks the documented guarantees of locks, ttls and watches (coordination.ts) in true time. */
 import type { Model, Operation } from 'seedraft/check';
 import type { Seen, SeenOperation, ServiceRules } from 'seedraft/programs';
 
@@ -9,7 +9,7 @@ export interface LockRequest {
 }
 export interface Attempt {
   readonly isHeld: boolean;
-  /** Of the error; null: a lock was returned. */
+  /** The error code, or null if a lock was returned. */
   readonly code: string | null;
 }
 export interface Hold {
@@ -111,7 +111,7 @@ export const always: ServiceRules = {
   },
 };
 
-/** `soon`: the time in which a healed cluster serves again, ms. */
+/** `soon` is the time in ms within which a healed cluster serves again. */
 export const eventually = (soon: number): ServiceRules => ({
   'keys expire soon after their ttl, and waits end': (seen) => {
     for (const name of NAMES) {
@@ -141,9 +141,9 @@ export const sometimes: ServiceRules = {
 };
 
 /**
- * Renewals begin after a third of the ttl and are retried every tenth of it. So one was sent and
- * answered if, in the last half of the ttl, all writes of the holder succeeded for longer than
- * that.
+ * Whether the holder could have renewed its lock. Renewals begin after a third of the ttl and are
+ * retried every tenth of it. So one was sent and answered if, in the last half of the ttl, all writes
+ * of the holder succeeded for longer than a tenth.
  */
 function couldRenew(seen: Seen, { input: { token, ttl }, ended }: Typed<'hold'>): boolean {
   let since: number | null = null;
@@ -156,7 +156,7 @@ function couldRenew(seen: Seen, { input: { token, ttl }, ended }: Typed<'hold'>)
   return false;
 }
 
-/** Rules run after every operation, so each one is sorted only once. */
+/** Operations by name. Rules run after every operation, so the index is built incrementally. */
 const sorted = new WeakMap<Seen, { count: number; byName: Map<string, SeenOperation[]> }>();
 
 function named<Name extends keyof Inputs>(seen: Seen, name: Name): readonly Typed<Name>[] {

@@ -1,6 +1,6 @@
 /**
- * What clients of `seedraft fuzz members` do besides reading and writing: they take locks, stand
- * for election, set ttls and watch, through the installed client. coordination-rules.ts checks it.
+ * What clients of `seedraft fuzz members` do besides reading and writing: they take locks, run in
+ * elections, set ttls and watch, through the real client. coordination-rules.ts checks the results.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type Kv, type Lock, SeedraftError } from 'seedraft/client';
@@ -24,7 +24,7 @@ const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * Math.ra
 let client: Client | null = null;
 const running = new Set<unknown>();
 
-/** Starts each activity that is not running. They go on beside the client's visits. */
+/** Starts each activity that is not running. They continue alongside the client's iterations. */
 export function coordinate(number: number, visit: number): void {
   if (client === null) {
     start(join, number);
@@ -60,12 +60,12 @@ function compete(client: Client): Promise<void> {
   return takeTurn(client, { name, ttl, timeout: pick([0, 500, 3000, 12_000]) }, work);
 }
 
-/** Nobody else wants this lock, so it is held through most faults. */
+/** Takes a lock that no other client wants, so that it is held through most faults. */
 function keepOwn({ client, name }: { client: Client; name: string }): Promise<void> {
   return takeTurn(client, { name, ttl: pick([2000, 4000, 6000, 8000]), timeout: 3000 }, 12_000);
 }
 
-/** `work`: how long it holds the lock, ms. */
+/** Tries to take a lock, and holds it for `work` ms. */
 async function takeTurn(client: Client, request: LockRequest, work: number): Promise<void> {
   const { name, ...options } = request;
   let lock: Lock | undefined;
@@ -85,7 +85,7 @@ async function takeTurn(client: Client, request: LockRequest, work: number): Pro
   await wait(500 * Math.random());
 }
 
-/** Works until it is done or the lock's signal says to stop, as programs of users do. */
+/** Writes under the lock until the work is done or the lock's signal aborts, as applications do. */
 async function hold(lock: Lock, { name, ttl }: LockRequest, work: number): Promise<void> {
   const { token, signal } = lock;
   const held: Hold = { name, ttl, token };
@@ -127,7 +127,7 @@ async function outlive({ client, key }: { client: Client; key: string }): Promis
   await wait(1000 * Math.random());
 }
 
-/** Keeps the revision of each key. The counter shows at once if a change is missed or repeated. */
+/** Mirrors each key's revision from a watch. The counter reveals a missed or repeated change. */
 async function mirror(kv: Kv): Promise<void> {
   let revisions = new Map<string, number>();
   let count = 0;
@@ -154,7 +154,7 @@ async function observe(client: Client): Promise<void> {
   throw new Error('the watch of an election ended by itself');
 }
 
-/** Shows the rules what the mirrors must be equal to. */
+/** Exposes the stored revisions, which the mirrors must equal. */
 export async function exposeWatched(): Promise<void> {
   const page = await client
     ?.kv(WATCHED)

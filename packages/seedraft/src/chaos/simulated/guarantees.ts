@@ -1,6 +1,6 @@
 /**
- * What a healthy cluster does for anybody. The first client of `seedraft fuzz members` asks for it
- * once all faults are over, however they left connections, addresses and files.
+ * Guarantees of a healthy cluster. The first client of `seedraft fuzz members` checks them after all
+ * faults have ended, whatever state those left connections, addresses and files in.
  */
 import { createServer } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -20,19 +20,19 @@ import { HTTP_PORT, MEMBERS, PORTS } from './ports.ts';
 
 /** Longer than a healthy member needs for any answer, ms. */
 const TIMEOUT = 3000;
-/** Timers of Node end at 24 days, ms. */
+/** A timeout in ms above the 24 days that Node's timers support. */
 const LONG = 3_600_000_000;
-/** Their keys are not among those of the history. */
+/** The checks use a key outside the history. */
 const KEY = 'guarantee';
-/** A logout of all sessions is one command. */
+/** Applications delete this many keys in one command, for example to log out all sessions. */
 const MANY_KEYS = 20_001;
-/** More connections than the port for monitoring keeps open. */
+/** More connections than the monitoring port keeps open. */
 const IDLE = 257;
-/** No machine has these addresses, so nobody answers. */
+/** Simulated addresses that no machine has, so that nothing answers. */
 const GONE = Array.from({ length: 8 }, (_, at) => `10.0.1.${at}`);
-/** By three members within two seconds; their pauses grow from 20 ms to a second. */
+/** The limit for three members in two seconds. Their back-off grows from 20 ms to a second. */
 const MAX_DIALS = 60;
-/** Of the whole state, bytes. */
+/** The members' `max-state`, in bytes. */
 export const STATE_LIMIT = 256 * 1024;
 export const PAGES = [
   '/healthz',
@@ -46,7 +46,7 @@ export const PAGES = [
   '*',
 ];
 
-/** Each throws an error that says what is missing. */
+/** The checks by name. Each throws an error that says what is wrong. */
 export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
   'the port for monitoring answers every path': atEach(async (member) => {
     for (const path of PAGES) await page(member, path);
@@ -188,7 +188,7 @@ async function page(member: string, path: string): Promise<void> {
   if (![200, 404, 503].includes(status)) throw new Error(`GET ${path}: ${status} ${text}`);
 }
 
-/** Throws an error if a command is refused. `apart`: time between two commands, ms. */
+/** Sends Redis commands `spacing` ms apart, and throws if one is refused. */
 export async function askRedis(
   member: string,
   commands: readonly (readonly string[])[],

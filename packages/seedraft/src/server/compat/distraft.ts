@@ -1,6 +1,6 @@
 /**
  * The environment variables of distraft: this member, the addresses of all members, and timeouts in
- * seconds. Members have names, and are numbered in the order of these.
+ * seconds. Members have names, and are numbered in alphabetical order.
  */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
@@ -24,6 +24,7 @@ export function distraftLaunch(environment: NodeJS.ProcessEnv): Launch {
     const names = listed.map((one) => one.name).join(', ');
     throw new UsageError(`DISTRAFT_CLUSTER has no ${name} (DISTRAFT_NAME): it lists ${names}.`);
   }
+
   const host = (variable: string) => environment[variable] ?? '127.0.0.1';
   const listen = `${host('DISTRAFT_HOST')}:${environment.DISTRAFT_UDP_PORT ?? 9000}`;
   const apiListen = `${host('DISTRAFT_CLIENT_HOST')}:${environment.DISTRAFT_TCP_PORT ?? 5000}`;
@@ -59,7 +60,7 @@ export function distraftLaunch(environment: NodeJS.ProcessEnv): Launch {
   };
 }
 
-/** `name=peer_host:peer_port:client_host:client_port,...`, in the order of the names. */
+/** Parses `name=peer_host:peer_port:client_host:client_port,...`, and sorts it by name. */
 function clusterOf(text: string | undefined): readonly Listed[] {
   const form = 'name=peer_host:peer_port:client_host:client_port,...';
   if (text === undefined || text === '') {

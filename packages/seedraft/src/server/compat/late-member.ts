@@ -1,6 +1,6 @@
 /**
- * Stands in for a member that does not exist yet, or is replaced by another one, so that a port can
- * answer before and after.
+ * A placeholder for a member that does not exist yet or is being replaced, so that its ports can answer
+ * in the meantime.
  */
 import type { Socket } from 'node:net';
 import type { GatewayHost } from 'seedraft/api';
@@ -13,7 +13,7 @@ export class LateMember implements GatewayHost {
   readonly #changeListeners = new Set<(role: MemberStatus['role']) => void>();
   #node: RunningNode | null = null;
 
-  /** `id`, `address`: shown until there is a member. */
+  /** `id` and `name` appear in the status until a member is attached. */
   constructor(id: number, name: string) {
     this.#unjoined = unjoinedStatus(id, name);
   }

@@ -1,9 +1,8 @@
 /**
- * Shared code of the four imitated command lines: a port for members, native clients and clients of
- * the protocol, the member behind it, and its end. Each command line only interprets its own
- * arguments. Members run without authentication, like those systems, after a clear warning.
- * SEEDRAFT_CLUSTER_SECRET enables it, SEEDRAFT_BACKUP schedules backups, and SEEDRAFT_API_ORIGIN
- * lists web pages with access.
+ * Runs a member for one of the four imitated command lines, each of which only translates its own
+ * arguments into a `Launch`. Like the original systems, members run without authentication, but they
+ * warn about it. SEEDRAFT_CLUSTER_SECRET enables authentication, SEEDRAFT_BACKUP schedules backups,
+ * and SEEDRAFT_API_ORIGIN lists the web pages that have access.
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -21,6 +20,7 @@ import {
   type NodeOptions,
   type RunningNode,
   type Start,
+  type StartCode,
   startNode,
 } from 'seedraft/node';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
@@ -35,7 +35,7 @@ import { LateMember } from './late-member.ts';
 
 export interface Launch {
   readonly protocol: ProtocolName;
-  /** Until the cluster assigns another one. */
+  /** The member's id, until the cluster assigns another one. */
   readonly id: number;
   readonly name: string;
   /** Address for members and native clients. */
@@ -45,12 +45,12 @@ export interface Launch {
   /** Addresses that are announced to others, if they differ from those listened on. */
   readonly advertised?: { readonly peer: string; readonly client: string };
   readonly directory: string;
-  /** Null: the member waits until it is told which cluster to join. */
+  /** How to start, or null to wait until the member is told which cluster to join. */
   readonly start: Start | null;
-  /** Explains how to tell it. */
-  readonly waits?: string;
+  /** The message to log while it waits. */
+  readonly waitingMessage?: string;
   /**
-   * Members that a member with a wiped disk asks for a new id; empty: it does not join again by
+   * The members through which it rejoins after losing its disk. If empty, it does not rejoin by
    * itself.
    */
   readonly others: readonly string[];
@@ -62,15 +62,22 @@ export interface Launch {
   readonly onStarted?: (launched: Launched) => Promise<void>;
 }
 
-/** A running command line, as its parts see it. */
+/** A running launch, as the hooks of a `Launch` see it. */
 export interface Launched {
   readonly member: LateMember;
-  readonly door: MemberGateway;
+  readonly gateway: MemberGateway;
   readonly secret: string | null;
-  begin(start: Start): Promise<string | null>;
+  /** Starts the member. Resolves with null once it runs. */
+  begin(start: Start): Promise<StartFailure | null>;
 }
 
-/** Short timeouts, since somebody who tries a quick start waits for the first leader. */
+export interface StartFailure {
+  readonly code: StartCode;
+  /** Begins with the code. */
+  readonly message: string;
+}
+
+/** Short timeouts, because a user who follows a quick start is waiting for the first leader. */
 const TIMEOUTS = { electionTimeoutMin: 500, electionTimeoutMax: 1000, heartbeatInterval: 100 };
 
 const SECRET_VARIABLE = 'SEEDRAFT_CLUSTER_SECRET';
@@ -83,13 +90,15 @@ export async function launch(plan: Launch): Promise<number> {
   if (secret !== null && secret.length < SHORTEST_SECRET) {
     throw new UsageError(`${SECRET_VARIABLE}: give at least ${SHORTEST_SECRET} characters.`);
   }
+
   const logger = createLogger(name, { 'log-level': plan.logLevel, 'log-format': 'text' });
   const address = formatAddress(listen);
   if (secret === null) {
     logger.warn(
-      `OPEN TO EVERYBODY: whoever reaches ${address} can vote, read, write and stop this member. Set ${SECRET_VARIABLE} on every member to close it.`,
+      `NO AUTHENTICATION: anyone who can reach ${address} can vote, read, write and stop this member. Set ${SECRET_VARIABLE} on every member to prevent that.`,
     );
   }
+
   const origins = settingsOfEnvironment(['api-origin']).settings['api-origin'];
   const openSchedule = await schedulesOfEnvironment(logger);
   const { signal, requested } = listenForStop();
@@ -100,16 +109,18 @@ export async function launch(plan: Launch): Promise<number> {
     name,
     ...(secret && { token: secret }),
   } as const;
+
   const member = new LateMember(plan.id, name);
   const askLeader = leaderAsker(
     () => member.status(),
     () => ({ token: secret ?? '' }),
   );
-  const door = new MemberGateway(member, { askLeader });
+  const gateway = new MemberGateway(member, { askLeader });
+
   const ports: (() => Promise<void>)[] = [];
   let schedule = null as BackupSchedule | null;
   let isClosing = false;
-  /** Resolves with the code with which the last member ended. */
+  /** Resolves `ended` with the code with which the last member stopped. */
   let end: (code: string) => void = () => {};
   const ended = new Promise<string>((resolve) => {
     end = resolve;
@@ -124,7 +135,7 @@ export async function launch(plan: Launch): Promise<number> {
     const api = await openApi({
       protocol,
       listen: apiListen,
-      door,
+      gateway,
       native: member.accept,
       origins,
       isClientAddress: isShared || plan.advertised !== undefined,
@@ -137,8 +148,7 @@ export async function launch(plan: Launch): Promise<number> {
     logger.info(`speaks ${api.protocol} at ${api.address}`);
   };
 
-  /** Null: it runs. Otherwise the reason why not. */
-  const begin = async (start: Start): Promise<string | null> => {
+  const begin: Launched['begin'] = async (start) => {
     const next = await openSchedule();
     const write = eventWriter(logger);
     const started = await startNode({
@@ -161,10 +171,12 @@ export async function launch(plan: Launch): Promise<number> {
         next?.heard(event);
       },
     });
+
     if (!started.ok) {
       await next?.stop();
-      return `${started.code}: ${started.sentence}`;
+      return { code: started.code, message: `${started.code}: ${started.sentence}` };
     }
+
     // Stops the schedule of the previous member.
     await schedule?.stop();
     schedule = next;
@@ -172,7 +184,7 @@ export async function launch(plan: Launch): Promise<number> {
     attach(started.node);
     return null;
   };
-  const launched: Launched = { member, door, secret, begin };
+  const launched: Launched = { member, gateway, secret, begin };
 
   const attach = (node: RunningNode): void => {
     member.attach(node);
@@ -190,33 +202,35 @@ export async function launch(plan: Launch): Promise<number> {
   };
 
   /**
-   * Serves the first start and all later ones: the member in the directory is started, even if it
-   * has another id than at first.
+   * Starts the member in the directory, even if its id has changed since the first start, or else a new
+   * one. Returns an error message, or null if it runs.
    */
-  const beginOrGoOn = async (start: Start): Promise<string | null> => {
-    const why = await begin({ how: 'existing' });
-    if (why?.startsWith('DIRECTORY_EMPTY') === true) return await begin(start);
-    if (why?.startsWith('JOIN_UNFINISHED') === true && others.length > 0) {
-      return await begin(joining);
+  const resumeOrBegin = async (start: Start): Promise<string | null> => {
+    const failure = await begin({ how: 'existing' });
+    if (failure?.code === 'DIRECTORY_EMPTY') return (await begin(start))?.message ?? null;
+    if (failure?.code === 'JOIN_UNFINISHED' && others.length > 0) {
+      return (await begin(joining))?.message ?? null;
     }
-    if (why !== null || start.how !== 'bootstrap') return why;
-    if (member.status().clusterId === start.clusterId) return null;
-    return `The data in ${directory} is of another set of members: give every member the same list that the cluster began with.`;
+    if (failure !== null) return failure.message;
+
+    if (start.how !== 'bootstrap' || member.status().clusterId === start.clusterId) return null;
+    return `The data in ${directory} belongs to another set of members: give every member the same list that the cluster began with.`;
   };
 
   /**
-   * The data directory is lost, and with it all promises of this member. It must never act as that
-   * member again, so it joins with a new id, and the old one is removed when it has a vote.
+   * Rejoins after the data directory was lost, and with it the member's votes and log. It must never act
+   * as that member again, so it joins with a new id, and removes the old one once it is a voter.
    */
   const rejoin = async (): Promise<void> => {
-    logger.warn('the data of this member was lost: it joins anew, as another member');
+    logger.warn('the data of this member was lost: it joins again as a new member');
     rmSync(directory, { recursive: true, force: true });
-    const why = await begin(joining);
-    if (why !== null) {
-      if (!signal.aborted) logger.error(why);
+    const failure = await begin(joining);
+    if (failure !== null) {
+      if (!signal.aborted) logger.error(failure.message);
       end('JOIN_FAILED');
       return;
     }
+
     while (!isClosing) {
       const { id, configuration } = member.status();
       const { members } = configuration;
@@ -225,7 +239,7 @@ export async function launch(plan: Launch): Promise<number> {
       if (isVoter && old === undefined) return;
       if (isVoter && old !== undefined) {
         const changes = [{ type: 'remove', id: old.id }] as const;
-        await door.ask({ type: 'ChangeMembership', mode: 'single', changes });
+        await gateway.ask({ type: 'ChangeMembership', mode: 'single', changes });
       }
       await sleep(REJOIN_LOOK_MS);
     }
@@ -236,10 +250,13 @@ export async function launch(plan: Launch): Promise<number> {
       throw new UsageError(`${(error as Error).message}. Is it running already?`);
     });
     if (plan.start !== null) {
-      const why = await beginOrGoOn(plan.start);
+      const why = await resumeOrBegin(plan.start);
       if (signal.aborted) return EXIT.interrupted;
       if (why !== null) throw new UsageError(why);
-    } else logger.info(plan.waits ?? `member ${plan.id} waits for an order to join a cluster`);
+    } else
+      logger.info(
+        plan.waitingMessage ?? `member ${plan.id} waits to be told which cluster to join`,
+      );
     const why = await Promise.race([ended, requested]);
     return why === 'interrupted' || why === 'STOPPED' ? EXIT.pass : EXIT.internal;
   } finally {

@@ -1,25 +1,25 @@
 /**
  * Converts raftify's configuration to options of `createNode`, with raftify's defaults where they
- * differ. Returns a sentence for each key that has no meaning here. docs/client-protocols.md has
+ * differ. Returns a message for each key that has no meaning here. docs/client-protocols.md has
  * the table.
  */
 import type { CreateNodeOptions } from '../create-node.ts';
 
 /** raftify's keys in camel case; sizes in bytes. */
 export interface RaftifyConfig {
-  /** ms; default 100. All ticks are multiples of it. */
+  /** The length of a tick in ms. Default 100. */
   readonly tickInterval?: number;
   /** Election timeout in ticks; the real one is between this and twice as long. Default 20. */
   readonly electionTick?: number;
   /** Heartbeat interval in ticks. Default 2. */
   readonly heartbeatTick?: number;
-  /** 0: one entry per message. */
+  /** Maximum size of a message. With 0, each message has one entry. */
   readonly maxSizePerMsg?: number;
   /** Default 256. */
   readonly maxInflightMsgs?: number;
   readonly checkQuorum?: boolean;
   readonly preVote?: boolean;
-  /** `lease`: reads with this mode are served without asking other members. */
+  /** With `lease`, reads in that mode are served without asking other members. */
   readonly readOnlyOption?: 'safe' | 'lease';
   readonly maxUncommittedSize?: number;
   readonly maxCommittedSizePerReady?: number;
@@ -34,7 +34,7 @@ export interface RaftifyConfig {
   /** PEM, for members and clients. */
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca: string };
   readonly bootstrapFromSnapshot?: string;
-  /** ms; 2000 in raftify. */
+  /** In ms. raftify's default is 2000. */
   readonly confChangeTimeout?: number;
 }
 
@@ -48,16 +48,16 @@ export interface RaftifyOptions {
 }
 
 const ELSEWHERE = {
-  maxCommittedSizePerReady: 'entries are applied as they are committed; no batch of them is made',
-  priority: "it is the configuration's: give it with `members.update`",
+  maxCommittedSizePerReady: 'entries are applied as they are committed; they are not batched',
+  priority: "it is part of the cluster's configuration: set it with `members.update`",
   snapshotInterval:
     'snapshots follow the entries and bytes since the last (`snapshot`), or are taken by `snapshot()`; idle time needs none',
   bootstrapFromSnapshot:
     '`npx seedraft restore` creates the data directories of a new cluster from a backup',
-  confChangeTimeout: 'whoever asks for a change says how long it waits: `{ timeout }`',
+  confChangeTimeout: 'each membership change takes its own timeout: `{ timeout }`',
 } as const satisfies Partial<Record<keyof RaftifyConfig, string>>;
 
-/** `own`: id of this member, which is left out of `peers`. */
+/** Converts raftify's configuration. `own` is this member's id, which is left out of `peers`. */
 export function raftifyConfig(keys: RaftifyConfig, own = 1): RaftifyOptions {
   const { clusterId, tls, initialPeers } = keys;
   const unused = Object.entries(ELSEWHERE)
@@ -67,6 +67,7 @@ export function raftifyConfig(keys: RaftifyConfig, own = 1): RaftifyOptions {
   for (const { id } of learners) {
     unused.push(`initialPeers: ${id} is a learner: it joins, by a ticket or with \`--learner\`.`);
   }
+
   const voters = initialPeers?.filter(({ id, role }) => id !== own && role !== 'learner');
   return {
     options: {

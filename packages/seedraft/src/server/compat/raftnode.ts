@@ -24,6 +24,7 @@ export function raftnodeLaunch(flags: RaftnodeFlags, environment: NodeJS.Process
     .map((one) => one.trim())
     .filter((one) => one !== '')
     .map((one) => formatAddress(addressOf('--peers', one)));
+
   const all = [...new Set([own, ...peers])].sort();
   const id = all.indexOf(own) + 1;
   const members = all.map((address, at) => ({
@@ -52,8 +53,8 @@ export function raftnodeLaunch(flags: RaftnodeFlags, environment: NodeJS.Process
 }
 
 /**
- * State in memory with a log on disk, whichever store is chosen: without a durable log, a member
- * could break its promises after a restart.
+ * The data directory. Whichever store is chosen, the state is in memory and the log on disk: without a
+ * durable log, a member could forget its vote and acknowledged entries in a restart.
  */
 function directoryOf({ store, database, volume }: RaftnodeFlags, own: string): string {
   const place = own.replaceAll(/[^\w.-]/g, '-');

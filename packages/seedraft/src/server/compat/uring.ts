@@ -32,6 +32,7 @@ export function uringLaunch(flags: UringFlags): Launch {
   if (answers !== 'head' && answers !== 'doc') {
     throw new UsageError(`--answers ${answers}: head or doc.`);
   }
+
   const directory = `raft-rocks-${id}`;
   const hasData = existsSync(directory) && readdirSync(directory).length > 0;
   if (flags.bootstrap && hasData) {
@@ -39,6 +40,7 @@ export function uringLaunch(flags: UringFlags): Launch {
       `-b begins a cluster, and ./${directory} holds a member's data already: start it without -b, or remove the directory to lose it all.`,
     );
   }
+
   const address = formatAddress(listen);
   const peers = (flags.peers ?? []).map((one) => formatAddress(addressOf('--peers', one)));
   // The cluster assigns ids itself, and never reuses one, so uring's number becomes the name.
@@ -62,17 +64,17 @@ export function uringLaunch(flags: UringFlags): Launch {
       const hint = flags.bootstrap || hasData ? null : howToJoin(id, peers);
       return membershipOf(launched, { name: `n${id}`, listen, peers, hint });
     },
-    waits: howToJoin(id, peers),
+    waitingMessage: howToJoin(id, peers),
     ...(flags.bootstrap &&
       size > 0 && {
-        onStarted: async ({ door }) => {
-          await door.ask({ type: 'Command', command: ringSize('$uring', 'mring', size) });
+        onStarted: async ({ gateway }) => {
+          await gateway.ask({ type: 'Command', command: ringSize('$uring', 'mring', size) });
         },
       }),
   };
 }
 
-/** Time limit for becoming a voter, ms: below the timeout of HTTP clients. */
+/** Timeout for becoming a voter. It is below the usual timeout of HTTP clients. */
 const WITHIN_MS = 9000;
 const LOOK_MS = 50;
 
@@ -80,7 +82,7 @@ interface Self {
   readonly name: string;
   readonly listen: Address;
   readonly peers: readonly string[];
-  /** Explains how to tell this member which cluster to join; null: it was started with one. */
+  /** Instructions for making this member join a cluster, or null if it was started with one. */
   readonly hint: string | null;
 }
 
@@ -98,7 +100,7 @@ function ofAnother(number: number, address: string): string {
 }
 
 function membershipOf(
-  { member, door, secret, begin }: Launched,
+  { member, gateway, secret, begin }: Launched,
   { name: ownName, listen, peers, hint }: Self,
 ): Membership {
   let queue: Promise<unknown> = Promise.resolve();
@@ -107,12 +109,12 @@ function membershipOf(
   const join = async (endpoints: readonly string[]): Promise<Reason | null> => {
     const token = secret === null ? {} : { token: secret };
     const request = { how: 'join', endpoints, name: ownName, within: WITHIN_MS } as const;
-    const why = await begin({ ...request, ...token });
-    return why === null ? null : reason('JOIN_FAILED', why);
+    const failure = await begin({ ...request, ...token });
+    return failure === null ? null : reason('JOIN_FAILED', failure.message);
   };
 
   const named = (name: string) =>
-    door.status().configuration.members.filter((one) => one.name === name);
+    gateway.status().configuration.members.filter((one) => one.name === name);
 
   const add = async (number: number): Promise<Reason | null> => {
     const name = `n${number}`;
@@ -124,11 +126,13 @@ function membershipOf(
       const asked = peers.join(', ') || 'nobody: there is no -p';
       return reason('UNKNOWN_MEMBER', `No peer says that it is ${number} (asked: ${asked}).`);
     }
+
     const until = performance.now() + WITHIN_MS;
     const told = await tell(number, found.address);
     if (told !== null) return told;
-    // The member was in the cluster before, and its disk was wiped: the old ids are removed when it
-    // has a vote again.
+
+    // If the member was in the cluster before its disk was wiped, its old ids are removed once it is a
+    // voter again.
     const old = before.map(({ id }) => id);
     while (performance.now() < until) {
       const now = named(name);
@@ -137,14 +141,14 @@ function membershipOf(
       if (isVoter && left === undefined) return null;
       if (isVoter && left !== undefined) {
         const changes = [{ type: 'remove', id: left.id }] as const;
-        await door.ask({ type: 'ChangeMembership', mode: 'single', changes });
+        await gateway.ask({ type: 'ChangeMembership', mode: 'single', changes });
       }
       await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
     }
     return reason('LAGGING', refusalMessage('LAGGING'));
   };
 
-  /** Finds the member with this number. `isJoined`: it has a log, so it is in a cluster. */
+  /** Finds the peer with this number. It `isJoined` if it has a log, and so is in a cluster. */
   const find = async (number: number) => {
     const others = peers.filter((address) => address !== formatAddress(listen));
     const found = await Promise.all(
@@ -158,7 +162,7 @@ function membershipOf(
   };
 
   const tell = async (number: number, address: string): Promise<Reason | null> => {
-    const known = door.status().configuration.members.map((one) => one.clientAddress);
+    const known = gateway.status().configuration.members.map((one) => one.clientAddress);
     const endpoints = known.filter((one) => one !== address);
     const told = await ask(address, 'POST', `/node/${number}/join`, { endpoints });
     if (told === true) return null;
@@ -166,7 +170,7 @@ function membershipOf(
     return reason('JOIN_FAILED', `Member ${number} at ${address} did not join: ${answered}.`);
   };
 
-  /** Null: no answer, or invalid JSON. */
+  /** Sends an HTTP request to a peer. Returns null if there is no answer or it is not JSON. */
   const ask = async (address: string, method: string, path: string, body?: unknown) => {
     try {
       const response = await fetch(`http://${address}${path}`, {

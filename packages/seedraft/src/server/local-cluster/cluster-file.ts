@@ -44,7 +44,7 @@ export function writeClusterFile(file: ClusterFile, folder = process.cwd()): str
   return target;
 }
 
-/** Null if there is no valid file. */
+/** Reads the file. Returns null if it is missing or invalid. */
 export function readClusterFile(folder = process.cwd()): ClusterFile | null {
   try {
     const text = readFileSync(path.join(folder, CLUSTER_FILE), 'utf8');

@@ -1,7 +1,7 @@
 /**
- * Facts about a local cluster with saved data that its next start needs: its name, which is in
- * every data directory, and its ports. The members' log contains these ports, so with new ones the
- * members would not find each other.
+ * What a local cluster with saved data needs for its next start: its name, which is in every data
+ * directory, and its ports. The members' logs contain these ports, so with new ones the members would
+ * not find each other.
  */
 import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -10,13 +10,13 @@ import { replaceFile } from '../../support/replace-file.ts';
 export interface KeptCluster {
   readonly version: 1;
   readonly cluster: string;
-  /** Three per member: members, clients, HTTP. */
+  /** Three ports per member: peer, client and HTTP. */
   readonly ports: readonly number[];
 }
 
 const KEPT_FILE = 'cluster.json';
 
-/** Null: there is no cluster in this folder. Throws if the file is not valid. */
+/** Returns null if there is no cluster in this folder. Throws if the file is not valid. */
 export function readKeptCluster(folder: string): KeptCluster | null {
   const file = path.join(folder, KEPT_FILE);
   let text: string;
@@ -26,6 +26,7 @@ export function readKeptCluster(folder: string): KeptCluster | null {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw error;
   }
+
   const { version, cluster, ports } = JSON.parse(text) as Partial<KeptCluster>;
   const isOne = version === 1 && typeof cluster === 'string' && Array.isArray(ports);
   if (!isOne || ports.length === 0 || ports.length % 3 !== 0) {

@@ -17,11 +17,11 @@ export interface LocalClusterOptions {
   readonly cluster: string;
   readonly folder: string;
   readonly size: number;
-  /** Three per member: members, clients, HTTP. Default: free ones. */
+  /** Three ports per member: peer, client and HTTP. By default, free ones. */
   readonly ports?: readonly number[];
   /**
-   * Other protocols: the first member's port for each, followed by those of the others; port 0:
-   * free ones.
+   * Other protocols, each with the first member's port. The other members use the following ports. Port
+   * 0 chooses free ones.
    */
   readonly apis?: readonly ApiSetting[];
   /** Additional flags of `serve`, besides identity and addresses. */
@@ -44,7 +44,7 @@ export interface LocalMember {
   readonly apis: Readonly<Record<string, string>>;
   /** Flags of its first start, which later ones accept but do not need. */
   readonly birth: readonly string[];
-  /** Its address for other members, if a proxy stands between them. */
+  /** The peer address that it announces, which differs from `peer` behind a proxy. */
   readonly advertised: string;
 }
 
@@ -58,8 +58,8 @@ export class LocalCluster {
   }
 
   /**
-   * Plans the cluster without starting it. `advertise` returns the address to announce for a real
-   * one.
+   * Plans the cluster without starting it. `advertise` maps a member's real peer address to the one that
+   * it announces.
    */
   static async plan(
     options: LocalClusterOptions,
@@ -72,6 +72,7 @@ export class LocalCluster {
     const advertised = await Promise.all(
       addresses.map(({ peer }, at) => advertise(places[at]!, peer)),
     );
+
     const listed = places
       .map((place, at) => `${place}=${advertised[at]}/${addresses[at]!.client}`)
       .join(',');
@@ -90,8 +91,8 @@ export class LocalCluster {
   }
 
   /**
-   * Plans one more member, which joins at its start and gets its id from the cluster. `flags`:
-   * additional flags of its first start.
+   * Plans one more member, which joins when it starts and gets its id from the cluster. `flags` are added
+   * to its first start.
    */
   async plus(
     endpoints: readonly string[],
@@ -162,7 +163,7 @@ export class LocalCluster {
     return [...this.#processes.values()].filter(({ isRunning }) => isRunning).length;
   }
 
-  /** Deletes the data directory. Only while the process is not running. */
+  /** Deletes the data directory. The process must not be running. */
   wipe(member: LocalMember): void {
     rmSync(member.data, { recursive: true, force: true });
   }

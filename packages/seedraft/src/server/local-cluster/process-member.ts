@@ -1,7 +1,6 @@
 /**
  * A member as a child process that runs `seedraft serve`. It is controlled by signals, and observed
- * through its output and one message when it is ready. Every end of the process is reported,
- * whatever the cause.
+ * through its output and one message when it is ready. Every exit is reported, whatever the cause.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -35,12 +34,12 @@ export interface ProcessMemberOptions {
   readonly onExit: (exit: Exit) => void;
 }
 
-/** The same flag as in deploy/: most data of a member lives either long or very briefly. */
+/** A small young generation, as in deploy/: a member's data lives either long or very briefly. */
 const SMALL_NURSERY = '--max-semi-space-size=4';
 
 export class ProcessMember {
   readonly #child: ChildProcess;
-  /** Resolves when the member is ready; rejects with its last lines if it ends before. */
+  /** Resolves when the member is ready. Rejects with its last lines of output if it exits first. */
   readonly ready: Promise<ReadyMessage>;
   /** Resolves when the process has ended. */
   readonly exited: Promise<Exit>;
@@ -60,6 +59,7 @@ export class ProcessMember {
         onLine(line);
       });
     }
+
     this.exited = new Promise((resolve) => {
       this.#child.once('error', () => resolve({ code: null, signal: null }));
       this.#child.once('close', (code, signal) => resolve({ code, signal }));
@@ -85,7 +85,7 @@ export class ProcessMember {
     if (this.isRunning) this.#child.kill(name);
   }
 
-  /** Sends SIGTERM, and SIGKILL if the process still runs after `patience` ms. */
+  /** Sends SIGTERM, and SIGKILL if the process still runs after `timeout` ms. */
   async stop(patience: number): Promise<Exit> {
     this.signal('SIGCONT');
     this.signal('SIGTERM');
@@ -99,7 +99,7 @@ export class ProcessMember {
 
   #sentence({ code, signal }: Exit): string {
     const how = signal === null ? `with exit code ${code}` : `by ${signal}`;
-    return [`A member ended ${how} before it took part. Its last lines:`, ...this.#lastLines].join(
+    return [`A member ended ${how} before it was ready. Its last lines:`, ...this.#lastLines].join(
       '\n  ',
     );
   }

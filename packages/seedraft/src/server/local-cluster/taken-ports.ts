@@ -7,7 +7,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
 import path from 'node:path';
 
-/** Why the port cannot be used; null: it can. */
+/** Returns why the port cannot be used, or null if it is free. */
 export function probePort(host: string, port: number): Promise<string | null> {
   return new Promise((resolve) => {
     const server = createServer();
@@ -18,7 +18,7 @@ export function probePort(host: string, port: number): Promise<string | null> {
 
 function reasonOf({ code, message }: NodeJS.ErrnoException, port: number): string {
   if (code === 'EADDRINUSE') return `is taken${holderOf(port)}`;
-  if (code === 'EACCES') return 'is not for this user to listen on (below 1024 only root may)';
+  if (code === 'EACCES') return 'is not permitted for this user (ports below 1024 need root)';
   return `cannot be listened on: ${message}`;
 }
 

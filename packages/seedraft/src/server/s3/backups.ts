@@ -1,8 +1,10 @@
 /**
- * Backups in an object store. After writing, each object is read back and verified completely
- * before it counts. Only backups of this cluster are deleted: they are in the cluster's folder,
- * have a valid name, and were made by members of this cluster, or by members that share a backup
- * with them. The name alone proves nothing, since two clusters may have the same one.
+ * Backups in an object store. Each object is read back and verified completely before it counts,
+ * because stores differ in the checksums of multipart uploads.
+ *
+ * Only backups of this cluster are deleted: they are in the cluster's folder, have a valid name, and
+ * were made by members of this cluster, or by members that share a backup with them. The cluster's
+ * name alone proves nothing, since two clusters may have the same one.
  */
 import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
@@ -22,11 +24,11 @@ export interface StoredBackup extends ListedObject {
 export interface Retention {
   readonly clusterId: string;
   readonly lineage: readonly string[];
-  /** At least 1. */
+  /** How many to keep, at least 1. A limit by age would delete everything once uploads stop working. */
   readonly keep: number;
 }
 
-/** Digits of each data directory's id that are stored; all of them would be too long. */
+/** Only this many digits of each incarnation are stored, since metadata is limited in size. */
 const LINEAGE_DIGITS = 16;
 const LINEAGE_MEMBERS = 40;
 
@@ -40,10 +42,7 @@ export function lineageOf(configuration: Configuration, own = ''): readonly stri
 export class S3Backups {
   readonly bucket: Bucket;
   readonly #prefix: string;
-  /**
-   * Tags of the objects that were read back completely, by key, so that none is read again for
-   * every later backup.
-   */
+  /** The ETags of verified objects by key, so that they are not read again after every backup. */
   readonly #whole = new Map<string, string>();
 
   constructor(bucket: Bucket, prefix: string) {
@@ -65,7 +64,7 @@ export class S3Backups {
     for await (const object of this.bucket.list(within, signal)) {
       const name = readName(object.key);
       if (name === null) continue;
-      // Deeper folders belong to others.
+      // Objects in deeper folders belong to other prefixes.
       const isOf = (id: string): boolean =>
         object.key === within + nameOf(name) && id === name.clusterId;
       if (clusterId === undefined || isOf(clusterId)) found.push({ ...object, name });
@@ -80,9 +79,9 @@ export class S3Backups {
   }
 
   /**
-   * Writes a backup and reads it back. `key`: null for the cluster's folder, with a name from time
-   * and entry. A damaged object is deleted. One that cannot be read back stays, and is checked when
-   * somebody looks for the newest backup.
+   * Writes a backup and reads it back. If `key` is null, it goes to the cluster's folder, named by time
+   * and log index. A damaged object is deleted. One that cannot be read back stays, and is verified at
+   * the next search for the newest backup.
    */
   async write(
     about: BackupAbout,
@@ -102,13 +101,14 @@ export class S3Backups {
       'seedraft-members': lineage.join(','),
     };
     const bytes = await this.bucket.write(key, metadata, encodeBackup(about, chunks), signal);
+
     try {
       const checked = await this.check(key, signal);
       if (checked.bytes !== bytes || !isDeepStrictEqual(checked.about, about)) {
         throw new S3Failure('BACKUP_DAMAGED', `${this.url(key)} is not what was written`);
       }
     } catch (error) {
-      // The error about the damage counts, even if these credentials may not delete.
+      // The damage is the error to report, even if these credentials may not delete.
       if (isFlaw(error)) await this.bucket.remove(key, signal).catch(() => {});
       throw error;
     }
@@ -143,25 +143,25 @@ export class S3Backups {
   }
 
   /**
-   * Deletes all backups of this cluster but the `keep` newest complete ones. `whole` has just been
-   * read back, and is one of them, whatever its time says. Objects that are not known to be
-   * complete are read before anything is deleted because of them, and nothing is deleted while
-   * fewer than `keep` are complete. `strangers`: backups in the folder that belong to another
-   * cluster with the same name; they stay.
+   * Deletes all backups of this cluster except the `keep` newest complete ones. `latest` has just been
+   * verified, and is kept whatever its time says. The others are verified before anything is deleted in
+   * their favour, and nothing is deleted while fewer than `keep` are complete. Backups of another cluster
+   * with the same name stay, and are returned as `foreign`.
    */
   async retain(
     { clusterId, lineage, keep }: Retention,
-    whole: string,
+    latest: string,
     signal?: AbortSignal,
   ): Promise<{
     readonly deleted: readonly string[];
     readonly damaged: readonly string[];
-    readonly strangers: readonly string[];
+    readonly foreign: readonly string[];
   }> {
     const all = await this.list(clusterId, signal);
-    if (all.length <= keep) return { deleted: [], damaged: [], strangers: [] };
-    const { own, strangers } = await this.#parted(all, lineage, signal);
-    const kept = new Set([whole]);
+    if (all.length <= keep) return { deleted: [], damaged: [], foreign: [] };
+
+    const { own, foreign } = await this.#parted(all, lineage, signal);
+    const kept = new Set([latest]);
     const damaged: string[] = [];
     for (const backup of own) {
       if (kept.size === keep || own.length <= keep) break;
@@ -169,38 +169,39 @@ export class S3Backups {
       else if (await this.#isWhole(backup, signal)) kept.add(backup.key);
       else damaged.push(backup.key);
     }
+
     for (const key of this.#whole.keys()) if (!kept.has(key)) this.#whole.delete(key);
-    if (kept.size < keep) return { deleted: [], damaged, strangers };
+    if (kept.size < keep) return { deleted: [], damaged, foreign };
     const deleted = own.map(({ key }) => key).filter((key) => !kept.has(key));
     for (const key of deleted) await this.bucket.remove(key, signal);
-    return { deleted, damaged, strangers };
+    return { deleted, damaged, foreign };
   }
 
-  /** Backups of this cluster, newest first, and the others. */
+  /** Separates the backups of this cluster, newest first, from foreign ones. */
   async #parted(
     all: readonly StoredBackup[],
     lineage: readonly string[],
     signal: AbortSignal | undefined,
-  ): Promise<{ readonly own: readonly StoredBackup[]; readonly strangers: readonly string[] }> {
-    // Sorted by entry, since clocks may be wrong.
+  ): Promise<{ readonly own: readonly StoredBackup[]; readonly foreign: readonly string[] }> {
+    // Sorted by log index, since clocks may be wrong.
     const sorted = all.toSorted(
       (a, b) => b.name.index - a.name.index || b.name.takenAt - a.name.takenAt,
     );
     const known = new Set(lineage);
     const own: StoredBackup[] = [];
-    const strangers: string[] = [];
+    const foreign: string[] = [];
     for (const backup of sorted) {
       const members = await this.madeBy(backup.key, signal);
       if (members.some((one) => known.has(one))) {
         own.push(backup);
         // Members change over time, so the members of each backup identify older ones.
         for (const one of members) known.add(one);
-      } else strangers.push(backup.key);
+      } else foreign.push(backup.key);
     }
-    return { own, strangers };
+    return { own, foreign };
   }
 
-  /** Throws if the object cannot be read. */
+  /** Whether the object is a complete backup. Throws if it cannot be read. */
   async #isWhole({ key, tag }: StoredBackup, signal: AbortSignal | undefined): Promise<boolean> {
     if (tag !== '' && this.#whole.get(key) === tag) return true;
     try {
@@ -214,7 +215,7 @@ export class S3Backups {
   }
 }
 
-/** The object was read, and is not a complete backup, so reading it again would not help. */
+/** Whether the error says that the object is not a valid backup, so that a retry would not help. */
 export function isFlaw(error: unknown): error is S3Failure {
   return (
     error instanceof S3Failure &&

@@ -32,7 +32,7 @@ const MAX_EMPTY_PAGES = 50;
 
 export class Bucket {
   readonly name: string;
-  /** The endpoint, for people. */
+  /** The endpoint, as messages name it. */
   readonly where: string;
   readonly #sdk: Sdk;
   readonly #client: S3Client;
@@ -52,8 +52,8 @@ export class Bucket {
   }
 
   /**
-   * `endpoint`: '' for the one in the AWS settings. Throws UsageError if it is invalid, or the SDK
-   * is not installed. Sends no request.
+   * Creates a client without sending a request. An empty `endpoint` means the one in the AWS settings.
+   * Throws UsageError if the endpoint is invalid or the SDK is not installed.
    */
   static async open(name: string, endpoint: string, encryption: Encryption = {}): Promise<Bucket> {
     const sdk = await loadSdk();
@@ -79,6 +79,7 @@ export class Bucket {
         const modified = LastModified?.getTime() ?? 0;
         yield { key: Key, bytes: Size ?? 0, modified, tag: ETag ?? '' };
       }
+
       token = NextContinuationToken ?? '';
       if (IsTruncated === false || token === '') return;
       emptyPages = Contents?.length ? 0 : emptyPages + 1;
@@ -90,7 +91,7 @@ export class Bucket {
     }
   }
 
-  /** Metadata of the object; null: it does not exist. */
+  /** The object's metadata, or null if it does not exist. */
   async about(key: string, signal?: AbortSignal): Promise<Readonly<Record<string, string>> | null> {
     const command = new this.#sdk.HeadObjectCommand({ Bucket: this.name, Key: key });
     try {
@@ -123,8 +124,8 @@ export class Bucket {
   }
 
   /**
-   * Resolves with the number of bytes. Errors of `bytes` are passed on, and then no object is
-   * created.
+   * Uploads an object, and resolves with its size. If `bytes` throws, the error is passed on and no
+   * object is created.
    */
   async write(
     key: string,
@@ -168,6 +169,7 @@ export class Bucket {
     });
     const { UploadId } = await this.#tried(key, () => this.#client.send(begin, options));
     const upload = { ...object, UploadId };
+
     try {
       const done: CompletedPart[] = [];
       let size = 0;
@@ -189,6 +191,7 @@ export class Bucket {
         done.push({ PartNumber, ETag: (await sending).ETag });
         part = next.done ? undefined : next.value;
       }
+
       const end = { ...upload, MultipartUpload: { Parts: done } };
       await this.#tried(key, () =>
         this.#client.send(new sdk.CompleteMultipartUploadCommand(end), options),
@@ -215,8 +218,8 @@ const abortedBy = (signal: AbortSignal | undefined) =>
   signal === undefined ? {} : { abortSignal: signal };
 
 /**
- * With a checksum in a header, which buckets with Object Lock require. Every store supports MD5,
- * but Node in FIPS mode does not.
+ * A request body with its checksum in a header, which buckets with Object Lock require. Every store
+ * supports MD5, but Node in FIPS mode does not.
  */
 function body(bytes: Uint8Array) {
   if (getFips() === 1) return { Body: bytes, ChecksumAlgorithm: 'CRC32' as const };

@@ -8,7 +8,7 @@ export type Encryption = Pick<PutObjectCommandInput, 'ServerSideEncryption' | 'S
 
 export const ENCRYPTION_FORM = 'AES256, aws:kms, or aws:kms=KEY with the id of a key';
 
-/** '': no headers, so the bucket's default applies. Null: not valid. */
+/** Returns null for invalid text. Empty text gives no headers, so the bucket's default applies. */
 export function parseEncryption(text: string): Encryption | null {
   if (text === '') return {};
   if (text === 'AES256') return { ServerSideEncryption: text };

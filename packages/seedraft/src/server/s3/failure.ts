@@ -1,6 +1,4 @@
-/**
- * Describes failures of an object store in one sentence, with a remedy. Never contains credentials.
- */
+/** Describes a failure of an object store, with a remedy. Messages never contain credentials. */
 import { NO_SDK } from './sdk.ts';
 
 export type S3FailureCode =
@@ -40,7 +38,7 @@ interface SdkError {
   readonly $metadata?: { readonly httpStatusCode?: number };
 }
 
-/** `what`: the object or bucket; `where`: the endpoint. */
+/** Converts an error of the SDK. `what` is the object or bucket, and `where` the endpoint. */
 export function s3Failure(thrown: unknown, what: string, where: string): S3Failure {
   if (thrown instanceof S3Failure) return thrown;
   const error = thrown as SdkError;
@@ -48,6 +46,7 @@ export function s3Failure(thrown: unknown, what: string, where: string): S3Failu
   const names = [error.name, error.code, error.Code, status].map(String);
   const is = (pattern: RegExp): boolean => names.some((name) => pattern.test(name));
   const said = `${error.name ?? 'Error'}: ${error.message ?? String(thrown)}`;
+
   if (is(/^AbortError$/)) return new S3Failure('ABORTED', 'it was interrupted');
   if (is(/^ERR_MODULE_NOT_FOUND$/)) return new S3Failure('S3_MISCONFIGURED', NO_SDK);
   if (is(/^CredentialsProviderError$/)) {
@@ -64,7 +63,7 @@ export function s3Failure(thrown: unknown, what: string, where: string): S3Failu
     return new S3Failure('S3_NO_OBJECT', `there is no ${what} at ${where}`);
   }
   if (is(DENIED)) {
-    const sentence = `${where} does not let these credentials at ${what} (${said}): they need to list, get, put and delete there`;
+    const sentence = `${where} denies these credentials access to ${what} (${said}): they need to list, get, put and delete there`;
     return new S3Failure('S3_DENIED', sentence);
   }
   if (is(UNREACHABLE)) {

@@ -14,7 +14,7 @@ export interface S3Location {
   readonly isObject: boolean;
 }
 
-/** Parts of a name that was created here, and not by a person. */
+/** The parts of a generated backup name. */
 export interface BackupName {
   readonly clusterId: string;
   /** ms since 1970, by the clock of the member that made it. */
@@ -24,7 +24,7 @@ export interface BackupName {
 
 export const isS3 = (text: string): boolean => /^s3:/i.test(text);
 
-/** Throws UsageError. */
+/** Parses an S3 URL, or throws UsageError. */
 export function parseLocation(text: string): S3Location {
   const location = readLocation(text);
   if (typeof location !== 'string') return location;
@@ -32,13 +32,14 @@ export function parseLocation(text: string): S3Location {
   throw new UsageError(`${text.replace(/\/\/.*@/, '//...@')}: ${location}`);
 }
 
-/** Returns a string that describes the error. */
+/** Parses an S3 URL, or returns an error message. */
 export function readLocation(text: string): S3Location | string {
   if (/^s3:\/\/[^/]*[@:]/i.test(text)) {
-    return 'credentials and ports do not belong into it: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and give --s3-endpoint.';
+    return 'credentials and ports do not belong in the URL: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and give --s3-endpoint.';
   }
   const match = /^s3:\/\/([a-z0-9][a-z0-9._-]{1,61}[a-z0-9])(?:\/(.*))?$/i.exec(text);
   if (match === null) return 'write s3://BUCKET/PREFIX/, such as s3://backups/seedraft/.';
+
   const [, bucket, rest = ''] = match;
   const words = rest.split('/').filter((word, at, all) => word !== '' || at < all.length - 1);
   if (words.some((word) => word === '' || word === '.' || word === '..')) {
@@ -53,7 +54,7 @@ export function urlOf(bucket: string, key: string): string {
   return `s3://${bucket}/${key}`;
 }
 
-/** The common beginning of the keys of all backups of a cluster. */
+/** The key prefix of a cluster's backups. */
 export function folderOf(prefix: string, clusterId: string): string {
   return `${prefix}${encodeURIComponent(clusterId)}/`;
 }
@@ -66,7 +67,7 @@ export function nameOf({ takenAt, index }: Omit<BackupName, 'clusterId'>): strin
 const NAME =
   /(?:^|\/)([^/]+)\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z-entry-(\d{1,15})\.backup$/;
 
-/** Null: not a name that was created here. */
+/** Parses a generated backup name. Returns null for any other key. */
 export function readName(key: string): BackupName | null {
   const match = NAME.exec(key);
   if (match === null) return null;

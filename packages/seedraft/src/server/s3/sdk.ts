@@ -10,7 +10,7 @@ export type Sdk = typeof import('@aws-sdk/client-s3');
 export const NO_SDK =
   'backups in S3 need a package that is not installed: npm install @aws-sdk/client-s3';
 
-/** Throws UsageError if it is not installed. */
+/** Imports the SDK. Throws UsageError if it is not installed. */
 export async function loadSdk(): Promise<Sdk> {
   try {
     return await import('@aws-sdk/client-s3');
@@ -23,17 +23,17 @@ export async function loadSdk(): Promise<Sdk> {
 /** A client with its endpoint. */
 export interface S3Connection {
   readonly client: S3Client;
-  /** The endpoint, for people. */
+  /** The endpoint, as messages name it. */
   readonly where: string;
 }
 
-/** Null: the URL is valid. */
+/** Returns an error message, or null if the URL is valid. */
 export function validateEndpoint(url: string): string | null {
   const parsed = /^https?:\/\/[^/]/i.test(url) && URL.canParse(url) ? new URL(url) : null;
   if (parsed === null)
     return 'give a URL, such as https://s3.example.org or http://127.0.0.1:9000.';
   if (parsed.username === '' && parsed.password === '') return null;
-  return 'credentials do not belong into it: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.';
+  return 'credentials do not belong in the URL: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.';
 }
 
 const OF_AWS = /(^|\.)amazonaws\.com(\.cn)?$/;
@@ -41,15 +41,17 @@ const OF_AWS = /(^|\.)amazonaws\.com(\.cn)?$/;
 /** A request without an answer is given up after this time, and repeated by the SDK. */
 const SILENCE_MS = 30_000;
 
-/** `given`: an endpoint that overrides all settings of the SDK; '': none. Throws UsageError. */
+/** Creates a client, or throws UsageError. Unless empty, `given` overrides the SDK's endpoint. */
 export async function openClient(sdk: Sdk, given: string): Promise<S3Connection> {
   const wrong = given === '' ? null : validateEndpoint(given);
   if (wrong !== null) throw new UsageError(`--s3-endpoint: ${wrong}`);
+
   const endpoint = given === '' ? {} : { endpoint: given };
   const known = await regionOf(sdk);
   const url = await resolvedEndpoint(sdk, { ...endpoint, region: known ?? ANY_REGION });
   const isAws = OF_AWS.test(url.hostname);
   const region = known ?? (isAws ? undefined : ANY_REGION);
+
   const client = new sdk.S3Client({
     ...endpoint,
     ...(region !== undefined && { region }),
@@ -67,8 +69,8 @@ export async function openClient(sdk: Sdk, given: string): Promise<S3Connection>
 const ANY_REGION = 'us-east-1';
 
 /**
- * Undefined: not set. The SDK reads all usual places but AWS_DEFAULT_REGION, which AWS's command
- * line reads.
+ * The configured region, if any. The SDK reads all the usual sources except AWS_DEFAULT_REGION, which
+ * the AWS CLI reads.
  */
 async function regionOf(sdk: Sdk): Promise<string | undefined> {
   const { AWS_REGION, AWS_DEFAULT_REGION } = process.env;
@@ -90,7 +92,7 @@ async function resolvedEndpoint(sdk: Sdk, settings: S3ClientConfig): Promise<URL
   const found: URL[] = [];
   const handle = async ({ protocol, hostname, port }: Asked): Promise<never> => {
     found.push(new URL(`${protocol}//${hostname}${port === undefined ? '' : `:${port}`}`));
-    throw new Error('asked enough');
+    throw new Error('the request is not sent');
   };
   const client = new sdk.S3Client({
     ...settings,
@@ -107,7 +109,7 @@ async function resolvedEndpoint(sdk: Sdk, settings: S3ClientConfig): Promise<URL
   } finally {
     client.destroy();
   }
-  throw new Error('the SDK asked nobody');
+  throw new Error('invariant broken: the SDK made no request');
 }
 
 interface Asked {

@@ -57,15 +57,16 @@ export async function openApis(
   const stop = async (): Promise<void> => {
     await Promise.all(opened.splice(0).map((api) => api.stop()));
   };
+
   const { credentials, origins, hasTesting } = ports;
   const askLeader = leaderAsker(
     () => node.status(),
     () => asClient(credentials),
   );
-  const door = new MemberGateway(node, { askLeader });
+  const gateway = new MemberGateway(node, { askLeader });
   const addresses: Record<string, string> = {};
   for (const { protocol, listen } of ports.wishes) {
-    // Listens on all interfaces, so others use the host at which they reach this member.
+    // For a wildcard address, the member announces the host of its peer address.
     const advertiseHost = ANY_HOST.has(listen.host)
       ? (parseAddress(node.peerAddress)?.host ?? listen.host)
       : listen.host;
@@ -73,7 +74,7 @@ export async function openApis(
       const api = await openApi({
         protocol,
         listen,
-        door,
+        gateway,
         gate: connectionGate(credentials.clientTls ? tlsGate(protocol, ports, warn) : undefined),
         access: (token) => credentials.roleOf(token),
         advertiseHost,

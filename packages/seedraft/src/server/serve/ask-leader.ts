@@ -1,15 +1,13 @@
 /**
  * Sends requests to other members on behalf of a member's own clients, for operations that only the
- * leader can carry out. Each is sent once, over the native protocol.
+ * leader can execute. Each is sent once, over the native protocol.
  */
 import { type ConnectOptions, connect, SeedraftError } from 'seedraft/client';
 import type { Credentials } from 'seedraft/node';
 import type { ClientRefusalCode, ClientReply, ClientRequest } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 
-/**
- * Codes of errors on the client's side: the leader could not be reached, or did not answer in time.
- */
+/** Error codes that come from the client library instead of the leader. */
 const LOCAL: ReadonlySet<string> = new Set([
   'TIMEOUT',
   'ABORTED',
@@ -35,6 +33,7 @@ export function leaderAsker(
   return async (request, within) => {
     const { leader, leaderAddress, clusterId } = status();
     if (leaderAddress === '') return { type: 'Refused', code: 'NO_LEADER', leader };
+
     const began = performance.now();
     try {
       const timeouts = { connect: within, call: within };
@@ -91,7 +90,7 @@ async function order(client: Connected, request: ClientRequest, timeout: number)
     case 'TransferLeadership':
       return await client.transfer(request.target, { timeout });
     default:
-      throw new Error(`invariant broken: ${request.type} needs no leader's ear`);
+      throw new Error(`invariant broken: ${request.type} is not a leader-only request`);
   }
 }
 

@@ -1,8 +1,9 @@
 /**
- * Scheduled backups: the leader makes one when it is due. Only the object store knows when that is.
- * A new leader looks there for the last backup of its cluster, so none is missed, and with a single
- * leader none is made twice. A member that loses leadership aborts its upload. A backup counts only
- * after every byte was read back, and older ones are deleted only after that.
+ * Scheduled backups: the leader makes one when it is due. The bucket is the only record of past
+ * backups. A new leader lists it, so none is missed, manual backups count too, and an emptied bucket is
+ * refilled at once. A member that loses leadership aborts its upload; until it notices, two members may
+ * each write a complete backup. A backup counts only after every byte was read back, and older ones are
+ * deleted only after that.
  */
 import { setImmediate as aTurn, setTimeout as pause } from 'node:timers/promises';
 import type { NodeEvent, RunningNode } from 'seedraft/node';
@@ -17,11 +18,11 @@ import { S3Failure } from '../s3/failure.ts';
 import type { Logger } from './log.ts';
 
 /**
- * Figures of this member. `lastSuccess` and `bytes` also include backups by others, if this member
- * leads.
+ * This member's backup metrics. On the leader, `lastSuccess` and `bytes` also cover backups that others
+ * made.
  */
 export interface BackupMetrics {
-  /** By the clock of the store or of this member, ms since 1970; 0: none known. */
+  /** In ms since 1970, by the clock of the store or of this member. It is 0 if none is known. */
   readonly lastSuccess: number;
   /** URL of that backup. */
   readonly url: string;
@@ -29,7 +30,7 @@ export interface BackupMetrics {
   /** Duration of the last backup by this member, ms. */
   readonly duration: number;
   readonly failuresTotal: number;
-  /** '' unless the last attempt failed. */
+  /** The error of the last attempt, or '' if it succeeded. */
   readonly failure: string;
   /** Time between two backups, ms. */
   readonly interval: number;
@@ -38,13 +39,11 @@ export interface BackupMetrics {
 export interface BackupPlan {
   /** Time between two backups, ms. */
   readonly every: number;
-  /** 0: keeps all. */
+  /** How many backups to keep, or 0 for all. */
   readonly keep: number;
 }
 
-/**
- * Longest wait before the store is checked again, since somebody may have made a backup by hand.
- */
+/** Longest wait before the bucket is listed again, since it may have gained a manual backup. */
 const LOOK_MS = 3_600_000;
 /** How long an aborted upload may delay a stop. */
 const STOP_MS = 2000;
@@ -59,7 +58,7 @@ export class BackupSchedule {
   /** Aborted when this member loses leadership. */
   #leading: AbortController | null = null;
   #work: Promise<void> = Promise.resolve();
-  /** The newest backup that was checked, and the time of the next one by the own clock. */
+  /** The newest verified backup, and when the next one is due by this member's clock. */
   #newest: { readonly key: string; readonly due: number } | null = null;
   /**
    * After a backup by this member, the next one is not due before this time, whatever the store
@@ -154,6 +153,7 @@ export class BackupSchedule {
     if (stranger !== null) this.#warnOfStranger(node.clusterId, stranger);
     const least = this.#notBefore - performance.now();
     if (newest === null || least > 0) return least;
+
     if (this.#newest?.key !== newest.key) {
       const { every } = this.#plan;
       const isWhole = await this.#isWhole(newest, signal);
@@ -166,7 +166,7 @@ export class BackupSchedule {
     return this.#newest.due - performance.now();
   }
 
-  /** The member that made it may have died before it was read back. */
+  /** Verifies a backup, since the member that made it may have died before reading it back. */
   async #isWhole({ key }: StoredBackup, signal: AbortSignal): Promise<boolean> {
     try {
       await this.#backups.check(key, signal);
@@ -181,7 +181,7 @@ export class BackupSchedule {
     }
   }
 
-  /** `stranger`: a newer backup of another cluster with the same name. */
+  /** Finds this cluster's newest backup, and a newer one of another cluster with the same name. */
   async #newestOwn(
     node: RunningNode,
     signal?: AbortSignal,
@@ -219,6 +219,7 @@ export class BackupSchedule {
       const about = { ...backup.about, takenAt: Date.now() };
       const options = { key: null, lineage, signal };
       const { key, bytes } = await this.#backups.write(about, backup.chunks, options);
+
       const duration = performance.now() - began;
       this.#notBefore = began + this.#plan.every;
       this.#newest = { key, due: this.#notBefore };
@@ -230,6 +231,7 @@ export class BackupSchedule {
         { key, bytes, duration },
         `backup up to entry ${about.index} made and verified: ${url}, ${bytes} bytes in ${seconds(duration)}`,
       );
+
       const isKnownAgain = (await this.#backups.madeBy(key, signal)).length > 0;
       if (!isKnownAgain) return this.#warnOnce('metadata', this.#noMetadata());
     } finally {
@@ -250,8 +252,8 @@ export class BackupSchedule {
     if (keep === 0) return;
     try {
       const whole = this.#newest!.key;
-      const { deleted, damaged, strangers } = await this.#backups.retain(retention, whole, signal);
-      for (const key of strangers) this.#warnOfStranger(clusterId, key);
+      const { deleted, damaged, foreign } = await this.#backups.retain(retention, whole, signal);
+      for (const key of foreign) this.#warnOfStranger(clusterId, key);
       for (const key of damaged) {
         this.#logger.warn(
           { key },

@@ -9,11 +9,11 @@ import type { ClusterReport, ReportedMember } from '#viewer';
 import { advice, ask, nameOf, type Place, type Seen, see, title } from '../cluster-view.ts';
 import { asClient } from './ask-leader.ts';
 
-/** ms for each member; one that takes longer is shown as silent. */
+/** A member that takes longer than this is shown as silent. */
 const WITHIN = 1500;
-/** ms for which an answer is reused, however many people open the page. */
+/** Answers are reused for this long, however many people open the page. */
 const KEPT = 1000;
-/** ms after which the client is closed. */
+/** The client is closed after this long without a request. */
 const IDLE = 10_000;
 
 export class ClusterReporter {
@@ -106,7 +106,7 @@ export class ClusterReporter {
   }
 }
 
-/** '': the member has no page, or one that only its own machine can reach. */
+/** The URL of a member's status page, or '' if it has none that other machines can reach. */
 export function pageOf({ status, address }: Pick<Place, 'status' | 'address'>): string {
   const listened = status?.httpAddress ?? '';
   const http = parseAddress(listened);

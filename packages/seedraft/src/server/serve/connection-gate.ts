@@ -5,7 +5,7 @@
 import type { OpenGate } from 'seedraft/api';
 import { connectionLimit } from 'seedraft/node';
 
-/** `inner`: another gate that handles the connections first. */
+/** `inner` is a further gate, such as TLS, for the connections that are admitted. */
 export function connectionGate(inner?: OpenGate): OpenGate {
   return (next) => {
     const gate = inner?.(next);

@@ -1,6 +1,6 @@
 /**
  * Up to 0.2.0 YAML converted values that look like numbers: `data: 01` meant the directory "1", and
- * `cluster: 2024.10` founded "2024.1". Such members still start with the same file.
+ * `cluster: 2024.10` created the cluster "2024.1". Such members still start with the same file.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { type NodeOptions, type Starting, startNode } from 'seedraft/node';
@@ -8,7 +8,7 @@ import { type MergedSettings, SETTINGS, type ServeSettings } from './settings.ts
 
 type Warn = (message: string) => void;
 
-/** Takes a converted path if only that one exists. */
+/** Uses the converted form of a path if only that one exists. */
 export function withConvertedPaths(
   { settings, converted }: MergedSettings,
   warn: Warn,
@@ -25,7 +25,7 @@ export function withConvertedPaths(
   return { ...settings, ...paths };
 }
 
-/** Tries the converted name of the cluster if the directory belongs to another than the written. */
+/** Starts the member, and retries with the converted cluster name if the written one does not match. */
 export async function startWithConvertedCluster(
   options: NodeOptions,
   clusterId: string | undefined,

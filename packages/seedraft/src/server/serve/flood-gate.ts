@@ -16,8 +16,8 @@ export class FloodGate {
   readonly #windows = new Map<string, Window>();
 
   /**
-   * `kind`: one of a few. `now`: ms. Null: do not write the line. Otherwise the number of lines of
-   * this kind that were left out before.
+   * Returns null if the line must be suppressed, and otherwise the number of lines of this kind that
+   * were suppressed before it. `kind` must come from a small set, and `now` is in ms.
    */
   admit(kind: string, now: number): number | null {
     const window = this.#windows.get(kind);

@@ -27,12 +27,9 @@ export type FromThread =
   | { readonly ask: string; readonly id: number }
   | { readonly closed: true };
 
-/** A running member whose main thread does not answer for this long counts as hanging, ms. */
+/** A running member whose main thread does not answer for this many ms counts as hung. */
 const LONGEST_SILENCE = 60_000;
-/**
- * Probes wait for a second. If the main thread is busy for longer than this, the member is not
- * ready, ms.
- */
+/** A main thread that is busy for longer than this many ms is not ready. Probes wait a second. */
 const READY_WITHIN = 800;
 const CONNECTIONS = 256;
 const ALIVE = { status: 200, type: 'text/plain', body: 'alive\n' };
@@ -40,7 +37,7 @@ const ALIVE = { status: 200, type: 'text/plain', body: 'alive\n' };
 const asked = new Map<number, ServerResponse>();
 let lastId = 0;
 let isStarted = false;
-/** When the member was asked for a sign of life that is still missing; 0: none is missing. */
+/** When the unanswered ping was sent to the main thread, or 0 if there is none. */
 let silentSince = 0;
 
 const tell = (message: FromThread): void => parentPort!.postMessage(message);
@@ -55,12 +52,14 @@ const server = createServer(
       send(response, { status: 405, type: 'text/plain', body: 'Only GET.\n' });
       return;
     }
+
     const path = pathOf(request.url ?? '/');
     const own = path === '/healthz' ? health() : path === '/' ? pageFor(request) : null;
     if (own !== null) {
       send(response, own);
       return;
     }
+
     lastId += 1;
     asked.set(lastId, response);
     const id = lastId;
@@ -73,8 +72,8 @@ const server = createServer(
 );
 
 /**
- * A new connection replaces the oldest: idle ones must not keep out those that ask whether the
- * member is alive.
+ * At the limit, a new connection evicts the oldest, so that idle connections cannot keep liveness
+ * probes out.
  */
 const sockets = new Set<Socket>();
 server.on('connection', (socket: Socket) => {
@@ -83,15 +82,15 @@ server.on('connection', (socket: Socket) => {
   if (sockets.size > CONNECTIONS) sockets.values().next().value!.destroy();
 });
 
-/** Without the query, and without the host if a proxy sent the absolute form. */
+/** The path of a request target, without the query and without the host of an absolute form. */
 function pathOf(url: string): string {
   const [path] = url.replace(/^https?:\/\/[^/?#]*/i, '').split(/[?#]/, 1);
   return path || '/';
 }
 
 /**
- * The page; null: a program sends the request, or the page was not built. It is served however busy
- * the member is.
+ * The status page, which is served however busy the member is. Returns null if the client does not ask
+ * for HTML, or the page was not built.
  */
 function pageFor({ headers }: IncomingMessage): Answer | null {
   if (!/\btext\/html\b/.test(headers.accept ?? '')) return null;

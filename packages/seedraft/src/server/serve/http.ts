@@ -14,12 +14,12 @@ import type { WatchedMember } from './watched-member.ts';
 
 export interface HttpListener {
   readonly address: string;
-  /** The member runs: from now on, a missing answer means that it hangs. */
+  /** Reports that the member runs. From now on, a missing answer means that it hangs. */
   started(): void;
   close(): Promise<void>;
 }
 
-/** Rejects if the port is in use. */
+/** Opens the port. Rejects if it is in use. */
 export async function openHttpListener(
   address: Address,
   member: WatchedMember,
@@ -40,6 +40,7 @@ export async function openHttpListener(
     await thread.terminate();
     throw error;
   });
+
   return {
     address: formatAddress({ host: address.host, port }),
     started: () => tell({ started: true }),
@@ -115,8 +116,8 @@ function statusOf(node: RunningNode, backups: BackupMetrics | null) {
 }
 
 /**
- * Null: the member can serve clients. A member without a leader, or with committed entries that are
- * not applied yet, would send them away or keep them waiting.
+ * Returns why the member cannot serve clients, or null if it can. Without a leader, or with committed
+ * entries that are not applied yet, it would refuse them or keep them waiting.
  */
 export function whyNotReady(node: RunningNode): string | null {
   const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding } = node.status();

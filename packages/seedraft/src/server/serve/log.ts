@@ -1,7 +1,4 @@
-/**
- * The log of a running member: JSON lines by pino for programs, or text for people, with one
- * sentence for each event.
- */
+/** The log of a running member: JSON lines from pino for programs, or text for people. */
 
 import pc from 'picocolors';
 import { type LogFn, type Logger, pino } from 'pino';
@@ -43,6 +40,7 @@ export function createLogger(
       },
     },
   };
+
   const logger =
     settings['log-format'] === 'json'
       ? pino(options, process.stderr)
@@ -76,6 +74,7 @@ export function eventWriter(logger: Logger): (event: NodeEvent) => void {
       logger[level](fields, describeEvent(event));
       return;
     }
+
     const withheld = gate.admit(event.type, performance.now());
     if (withheld === null) return;
     const sentence = describeEvent(event);
@@ -90,7 +89,7 @@ export function isOwnLeadership(event: NodeEvent, id: number): boolean {
   return event.type === 'Raft' && event.event.type === 'LeaderKnown' && event.event.leader === id;
 }
 
-/** One sentence without a subject. */
+/** The log message for an event. Its implied subject is this member. */
 export function describeEvent(event: NodeEvent): string {
   switch (event.type) {
     case 'Started':

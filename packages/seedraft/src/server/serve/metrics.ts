@@ -8,7 +8,7 @@ import type { HistogramSnapshot, NodeMetrics } from 'seedraft/node';
 import type { MemberStatus } from 'seedraft/wire';
 import type { BackupMetrics } from './backup-schedule.ts';
 
-/** `metrics`: null while the member starts; `backups`: null if none are scheduled. */
+/** `metrics` is null while the member starts, and `backups` is null if none are scheduled. */
 export async function metricsText(
   metrics: NodeMetrics | null,
   backups: BackupMetrics | null,
@@ -18,6 +18,7 @@ export async function metricsText(
   const help = '1 once the member runs; 0 while it opens its directory or joins a cluster.';
   page.figures({ is_started: [help, metrics !== null] });
   if (metrics === null) return await page.text(null);
+
   if (status !== undefined) membership(page, status, metrics.raft.voters);
   page.labelled(
     'problem',
@@ -50,11 +51,11 @@ function membership(page: Page, status: MemberStatus, voters: number): void {
 
 type Labels = Readonly<Record<string, string>>;
 
-/** The metrics of one request, dropped afterwards. */
+/** The metrics of one scrape. */
 class Page {
   readonly #registry = new Registry();
 
-  /** By name: the help text and the value. Counters are those whose names end in `_total`. */
+  /** Adds metrics by name, each with its help and value. Names that end in `_total` are counters. */
   figures(all: Readonly<Record<string, readonly [help: string, value: number | boolean]>>): void {
     for (const [name, [help, value]] of Object.entries(all)) {
       const options = { name: `seedraft_${name}`, help, registers: [this.#registry] };
@@ -63,7 +64,7 @@ class Page {
     }
   }
 
-  /** The same name once for each of these labels. */
+  /** Adds a gauge with one value for each set of labels. */
   labelled(name: string, help: string, values: readonly (readonly [Labels, number])[]): void {
     const labelNames = Object.keys(values[0]?.[0] ?? {});
     const options = { name: `seedraft_${name}`, help, labelNames, registers: [this.#registry] };
@@ -161,10 +162,13 @@ function resources(page: Page, figures: NodeMetrics['resources']): void {
     ],
     client_connections: ['Open connections of clients, over all protocols.', places.connections],
     client_connections_limit: [
-      'Most connections of clients at a time, from the limit of open files.',
+      'Maximum number of client connections, derived from the limit of open files.',
       places.mostConnections,
     ],
-    open_files_limit: ['Most file descriptors that the process may open.', places.openFilesLimit],
+    open_files_limit: [
+      'Maximum number of file descriptors that the process may open.',
+      places.openFilesLimit,
+    ],
     client_connections_refused_total: [
       'Connections of clients refused because too few file descriptors were left.',
       places.refusedTotal,

@@ -49,6 +49,7 @@ export function nodeOptions(
       '--api-tls-only needs a certificate. Give --client-cert, --client-key and --client-ca, or leave it out.',
     );
   }
+
   const advertise = {
     ...(settings['peer-advertise'] !== '' && { peer: settings['peer-advertise'] }),
     ...(settings['client-advertise'] !== '' && { client: settings['client-advertise'] }),
@@ -102,6 +103,7 @@ function startOf(settings: ServeSettings, given: Given): Start {
       '--id needs --bootstrap or --join; a member that exists has its id in its data directory. Leave it out.',
     );
   }
+
   if (settings.bootstrap) return bootstrap(settings);
   const request = joinRequest(settings);
   if (request === null) return { how: 'existing' };
@@ -127,6 +129,7 @@ function bootstrap(settings: ServeSettings): Start {
   const ids = members.map(({ id }) => id);
   if (new Set(ids).size < ids.length)
     throw new UsageError('--members: two members have the same id. Give each its own.');
+
   const id = settings.id === 0 && members.length === 1 ? ids[0]! : settings.id;
   const request = joinRequest(settings);
   if (!ids.includes(id)) {
@@ -136,6 +139,7 @@ function bootstrap(settings: ServeSettings): Start {
       `--id: give the id that this member has in --members (${ids.join(', ')}).`,
     );
   }
+
   const named = members.map((member) => {
     const isSelf = member.id === id && settings.name !== '';
     return { ...member, name: isSelf ? settings.name : `n${member.id}` };
@@ -195,6 +199,7 @@ function peerSecurity(settings: ServeSettings): PeerSecurity {
   if (tls > 0 && tls < 3) {
     throw new UsageError('Mutual TLS needs all of --peer-cert, --peer-key and --peer-ca.');
   }
+
   if (tls === 3) {
     return {
       kind: 'tls',
@@ -203,10 +208,11 @@ function peerSecurity(settings: ServeSettings): PeerSecurity {
       ca: read('peer-ca', ca),
     };
   }
+
   const file = settings['secret-file'];
   if (file === '') return { kind: 'open' };
-  // The bytes as they are, whatever their encoding: members of every version must get the same
-  // secret from the same file.
+  // The bytes are not decoded by their byte-order mark, because members of every version must get the
+  // same secret from the same file.
   const bytes = readInput(file, LARGEST_SECRET_MEBIBYTES, `--secret-file ${file}`);
   return { kind: 'secret', secret: bytes.toString('utf8').trim() };
 }
@@ -239,6 +245,7 @@ function clientSecurity(settings: ServeSettings): ClientSecurity {
   }
   const [cert, key, ca] = named === 0 ? [] : names.map((name, at) => read(name, files[at]!));
   const tls = cert === undefined ? null : { cert, key: key!, ca: ca! };
+
   const file = settings['tokens-file'];
   const tokens = file === '' ? [] : parseTokens(file, read('tokens-file', file));
   return { ...(tokens.length > 0 && { tokens }), ...(tls !== null && { tls }) };
@@ -287,7 +294,7 @@ function refuseOpen(settings: ServeSettings, { peers, clients }: Required<Securi
   }
 }
 
-/** Not necessarily UTF-8: PEM files may contain comments in any encoding. */
+/** Reads a credentials file. PEM files need not be UTF-8, since their comments may be anything. */
 function read(name: SettingName, file: string): string {
   return readText(file, { name: `--${name} ${file}`, isLenient: name !== 'tokens-file' });
 }

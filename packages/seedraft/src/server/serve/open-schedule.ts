@@ -16,8 +16,8 @@ import {
 } from './settings.ts';
 
 /**
- * Throws UsageError for settings without `--backup`, or if the SDK is not installed, since nobody
- * would notice that later.
+ * Returns null without `--backup`. Throws UsageError if other backup settings are given without it, or
+ * if the SDK is not installed, since either would go unnoticed later.
  */
 export async function openSchedule(
   settings: ServeSettings,
@@ -30,6 +30,7 @@ export async function openSchedule(
     if (idle === undefined) return null;
     throw new UsageError(`--${idle} needs --backup s3://BUCKET/PREFIX/: give it too.`);
   }
+
   const { bucket, key } = parseLocation(backup);
   const opened = await Bucket.open(bucket, endpoint, parseEncryption(encryption) ?? {});
   const backups = new S3Backups(opened, key);

@@ -4,7 +4,7 @@ import type { Logger } from './log.ts';
 import { renewalOf } from './node-options.ts';
 import type { ServeSettings } from './settings.ts';
 
-/** Works from the start of the process, since joining a cluster may take long. */
+/** Installs the handler. Call it when the process starts, since joining a cluster may take long. */
 export function reloadOnSignal(
   settings: ServeSettings,
   credentials: Credentials,
@@ -21,6 +21,7 @@ export function reloadOnSignal(
       logger.error(sentence);
       return;
     }
+
     const changes = [
       describeCertificate('members', peerTls, credentials.peerTls),
       describeCertificate('clients', clientTls, credentials.clientTls),

@@ -1,8 +1,7 @@
 /**
- * What `serve` can be told, as one table: each setting is a flag, an environment variable and a key
- * of the YAML file under one name (`--peer-listen`, SEEDRAFT_PEER_LISTEN, `peer-listen:`). A flag
- * beats the environment, which beats the file, which beats the default. Whatever is not in the
- * table is an error with a suggestion: a misspelt setting must not silently be a default.
+ * The settings of `serve`, as one table. Each is a flag, an environment variable and a key of the YAML
+ * file (`--peer-listen`, SEEDRAFT_PEER_LISTEN, `peer-listen:`), in that order of precedence. An unknown
+ * name is an error with a suggestion, so that a misspelt setting never silently leaves the default.
  */
 import { PROTOCOLS, type ProtocolName } from 'seedraft/api/protocols';
 import { MICROS, microsOf } from 'seedraft/codec';
@@ -16,14 +15,14 @@ import { validateEndpoint } from '../s3/sdk.ts';
 export type SettingValue = string | number | boolean | Address | readonly string[] | null;
 
 export interface Kind<T extends SettingValue> {
-  /** What stands after the flag; '' for a switch. */
+  /** The placeholder after the flag in the help. Empty for a switch. */
   readonly operand: string;
   readonly isMany?: boolean;
-  /** Undefined: it is not one. */
+  /** Parses a value. Returns undefined if it is invalid. */
   readonly read: (text: string) => T | undefined;
-  /** What to give instead. */
+  /** Describes the valid values, for error messages. */
   readonly wants: string;
-  /** As it would be written. */
+  /** Formats a value as a user would write it. */
   show?(value: T): string;
 }
 
@@ -55,7 +54,7 @@ const addressOrOff: Kind<Address | null> = {
   read: (given) => (given === 'off' ? null : (parseAddress(given) ?? undefined)),
   wants: 'host:port, or off',
 };
-/** With commas between them. */
+/** A comma-separated list. */
 function listOf(
   operand: string,
   isOne: (text: string) => boolean,
@@ -316,7 +315,7 @@ export const SETTINGS: readonly Setting[] = Object.entries(TABLE).map(
   ([name, one]) => ({ name, ...one }) as unknown as Setting,
 );
 
-/** Of which `backup` says where, and the others how. */
+/** The settings of scheduled backups. The others need `backup`. */
 export const BACKUP_SETTINGS = [
   'backup',
   'backup-every',
@@ -328,7 +327,7 @@ export const BACKUP_SETTINGS = [
 export const environmentName = (name: string): string =>
   `SEEDRAFT_${name.toUpperCase().replaceAll('-', '_')}`;
 
-/** Where else SEEDRAFT_* is read: not ours, and no mistake. */
+/** SEEDRAFT_* variables that other commands read, and that are therefore not misspelt settings. */
 const OTHER_VARIABLES = [
   'SEEDRAFT_ENDPOINTS',
   'SEEDRAFT_TOKEN',
@@ -340,18 +339,18 @@ const OTHER_VARIABLES = [
 ];
 
 export interface Sources {
-  /** Texts of the flags that were given, by setting; a list's are joined by commas. */
+  /** The flags that were given, by setting. The values of a list are joined by commas. */
   readonly flags: Readonly<Record<string, string>>;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly file: SettingsFile | null;
 }
 
-/** A file that was read, by settings-file.ts. */
+/** A settings file, as settings-file.ts reads it. */
 export interface SettingsFile {
   readonly name: string;
   /** Its keys, and their values as a flag would give them. */
   readonly keys: ReadonlyMap<string, string>;
-  /** Values that YAML's types would change, as changed: `007` to `7`, `True` to `true`. */
+  /** The values that YAML's typing would change, after that change: `7` for `007`. */
   readonly converted?: ReadonlyMap<string, string>;
 }
 
@@ -363,11 +362,12 @@ export interface MergedSettings {
 }
 
 /**
- * Every setting's value and whether somebody chose it. Throws UsageError that names the place of
- * each mistake.
+ * Returns the value of every setting, and which ones were given. Throws UsageError with the source of
+ * an invalid value.
  */
 export function mergeSettings(sources: Sources): MergedSettings {
   refuseUnknownVariables(sources.environment);
+
   const values: Record<string, SettingValue> = {};
   const given = new Set<SettingName>();
   const converted = new Map<string, string>();
@@ -377,13 +377,14 @@ export function mergeSettings(sources: Sources): MergedSettings {
       values[name] = fallback;
       continue;
     }
+
     let value = kind.read(found.text);
     if (found.converted !== undefined) {
       converted.set(name, found.converted);
       if (value === undefined) value = kind.read(found.converted);
     }
     if (value === undefined) {
-      // Credentials in a URL are refused, and not said again.
+      // Credentials in a URL are not echoed.
       const shown = JSON.stringify(found.text.replace(/\/\/.*@/, '//...@'));
       throw new UsageError(`${found.place}: ${shown} is not ${kind.wants}.`);
     }
@@ -393,7 +394,7 @@ export function mergeSettings(sources: Sources): MergedSettings {
   return { settings: values as ServeSettings, given, converted };
 }
 
-/** Of a launcher that has no flags for them: these settings, as the environment has them. */
+/** Reads only these settings from the environment, for commands that have no flags for them. */
 export function settingsOfEnvironment(names: readonly SettingName[]): MergedSettings {
   const variables = names.map((name) => environmentName(name));
   const environment = Object.fromEntries(variables.map((name) => [name, process.env[name]]));
@@ -420,13 +421,13 @@ function refuseUnknownVariables(environment: Sources['environment']): void {
   }
 }
 
-/** `units` from the smallest on. */
+/** Formats a value in the largest unit that divides it. `units` are in ascending order. */
 function inLargestUnit(value: number, units: Readonly<Record<string, number>>): string {
   const [unit, size] = Object.entries(units).findLast(([, of]) => value % of === 0)!;
   return `${value / size}${unit}`;
 }
 
-/** `1=10.0.0.1:7400/10.0.0.1:7401`. Null: it is none. */
+/** Parses `1=10.0.0.1:7400/10.0.0.1:7401`. Returns null if it is invalid. */
 export function parseFirstMember(
   written: string,
 ): { readonly id: number; readonly peerAddress: string; readonly clientAddress: string } | null {
@@ -437,7 +438,7 @@ export function parseFirstMember(
   return { id: Number(match[1]), peerAddress, clientAddress };
 }
 
-/** `2=10.0.0.2:7400`. Null: it is none. */
+/** Parses `2=10.0.0.2:7400`. Returns null if it is invalid. */
 export function parsePeer(
   written: string,
 ): { readonly id: number; readonly address: string } | null {
@@ -451,7 +452,7 @@ export interface ApiSetting {
   readonly listen: Address;
 }
 
-/** `raftnode=9001`, `raftnode=127.0.0.1:9001`. Null: it is none. */
+/** Parses `raftnode=9001` or `raftnode=127.0.0.1:9001`. Returns null if it is invalid. */
 export function parseApi(written: string): ApiSetting | null {
   const match = /^([a-z]+)=(.+)$/.exec(written);
   if (match === null || !Object.hasOwn(PROTOCOLS, match[1]!)) return null;

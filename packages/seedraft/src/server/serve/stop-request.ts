@@ -1,7 +1,7 @@
-/** Waits for the order to stop: a signal, or the end of the parent process. */
+/** Waits for a request to stop: a signal, or the exit of the parent process. */
 
 export interface StopRequest {
-  /** Ends a start in progress. */
+  /** Aborts a start in progress. */
   readonly signal: AbortSignal;
   /** Resolves when the process must stop. */
   readonly requested: Promise<'interrupted'>;

@@ -5,7 +5,7 @@
 import type { TestingControls } from 'seedraft/api';
 import type { RunningNode } from 'seedraft/node';
 
-/** `node`: null while there is no member. */
+/** `node` returns null while there is no member. */
 export function testingControls(node: () => RunningNode | null): TestingControls {
   let isUp = true;
   const take = async (part: boolean): Promise<void> => {

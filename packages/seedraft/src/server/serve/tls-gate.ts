@@ -38,6 +38,7 @@ export function tlsGate(
       if (isTlsOnly) turnAway(socket, Buffer.from(REFUSALS[protocol]));
       else next(socket);
     };
+
     const acceptor = new TlsAcceptor({ material: credentials.clientTls!, onSecure: next, onPlain });
     const end = credentials.onReplaced(() => acceptor.renew(credentials.clientTls!));
     const close = (): void => {

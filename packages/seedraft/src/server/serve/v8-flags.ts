@@ -9,15 +9,13 @@ import { setFlagsFromString } from 'node:v8';
  * cannot be queried, so untested versions get none.
  */
 const FLAGS: readonly (readonly [flag: string, majors: readonly number[]])[] = [
-  // Limits the growth of the heap between full collections to 2.5 times. By default V8 decides by
-  // the speed of program and collector, which left 30 MB and more of garbage on a busy machine.
-  // With a lower limit, full collections took a ninth of all CPU time.
+  // Limits the growth of the heap between full collections to 2.5 times. V8's default heuristic leaves
+  // much garbage on a busy machine, and a lower limit spends too much CPU time on full collections.
   ['--heap-growing-percent=150', [20, 22, 24]],
-  // A young generation of a few megabytes is not worth waking other threads, which cost a tenth of
-  // the state machine's time for a put.
+  // For a young generation of a few megabytes, waking other threads costs more than it saves.
   ['--no-parallel-scavenge', [20, 22, 24]],
-  // Compiles code that runs once per turn three times earlier. Otherwise, with a few hundred turns
-  // per second, a member needed most of a minute to reach its full speed.
+  // Optimises code that runs once per turn three times earlier. With only a few hundred turns per
+  // second, a member would otherwise take most of a minute to reach its full speed.
   ['--interrupt-budget=20000', [20]],
 ];
 

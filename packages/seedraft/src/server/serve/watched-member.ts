@@ -13,7 +13,7 @@ import { describeEvent, isOwnLeadership, OF_STRANGERS } from './log.ts';
 const MAX_EVENTS = 12;
 
 export class WatchedMember {
-  /** Null: still starting. */
+  /** Null while the member is starting. */
   node: RunningNode | null = null;
   /** What the start is waiting for. */
   starting = 'starting: opening its data directory';
@@ -24,7 +24,7 @@ export class WatchedMember {
   #id = 0;
   #reporter: ClusterReporter | null = null;
 
-  /** `credentials`: for requests to other members. */
+  /** `credentials` are used for requests to other members. */
   constructor(credentials = new Credentials(), backups: () => BackupMetrics | null = () => null) {
     this.#credentials = credentials;
     this.#backups = backups;
@@ -38,7 +38,7 @@ export class WatchedMember {
     if (this.node === null) this.starting = `starting: ${describeEvent(event)}`;
     if (event.type === 'Started') this.#id = event.id;
     const { level, type } = event;
-    // Strangers must not be able to push the other events out, or to put their words on the page.
+    // Unauthenticated clients must not be able to evict other events, or to put text on the page.
     if (level === 'debug' || OF_STRANGERS.has(type) || isOwnLeadership(event, this.#id)) return;
     this.#events.push({ at: Date.now(), level, message: withLocalCommands(describeEvent(event)) });
     if (this.#events.length > MAX_EVENTS) this.#events.shift();
@@ -69,7 +69,7 @@ export class WatchedMember {
       };
     }
     if (this.#reporter === null) {
-      // Loaded here because it needs the client, which members without visitors do not.
+      // Loaded on demand, because it needs the client library and most members never serve the page.
       const { ClusterReporter } = await import('./cluster-report.ts');
       this.#reporter = new ClusterReporter(this.node, this.#credentials);
     }
