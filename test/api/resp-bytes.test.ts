@@ -8,7 +8,7 @@ import { isWellFormed } from 'seedraft/codec';
 import { expect, test } from 'vitest';
 import { matches } from '../../packages/api/src/resp/glob.ts';
 import { bytesOf, textOf } from '../../packages/api/src/resp/redis-key.ts';
-import { NO_LIST, ReplyWriter } from '../../packages/api/src/resp/reply.ts';
+import { NULL_ARRAY, ReplyWriter } from '../../packages/api/src/resp/reply.ts';
 import { type Parsed, RequestParser } from '../../packages/api/src/resp/request-parser.ts';
 import { COMMANDS } from '../../packages/api/src/resp/table.ts';
 import { wordsOf } from '../../packages/api/src/resp/words.ts';
@@ -35,7 +35,7 @@ function parsed(pieces: readonly Uint8Array[]): Parsed[] {
     parser.append(piece);
     for (let one = parser.next(); one.at !== 'more'; one = parser.next()) {
       all.push(one);
-      if (one.at === 'flaw') return all;
+      if (one.at === 'invalid') return all;
     }
   }
   return all;
@@ -173,7 +173,7 @@ test('every command is in the manual', () => {
 });
 
 test('replies under both versions', () => {
-  const reply = new Map([['k', [1, 'é', null, true, NO_LIST, new Uint8Array([0])] as const]]);
+  const reply = new Map([['k', [1, 'é', null, true, NULL_ARRAY, new Uint8Array([0])] as const]]);
   const written = ([2, 3] as const).map((version) => {
     const writer = new ReplyWriter();
     writer.write(reply, version);

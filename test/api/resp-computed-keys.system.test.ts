@@ -4,7 +4,7 @@
  */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { OptimisticTransaction } from '../../packages/api/src/resp/scripts/optimist.ts';
-import { ScriptState } from '../../packages/api/src/resp/scripts/script-state.ts';
+import { TransactionState } from '../../packages/api/src/resp/scripts/script-state.ts';
 import { TimeLimit } from '../../packages/api/src/resp/scripts/time-limit.ts';
 import { ApiCluster } from './api-cluster.ts';
 import { bulk, RedisPeer } from './redis-peer.ts';
@@ -26,21 +26,21 @@ afterAll(async () => {
   peer.end();
   await cluster.stop();
 });
-const { carryOut } = ScriptState.prototype;
+const { execute } = TransactionState.prototype;
 beforeEach(async () => {
   // Scripts seem to begin in an hour, so that a busy machine does not meet their time limit.
-  shiftClock(OptimisticTransaction.prototype, 'carryOut', HOUR);
+  shiftClock(OptimisticTransaction.prototype, 'execute', HOUR);
   await peer.ask('FLUSHALL');
   commands = 0;
   onCommand = () => {};
-  ScriptState.prototype.carryOut = function (asking) {
+  TransactionState.prototype.execute = function (given) {
     commands += 1;
     onCommand();
-    return carryOut.call(this, asking);
+    return execute.call(this, given);
   };
 });
 afterEach(() => {
-  ScriptState.prototype.carryOut = carryOut;
+  TransactionState.prototype.execute = execute;
   vi.restoreAllMocks();
 });
 

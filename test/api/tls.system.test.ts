@@ -37,11 +37,11 @@ let strict: Apis;
 beforeAll(async () => {
   cluster = await NodeCluster.start(1, { credentials });
   const node = await cluster.leader();
-  const wishes = protocols.map((protocol) => ({
+  const settings = protocols.map((protocol) => ({
     protocol,
     listen: { host: '127.0.0.1', port: 0 },
   }));
-  const ports = { wishes, credentials, origins: [], hasTesting: false };
+  const ports = { apis: settings, credentials, origins: [], hasTesting: false };
   apis = await openApis(node, { ...ports, isTlsOnly: false }, (said) => warnings.push(said));
   strict = await openApis(node, { ...ports, isTlsOnly: true });
 });

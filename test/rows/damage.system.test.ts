@@ -156,7 +156,7 @@ const force = (member: LocalMember, ...others: LocalMember[]) =>
     ...([member.data, async () => 'forced', undefined, others.map(({ data }) => data)] as const),
   );
 
-async function valueAfterForcing({ place: id, data, peer, client: clientAddress }: LocalMember) {
+async function valueAfterForcing({ position: id, data, peer, client: clientAddress }: LocalMember) {
   const place = { id, data, address: peer, clientAddress };
   const node = await createNode({ ...place, cluster: 'forced', state: 'disk' });
   const client = await connect({ endpoints: [clientAddress] });

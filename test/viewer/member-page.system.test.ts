@@ -12,7 +12,7 @@ import {
   openHttpListener,
 } from '../../packages/seedraft/src/server/serve/http.ts';
 import { eventWriter } from '../../packages/seedraft/src/server/serve/log.ts';
-import { WatchedMember } from '../../packages/seedraft/src/server/serve/watched-member.ts';
+import { MonitoredMember } from '../../packages/seedraft/src/server/serve/watched-member.ts';
 import { ROOT } from '../mutants/root.ts';
 import { NodeCluster } from '../node/cluster.ts';
 import { findChromium, silentPages } from './browser.ts';
@@ -20,10 +20,10 @@ import { findChromium, silentPages } from './browser.ts';
 const executablePath = findChromium();
 const ANY_PORT = { host: '127.0.0.1', port: 0 };
 let door: HttpListener;
-let watched: WatchedMember;
+let watched: MonitoredMember;
 
 beforeAll(async () => {
-  watched = new WatchedMember();
+  watched = new MonitoredMember();
   door = await openHttpListener(ANY_PORT, watched);
 });
 afterAll(() => door.close());
@@ -97,7 +97,7 @@ describe.skipIf(executablePath === null)('in a browser', () => {
     expect(await light()).toBe('light well');
     expect(await those(leader.clientAddress)).toHaveLength(1);
 
-    for (const event of cluster.events) if (event.node === own.id) watched.heard(event);
+    for (const event of cluster.events) if (event.node === own.id) watched.onEvent(event);
     await cluster
       .running()
       .find((node) => node !== own && node !== leader)!

@@ -8,7 +8,6 @@
  * wrong answer. An address is valid only for the cluster and data directory that announced it,
  * because a restored backup still contains the addresses of the old cluster.
  */
- */
 import { get, type KvResult, type KvValue, put, scan } from 'seedraft/kv';
 import type { Gateway } from './gateway.ts';
 import { DIRECTORY_NAMESPACE } from './namespace.ts';
@@ -47,9 +46,9 @@ export class Directory {
 
   async #write(key: string, announcement: Announcement): Promise<boolean> {
     const query = get(DIRECTORY_NAMESPACE, key);
-    const known = await this.#gateway.ask({ type: 'Query', mode: 'linearizable', query });
-    if (known.type !== 'Ok') return false;
-    const found = known.value as KvResult;
+    const current = await this.#gateway.ask({ type: 'Query', mode: 'linearizable', query });
+    if (current.type !== 'Ok') return false;
+    const found = current.value as KvResult;
     if (found.status === 'found' && isSame(found.item.value, announcement)) return true;
 
     const command = put(DIRECTORY_NAMESPACE, key, [...announcement]);

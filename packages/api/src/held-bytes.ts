@@ -3,8 +3,8 @@
  * however small the chunks are. Concatenating buffers for each chunk would let a client that sends
  * byte by byte keep the process busy.
  */
-export class HeldBytes {
-  #held: Buffer = Buffer.alloc(0);
+export class ByteQueue {
+  #buffer: Buffer = Buffer.alloc(0);
   #from = 0;
   #to = 0;
 
@@ -14,30 +14,30 @@ export class HeldBytes {
 
   /** The bytes, valid until the next `append`. */
   get view(): Buffer {
-    return this.#held.subarray(this.#from, this.#to);
+    return this.#buffer.subarray(this.#from, this.#to);
   }
 
-  append(piece: Uint8Array): void {
+  append(chunk: Uint8Array): void {
     const { length } = this;
-    if (this.#to + piece.length > this.#held.length) {
-      const needed = length + piece.length;
+    if (this.#to + chunk.length > this.#buffer.length) {
+      const needed = length + chunk.length;
       const larger =
-        needed <= this.#held.length ? this.#held : Buffer.allocUnsafe(Math.max(needed, 2 * length));
-      this.#held.copy(larger, 0, this.#from, this.#to);
-      this.#held = larger;
+        needed <= this.#buffer.length ? this.#buffer : Buffer.allocUnsafe(Math.max(needed, 2 * length));
+      this.#buffer.copy(larger, 0, this.#from, this.#to);
+      this.#buffer = larger;
       this.#from = 0;
       this.#to = length;
     }
 
-    this.#held.set(piece, this.#to);
-    this.#to += piece.length;
+    this.#buffer.set(chunk, this.#to);
+    this.#to += chunk.length;
   }
 
   /** Removes the first `count` bytes. */
   drop(count: number): void {
     this.#from += count;
     if (this.#from < this.#to) return;
-    this.#held = Buffer.alloc(0);
+    this.#buffer = Buffer.alloc(0);
     this.#from = 0;
     this.#to = 0;
   }

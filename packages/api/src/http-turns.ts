@@ -15,34 +15,34 @@ interface Queue {
   waiting: number;
 }
 
-export class HttpTurns {
+export class HttpRequestQueue {
   readonly #queues = new WeakMap<Socket, Queue>();
 
   /**
    * Runs `work`, which answers the request, after all earlier requests of the connection. Skips it if
    * the connection has closed by then.
    */
-  async take(
+  async enqueue(
     { socket }: IncomingMessage,
     response: ServerResponse,
     work: () => Promise<void>,
   ): Promise<void> {
     const queue = this.#queueOf(socket);
-    const before = queue.last;
-    let isOver = (): void => {};
+    const previous = queue.last;
+    let finish = (): void => {};
     queue.last = new Promise((resolve) => {
-      isOver = resolve;
+      finish = resolve;
     });
 
     queue.waiting += 1;
     if (queue.waiting === MAX_WAITING) socket.pause();
-    await before;
+    await previous;
     queue.waiting -= 1;
     if (socket.isPaused() && queue.waiting < MAX_WAITING / 2) socket.resume();
 
-    if (!socket.writable) isOver();
+    if (!socket.writable) finish();
     else {
-      response.once('close', isOver);
+      response.once('close', finish);
       await work();
     }
   }

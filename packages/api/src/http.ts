@@ -6,7 +6,7 @@
 import { isUtf8 } from 'node:buffer';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { HttpTurns } from './http-turns.ts';
+import { HttpRequestQueue } from './http-turns.ts';
 import type { Dialect } from './listener.ts';
 import { corsHeaders, isPreflight, validateOrigin } from './origin.ts';
 import type { Access, ApiContext } from './protocol.ts';
@@ -37,7 +37,7 @@ export interface HttpService {
   /** Must not reject, whatever the client sent. */
   answer(request: HttpRequest): Promise<HttpAnswer>;
   /** Formats an error for this protocol. The status is 400, 403, 408, 413, 429, 431, 500 or 503. */
-  error(status: number, code: string, sentence: string): HttpAnswer;
+  error(status: number, code: string, message: string): HttpAnswer;
   /** Takes over the socket and returns null, or returns a refusal. */
   upgrade?(
     request: IncomingMessage,
@@ -55,8 +55,8 @@ export function json(status: number, value: unknown, headers?: HttpAnswer['heade
   return { status, type, body: JSON.stringify(value), ...(headers && { headers }) };
 }
 
-const HEADERS_WITHIN_MS = 10_000;
-const REQUEST_WITHIN_MS = 30_000;
+const HEADERS_TIMEOUT_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 const CHECK_EVERY_MS = 1000;
 /**
  * After an early response such as 413, the rest of the request is read and dropped for this long,
@@ -68,7 +68,7 @@ export class HttpDialect implements Dialect {
   readonly #context: ApiContext;
   readonly #service: HttpService;
   readonly #server: Server;
-  readonly #turns = new HttpTurns();
+  readonly #queue = new HttpRequestQueue();
   /** Connections whose request has arrived completely and is being executed. */
   readonly #busy = new Set<Duplex>();
   #open = 0;
@@ -81,8 +81,8 @@ export class HttpDialect implements Dialect {
     const { idle, stall } = context.limits;
     this.#server = createServer(
       {
-        headersTimeout: HEADERS_WITHIN_MS,
-        requestTimeout: REQUEST_WITHIN_MS,
+        headersTimeout: HEADERS_TIMEOUT_MS,
+        requestTimeout: REQUEST_TIMEOUT_MS,
         connectionsCheckingInterval: CHECK_EVERY_MS,
         keepAliveTimeout: idle,
       },
@@ -123,14 +123,14 @@ export class HttpDialect implements Dialect {
 
   async #onRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     this.#open += 1;
-    await this.#turns.take(request, response, async () => {
-      let answered: HttpAnswer;
+    await this.#queue.enqueue(request, response, async () => {
+      let result: HttpAnswer;
       try {
-        answered = await this.#answer(request);
+        result = await this.#answer(request);
       } catch (thrown) {
-        answered = this.#service.error(500, 'INTERNAL', String(thrown));
+        result = this.#service.error(500, 'INTERNAL', String(thrown));
       }
-      this.#send(request, response, answered);
+      this.#send(request, response, result);
     });
     this.#open -= 1;
     if (this.#open === 0) this.#onEmpty();
@@ -144,22 +144,22 @@ export class HttpDialect implements Dialect {
     if (!gate.admit(request.socket.remoteAddress ?? '')) {
       return this.#overloaded();
     }
-    const foreign = validateOrigin(request.headers, origins);
-    if (foreign !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', foreign);
+    const originError = validateOrigin(request.headers, origins);
+    if (originError !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', originError);
     if (isPreflight(request.method ?? '', request.headers)) return { status: 204, body: '' };
 
-    const body = await bodyOf(request, limits.maxRequestBytes);
+    const body = await readBody(request, limits.maxRequestBytes);
     if (body === 'too large') {
-      const sentence = `A request has at most ${limits.maxRequestBytes} bytes.`;
-      return this.#service.error(413, 'TOO_LARGE', sentence);
+      const message = `A request has at most ${limits.maxRequestBytes} bytes.`;
+      return this.#service.error(413, 'TOO_LARGE', message);
     }
     // A socket that is no longer writable has already been answered with a timeout.
     if (body === 'aborted' || !request.socket.writable) {
       return this.#service.error(400, 'ABORTED', 'The request ended early.');
     }
 
-    const read = readTarget(request.url ?? '/');
-    if (read === null) {
+    const target = readTarget(request.url ?? '/');
+    if (target === null) {
       return this.#service.error(
         400,
         'BAD_PATH',
@@ -172,7 +172,7 @@ export class HttpDialect implements Dialect {
       return await this.#service.answer({
         method: request.method ?? 'GET',
         scheme: 'encrypted' in request.socket ? 'https' : 'http',
-        ...read,
+        ...target,
         contentType: request.headers['content-type'] ?? '',
         body,
         access: this.#accessOf(request),
@@ -187,9 +187,9 @@ export class HttpDialect implements Dialect {
     return this.#context.access(bearer?.[1] ?? '');
   }
 
-  #send(request: IncomingMessage, response: ServerResponse, answered: HttpAnswer): void {
+  #send(request: IncomingMessage, response: ServerResponse, result: HttpAnswer): void {
     if (response.destroyed) return;
-    const { status, type = 'text/plain; charset=utf-8', headers, body } = answered;
+    const { status, type = 'text/plain; charset=utf-8', headers, body } = result;
     // Otherwise the unread rest of the body would be taken for the next request.
     const isLast = this.#isDraining || !request.complete;
     response.writeHead(status, {
@@ -218,8 +218,8 @@ export class HttpDialect implements Dialect {
       return this.#service.error(400, 'NO_UPGRADE', 'This port does not support WebSocket.');
     }
     if (!this.#context.gate.admit(request.socket.remoteAddress ?? '')) return this.#overloaded();
-    const foreign = validateOrigin(request.headers, this.#context.origins);
-    if (foreign !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', foreign);
+    const originError = validateOrigin(request.headers, this.#context.origins);
+    if (originError !== null) return this.#service.error(403, 'FOREIGN_ORIGIN', originError);
     return this.#service.upgrade(request, socket, head, this.#accessOf(request));
   }
 
@@ -234,8 +234,8 @@ export class HttpDialect implements Dialect {
       return;
     }
     const [status, code] = CLIENT_ERRORS[error.code ?? ''] ?? [400, 'NOT_HTTP'];
-    const sentence = `This is not a valid HTTP/1.1 request: ${error.message}.`;
-    endWith(socket, rawAnswer(this.#service.error(status, code, sentence)));
+    const message = `This is not a valid HTTP/1.1 request: ${error.message}.`;
+    endWith(socket, rawAnswer(this.#service.error(status, code, message)));
   }
 }
 
@@ -270,17 +270,17 @@ function rawAnswer({ status, type = 'text/plain; charset=utf-8', body }: HttpAns
   return `HTTP/1.1 ${status} Error\r\ncontent-type: ${type}\r\ncontent-length: ${length}\r\nconnection: close\r\n\r\n${body}`;
 }
 
-async function bodyOf(
+async function readBody(
   request: IncomingMessage,
-  most: number,
+  maxBytes: number,
 ): Promise<Buffer | 'too large' | 'aborted'> {
-  if (Number(request.headers['content-length'] ?? 0) > most) return 'too large';
+  if (Number(request.headers['content-length'] ?? 0) > maxBytes) return 'too large';
   const parts: Buffer[] = [];
   let length = 0;
   try {
     for await (const part of request.iterator({ destroyOnReturn: false })) {
       length += (part as Buffer).length;
-      if (length > most) return 'too large';
+      if (length > maxBytes) return 'too large';
       parts.push(part as Buffer);
     }
   } catch {

@@ -17,7 +17,7 @@ export type ParsedJson =
   | {
       readonly ok: false;
       readonly code: 'NOT_JSON' | 'BAD_VALUE' | 'BAD_REQUEST';
-      readonly sentence: string;
+      readonly message: string;
       /** The inexact value, if there is one. It serves only to choose the format of the error. */
       readonly readable?: KvValue;
     };
@@ -27,14 +27,14 @@ export function parseJson(text: string): ParsedJson {
   try {
     value = JSON.parse(text) as KvValue;
   } catch (thrown) {
-    const sentence = `Invalid JSON: ${(thrown as Error).message}.`;
-    return { ok: false, code: 'NOT_JSON', sentence };
+    const message = `Invalid JSON: ${(thrown as Error).message}.`;
+    return { ok: false, code: 'NOT_JSON', message };
   }
 
   const token = text.match(TOKENS)?.find(wouldChange);
   if (token === undefined) return { ok: true, value };
-  const sentence = `The number ${token.slice(0, 32)} cannot be stored exactly: send it as a string.`;
-  return { ok: false, code: 'BAD_VALUE', sentence, readable: value };
+  const message = `The number ${token.slice(0, 32)} cannot be stored exactly: send it as a string.`;
+  return { ok: false, code: 'BAD_VALUE', message, readable: value };
 }
 
 export function parseJsonBytes(bytes: Buffer): ParsedJson {
@@ -43,8 +43,8 @@ export function parseJsonBytes(bytes: Buffer): ParsedJson {
   if (isUtf8(bytes)) return parsed;
 
   const readable = parsed.ok ? parsed.value : parsed.readable;
-  const sentence = 'The JSON text is not UTF-8. Send binary values as base64.';
-  return { ok: false, code: 'BAD_REQUEST', sentence, ...(readable !== undefined && { readable }) };
+  const message = 'The JSON text is not UTF-8. Send binary values as base64.';
+  return { ok: false, code: 'BAD_REQUEST', message, ...(readable !== undefined && { readable }) };
 }
 
 /** Whether storing the token would change it. Rounding a fraction to a double does not count. */

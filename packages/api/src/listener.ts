@@ -50,7 +50,7 @@ const OPTIONS = {
 };
 
 /** Interval at which the total backlog of all connections is checked. */
-const LOOK_MS = 200;
+const BACKLOG_CHECK_MS = 200;
 
 /** Opens the port. Rejects if it is in use. */
 export async function listen(
@@ -60,15 +60,15 @@ export async function listen(
   openGate?: OpenGate,
 ): Promise<ApiListener> {
   const sockets = new Set<Socket>();
-  let looking: NodeJS.Timeout | undefined;
+  let backlogTimer: NodeJS.Timeout | undefined;
   const accept = (socket: Socket): void => {
     if (sockets.size === 0) {
-      looking = setInterval(() => cutLargest(sockets, limits.maxAllBacklogBytes), LOOK_MS).unref();
+      backlogTimer = setInterval(() => dropLargestBacklogs(sockets, limits.maxAllBacklogBytes), BACKLOG_CHECK_MS).unref();
     }
     sockets.add(socket);
     socket.once('close', () => {
       sockets.delete(socket);
-      if (sockets.size === 0) clearInterval(looking);
+      if (sockets.size === 0) clearInterval(backlogTimer);
     });
     // An error on one connection must not end the process before the protocol has its own handler.
     socket.on('error', () => {});
@@ -81,7 +81,7 @@ export async function listen(
     else gate.accept(socket);
   });
   server.maxConnections = limits.maxConnections;
-  await begin(server, address);
+  await startListening(server, address);
 
   const { port } = server.address() as { port: number };
   return {
@@ -90,27 +90,27 @@ export async function listen(
     stop: async (within) => {
       server.close();
       gate?.close();
-      await atMost(within, dialect.drain());
+      await waitAtMost(within, dialect.drain());
       dialect.close();
     },
   };
 }
 
 /** Disconnects the clients with the most unread bytes until the total is within the limit. */
-function cutLargest(sockets: ReadonlySet<Socket>, bound: number): void {
-  let all = 0;
-  for (const { writableLength } of sockets) all += writableLength;
-  if (all <= bound) return;
+function dropLargestBacklogs(sockets: ReadonlySet<Socket>, bound: number): void {
+  let total = 0;
+  for (const { writableLength } of sockets) total += writableLength;
+  if (total <= bound) return;
 
   const largestFirst = [...sockets].sort((one, other) => other.writableLength - one.writableLength);
   for (const socket of largestFirst) {
-    if (all <= bound) return;
-    all -= socket.writableLength;
+    if (total <= bound) return;
+    total -= socket.writableLength;
     socket.destroy();
   }
 }
 
-function begin(server: Server, { host, port }: ApiAddress): Promise<void> {
+function startListening(server: Server, { host, port }: ApiAddress): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
     server.listen({ host, port }, () => {
@@ -123,13 +123,13 @@ function begin(server: Server, { host, port }: ApiAddress): Promise<void> {
 }
 
 /** Resolves when `work` has ended, or after `ms`. */
-async function atMost(ms: number, work: Promise<void>): Promise<void> {
+async function waitAtMost(ms: number, work: Promise<void>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<void>((resolve) => {
+  const timedOut = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, ms);
   });
   try {
-    await Promise.race([work, late]);
+    await Promise.race([work, timedOut]);
   } finally {
     clearTimeout(timer);
   }

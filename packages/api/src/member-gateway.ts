@@ -21,7 +21,7 @@ import {
   type GatewayOptions,
   type GatewayRequest,
 } from './gateway.ts';
-import { SharedEntries, type Write } from './shared-entry.ts';
+import { WriteBatcher, type Write } from './shared-entry.ts';
 
 type Refused = Extract<ClientReply, { type: 'Refused' }>;
 
@@ -32,21 +32,21 @@ const SESSION_TIMEOUT = 60_000;
  * Whether a retry may succeed, as after an election, a leadership transfer or back-pressure. A
  * stopped or damaged member will keep refusing.
  */
-function isPassing(code: ClientRefusalCode): boolean {
+function isTransient(code: ClientRefusalCode): boolean {
   const verdict = verdictOn(code);
   if (code === 'STOPPED' || code === 'MEMBER_DAMAGED') return false;
   return verdict === 'elsewhere' || verdict === 'later';
 }
 
-const FIRST_PAUSE_MS = 10;
-const LONGEST_PAUSE_MS = 100;
+const MIN_BACKOFF_MS = 10;
+const MAX_BACKOFF_MS = 100;
 
 /** The deadline of one request, with the back-off between its attempts. */
 class Deadline {
   readonly until: number;
   readonly #leaderless: number;
   #leaderlessSince = Infinity;
-  #pause = FIRST_PAUSE_MS;
+  #pause = MIN_BACKOFF_MS;
 
   constructor({ within, leaderless }: GatewayLimits) {
     this.until = performance.now() + within;
@@ -62,7 +62,7 @@ class Deadline {
     if (now >= end) return false;
 
     const pause = Math.min(this.#pause, end - now);
-    this.#pause = Math.min(2 * this.#pause, LONGEST_PAUSE_MS);
+    this.#pause = Math.min(2 * this.#pause, MAX_BACKOFF_MS);
     await new Promise((resolve) => setTimeout(resolve, pause));
     return true;
   }
@@ -71,15 +71,15 @@ class Deadline {
 export class MemberGateway implements Gateway {
   readonly #host: GatewayHost;
   readonly #limits: GatewayLimits;
-  readonly #leaderAsk: GatewayOptions['askLeader'];
-  readonly #entries = new SharedEntries((write) => this.#write(write, new Deadline(this.#limits)));
+  readonly #sendToLeader: GatewayOptions['askLeader'];
+  readonly #batcher = new WriteBatcher((write) => this.#write(write, new Deadline(this.#limits)));
   #session: Session | null = null;
   #opening: Promise<Session | ClientReply> | null = null;
   #open = 0;
 
   constructor(host: GatewayHost, { askLeader, ...limits }: GatewayOptions = {}) {
     this.#host = host;
-    this.#leaderAsk = askLeader;
+    this.#sendToLeader = askLeader;
     this.#limits = { ...defaultGatewayLimits, ...limits };
   }
 
@@ -104,16 +104,16 @@ export class MemberGateway implements Gateway {
 
     this.#open += 1;
     try {
-      const patience = new Deadline(this.#limits);
+      const deadline = new Deadline(this.#limits);
       switch (request.type) {
         case 'Command':
         case 'Batch':
-          return await this.#entries.ask(request);
+          return await this.#batcher.ask(request);
         case 'Query':
         case 'Snapshot':
-          return await this.#repeat(request, patience, (asked) => this.#host.request(asked));
+          return await this.#retry(request, deadline, (attempt) => this.#host.request(attempt));
         default:
-          return await this.#repeat(request, patience, (asked) => this.#askLeader(asked, patience));
+          return await this.#retry(request, deadline, (attempt) => this.#askLeader(attempt, deadline));
       }
     } finally {
       this.#open -= 1;
@@ -121,48 +121,48 @@ export class MemberGateway implements Gateway {
   }
 
   /** Repeats a request after refusals, but never after an Unknown. */
-  async #repeat(
+  async #retry(
     request: ClientRequest,
-    patience: Deadline,
+    deadline: Deadline,
     send: (request: ClientRequest) => Promise<ClientReply>,
   ): Promise<ClientReply> {
     const isRead = request.type === 'Query';
     for (;;) {
-      const reply = await this.#within(patience, isRead, send(request));
-      if (reply.type !== 'Refused' || !isPassing(reply.code)) return reply;
-      if (!(await patience.wait(this.#knowsLeader()))) return reply;
+      const reply = await this.#within(deadline, isRead, send(request));
+      if (reply.type !== 'Refused' || !isTransient(reply.code)) return reply;
+      if (!(await deadline.wait(this.#knowsLeader()))) return reply;
     }
   }
 
-  async #write(request: Write, patience: Deadline): Promise<ClientReply> {
-    let doubt: ClientReply | null = null;
+  async #write(request: Write, deadline: Deadline): Promise<ClientReply> {
+    let unknownReply: ClientReply | null = null;
     let session: Session | null = null;
     let sequence = 0;
     try {
       for (;;) {
         if (sequence === 0) {
-          const found = await this.#sessionBy(patience);
+          const found = await this.#getSession(deadline);
           session = found instanceof Session ? found : null;
           sequence = session?.hasRoom ? session.take() : 0;
           if (session === null || sequence === 0) {
             const refusal = session === null ? (found as Refused) : this.#refused('OVERLOADED');
-            if (!isPassing(refusal.code)) return refusal;
-            if (!(await patience.wait(this.#knowsLeader()))) return refusal;
+            if (!isTransient(refusal.code)) return refusal;
+            if (!(await deadline.wait(this.#knowsLeader()))) return refusal;
             continue;
           }
         }
 
-        const reply = await this.#submit(request, session!, sequence, patience);
+        const reply = await this.#submit(request, session!, sequence, deadline);
         if (reply.type === 'Ok') return reply;
-        if (reply.type === 'Unknown') doubt = reply;
+        if (reply.type === 'Unknown') unknownReply = reply;
         else if (reply.code === 'SESSION_EXPIRED') {
           if (this.#session === session) this.#session = null;
-          if (doubt !== null) return doubt;
+          if (unknownReply !== null) return unknownReply;
           // This sequence number had no effect and never will, so the write starts over with a new one.
           sequence = 0;
           continue;
-        } else if (!isPassing(reply.code)) return doubt ?? reply;
-        if (!(await patience.wait(this.#knowsLeader()))) return doubt ?? reply;
+        } else if (!isTransient(reply.code)) return unknownReply ?? reply;
+        if (!(await deadline.wait(this.#knowsLeader()))) return unknownReply ?? reply;
       }
     } finally {
       if (sequence > 0) session!.complete(sequence);
@@ -173,23 +173,23 @@ export class MemberGateway implements Gateway {
     request: Write,
     session: Session,
     sequence: number,
-    patience: Deadline,
+    deadline: Deadline,
   ): Promise<ClientReply> {
     const { id: sessionId, firstIncomplete } = session;
-    const asked: ClientRequest = { ...request, sessionId, sequence, firstIncomplete };
-    const reply = await this.#within(patience, false, this.#host.request(asked));
+    const attempt: ClientRequest = { ...request, sessionId, sequence, firstIncomplete };
+    const reply = await this.#within(deadline, false, this.#host.request(attempt));
     if (reply.type === 'Ok') session.usedAt = performance.now();
     return reply;
   }
 
   /** Returns the current session, or opens one. Concurrent requests share one attempt to open it. */
-  async #sessionBy(patience: Deadline): Promise<Session | ClientReply> {
+  async #getSession(deadline: Deadline): Promise<Session | ClientReply> {
     const session = this.#session;
     // A session that may expire soon is not used, since a command could lose its result with it.
     const isFresh = session !== null && performance.now() - session.usedAt <= SESSION_TIMEOUT / 3;
     if (isFresh) return session;
     this.#opening ??= this.#openSession();
-    return this.#within<Session | ClientReply>(patience, true, this.#opening);
+    return this.#within<Session | ClientReply>(deadline, true, this.#opening);
   }
 
   async #openSession(): Promise<Session | ClientReply> {
@@ -208,12 +208,12 @@ export class MemberGateway implements Gateway {
     }
   }
 
-  #askLeader(request: ClientRequest, patience: Deadline): Promise<ClientReply> {
+  #askLeader(request: ClientRequest, deadline: Deadline): Promise<ClientReply> {
     const { id, leader } = this.#host.status();
-    if (leader === id || leader === 0 || this.#leaderAsk === undefined) {
+    if (leader === id || leader === 0 || this.#sendToLeader === undefined) {
       return this.#host.request(request);
     }
-    return this.#leaderAsk(request, Math.max(1, patience.until - performance.now()));
+    return this.#sendToLeader(request, Math.max(1, deadline.until - performance.now()));
   }
 
   /**
@@ -221,20 +221,20 @@ export class MemberGateway implements Gateway {
    * `isHarmless` (it changes nothing), and `Unknown` otherwise.
    */
   async #within<T>(
-    patience: Deadline,
+    deadline: Deadline,
     isHarmless: boolean,
     work: Promise<T>,
   ): Promise<T | ClientReply> {
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<ClientReply>((resolve) => {
-      const left = Math.max(0, patience.until - performance.now());
+    const timedOut = new Promise<ClientReply>((resolve) => {
+      const left = Math.max(0, deadline.until - performance.now());
       timer = setTimeout(() => {
         const code = this.#knowsLeader() ? 'NOT_READY' : 'NO_LEADER';
         resolve(isHarmless ? this.#refused(code) : { type: 'Unknown', index: 0, term: 0 });
       }, left);
     });
     try {
-      return await Promise.race([work, late]);
+      return await Promise.race([work, timedOut]);
     } finally {
       clearTimeout(timer);
     }

@@ -10,7 +10,7 @@ import { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
 import { type ApiAddress, formatAddress, listen, type OpenGate } from './listener.ts';
 import type { Access, ApiContext, Membership, TestingControls } from './protocol.ts';
 import { PROTOCOLS, type ProtocolName } from './protocols.ts';
-import { type NativeAccept, sniffing } from './sniff.ts';
+import { type NativeAccept, withSniffing } from './sniff.ts';
 
 export interface ApiOptions {
   readonly protocol: ProtocolName;
@@ -53,7 +53,7 @@ export interface OpenedApi {
   stop(within?: number): Promise<void>;
 }
 
-const STOP_WITHIN_MS = 2000;
+const STOP_TIMEOUT_MS = 2000;
 
 /** Opens a port for a protocol. Rejects if the port is in use. */
 export async function openApi(options: ApiOptions): Promise<OpenedApi> {
@@ -62,7 +62,7 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
 
   const limits = { ...defaultApiLimits, ...options.limits };
   const directory = new Directory(gateway, protocol);
-  let own = '';
+  let ownAddress = '';
   const context: ApiContext = {
     gateway,
     door: gateway,
@@ -70,27 +70,27 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
     gate: new RateGate(limits.requestsPerSecond),
     access: options.access ?? (() => 'admin'),
     origins: options.origins ?? [],
-    ownAddress: () => own,
+    ownAddress: () => ownAddress,
     addresses: async () =>
       options.isClientAddress === true
         ? clientAddresses(gateway)
-        : new Map(await directory.addresses()).set(gateway.status().id, own),
+        : new Map(await directory.addresses()).set(gateway.status().id, ownAddress),
     membership: options.membership ?? null,
     testing: options.testing ?? null,
     answers: options.answers ?? 'head',
   };
 
   const dialect = (await PROTOCOLS[protocol]())(context);
-  const spoken = options.native === undefined ? dialect : sniffing(options.native, dialect, limits);
-  const listener = await listen(options.listen, spoken, limits, options.gate);
+  const served = options.native === undefined ? dialect : withSniffing(options.native, dialect, limits);
+  const listener = await listen(options.listen, served, limits, options.gate);
 
   const address = formatAddress(listener);
-  own = formatAddress({ host: options.advertiseHost ?? listener.host, port: listener.port });
-  if (options.isClientAddress !== true) directory.announce(own).catch(() => {});
+  ownAddress = formatAddress({ host: options.advertiseHost ?? listener.host, port: listener.port });
+  if (options.isClientAddress !== true) directory.announce(ownAddress).catch(() => {});
   return {
     protocol,
     address,
-    stop: (within = STOP_WITHIN_MS) => {
+    stop: (within = STOP_TIMEOUT_MS) => {
       directory.stop();
       return listener.stop(within);
     },
@@ -108,16 +108,16 @@ function clientAddresses(gateway: Gateway): ReadonlyMap<number, string> {
 export async function openNativePort(
   address: ApiAddress,
   accept: NativeAccept,
-  within = STOP_WITHIN_MS,
+  within = STOP_TIMEOUT_MS,
 ): Promise<{ stop(): Promise<void> }> {
-  const nothing = {
+  const closeAll = {
     accept: (socket: Socket) => void socket.destroy(),
     drain: () => Promise.resolve(),
     close: () => {},
   };
   const listener = await listen(
     address,
-    sniffing(accept, nothing, defaultApiLimits),
+    withSniffing(accept, closeAll, defaultApiLimits),
     defaultApiLimits,
   );
   return { stop: () => listener.stop(within) };

@@ -35,12 +35,12 @@ export function corsHeaders(
   const { origin } = headers;
   if (origin === undefined || !isAllowed(origin, allowed)) return {};
   const method = headers['access-control-request-method'];
-  const asked = headers['access-control-request-headers'];
+  const requested = headers['access-control-request-headers'];
   return {
     'access-control-allow-origin': origin,
     vary: 'Origin',
     ...(method !== undefined && { 'access-control-allow-methods': method }),
-    ...(asked !== undefined && { 'access-control-allow-headers': asked }),
+    ...(requested !== undefined && { 'access-control-allow-headers': requested }),
   };
 }
 

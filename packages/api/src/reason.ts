@@ -33,8 +33,8 @@ export function reasonOf(
   const { code } = reply;
   const obstacle = founding ?? problems?.find((problem) => problem.code === 'DISK_FULL')?.sentence;
   if (obstacle && LEADERLESS.has(code)) {
-    const said = `${obstacle[0]!.toUpperCase()}${obstacle.slice(1)}`;
-    return { code, sentence: /[.?!)]$/.test(said) ? said : `${said}.`, isDefinite: true };
+    const capitalized = `${obstacle[0]!.toUpperCase()}${obstacle.slice(1)}`;
+    return { code, sentence: /[.?!)]$/.test(capitalized) ? capitalized : `${capitalized}.`, isDefinite: true };
   }
   return { code, sentence: reply.reason ?? refusalMessage(code), isDefinite: true };
 }

@@ -10,7 +10,7 @@ import type { ApiLimits } from './limits.ts';
  * Resolves when everything was read or the connection is closed; reading is paused meanwhile.
  * Resolves at once if few bytes are unread.
  */
-export async function untilTaken(
+export async function waitForDrain(
   socket: Socket,
   { stall, maxBacklogBytes }: Pick<ApiLimits, 'stall' | 'maxBacklogBytes'>,
 ): Promise<void> {
@@ -19,22 +19,22 @@ export async function untilTaken(
 
   socket.pause();
   socket.setTimeout(0);
-  let left = untaken(socket);
-  let takenAt = performance.now();
-  const looking = setInterval(() => {
-    const now = untaken(socket);
-    if (now !== left) takenAt = performance.now();
-    else if (performance.now() - takenAt >= stall) socket.destroy();
+  let left = unsentBytes(socket);
+  let progressAt = performance.now();
+  const timer = setInterval(() => {
+    const now = unsentBytes(socket);
+    if (now !== left) progressAt = performance.now();
+    else if (performance.now() - progressAt >= stall) socket.destroy();
     left = now;
   }, stall / 4);
 
   await new Promise<void>((resolve) => {
-    const go = (): void => {
-      clearInterval(looking);
-      socket.off('drain', go).off('close', go);
+    const done = (): void => {
+      clearInterval(timer);
+      socket.off('drain', done).off('close', done);
       resolve();
     };
-    socket.on('drain', go).on('close', go);
+    socket.on('drain', done).on('close', done);
   });
 }
 
@@ -42,7 +42,7 @@ export async function untilTaken(
  * The number of bytes not yet sent. `writableLength` counts a write in full until it completes;
  * only the underlying handle shows progress within it.
  */
-function untaken(socket: Socket): number {
+function unsentBytes(socket: Socket): number {
   const { _handle: handle } = socket as { _handle?: { readonly writeQueueSize?: number } | null };
   return handle?.writeQueueSize ?? socket.writableLength;
 }

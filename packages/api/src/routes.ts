@@ -25,7 +25,7 @@ export type Routes<C> = Readonly<
  */
 export function router<C>(
   routes: Routes<C>,
-  refuse: (status: 401 | 404 | 405, sentence: string) => HttpAnswer,
+  refuse: (status: 401 | 404 | 405, message: string) => HttpAnswer,
 ): (request: HttpRequest, context: C) => Promise<HttpAnswer> {
   const all = (['read', 'write', 'admin'] as const).flatMap((needs) =>
     Object.entries(routes[needs]).map(([name, handler]) => {
@@ -36,13 +36,13 @@ export function router<C>(
 
   return async (request, context) => {
     const { segments, access } = request;
-    const there = all.filter(({ parts }) => fits(parts, segments));
-    if (there.length === 0) return refuse(404, 'there is no such route.');
+    const candidates = all.filter(({ parts }) => matchesPath(parts, segments));
+    if (candidates.length === 0) return refuse(404, 'there is no such route.');
 
     const method = request.method === 'HEAD' ? 'GET' : request.method;
-    const route = there.find((one) => one.method === method);
+    const route = candidates.find((one) => one.method === method);
     if (route === undefined) {
-      const allow = there.map((one) => one.method).join(', ');
+      const allow = candidates.map((one) => one.method).join(', ');
       return { ...refuse(405, `use ${allow}.`), headers: { allow } };
     }
 
@@ -52,7 +52,7 @@ export function router<C>(
   };
 }
 
-function fits(parts: readonly string[], segments: readonly string[]): boolean {
+function matchesPath(parts: readonly string[], segments: readonly string[]): boolean {
   return (
     parts.length === segments.length &&
     parts.every((part, at) => {

@@ -17,7 +17,7 @@ const MAX_BYTES = 256 * 1024;
 const MAX_COMMAND_BYTES = 4096;
 
 /** Refusals that concern the request and not the cluster, and may be caused by a single write. */
-const OF_THE_REQUEST: ReadonlySet<string> = new Set([
+const REQUEST_ERRORS: ReadonlySet<string> = new Set([
   'BAD_REQUEST',
   'ENTRY_TOO_LARGE',
   'MACHINE_ERROR',
@@ -29,21 +29,21 @@ interface Waiting {
   resolve(reply: Promise<ClientReply>): void;
 }
 
-export class SharedEntries {
-  readonly #carryOut: (write: Write) => Promise<ClientReply>;
+export class WriteBatcher {
+  readonly #execute: (write: Write) => Promise<ClientReply>;
   #waiting: Waiting[] = [];
   #commands = 0;
   #bytes = 0;
 
   /** `submit` resolves with the reply to a write, and rejects only for a broken invariant. */
-  constructor(carryOut: (write: Write) => Promise<ClientReply>) {
-    this.#carryOut = carryOut;
+  constructor(execute: (write: Write) => Promise<ClientReply>) {
+    this.#execute = execute;
   }
 
   ask(write: Write): Promise<ClientReply> {
     const commands = commandsOf(write);
     const bytes = bytesOf(commands);
-    if (bytes > MAX_BYTES) return this.#carryOut(write);
+    if (bytes > MAX_BYTES) return this.#execute(write);
 
     if (this.#bytes + bytes > MAX_BYTES || this.#commands + commands.length > MAX_COMMANDS) {
       this.#send();
@@ -65,13 +65,13 @@ export class SharedEntries {
 
     const [first, ...others] = all;
     if (first === undefined) return;
-    if (others.length === 0) first.resolve(this.#carryOut(first.write));
-    else this.#together(all);
+    if (others.length === 0) first.resolve(this.#execute(first.write));
+    else this.#sendBatch(all);
   }
 
-  #together(all: readonly Waiting[]): void {
+  #sendBatch(all: readonly Waiting[]): void {
     const commands = all.flatMap(({ write }) => commandsOf(write));
-    const shared = this.#carryOut({ type: 'Batch', commands });
+    const shared = this.#execute({ type: 'Batch', commands });
     let at = 0;
     for (const { write, resolve } of all) {
       const from = at;
@@ -90,7 +90,7 @@ export class SharedEntries {
       return { type: 'Ok', index: reply.index, value };
     }
     // The batch had no effect, so each write can be retried alone.
-    if (reply.type === 'Refused' && OF_THE_REQUEST.has(reply.code)) return this.#carryOut(write);
+    if (reply.type === 'Refused' && REQUEST_ERRORS.has(reply.code)) return this.#execute(write);
     return reply;
   }
 }

@@ -18,7 +18,7 @@ const FIRST_CLIENT_KIND = 16;
 /** Accepts a connection with native frames. */
 export type NativeAccept = (from: 'peer' | 'client', socket: Socket) => void;
 
-export function sniffing(
+export function withSniffing(
   accept: NativeAccept,
   dialect: Dialect,
   { firstRequest }: Pick<ApiLimits, 'firstRequest'>,
@@ -27,25 +27,25 @@ export function sniffing(
   const endUndecided = (): void => {
     for (const socket of undecided) socket.destroy();
   };
-  const onSilence = function (this: Socket): void {
+  const onTimeout = function (this: Socket): void {
     this.destroy();
   };
 
   return {
     accept(socket): void {
       undecided.add(socket);
-      const onGone = (): void => {
+      const onClosed = (): void => {
         undecided.delete(socket);
         socket.destroy();
       };
-      socket.setTimeout(firstRequest, onSilence);
+      socket.setTimeout(firstRequest, onTimeout);
       // The connection ended without data.
-      socket.once('end', onGone).once('close', onGone);
+      socket.once('end', onClosed).once('close', onClosed);
 
-      untilKnown(socket, Buffer.alloc(0), (first) => {
+      readPrefix(socket, Buffer.alloc(0), (first) => {
         undecided.delete(socket);
-        socket.setTimeout(0, onSilence);
-        socket.off('timeout', onSilence).off('end', onGone).off('close', onGone);
+        socket.setTimeout(0, onTimeout);
+        socket.off('timeout', onTimeout).off('end', onClosed).off('close', onClosed);
         if (first[0] !== MAGIC) dialect.accept(socket);
         else {
           // Native connections end when either side closes.
@@ -66,17 +66,17 @@ export function sniffing(
 }
 
 /** Waits for enough bytes to decide: one, or three for native frames. */
-function untilKnown(socket: Socket, before: Buffer, onKnown: (first: Buffer) => void): void {
-  socket.once('data', (piece: Buffer) => {
-    const first = before.length === 0 ? piece : Buffer.concat([before, piece]);
+function readPrefix(socket: Socket, before: Buffer, onPrefix: (first: Buffer) => void): void {
+  socket.once('data', (chunk: Buffer) => {
+    const first = before.length === 0 ? chunk : Buffer.concat([before, chunk]);
     if (first[0] === MAGIC && first.length <= KIND_AT) {
-      untilKnown(socket, first, onKnown);
+      readPrefix(socket, first, onPrefix);
       return;
     }
     // Paused until the new owner listens.
     socket.pause();
     socket.unshift(first);
-    onKnown(first);
+    onPrefix(first);
     process.nextTick(() => socket.resume());
   });
 }

@@ -8,16 +8,16 @@ import { guardOutput, note, outObject } from './cli/output.ts';
 import { program } from './cli/program.ts';
 import { S3Failure } from './server/s3/failure.ts';
 import { environmentFailure } from './support/environment-failure.ts';
-import { harmless } from './support/escape.ts';
+import { sanitize } from './support/escape.ts';
 import { EXIT, UsageError } from './support/exit-codes.ts';
 import { withLocalCommands } from './support/shell.ts';
 
 /** Describes the error on stderr, and as an object on stdout if --json was given. */
 function reportError(error: unknown): number {
   const { code, message, isOurs } = judge(error);
-  const shown = harmless(withLocalCommands(message));
+  const shown = sanitize(withLocalCommands(message));
   if (isOurs) {
-    note(error instanceof Error ? harmless(error.stack ?? message) : shown);
+    note(error instanceof Error ? sanitize(error.stack ?? message) : shown);
     note(
       'seedraft itself failed; this is not a finding about your cluster. Please report it with the command line and the lines above.',
     );

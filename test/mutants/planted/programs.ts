@@ -253,8 +253,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'DOOR-KEPT-SHUT',
     title: 'idle connections keep out those who ask whether the member lives',
     file: 'packages/seedraft/src/server/serve/http-thread.ts',
-    find: 'if (sockets.size > CONNECTIONS) sockets.values().next().value!.destroy();',
-    replace: 'if (sockets.size > CONNECTIONS) socket.destroy();',
+    find: 'if (sockets.size > MAX_CONNECTIONS) sockets.values().next().value!.destroy();',
+    replace: 'if (sockets.size > MAX_CONNECTIONS) socket.destroy();',
     rule: 'idle connections keep no probe waiting',
     test: {
       file: 'test/seedraft/server/metrics-listener.system.test.ts',
@@ -322,13 +322,13 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     id: 'INFO-NEEDS-A-LEADER',
     title: 'without a leader a Redis library never becomes ready',
     file: 'packages/api/src/resp/server-commands.ts',
-    find: 'type Plan, readOwn }',
-    replace: 'type Plan, read as readOwn }',
+    find: 'type Plan, readLocal }',
+    replace: 'type Plan, read as readLocal }',
     also: [
       {
         file: 'packages/api/src/resp/server-commands.ts',
-        find: '() => tell([]),',
-        replace: 'tell([]) === null,',
+        find: '() => render([]),',
+        replace: 'render([]) === null,',
       },
     ],
     rule: 'every answer is one of its protocol',

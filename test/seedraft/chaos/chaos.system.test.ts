@@ -15,7 +15,7 @@ import { defineScenario } from 'seedraft/sim';
 import { encodeHandshake, WIRE_VERSION } from 'seedraft/wire';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { CHAOS_APIS, STORES } from '../../../packages/seedraft/src/chaos/apis.ts';
-import { type Evidence, judge } from '../../../packages/seedraft/src/chaos/check.ts';
+import { type Evidence, checkRun } from '../../../packages/seedraft/src/chaos/check.ts';
 import { CHAOS_CLASS_NAMES, drawSchedule } from '../../../packages/seedraft/src/chaos/classes.ts';
 import { ChaosCluster } from '../../../packages/seedraft/src/chaos/cluster.ts';
 import { NOT_CONVERGED } from '../../../packages/seedraft/src/chaos/converge.ts';
@@ -28,7 +28,7 @@ import {
   flagScenario,
   refusalsOf,
 } from '../../../packages/seedraft/src/chaos/scenario.ts';
-import { NotDone, type OpenStore, type Store } from '../../../packages/seedraft/src/chaos/store.ts';
+import { OperationError, type OpenStore, type Store } from '../../../packages/seedraft/src/chaos/store.ts';
 import { BIN, runSeedraft } from '../../tools/command.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-chaos-'));
@@ -104,8 +104,8 @@ describe('a proxy', () => {
   const until = (holds: () => boolean) => expect.poll(holds, { interval: 5 }).toBe(true);
 
   test('tells sources apart by how they introduce themselves: one way and one source can be cut', async () => {
-    rules.place(1, 9, { held: true });
-    rules.place(9, 2, { held: true });
+    rules.add(1, 9, { held: true });
+    rules.add(9, 2, { held: true });
     const [one, two] = [await dial(1), await dial(2)];
     one.write('from one');
     two.write('from two');
@@ -114,7 +114,7 @@ describe('a proxy', () => {
   });
 
   test('what is held arrives whole and in order when it is released', async () => {
-    const release = rules.place(null, 9, { held: true });
+    const release = rules.add(null, 9, { held: true });
     const socket = await dial(1);
     const other = await dial(2);
     const words = Array.from({ length: 100 }, (_, at) => `<${at}>`);
@@ -130,7 +130,7 @@ describe('a proxy', () => {
   test('a delay is kept, and bytes do not overtake each other', async () => {
     const socket = await dial(1);
     await until(() => heard.length === 1 && heard[0]!.bytes.length > 0);
-    const calm = rules.place(1, 9, { delay: 120 });
+    const calm = rules.add(1, 9, { delay: 120 });
     const began = performance.now();
     socket.write('late,');
     await expect.poll(() => hears('late,'), { interval: 2 }).toBe(true);
@@ -144,7 +144,7 @@ describe('a proxy', () => {
   test('after a partition new connections work at once, and those from before it stay silent for longer', async () => {
     const socket = await dial(1);
     await until(() => heard.length === 1 && heard[0]!.bytes.length > 0);
-    const heal = rules.place(1, 9, { lost: true });
+    const heal = rules.add(1, 9, { lost: true });
     await new Promise<void>((done) => socket.write('lost', () => done()));
     const during = await dial(1);
     during.write('repeated');
@@ -164,7 +164,7 @@ describe('a proxy', () => {
     const socket = await dial(1);
     const gone = once(socket, 'close');
     await until(() => heard.length === 1 && heard[0]!.bytes.length > 0);
-    rules.place(1, 9, { loss: 600_000 });
+    rules.add(1, 9, { loss: 600_000 });
     socket.write('cut');
     await gone;
     await until(() => heard[0]!.isOver);
@@ -257,14 +257,14 @@ describe('the judge', () => {
     events: written,
     acknowledged: new Map([['kept/1', 'a']]),
     readBack: new Map([['kept/1', 'a']]),
-    convergence: { ...NOT_CONVERGED, converged: true, stateDigest: 'd', sentence: 'all agree' },
+    convergence: { ...NOT_CONVERGED, converged: true, stateDigest: 'd', message: 'all agree' },
     findings: [],
     answered: new Map([['native', 1]]),
     isInterrupted: false,
   };
 
   test('passes what is true', () => {
-    expect(judge(honest)).toMatchObject({ verdict: 'pass', exit: 0, linearizable: true });
+    expect(checkRun(honest)).toMatchObject({ verdict: 'pass', exit: 0, linearizable: true });
   });
 
   test.each<[string, Partial<Evidence>, number]>([
@@ -297,7 +297,7 @@ describe('the judge', () => {
     ],
     ['it was interrupted', { isInterrupted: true, readBack: null }, 130],
   ])('does not pass when %s', (_, lie, exit) => {
-    expect(judge({ ...honest, ...lie })).toMatchObject({ exit });
+    expect(checkRun({ ...honest, ...lie })).toMatchObject({ exit });
   });
 });
 
@@ -311,7 +311,7 @@ async function hasty(open: OpenStore, ...where: Parameters<OpenStore>): Promise<
   const put = store.put.bind(store);
   store.put = (key, value) =>
     put(key, value).catch((error: unknown) => {
-      if (!(error instanceof NotDone)) throw error;
+      if (!(error instanceof OperationError)) throw error;
     });
   return store;
 }
@@ -330,10 +330,10 @@ test('a protocol that acknowledges what was refused is found out', async () => {
     plan,
     apis: ['raftify'],
     stores: { ...STORES, raftify: (...where) => hasty(STORES.raftify, ...where) },
-    weather: {},
+    network: {},
     folder: new ChaosFolder(path.join(place, 'hasty'), plan, null),
     signal: new AbortController().signal,
-    onSentence: () => {},
+    onEvent: () => {},
     onProgress: () => {},
   });
   expect(result).toMatchObject({ verdict: 'violation', exit: 10, linearizable: false });
@@ -350,13 +350,13 @@ test('a member that was told to stop and runs on is a finding, and is put to an 
     apis: [],
     data: path.join(place, 'stay/data'),
     logs: path.join(place, 'stay/logs'),
-    tell: (sentence) => told.push(sentence),
+    log: (sentence) => told.push(sentence),
     stopWithin: 0,
   });
   try {
     await cluster.start();
     const [member] = cluster.members;
-    cluster.bounce(member!);
+    cluster.restartGracefully(member!);
     // Nobody ends within no time; the next process of it runs.
     await expect.poll(() => cluster.findings).toEqual(['n1 was told to stop, and runs 0 s later']);
     expect(told).toContain(cluster.findings[0]);

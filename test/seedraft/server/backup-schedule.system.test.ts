@@ -44,7 +44,7 @@ async function scheduled(size: number, plan: BackupPlan): Promise<void> {
   await cluster.put('k', 'v');
   await cluster.converged();
   for (const node of cluster.running()) await schedule(node, plan);
-  cluster.onEvent = (event, id) => schedules.get(id)?.heard(event);
+  cluster.onEvent = (event, id) => schedules.get(id)?.onEvent(event);
 }
 
 async function schedule(node: RunningNode, plan: BackupPlan): Promise<void> {
@@ -52,12 +52,12 @@ async function schedule(node: RunningNode, plan: BackupPlan): Promise<void> {
   const logger = { info: say, warn: say, error: say } as unknown as Logger;
   const backups = new S3Backups(await Bucket.open('backups', ''), 'team/');
   const made = new BackupSchedule(backups, plan, logger);
-  for (const event of cluster.events) if (event.node === node.id) made.heard(event);
+  for (const event of cluster.events) if (event.node === node.id) made.onEvent(event);
   schedules.set(node.id, made);
   made.begin(node);
 }
 
-const figuresOf = (node: RunningNode) => schedules.get(node.id)!.figures;
+const figuresOf = (node: RunningNode) => schedules.get(node.id)!.metrics;
 const keys = () => server.keys('backups');
 /** Whole objects; the leader reads its own back, a new one reads what it finds. */
 const reads = () =>

@@ -108,8 +108,8 @@ test('uring: a member of another cluster is told from one that is not there, and
   const address = `127.0.0.1:${(other.address() as { port: number }).port}`;
   try {
     const plan = uringLaunch({ id: '1', endpoint: '127.0.0.1:1', peers: [address] });
-    const door = { status: () => ({ configuration: { members: [] } }) };
-    const launched = { door, secret: null } as unknown as Launched;
+    const gateway = { status: () => ({ configuration: { members: [] } }) };
+    const launched = { gateway, secret: null } as unknown as Launched;
     const membership = plan.membership!(launched);
     expect(await membership.add(2)).toEqual({
       code: 'IN_ANOTHER_CLUSTER',

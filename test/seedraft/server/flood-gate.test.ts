@@ -1,9 +1,9 @@
 /** Lines that strangers can cause are few, and none goes missing without being counted. */
 import { expect, test } from 'vitest';
-import { FloodGate } from '../../../packages/seedraft/src/server/serve/flood-gate.ts';
+import { LogThrottle } from '../../../packages/seedraft/src/server/serve/flood-gate.ts';
 
 test('ten of a kind in ten seconds; the next one says how many were withheld', () => {
-  const gate = new FloodGate();
+  const gate = new LogThrottle();
   const first = Array.from({ length: 1000 }, (_, at) => gate.admit('BadFrame', at));
   expect(first.filter((one) => one === 0)).toHaveLength(10);
   expect(first.filter((one) => one === null)).toHaveLength(990);

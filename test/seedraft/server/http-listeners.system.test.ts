@@ -13,7 +13,7 @@ import {
   type HttpListener,
   openHttpListener,
 } from '../../../packages/seedraft/src/server/serve/http.ts';
-import { WatchedMember } from '../../../packages/seedraft/src/server/serve/watched-member.ts';
+import { MonitoredMember } from '../../../packages/seedraft/src/server/serve/watched-member.ts';
 import { NodeCluster } from '../../node/cluster.ts';
 
 const HTTP_PROTOCOLS = ['distraft', 'uring', 'raftify'] as const;
@@ -25,11 +25,11 @@ let door: HttpListener;
 beforeAll(async () => {
   cluster = await NodeCluster.start(1);
   const node: RunningNode = await cluster.leader();
-  const wishes = HTTP_PROTOCOLS.map((protocol) => ({ protocol, listen: LOOPBACK }));
+  const settings = HTTP_PROTOCOLS.map((protocol) => ({ protocol, listen: LOOPBACK }));
   const credentials = new Credentials();
   const flags = { isTlsOnly: false, origins: [], hasTesting: false };
-  apis = await openApis(node, { wishes, credentials, ...flags });
-  const watched = new WatchedMember();
+  apis = await openApis(node, { apis: settings, credentials, ...flags });
+  const watched = new MonitoredMember();
   watched.begin(node);
   door = await openHttpListener(LOOPBACK, watched);
 });

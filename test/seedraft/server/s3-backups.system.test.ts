@@ -189,7 +189,7 @@ test('kept are the newest; deleted is what this cluster made, through every chan
   const retention = { clusterId: 'blue', lineage: lineageOf(madeBy('ee')), keep: 2 };
   const done = await backups.retain(retention, kept[1]!);
   expect(done.deleted).toHaveLength(3);
-  expect(done.strangers).toEqual([stranger]);
+  expect(done.foreign).toEqual([stranger]);
   expect(server.keys('backups')).toHaveLength(before - 3);
   for (const key of [...kept, stranger, ...others]) expect(server.keys('backups')).toContain(key);
   expect(await backups.retain(retention, kept[1]!)).toMatchObject({ deleted: [] });
@@ -210,14 +210,14 @@ test('one that is damaged is not among the kept, and nothing that is whole goes 
   };
   alter(two, flip);
   const retention = { clusterId: 'blue', lineage: lineageOf(madeBy('aa')), keep: 2 };
-  const kept = { deleted: [two], damaged: [two], strangers: [] };
+  const kept = { deleted: [two], damaged: [two], foreign: [] };
   expect(await backups.retain(retention, three)).toEqual(kept);
   expect(server.keys('backups')).toEqual([one, three]);
   // Too few that are whole: everything stays, for want of better.
   const four = await stored(4);
   alter(one, flip);
   alter(three, flip);
-  const few = { deleted: [], damaged: [three, one], strangers: [] };
+  const few = { deleted: [], damaged: [three, one], foreign: [] };
   expect(await backups.retain(retention, four)).toEqual(few);
 });
 

@@ -11,7 +11,7 @@ import {
   type Answer,
   advice,
   levelLine,
-  see,
+  combineAnswers,
   title,
 } from '../../../packages/seedraft/src/server/cluster-view.ts';
 
@@ -54,8 +54,8 @@ const three = [member(1), member(2), member(3)];
 
 test('a dead member keeps its name and vote, also when nobody leads; how it is started again stands below', () => {
   const leads = status(1, three, { role: 'leader' });
-  const one = see([answers(leads), answers(status(2, three)), refused('h:13')]);
-  expect(one.places[2]).toMatchObject({
+  const one = combineAnswers([answers(leads), answers(status(2, three)), refused('h:13')]);
+  expect(one.rows[2]).toMatchObject({
     id: 3,
     member: { name: 'n3', role: 'voter' },
     status: null,
@@ -66,8 +66,8 @@ test('a dead member keeps its name and vote, also when nobody leads; how it is s
     '  start h:13',
     '2 of 3 voters answer, a majority: reads and writes continue, and no further voter may fail.',
   ]);
-  const two = see([answers(status(2, three)), refused('h:11'), refused('h:13')]);
-  expect(two.places.map(({ id }) => id)).toEqual([1, 2, 3]);
+  const two = combineAnswers([answers(status(2, three)), refused('h:11'), refused('h:13')]);
+  expect(two.rows.map(({ id }) => id)).toEqual([1, 2, 3]);
   expect(two).toMatchObject({ leader: null, hasMajority: false, spare: -1 });
   expect(advice(two, nobody).at(-1)).toMatch(/^1 of 3 voters answers, no majority: .* 1 more is/);
 });
@@ -75,16 +75,16 @@ test('a dead member keeps its name and vote, also when nobody leads; how it is s
 test('a leader within seconds is promised only while no member says why there is none', () => {
   const promise = /a leader will be elected within seconds/;
   const all = three.map(({ id }) => answers(status(id, three)));
-  expect(advice(see(all), nobody).join()).toMatch(promise);
-  expect(advice(see([...all.slice(1), refused('h:11')]), nobody).join()).toMatch(promise);
+  expect(advice(combineAnswers(all), nobody).join()).toMatch(promise);
+  expect(advice(combineAnswers([...all.slice(1), refused('h:11')]), nobody).join()).toMatch(promise);
   const sentence = 'no leader is known, though a majority of the voters is connected';
   const problems = [{ code: 'NO_LEADER', subject: '', sentence, since: 0 }];
   const stuck = answers(status(1, three, { problems }));
-  const said = advice(see([stuck, ...all.slice(1)]), nobody);
+  const said = advice(combineAnswers([stuck, ...all.slice(1)]), nobody);
   expect(said).toEqual([`n1 reports: ${sentence}`]);
   const unwilling = [{ code: 'PEER_REFUSED', subject: '2', sentence: 'its certificate', since: 0 }];
   const apart = answers(status(1, three, { problems: unwilling }));
-  expect(advice(see([apart, ...all.slice(1)]), nobody).join()).not.toMatch(promise);
+  expect(advice(combineAnswers([apart, ...all.slice(1)]), nobody).join()).not.toMatch(promise);
 });
 
 test('what is said of silent members and of the majority is not said again by each member', () => {
@@ -94,10 +94,10 @@ test('what is said of silent members and of the majority is not said again by ea
     { code: 'NO_LEADER', subject: '', sentence: 'no leader is known', since: 0 },
   ];
   const two = answers(status(2, three, { problems }));
-  const alone = advice(see([two, refused('h:11'), refused('h:13')]), nobody);
+  const alone = advice(combineAnswers([two, refused('h:11'), refused('h:13')]), nobody);
   expect(alone.join()).not.toMatch(/says/);
   // Both answer, and do not reach each other.
-  const cut = advice(see([answers(status(1, three)), two, refused('h:13')]), nobody);
+  const cut = advice(combineAnswers([answers(status(1, three)), two, refused('h:13')]), nobody);
   expect(cut.filter((line) => line.includes('reports'))).toEqual([
     'n2 reports: n1 cannot be reached',
     'n2 reports: no leader is known',
@@ -106,19 +106,19 @@ test('what is said of silent members and of the majority is not said again by ea
 
 test('a member that joined without a name is called by its id', () => {
   const members = [member(5, { name: '' })];
-  const seen = see([answers(status(5, members, { role: 'leader', name: '' }))]);
+  const seen = combineAnswers([answers(status(5, members, { role: 'leader', name: '' }))]);
   expect(title(seen)).toBe('cluster c: n5 leads in term 3');
 });
 
 test('when all is well nothing is said', () => {
   const leads = status(1, three, { role: 'leader' });
-  const all = see([answers(leads), answers(status(2, three)), answers(status(3, three))]);
+  const all = combineAnswers([answers(leads), answers(status(2, three)), answers(status(3, three))]);
   expect(advice(all, nobody)).toEqual([]);
 });
 
 test('the feature level is told with what keeps it from rising', () => {
   const told = (facts: Partial<MemberStatus>) =>
-    levelLine(see([answers(status(1, three, { role: 'leader', ...facts }))]));
+    levelLine(combineAnswers([answers(status(1, three, { role: 'leader', ...facts }))]));
   const heldBack = 'n3 still runs 0.1.0';
   expect(told({})).toBeNull();
   expect(told({ level: 1, highestLevel: 2, heldBack })).toMatch(
@@ -132,26 +132,26 @@ test('the feature level is told with what keeps it from rising', () => {
 
 test('a leader of an older term is none', () => {
   const old = status(1, three, { role: 'leader', term: 2 });
-  const seen = see([answers(old), answers(status(2, three, { role: 'leader' }))]);
+  const seen = combineAnswers([answers(old), answers(status(2, three, { role: 'leader' }))]);
   expect(seen.leader?.id).toBe(2);
 });
 
 test('a member that answers at several addresses is there once; one whose told address is unreachable counts by another', () => {
   const own = status(1, three, { role: 'leader' });
-  const seen = see([refused('h:11'), answers(status(2, three)), { address: 'x:1', status: own }]);
-  expect(seen.places.map(({ id, address, status: it }) => [id, address, it !== null])).toEqual([
+  const seen = combineAnswers([refused('h:11'), answers(status(2, three)), { address: 'x:1', status: own }]);
+  expect(seen.rows.map(({ id, address, status: it }) => [id, address, it !== null])).toEqual([
     [1, 'x:1', true],
     [2, 'h:12', true],
     [3, 'h:13', false],
   ]);
-  expect(see([answers(own), { address: 'x:1', status: own }]).places).toHaveLength(3);
+  expect(combineAnswers([answers(own), { address: 'x:1', status: own }]).rows).toHaveLength(3);
 });
 
 test('an id that nobody has taken is not started; a removed member is told from an unknown address', () => {
   const reserved = member(4, { role: 'learner', incarnation: '', clientAddress: '' });
   const leads = status(5, [...three.slice(1), reserved, member(5)], { role: 'leader' });
-  const seen = see([answers(leads), answers(status(1, three)), refused('x:9')]);
-  expect(seen.places.map(({ id, isStarted }) => [id, isStarted])).toEqual([
+  const seen = combineAnswers([answers(leads), answers(status(1, three)), refused('x:9')]);
+  expect(seen.rows.map(({ id, isStarted }) => [id, isStarted])).toEqual([
     [2, true],
     [3, true],
     [4, false],
@@ -169,8 +169,8 @@ test('while voters change, a majority of both halves must answer', () => {
   const members = [member(1), member(2, { role: 'leaving' }), member(3, { role: 'leaving' })];
   const configuration = { members, outgoing: [1, 2, 3], autoLeave: true, highestId: 3 };
   const leads = status(1, members, { role: 'leader', configuration });
-  expect(see([answers(leads), refused('h:12'), refused('h:13')]).hasMajority).toBe(false);
-  expect(see([answers(leads), answers(status(2, members)), refused('h:13')]).hasMajority).toBe(
+  expect(combineAnswers([answers(leads), refused('h:12'), refused('h:13')]).hasMajority).toBe(false);
+  expect(combineAnswers([answers(leads), answers(status(2, members)), refused('h:13')]).hasMajority).toBe(
     true,
   );
 });
@@ -180,7 +180,7 @@ test('what a member says of its disk, or of a founding, is passed on', () => {
     damaged: 'entries 3 to 5 are missing.',
     founding: 'waits for n2',
   });
-  expect(advice(see([answers(ill)]), nobody).join('\n')).toMatch(
+  expect(advice(combineAnswers([answers(ill)]), nobody).join('\n')).toMatch(
     /n1 is damaged: entries 3 to 5 are missing\.\nn1 waits for the first members: waits for n2/,
   );
 });

@@ -218,7 +218,7 @@ test.each([
     size: 2,
     ports: await memberPorts(2),
     flags: [...TIMING, ...flags],
-    program: ({ place }) => (place === 1 ? CURRENT : path.join(released!, BIN)),
+    program: ({ position }) => (position === 1 ? CURRENT : path.join(released!, BIN)),
     onLine: () => {},
     onExit: () => {},
   });

@@ -7,10 +7,10 @@ import { fc, test as property } from '@fast-check/vitest';
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
 import { describe, expect, test } from 'vitest';
 import {
-  harmless,
-  harmlessBlock,
-  harmlessJson,
-  harmlessLine,
+  sanitize,
+  sanitizeBlock,
+  sanitizeJson,
+  sanitizeLine,
 } from '../../../packages/seedraft/src/support/escape.ts';
 import type { DetailedFailure } from '../../../packages/seedraft/src/testbed/campaign/failure-detail.ts';
 import { CampaignTally } from '../../../packages/seedraft/src/testbed/campaign/tally.ts';
@@ -126,18 +126,18 @@ describe('text of a run', () => {
 
   property.prop([anything])('gives no orders, wrapped between any words neither', (parts) => {
     const text = parts.join('');
-    expect(harmless(text).split(/[\n ]/).filter(isOrder)).toEqual([]);
-    expect(isOrder(harmlessLine(text))).toBe(false);
-    expect(harmlessBlock(text).split('\n').filter(isOrder)).toEqual([]);
-    expect(isOrder(harmlessJson({ text }))).toBe(false);
-    expect(JSON.parse(harmlessJson({ text }))).toEqual({ text });
+    expect(sanitize(text).split(/[\n ]/).filter(isOrder)).toEqual([]);
+    expect(isOrder(sanitizeLine(text))).toBe(false);
+    expect(sanitizeBlock(text).split('\n').filter(isOrder)).toEqual([]);
+    expect(isOrder(sanitizeJson({ text }))).toBe(false);
+    expect(JSON.parse(sanitizeJson({ text }))).toEqual({ text });
   });
 
   test('that gives none stays as it is', () => {
     const text = 'n1 says "ä", a::b, c: 7@3 (1-2)\nand more';
-    expect(harmless(text)).toBe(text);
-    expect(harmlessBlock(text)).toBe(text.replace('\n', '\n  '));
-    expect(harmlessLine('\u0007\r\n\t\u001b[31m')).toBe('\\u0007\\r\\n\\t\\u001b[31m');
+    expect(sanitize(text)).toBe(text);
+    expect(sanitizeBlock(text)).toBe(text.replace('\n', '\n  '));
+    expect(sanitizeLine('\u0007\r\n\t\u001b[31m')).toBe('\\u0007\\r\\n\\t\\u001b[31m');
   });
 
   test('a campaign prints none of it', () => {

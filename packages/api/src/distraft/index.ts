@@ -18,7 +18,7 @@ import { distraftStatus } from './status.ts';
 export function distraft(context: ApiContext): Dialect {
   return new HttpDialect(context, {
     answer: (request) => answer(request, context),
-    error: (status, code, sentence) => json(status, { ok: false, error: sentence, code }),
+    error: (status, code, message) => json(status, { ok: false, error: message, code }),
   });
 }
 
@@ -52,8 +52,8 @@ async function answer(request: HttpRequest, context: ApiContext): Promise<HttpAn
 async function read(key: string, request: HttpRequest, context: ApiContext): Promise<HttpAnswer> {
   if (key === '') return json(503, { ok: false, error: 'empty key' });
   const isStale = request.query.has('stale');
-  const elsewhere = isStale ? null : await redirect(302, request, context);
-  if (elsewhere !== null) return elsewhere;
+  const redirection = isStale ? null : await redirect(302, request, context);
+  if (redirection !== null) return redirection;
 
   const mode = isStale ? 'stale' : 'linearizable';
   const query = get(DEFAULT_NAMESPACE, key);
@@ -71,8 +71,8 @@ async function write(key: string, request: HttpRequest, context: ApiContext): Pr
   }
   if (key === '' || value === '') return json(503, { ok: false, error: 'empty key or value' });
 
-  const elsewhere = await redirect(307, request, context);
-  if (elsewhere !== null) return elsewhere;
+  const redirection = await redirect(307, request, context);
+  if (redirection !== null) return redirection;
   const command = put(DEFAULT_NAMESPACE, key, value);
   return await ask({ type: 'Command', command }, context, () =>
     json(200, { ok: true, key, value }),
@@ -98,17 +98,17 @@ async function redirect(
 async function ask(
   request: GatewayRequest,
   context: ApiContext,
-  say: (result: KvResult) => HttpAnswer,
+  format: (result: KvResult) => HttpAnswer,
 ): Promise<HttpAnswer> {
   const reply = await context.gateway.ask(request);
   if (reply.type !== 'Ok') {
-    const { code, sentence } = reasonOf(reply, context.gateway.status());
+    const { code, sentence: message } = reasonOf(reply, context.gateway.status());
     if (code === 'NO_LEADER') return NO_LEADER;
-    return json(503, { ok: false, error: sentence, code });
+    return json(503, { ok: false, error: message, code });
   }
 
   const result = reply.value as KvResult;
-  if (result.status !== 'refused') return say(result);
+  if (result.status !== 'refused') return format(result);
   return json(400, { ok: false, error: result.reason, code: result.code });
 }
 

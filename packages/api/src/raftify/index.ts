@@ -17,7 +17,7 @@ import { type Handler, type Operands, type Routes, router } from '../routes.ts';
 export function raftify(context: ApiContext): Dialect {
   return new HttpDialect(context, {
     answer: (request) => answer(request, context),
-    error: (status, code, sentence) => text(status, `${code}: ${sentence}`),
+    error: (status, code, message) => text(status, `${code}: ${message}`),
   });
 }
 
@@ -40,12 +40,12 @@ const ROUTES: Routes<ApiContext> = {
   },
   write: { 'PUT /store/:key/:value': store },
   admin: {
-    'POST /leave': order((_, { id }) => ({ ...SINGLE, changes: [{ type: 'remove', id }] })),
-    'POST /snapshot': order(() => ({ type: 'Snapshot' })),
-    'POST /leave_joint': order(() => ({ type: 'ChangeMembership', mode: 'explicit', changes: [] })),
-    'POST /transfer_leader/:id': order(([target]) => transferTo(target)),
-    'POST /campaign': order((_, { id, role }) => (role === 'leader' ? null : transferTo(`${id}`))),
-    'POST /demote/:term/:leader': order(([, leader], { id, role }) => {
+    'POST /leave': adminRoute((_, { id }) => ({ ...SINGLE, changes: [{ type: 'remove', id }] })),
+    'POST /snapshot': adminRoute(() => ({ type: 'Snapshot' })),
+    'POST /leave_joint': adminRoute(() => ({ type: 'ChangeMembership', mode: 'explicit', changes: [] })),
+    'POST /transfer_leader/:id': adminRoute(([target]) => transferTo(target)),
+    'POST /campaign': adminRoute((_, { id, role }) => (role === 'leader' ? null : transferTo(`${id}`))),
+    'POST /demote/:term/:leader': adminRoute(([, leader], { id, role }) => {
       if (role !== 'leader') return null;
       return transferTo(leader === `${id}` ? '0' : leader);
     }),
@@ -53,28 +53,28 @@ const ROUTES: Routes<ApiContext> = {
 };
 
 const REFUSED = { 401: 'UNAUTHORIZED', 404: 'NOT_FOUND', 405: 'METHOD_NOT_ALLOWED' } as const;
-const answer = router(ROUTES, (status, sentence) =>
-  text(status, `${REFUSED[status]}: ${sentence}`),
+const answer = router(ROUTES, (status, message) =>
+  text(status, `${REFUSED[status]}: ${message}`),
 );
 
 const SINGLE = { type: 'ChangeMembership', mode: 'single' } as const;
 
-function transferTo(written: string): GatewayRequest | 'bad' {
-  const target = /^\d{1,15}$/.test(written) ? Number(written) : -1;
+function transferTo(operand: string): GatewayRequest | 'bad' {
+  const target = /^\d{1,15}$/.test(operand) ? Number(operand) : -1;
   return target < 0 ? 'bad' : { type: 'TransferLeadership', target };
 }
 
 type Status = ReturnType<ApiContext['gateway']['status']>;
 
 /** Builds the handler of an admin route. `request` returns null if there is nothing to do. */
-function order(
+function adminRoute(
   request: (operands: Operands, status: Status) => GatewayRequest | 'bad' | null,
 ): Handler<ApiContext> {
-  return async (given, { gateway }) => {
-    const asked = request(given, gateway.status());
-    if (asked === null) return OK;
-    if (asked === 'bad') return text(400, 'BAD_REQUEST: give the id of a member, a number.');
-    const reply = await gateway.ask(asked);
+  return async (operands, { gateway }) => {
+    const built = request(operands, gateway.status());
+    if (built === null) return OK;
+    if (built === 'bad') return text(400, 'BAD_REQUEST: give the id of a member, a number.');
+    const reply = await gateway.ask(built);
     return reply.type === 'Ok' ? OK : failed(reasonOf(reply, gateway.status()));
   };
 }
@@ -105,19 +105,19 @@ async function read(
 async function peers(_: Operands, context: ApiContext): Promise<HttpAnswer> {
   const addresses = await context.addresses();
   const { members } = context.gateway.status().configuration;
-  const told = members.map(({ id, peerAddress, role }) => {
+  const entries = members.map(({ id, peerAddress, role }) => {
     const addr = addresses.get(id) ?? peerAddress;
     return [id, { addr, role: role === 'voter' ? 'Voter' : 'Learner' }] as const;
   });
-  return json(200, Object.fromEntries(told));
+  return json(200, Object.fromEntries(entries));
 }
 
-function failed({ code, sentence, isDefinite }: Reason): HttpAnswer {
-  return text(isDefinite ? (UNDOABLE.has(code) ? 400 : 503) : 504, `${code}: ${sentence}`);
+function failed({ code, sentence: message, isDefinite }: Reason): HttpAnswer {
+  return text(isDefinite ? (PERMANENT.has(code) ? 400 : 503) : 504, `${code}: ${message}`);
 }
 
 /** Refusals that a retry cannot fix. */
-const UNDOABLE: ReadonlySet<string> = new Set([
+const PERMANENT: ReadonlySet<string> = new Set([
   'UNKNOWN_MEMBER',
   'NOT_VOTER',
   'INVALID_CHANGE',

@@ -7,10 +7,10 @@
  */
 import type { Socket } from 'node:net';
 import type { KvValue } from 'seedraft/kv';
-import { HeldBytes } from '../held-bytes.ts';
+import { ByteQueue } from '../held-bytes.ts';
 import { type ParsedJson, parseJsonBytes } from '../json-value.ts';
 import type { ApiContext } from '../protocol.ts';
-import { untilTaken } from '../room.ts';
+import { waitForDrain } from '../room.ts';
 import { JsonScanner } from './json-scanner.ts';
 import { type Answer, answer, errorAnswer, unreadable } from './requests.ts';
 
@@ -25,20 +25,20 @@ export class RaftnodeConnection {
   readonly #socket: Socket;
   readonly #context: ApiContext;
   readonly #scanner = new JsonScanner();
-  readonly #unread = new HeldBytes();
+  readonly #unread = new ByteQueue();
   /** Number of bytes of #unread that were scanned. */
   #scanned = 0;
   #isBusy = false;
-  #isByLines = false;
+  #isLineMode = false;
   #isDraining = false;
-  #isEnding = false;
-  #hasEnded = false;
+  #isClosing = false;
+  #hasInputEnded = false;
 
   constructor(socket: Socket, context: ApiContext, onClosed: () => void) {
     this.#socket = socket;
     this.#context = context;
     const { firstRequest } = context.limits;
-    socket.setTimeout(firstRequest, () => this.#onSilence());
+    socket.setTimeout(firstRequest, () => this.#onTimeout());
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('end', () => this.#onEnd());
     socket.on('close', onClosed);
@@ -55,14 +55,14 @@ export class RaftnodeConnection {
   }
 
   #onData(chunk: Buffer): void {
-    if (this.#isEnding) return;
+    if (this.#isClosing) return;
     this.#unread.append(chunk);
-    if (this.#isBusy) this.#holdBack();
+    if (this.#isBusy) this.#pauseIfFull();
     else this.#next();
   }
 
   /** Stops reading once a request's worth of input waits, so that the rest stays in the kernel. */
-  #holdBack(): void {
+  #pauseIfFull(): void {
     if (this.#unread.length > this.#context.limits.maxRequestBytes) this.#socket.pause();
   }
 
@@ -83,22 +83,22 @@ export class RaftnodeConnection {
 
     if (scanned.at === 'more') {
       this.#scanned = this.#unread.length;
-      if (this.#scanner.isBetween) this.#forget(this.#unread.length);
-      if (this.#hasEnded) this.#onTruncated();
+      if (this.#scanner.isBetweenObjects) this.#consume(this.#unread.length);
+      if (this.#hasInputEnded) this.#onTruncated();
       return;
     }
 
     const parsed = parseJsonBytes(this.#unread.view.subarray(0, length));
-    this.#forget(length);
+    this.#consume(length);
     this.#isBusy = true;
     this.#answer(parsed).then(
-      (answered) => this.#onAnswered(answered),
+      (response) => this.#onAnswered(response),
       // Only a bug gets here. The process continues, and the client gets an error.
       (thrown: unknown) => this.#onAnswered(errorAnswer('error', 'INTERNAL', String(thrown))),
     );
   }
 
-  #forget(length: number): void {
+  #consume(length: number): void {
     this.#unread.drop(length);
     this.#scanned = 0;
   }
@@ -112,18 +112,18 @@ export class RaftnodeConnection {
     if (!this.#context.gate.admit(this.#socket.remoteAddress ?? '')) {
       return errorAnswer('error', 'OVERLOADED', 'Too many requests per second: send fewer.');
     }
-    const [answered] = await Promise.all([
+    const [response] = await Promise.all([
       answer(parsed.value as { readonly [name: string]: KvValue }, this.#context),
       new Promise((resolve) => setImmediate(resolve)),
     ]);
-    return answered;
+    return response;
   }
 
-  #onAnswered(answered: Answer): void {
+  #onAnswered(response: Answer): void {
     this.#isBusy = false;
-    this.#isByLines ||= this.#isLineHere();
-    const isLast = !this.#isByLines || this.#isDraining || answered.code === 'NOT_JSON';
-    this.#send(answered);
+    this.#isLineMode ||= this.#hasNewline();
+    const isLast = !this.#isLineMode || this.#isDraining || response.code === 'NOT_JSON';
+    this.#send(response);
     if (isLast) {
       this.#end();
       return;
@@ -131,17 +131,17 @@ export class RaftnodeConnection {
 
     this.#isBusy = true;
     // The next request waits until the client has read its answers.
-    void untilTaken(this.#socket, this.#context.limits).then(() => this.#onTaken());
+    void waitForDrain(this.#socket, this.#context.limits).then(() => this.#onDrained());
   }
 
-  #onTaken(): void {
+  #onDrained(): void {
     this.#isBusy = false;
-    if (this.#isEnding) return;
+    if (this.#isClosing) return;
     if (this.#isDraining || this.#socket.destroyed) this.#end();
-    else this.#goOn();
+    else this.#resume();
   }
 
-  #goOn(): void {
+  #resume(): void {
     const { idle, stall } = this.#context.limits;
     this.#socket.setTimeout(this.#socket.writableLength > 0 ? stall : idle);
     if (this.#socket.isPaused()) this.#socket.resume();
@@ -149,7 +149,7 @@ export class RaftnodeConnection {
   }
 
   /** Whether a newline followed the last object. */
-  #isLineHere(): boolean {
+  #hasNewline(): boolean {
     for (const byte of this.#unread.view) {
       if (byte === NEWLINE) return true;
       if (byte !== 0x0d && byte !== 0x20) return false;
@@ -157,15 +157,15 @@ export class RaftnodeConnection {
     return false;
   }
 
-  #send(answered: Answer): void {
+  #send(response: Answer): void {
     if (this.#socket.destroyed) return;
-    this.#socket.write(`${JSON.stringify(answered)}${this.#isByLines ? '\n' : ''}`);
+    this.#socket.write(`${JSON.stringify(response)}${this.#isLineMode ? '\n' : ''}`);
   }
 
-  #onSilence(): void {
+  #onTimeout(): void {
     // A request in progress has its own timeout. A client that does not read gets no more time.
     if (this.#isBusy && this.#socket.writableLength === 0) return;
-    if (this.#isEnding || this.#socket.writableLength > 0) this.#socket.destroy();
+    if (this.#isClosing || this.#socket.writableLength > 0) this.#socket.destroy();
     else if (this.#unread.length > 0) {
       this.#refuse('TIMEOUT', 'The rest of the request did not arrive in time.');
     } else this.#end();
@@ -173,24 +173,24 @@ export class RaftnodeConnection {
 
   /** Handles the end of the client's input. Requests that have arrived are still answered. */
   #onEnd(): void {
-    this.#hasEnded = true;
+    this.#hasInputEnded = true;
     if (!this.#isBusy) this.#onTruncated();
   }
 
   #onTruncated(): void {
-    if (this.#isEnding) return;
+    if (this.#isClosing) return;
     if (this.#unread.length > 0) this.#refuse('NOT_JSON', 'The connection ended within a request.');
     else this.#end();
   }
 
-  #refuse(code: string, sentence: string): void {
-    this.#send(errorAnswer('error', code, sentence));
+  #refuse(code: string, message: string): void {
+    this.#send(errorAnswer('error', code, message));
     this.#end();
   }
 
   #end(): void {
-    if (this.#isEnding) return;
-    this.#isEnding = true;
+    if (this.#isClosing) return;
+    this.#isClosing = true;
     this.#unread.drop(this.#unread.length);
     this.#socket.end();
     this.#socket.resume();

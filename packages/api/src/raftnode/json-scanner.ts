@@ -24,7 +24,7 @@ export type Scanned =
   | { readonly at: 'more' | 'invalid' };
 
 const MORE: Scanned = { at: 'more' };
-const FLAW: Scanned = { at: 'invalid' };
+const INVALID: Scanned = { at: 'invalid' };
 const code = (text: string): number => text.charCodeAt(0);
 const QUOTE = code('"');
 const BACKSLASH = code('\\');
@@ -44,18 +44,18 @@ export class JsonScanner {
   /** Continues from `bytes[from]`. After the end of an object, it is ready for the next one. */
   scan(bytes: Uint8Array, from: number): Scanned {
     for (let at = from; at < bytes.length; at += 1) {
-      if (!this.#take(bytes[at]!)) return FLAW;
+      if (!this.#consume(bytes[at]!)) return INVALID;
       if (this.#expects === 'start' && bytes[at] === CLOSE) return { at: 'end', end: at + 1 };
     }
     return MORE;
   }
 
-  get isBetween(): boolean {
+  get isBetweenObjects(): boolean {
     return this.#expects === 'start';
   }
 
   /** Consumes one byte. Returns false if no JSON object can continue with it. */
-  #take(byte: number): boolean {
+  #consume(byte: number): boolean {
     switch (this.#expects) {
       case 'string':
         if (byte === BACKSLASH) this.#expects = 'escape';
@@ -71,10 +71,10 @@ export class JsonScanner {
       default:
     }
     if (byte === 0x20 || byte === 0x09 || byte === 0x0a || byte === 0x0d) return true;
-    return this.#mark(byte);
+    return this.#punctuation(byte);
   }
 
-  #mark(byte: number): boolean {
+  #punctuation(byte: number): boolean {
     switch (this.#expects) {
       case 'start':
         return byte === OPEN && this.#begin(true);

@@ -13,13 +13,13 @@ import { DEFAULT_NAMESPACE, isReserved } from '../namespace.ts';
 import { ownEntry } from '../own-entry.ts';
 import { type Access, type ApiContext, mayDo } from '../protocol.ts';
 import { type Reason, reasonOf, refusalReason } from '../reason.ts';
-import { SKETCHES, type Sketching } from './sketches.ts';
+import { SKETCHES, type SketchHandler } from './sketches.ts';
 
 type Fields = { readonly [name: string]: KvValue };
 export type Answer = Readonly<Record<string, unknown>>;
 
-export function errorAnswer(type: string, code: string, sentence: string): Answer {
-  return { type, code, error: sentence };
+export function errorAnswer(type: string, code: string, message: string): Answer {
+  return { type, code, error: message };
 }
 
 /**
@@ -28,7 +28,7 @@ export function errorAnswer(type: string, code: string, sentence: string): Answe
  */
 export function unreadable({
   code,
-  sentence,
+  message: sentence,
   readable,
 }: Exclude<ParsedJson, { ok: true }>): Answer {
   const type = (readable as Fields | undefined)?.type;
@@ -51,37 +51,37 @@ export async function answer(request: Fields, context: ApiContext): Promise<Answ
     case 'delete':
       return await answerDelete(request, context);
     case 'peers':
-      return refused(request, context, 'read') ?? (await answerPeers(context));
+      return unauthorized(request, context, 'read') ?? (await answerPeers(context));
     case 'ping':
       return { type, is_alive: true, addr: context.ownAddress() };
     default: {
-      const sketching = typeof type === 'string' ? ownEntry(SKETCHES, type) : undefined;
-      if (sketching !== undefined) return await answerSketch(sketching, request, context);
+      const handler = typeof type === 'string' ? ownEntry(SKETCHES, type) : undefined;
+      if (handler !== undefined) return await answerSketch(handler, request, context);
       const known = `put, get, delete, peers, ping, ${Object.keys(SKETCHES).join(', ')}`;
-      const sentence =
+      const message =
         type === undefined
           ? `A request needs a "type": ${known}.`
           : `Unknown type ${JSON.stringify(type).slice(0, 100)}. Use one of: ${known}.`;
-      return errorAnswer('error', 'UNKNOWN_TYPE', sentence);
+      return errorAnswer('error', 'UNKNOWN_TYPE', message);
     }
   }
 }
 
 async function answerPut(request: Fields, context: ApiContext): Promise<Answer> {
-  const no = refused(request, context, 'write') ?? flawOf(request, true);
-  if (no !== null) return { ...no, success: false, data: false };
+  const error = unauthorized(request, context, 'write') ?? validateFields(request, true);
+  if (error !== null) return { ...error, success: false, data: false };
 
   const { value } = request;
   const command = put(namespaceOf(request), request.key as string, value as KvValue);
   const result = await ask({ type: 'Command', command }, context);
   if ('status' in result) return { type: 'put', success: true, data: true };
-  const said = result.isDefinite ? false : null;
-  return { type: 'put', success: said, data: said, code: result.code, error: result.sentence };
+  const success = result.isDefinite ? false : null;
+  return { type: 'put', success, data: success, code: result.code, error: result.sentence };
 }
 
 async function answerGet(request: Fields, context: ApiContext): Promise<Answer> {
-  const no = refused(request, context, 'read') ?? flawOf(request, false);
-  if (no !== null) return { ...no, data: null };
+  const error = unauthorized(request, context, 'read') ?? validateFields(request, false);
+  if (error !== null) return { ...error, data: null };
 
   const mode: ReadMode = request.stale === true ? 'stale' : 'linearizable';
   const query = get(namespaceOf(request), request.key as string);
@@ -96,8 +96,8 @@ async function answerGet(request: Fields, context: ApiContext): Promise<Answer> 
 }
 
 async function answerDelete(request: Fields, context: ApiContext): Promise<Answer> {
-  const no = refused(request, context, 'write') ?? flawOf(request, false);
-  if (no !== null) return { ...no, data: null };
+  const error = unauthorized(request, context, 'write') ?? validateFields(request, false);
+  if (error !== null) return { ...error, data: null };
 
   const command = remove(namespaceOf(request), request.key as string);
   const result = await ask({ type: 'Command', command }, context);
@@ -106,17 +106,17 @@ async function answerDelete(request: Fields, context: ApiContext): Promise<Answe
 }
 
 async function answerSketch(
-  { needs, request: read, data }: Sketching,
+  { needs, request: read, data }: SketchHandler,
   request: Fields,
   context: ApiContext,
 ): Promise<Answer> {
   const type = request.type as string;
-  const no = refused(request, context, needs) ?? validateNamespace(request, needs === 'write');
-  if (no !== null) return { ...no, data: null };
+  const error = unauthorized(request, context, needs) ?? validateNamespace(request, needs === 'write');
+  if (error !== null) return { ...error, data: null };
 
-  const asked = read(namespaceOf(request), request);
-  if (typeof asked === 'string') return { ...errorAnswer(type, 'BAD_REQUEST', asked), data: null };
-  const result = await ask(asked, context);
+  const built = read(namespaceOf(request), request);
+  if (typeof built === 'string') return { ...errorAnswer(type, 'BAD_REQUEST', built), data: null };
+  const result = await ask(built, context);
   if ('status' in result) return { type, data: data(result) };
   return { ...errorAnswer(type, result.code, result.sentence), data: null };
 }
@@ -142,16 +142,16 @@ async function ask(
   return result.status === 'refused' ? refusalReason(result) : result;
 }
 
-function refused(request: Fields, context: ApiContext, needed: Access): Answer | null {
+function unauthorized(request: Fields, context: ApiContext, needed: Access): Answer | null {
   const token = typeof request.token === 'string' ? request.token : '';
   if (mayDo(context.access(token), needed)) return null;
-  const sentence = `This request needs the role ${needed}: send a "token" of that role.`;
-  return errorAnswer(request.type as string, 'UNAUTHORIZED', sentence);
+  const message = `This request needs the role ${needed}: send a "token" of that role.`;
+  return errorAnswer(request.type as string, 'UNAUTHORIZED', message);
 }
 
-function flawOf(request: Fields, needsValue: boolean): Answer | null {
+function validateFields(request: Fields, needsValue: boolean): Answer | null {
   const { type, key, value } = request;
-  const bad = (sentence: string) => errorAnswer(type as string, 'BAD_REQUEST', sentence);
+  const bad = (message: string) => errorAnswer(type as string, 'BAD_REQUEST', message);
   if (typeof key !== 'string') return bad('"key" must be a string.');
   if (needsValue && value === undefined) return bad('A put needs a "value".');
   return validateNamespace(request, needsValue || type === 'delete');
@@ -159,7 +159,7 @@ function flawOf(request: Fields, needsValue: boolean): Answer | null {
 
 function validateNamespace(request: Fields, isWrite: boolean): Answer | null {
   const { type, namespace } = request;
-  const bad = (sentence: string) => errorAnswer(type as string, 'BAD_REQUEST', sentence);
+  const bad = (message: string) => errorAnswer(type as string, 'BAD_REQUEST', message);
   if (namespace !== undefined && namespace !== null && typeof namespace !== 'string') {
     return bad('"namespace" must be a string.');
   }

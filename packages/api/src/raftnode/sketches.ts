@@ -19,7 +19,7 @@ import type { Access } from '../protocol.ts';
 
 type Fields = { readonly [name: string]: KvValue };
 
-export interface Sketching {
+export interface SketchHandler {
   readonly needs: Access;
   /** Builds the request, or returns an error message if the fields are invalid. */
   request(namespace: string, fields: Fields): GatewayRequest | string;
@@ -27,20 +27,20 @@ export interface Sketching {
   data(result: KvResult): unknown;
 }
 
-export const SKETCHES: Readonly<Record<string, Sketching>> = {
+export const SKETCHES: Readonly<Record<string, SketchHandler>> = {
   hll_add: write(
     (namespace, { key, elements }) =>
-      onKey(key, texts(elements), (k, all) => hllAdd(namespace, k, all)),
+      onKey(key, stringsOf(elements), (k, all) => hllAdd(namespace, k, all)),
     (result) => result.status === 'sketched' && result.changed,
   ),
   hll_merge: write(
     (namespace, { key, sources }) =>
-      onKey(key, texts(sources), (k, all) => hllMerge(namespace, k, all)),
+      onKey(key, stringsOf(sources), (k, all) => hllMerge(namespace, k, all)),
     (result) => result.status === 'sketched' && result.changed,
   ),
   hll_count: read(
     (namespace, { key, keys }) => {
-      const all = texts(keys ?? (key === undefined ? null : [key]));
+      const all = stringsOf(keys ?? (key === undefined ? null : [key]));
       return all === null
         ? 'Give "keys" (a list of strings), or one "key".'
         : hllCount(namespace, all);
@@ -59,12 +59,12 @@ export const SKETCHES: Readonly<Record<string, Sketching>> = {
   ),
   bloom_add: write(
     (namespace, { key, elements }) =>
-      onKey(key, texts(elements), (k, all) => bloomAdd(namespace, k, all)),
+      onKey(key, stringsOf(elements), (k, all) => bloomAdd(namespace, k, all)),
     (result) => (result.status === 'added' ? result.added : []),
   ),
   bloom_has: read(
     (namespace, { key, elements }) =>
-      onKey(key, texts(elements), (k, all) => bloomHas(namespace, k, all)),
+      onKey(key, stringsOf(elements), (k, all) => bloomHas(namespace, k, all)),
     (result) => (result.status === 'contained' ? result.contained : []),
   ),
   bloom_info: read(
@@ -81,7 +81,7 @@ const NO_KEY = '"key" must be a string.';
 
 type Build = (namespace: string, fields: Fields) => readonly unknown[] | string;
 
-function write(build: Build, data: Sketching['data']): Sketching {
+function write(build: Build, data: SketchHandler['data']): SketchHandler {
   return {
     needs: 'write',
     request: (namespace, fields) => {
@@ -92,7 +92,7 @@ function write(build: Build, data: Sketching['data']): Sketching {
   };
 }
 
-function read(build: Build, data: Sketching['data']): Sketching {
+function read(build: Build, data: SketchHandler['data']): SketchHandler {
   return {
     needs: 'read',
     request: (namespace, fields) => {
@@ -113,7 +113,7 @@ function onKey(
   return all === null ? 'Give a list of strings.' : command(key, all);
 }
 
-function texts(value: KvValue | undefined): readonly string[] | null {
+function stringsOf(value: KvValue | undefined): readonly string[] | null {
   if (!Array.isArray(value)) return null;
   const all = value.map((one) => (typeof one === 'number' ? String(one) : one));
   return all.every((one) => typeof one === 'string') ? all : null;

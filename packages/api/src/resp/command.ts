@@ -24,7 +24,7 @@ export interface RedisCommand {
   /** Positions of the keys: the first, the last (-1: the last argument), and the step. */
   readonly keys?: readonly [first: number, last: number, step: number];
   /** True if scripts may not use the command. */
-  readonly isForConnections?: boolean;
+  readonly isNoScript?: boolean;
   /** Executed at once, even in a transaction. */
   readonly isImmediate?: boolean;
   /** Plans the command. Throws a Failure for invalid arguments. */
@@ -34,13 +34,13 @@ export interface RedisCommand {
 export type CommandTable = Readonly<Record<string, RedisCommand>>;
 
 /** Plans a command, and turns a Failure into an immediate reply. */
-export function planned(command: RedisCommand, args: Arguments, session: RedisSession): Plan {
+export function planCommand(command: RedisCommand, args: Arguments, session: RedisSession): Plan {
   const plan = orFailure(() => command.plan(args, session));
   return plan instanceof Failure ? answer(plan) : plan;
 }
 
 /** Returns a function that defines commands with these common properties. */
-export function commandsOf(common: Omit<RedisCommand, 'needs' | 'arity' | 'summary' | 'plan'>) {
+export function commandFactory(common: Omit<RedisCommand, 'needs' | 'arity' | 'summary' | 'plan'>) {
   return (
     needs: Access,
     arity: number,

@@ -1,16 +1,16 @@
 /** Commands about the connection itself: authentication, protocol version, database. */
 import { type Access, mayDo } from '../protocol.ts';
-import { arityFailure, failure, numberOf, SYNTAX, shown, wordOf } from './arguments.ts';
-import { type CommandTable, commandsOf } from './command.ts';
+import { arityFailure, failure, numberOf, SYNTAX, excerpt, upperCase } from './arguments.ts';
+import { type CommandTable, commandFactory } from './command.ts';
 import { answer, type Plan } from './plan.ts';
 import { Line, OK, type Reply, Verbatim } from './reply.ts';
 import type { Arguments } from './request-parser.ts';
 import { REDIS_VERSION } from './server-commands.ts';
 import { DATABASES, type RedisSession } from './session.ts';
 
-const command = commandsOf({ group: 'connection' });
-const ofConnection = commandsOf({ group: 'connection', isForConnections: true });
-const atOnce = commandsOf({ group: 'connection', isForConnections: true, isImmediate: true });
+const command = commandFactory({ group: 'connection' });
+const noScript = commandFactory({ group: 'connection', isNoScript: true });
+const immediate = commandFactory({ group: 'connection', isNoScript: true, isImmediate: true });
 
 export const CONNECTION: CommandTable = {
   ping: command('read', -1, 'Returns PONG, or the argument.', (args) => {
@@ -29,7 +29,7 @@ export const CONNECTION: CommandTable = {
       return answer(OK);
     },
   ),
-  readonly: ofConnection(
+  readonly: noScript(
     'read',
     1,
     "Serves reads of this connection from this member's own state, which may be old.",
@@ -38,7 +38,7 @@ export const CONNECTION: CommandTable = {
       return answer(OK);
     },
   ),
-  readwrite: ofConnection(
+  readwrite: noScript(
     'read',
     1,
     'Makes reads of this connection linearizable again.',
@@ -47,19 +47,19 @@ export const CONNECTION: CommandTable = {
       return answer(OK);
     },
   ),
-  client: ofConnection(
+  client: noScript(
     'read',
     -2,
     'Information about this connection: ID GETNAME SETNAME SETINFO INFO LIST.',
     planClient,
   ),
-  hello: ofConnection(
+  hello: noScript(
     'none',
     -1,
     'Selects the version of the protocol, 2 or 3: AUTH SETNAME.',
     planHello,
   ),
-  auth: ofConnection(
+  auth: noScript(
     'none',
     -2,
     'Authenticates with a token as the password; the user name is ignored.',
@@ -69,12 +69,12 @@ export const CONNECTION: CommandTable = {
       return answer(OK);
     },
   ),
-  reset: atOnce('none', 1, 'Resets the connection to its initial state.', (_, session) => {
+  reset: immediate('none', 1, 'Resets the connection to its initial state.', (_, session) => {
     session.reset();
     return answer(new Line('RESET'));
   }),
-  quit: atOnce('none', -1, 'Closes the connection.', (_, session) => {
-    session.isOver = true;
+  quit: immediate('none', -1, 'Closes the connection.', (_, session) => {
+    session.shouldClose = true;
     return answer(OK);
   }),
 };
@@ -103,10 +103,10 @@ function planHello(args: Arguments, session: RedisSession): Plan {
   let token: Buffer | null = null;
   let { name } = session;
   for (let at = 2; at < args.length; at += 1) {
-    const option = wordOf(args[at]);
+    const option = upperCase(args[at]);
     const isAuth = option === 'AUTH' && at + 2 < args.length;
     if (!isAuth && !(option === 'SETNAME' && at + 1 < args.length)) {
-      throw failure(`ERR Syntax error in HELLO option '${shown(args[at]!)}'`);
+      throw failure(`ERR Syntax error in HELLO option '${excerpt(args[at]!)}'`);
     }
     if (isAuth) token = args[at + 2]!;
     else name = nameOf(args[at + 1]!);
@@ -158,9 +158,9 @@ const CLIENT_ARITY: Readonly<Record<string, number>> = {
 };
 
 function planClient(args: Arguments, session: RedisSession): Plan {
-  const word = wordOf(args[1]);
+  const word = upperCase(args[1]);
   if (!Object.hasOwn(CLIENT_ARITY, word)) {
-    throw failure(`ERR unknown subcommand '${shown(args[1]!)}'. Try CLIENT HELP.`);
+    throw failure(`ERR unknown subcommand '${excerpt(args[1]!)}'. Try CLIENT HELP.`);
   }
   if (args.length !== CLIENT_ARITY[word]) throw arityFailure(`client|${word.toLowerCase()}`);
 

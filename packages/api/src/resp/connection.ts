@@ -5,14 +5,14 @@
  * before AUTH or within a command, since Redis clients keep idle connections for hours.
  */
 import type { Socket } from 'node:net';
-import { untilTaken } from '../room.ts';
+import { waitForDrain } from '../room.ts';
 import { Pipeline, type ReplySink } from './pipeline.ts';
 import { Failure, type Reply, ReplyWriter, type RespVersion } from './reply.ts';
 import { type Arguments, type Parsed, RequestParser } from './request-parser.ts';
 import { type RedisServer, RedisSession } from './session.ts';
 
 /** Maximum number of pipelined commands that are executed as one batch. */
-const MAX_TOGETHER = 512;
+const MAX_BATCH = 512;
 /** The same limit as in Redis. The limit on the size of a request applies first. */
 const MAX_ARGUMENTS = 1024 * 1024;
 /** Replies are sent when this many bytes have accumulated. */
@@ -34,7 +34,7 @@ export class RedisConnection implements ReplySink {
   /** Bytes have arrived since the parser last ran. */
   #hasUnparsed = false;
   #isDraining = false;
-  #isEnding = false;
+  #isClosing = false;
 
   constructor(socket: Socket, id: number, server: RedisServer, onClosed: () => void) {
     const { maxRequestBytes } = server.context.limits;
@@ -44,15 +44,15 @@ export class RedisConnection implements ReplySink {
     this.#pipeline = new Pipeline(this.#session, this);
     server.sessions.add(this.#session);
 
-    socket.on('timeout', () => this.#onSilence());
+    socket.on('timeout', () => this.#onTimeout());
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('end', () => this.#onEnd());
     socket.on('close', () => {
-      this.#session.hasLeft = true;
+      this.#session.hasDisconnected = true;
       server.sessions.delete(this.#session);
       onClosed();
     });
-    this.#expectMore();
+    this.#armTimeout();
   }
 
   /** Closes the connection as soon as the current commands are answered. */
@@ -69,18 +69,18 @@ export class RedisConnection implements ReplySink {
     this.#replies.write(reply, version);
   }
 
-  get isLaden(): boolean {
+  get isBacklogged(): boolean {
     return this.#replies.length + this.#socket.writableLength >= SEND_BYTES;
   }
 
-  async room(): Promise<boolean> {
+  async drained(): Promise<boolean> {
     if (this.#replies.length >= SEND_BYTES) this.#send();
-    await untilTaken(this.#socket, this.#session.server.context.limits);
+    await waitForDrain(this.#socket, this.#session.server.context.limits);
     return !this.#socket.destroyed;
   }
 
   #onData(chunk: Buffer): void {
-    if (this.#isEnding) return;
+    if (this.#isClosing) return;
     this.#parser.append(chunk);
     this.#hasUnparsed = true;
     if (!this.#isBusy) this.#work();
@@ -92,32 +92,32 @@ export class RedisConnection implements ReplySink {
   #work(): void {
     this.#isBusy = true;
     this.#socket.setTimeout(0);
-    this.#carryOut().then(
+    this.#execute().then(
       () => this.#onDone(),
       // Only a bug gets here. The process continues, and the client gets an error.
-      (thrown: unknown) => this.#onBroken(thrown),
+      (thrown: unknown) => this.#onInternalError(thrown),
     );
   }
 
   /** Executes all complete commands. `#onDone` calls it again for those that arrive meanwhile. */
-  async #carryOut(): Promise<void> {
-    while (!this.#isEnding && !this.#socket.destroyed) {
+  async #execute(): Promise<void> {
+    while (!this.#isClosing && !this.#socket.destroyed) {
       const { commands, last } = this.#parse();
       if (commands.length > 0) {
-        await this.#admitted(commands.length);
+        await this.#throttle(commands.length);
         await this.#pipeline.run(commands);
       }
 
-      if (last.at === 'refused' && !this.#session.isOver) {
-        if (this.#session.queue !== null) this.#session.queue.isFlawed = true;
-        this.write(new Failure(`ERR ${last.sentence}`), this.#session.version);
+      if (last.at === 'refused' && !this.#session.shouldClose) {
+        if (this.#session.queue !== null) this.#session.queue.hasError = true;
+        this.write(new Failure(`ERR ${last.message}`), this.#session.version);
       }
-      if (last.at === 'invalid' && !this.#session.isOver) {
-        this.write(new Failure(`ERR ${last.sentence}`), this.#session.version);
+      if (last.at === 'invalid' && !this.#session.shouldClose) {
+        this.write(new Failure(`ERR ${last.message}`), this.#session.version);
       }
 
       this.#send();
-      if (last.at === 'invalid' || this.#session.isOver || this.#isDraining) this.#end();
+      if (last.at === 'invalid' || this.#session.shouldClose || this.#isDraining) this.#end();
       else if (last.at === 'more') return;
     }
   }
@@ -129,7 +129,7 @@ export class RedisConnection implements ReplySink {
       const parsed = this.#parser.next();
       if (parsed.at !== 'command') return { commands, last: parsed };
       commands.push(parsed.command);
-      if (commands.length === MAX_TOGETHER) return { commands, last: parsed };
+      if (commands.length === MAX_BATCH) return { commands, last: parsed };
     }
   }
 
@@ -137,31 +137,31 @@ export class RedisConnection implements ReplySink {
    * Waits until the rate limit admits `count` commands. They are delayed instead of refused, because
    * Redis clients do not expect such a refusal.
    */
-  async #admitted(count: number): Promise<void> {
+  async #throttle(count: number): Promise<void> {
     const { gate } = this.#session.server.context;
     const address = this.#socket.remoteAddress ?? '';
-    for (let admitted = 0; admitted < count && !this.#socket.destroyed; ) {
-      if (gate.admit(address)) admitted += 1;
+    for (let throttle = 0; throttle < count && !this.#socket.destroyed; ) {
+      if (gate.admit(address)) throttle += 1;
       else await new Promise((resolve) => setTimeout(resolve, THROTTLE_MS));
     }
   }
 
   #onDone(): void {
     this.#isBusy = false;
-    if (this.#isEnding || this.#socket.destroyed) return;
+    if (this.#isClosing || this.#socket.destroyed) return;
     if (this.#hasUnparsed) {
       this.#work();
       return;
     }
-    if (this.#session.hasLeft || this.#isDraining) {
+    if (this.#session.hasDisconnected || this.#isDraining) {
       this.#end();
       return;
     }
-    this.#expectMore();
+    this.#armTimeout();
     if (this.#socket.isPaused()) this.#socket.resume();
   }
 
-  #onBroken(thrown: unknown): void {
+  #onInternalError(thrown: unknown): void {
     this.#isBusy = false;
     this.write(new Failure(`ERR internal error: ${String(thrown)}`), this.#session.version);
     this.#send();
@@ -173,26 +173,26 @@ export class RedisConnection implements ReplySink {
       this.#socket.write(this.#replies.take());
   }
 
-  #expectMore(): void {
+  #armTimeout(): void {
     const { firstRequest, idle } = this.#session.server.context.limits;
-    const isInside = this.#parser.length > 0;
-    this.#socket.setTimeout(this.#session.access === 'none' ? firstRequest : isInside ? idle : 0);
+    const isMidCommand = this.#parser.length > 0;
+    this.#socket.setTimeout(this.#session.access === 'none' ? firstRequest : isMidCommand ? idle : 0);
   }
 
-  #onSilence(): void {
-    if (this.#isBusy || this.#isEnding || this.#socket.writableLength > 0) this.#socket.destroy();
+  #onTimeout(): void {
+    if (this.#isBusy || this.#isClosing || this.#socket.writableLength > 0) this.#socket.destroy();
     else this.#end();
   }
 
   /** Handles the end of the client's input. Commands that have arrived are still answered. */
   #onEnd(): void {
-    this.#session.hasLeft = true;
+    this.#session.hasDisconnected = true;
     if (!this.#isBusy) this.#end();
   }
 
   #end(): void {
-    if (this.#isEnding) return;
-    this.#isEnding = true;
+    if (this.#isClosing) return;
+    this.#isClosing = true;
     this.#socket.end();
     this.#socket.resume();
     this.#socket.setTimeout(LINGER_MS);

@@ -3,7 +3,7 @@
  * command for both. They run as optimistic transactions.
  */
 import type { KvResult } from 'seedraft/kv';
-import { later, orFailure, type Plan, type Step } from './plan.ts';
+import { deferred, orFailure, type Plan, type Step } from './plan.ts';
 import type { Reply } from './reply.ts';
 import type { Work } from './scripts/optimist.ts';
 import type { RedisSession } from './session.ts';
@@ -11,28 +11,28 @@ import type { RedisSession } from './session.ts';
 const DATA_MISSING: unique symbol = Symbol('data missing');
 
 /** `decide` is called again if the key changes before the commit. */
-export function deciding(
+export function readModifyWrite(
   session: RedisSession,
   key: string,
-  decide: (carryOut: (step: Step) => KvResult) => Reply,
+  decide: (execute: (step: Step) => KvResult) => Reply,
 ): Plan {
   const work: Work = {
-    places: [{ namespace: session.namespace, key }],
+    keys: [{ namespace: session.namespace, key }],
     guards: [],
     isStale: false,
     run: (state) => {
-      const carryOut = (step: Step): KvResult => {
-        const results = state.carryOut([step]);
+      const execute = (step: Step): KvResult => {
+        const results = state.execute([step]);
         if (results === undefined) throw DATA_MISSING;
         return results![0]!;
       };
       try {
-        return orFailure(() => decide(carryOut));
+        return orFailure(() => decide(execute));
       } catch (thrown) {
         if (thrown === DATA_MISSING) return undefined;
         throw thrown;
       }
     },
   };
-  return later(() => session.server.optimist.carryOut(work, session), work);
+  return deferred(() => session.server.optimistic.execute(work, session), work);
 }

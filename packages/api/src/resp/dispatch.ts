@@ -4,8 +4,8 @@
 import { MAX_LIST_LENGTH } from 'seedraft/kv';
 import { ownEntry } from '../own-entry.ts';
 import { mayDo } from '../protocol.ts';
-import { arityFailure, failure, shown } from './arguments.ts';
-import { planned, type RedisCommand } from './command.ts';
+import { arityFailure, failure, excerpt } from './arguments.ts';
+import { planCommand, type RedisCommand } from './command.ts';
 import { answer, type Plan } from './plan.ts';
 import { type Failure, Line } from './reply.ts';
 import type { Arguments } from './request-parser.ts';
@@ -14,40 +14,40 @@ import { COMMANDS } from './table.ts';
 
 const QUEUED = new Line('QUEUED');
 /** Maximum number of bytes of an unknown command that an error message quotes. */
-const SHOWN = 128;
+const MAX_QUOTED = 128;
 
 /**
  * First words of HTTP requests that a web page can send. A Redis command in their body must not be
  * executed.
  */
-const OF_HTTP: ReadonlySet<string> = new Set(['post', 'host:']);
+const HTTP_WORDS: ReadonlySet<string> = new Set(['post', 'host:']);
 
 export function dispatch(args: Arguments, session: RedisSession): Plan {
-  if (OF_HTTP.has(args[0]!.toString('latin1', 0, SHOWN).toLowerCase())) {
-    session.isOver = true;
+  if (HTTP_WORDS.has(args[0]!.toString('latin1', 0, MAX_QUOTED).toLowerCase())) {
+    session.shouldClose = true;
     return answer(failure('ERR Protocol error: this port speaks Redis, and not HTTP'));
   }
 
   const command = find(args[0]!);
-  const flaw = flawOf(command, args, session);
-  if (flaw !== null || command === undefined) {
-    if (session.queue !== null) session.queue.isFlawed = true;
-    return answer(flaw);
+  const error = validateCommand(command, args, session);
+  if (error !== null || command === undefined) {
+    if (session.queue !== null) session.queue.hasError = true;
+    return answer(error);
   }
 
   if (session.queue !== null && command.isImmediate !== true) {
     return answer(enqueue(command, args, session));
   }
-  return planned(command, args, session);
+  return planCommand(command, args, session);
 }
 
 function find(name: Buffer): RedisCommand | undefined {
-  const known = name.toString('latin1', 0, SHOWN).toLowerCase();
+  const known = name.toString('latin1', 0, MAX_QUOTED).toLowerCase();
   return ownEntry(COMMANDS, known);
 }
 
 /** Checks the name, arity and permission of a command. Returns null if it may run. */
-function flawOf(
+function validateCommand(
   command: RedisCommand | undefined,
   args: Arguments,
   { access }: RedisSession,
@@ -63,12 +63,12 @@ function flawOf(
 }
 
 function unknownCommand([name, ...rest]: Arguments): Failure {
-  let begun = '';
+  let quoted = '';
   for (const argument of rest) {
-    if (begun.length >= SHOWN) break;
-    begun += `'${shown(argument, SHOWN - begun.length)}' `;
+    if (quoted.length >= MAX_QUOTED) break;
+    quoted += `'${excerpt(argument, MAX_QUOTED - quoted.length)}' `;
   }
-  return failure(`ERR unknown command '${shown(name!)}', with args beginning with: ${begun}`);
+  return failure(`ERR unknown command '${excerpt(name!)}', with args beginning with: ${quoted}`);
 }
 
 function enqueue(command: RedisCommand, args: Arguments, session: RedisSession): Line | Failure {
@@ -76,12 +76,12 @@ function enqueue(command: RedisCommand, args: Arguments, session: RedisSession):
   const { maxRequestBytes } = session.server.context.limits;
   queue.bytes += bytesIn(args);
   if (queue.plans.length >= MAX_LIST_LENGTH || queue.bytes > maxRequestBytes) {
-    queue.isFlawed = true;
+    queue.hasError = true;
     return failure(
       `ERR a transaction has at most ${MAX_LIST_LENGTH} commands and ${maxRequestBytes} bytes`,
     );
   }
-  queue.plans.push(() => planned(command, args, session));
+  queue.plans.push(() => planCommand(command, args, session));
   return QUEUED;
 }
 

@@ -5,7 +5,7 @@
 import { failure, integerOf } from './arguments.ts';
 
 /** Up to this many ms, adding cluster time is exact. */
-const FARTHEST = 2n ** 52n;
+const MAX_EXPIRY_MS = 2n ** 52n;
 
 export type ExpiryUnit = 'EX' | 'PX' | 'EXAT' | 'PXAT';
 export const EXPIRY_UNITS: readonly ExpiryUnit[] = ['EX', 'PX', 'EXAT', 'PXAT'];
@@ -14,7 +14,7 @@ export const EXPIRY_UNITS: readonly ExpiryUnit[] = ['EX', 'PX', 'EXAT', 'PXAT'];
 export function timeLeft(argument: Buffer | undefined, unit: ExpiryUnit, command: string): number {
   const given = integerOf(argument);
   const ms = unit === 'EX' || unit === 'EXAT' ? given * 1000n : given;
-  if (ms > FARTHEST || ms < -FARTHEST) throw invalidExpiry(command);
+  if (ms > MAX_EXPIRY_MS || ms < -MAX_EXPIRY_MS) throw invalidExpiry(command);
   return Number(ms) - (unit === 'EXAT' || unit === 'PXAT' ? Date.now() : 0);
 }
 

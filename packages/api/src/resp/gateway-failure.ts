@@ -4,7 +4,7 @@ import type { MemberStatus } from 'seedraft/wire';
 import { reasonOf } from '../reason.ts';
 import { Failure } from './reply.ts';
 
-type NotDone = Exclude<ClientReply, { type: 'Ok' }>;
+type NotOk = Exclude<ClientReply, { type: 'Ok' }>;
 
 const LEADERLESS: ReadonlySet<ClientRefusalCode> = new Set<ClientRefusalCode>([
   'NO_LEADER',
@@ -13,7 +13,7 @@ const LEADERLESS: ReadonlySet<ClientRefusalCode> = new Set<ClientRefusalCode>([
   'TOO_MANY_HOPS',
 ]);
 /** Refusals that the command itself causes, so that a retry would fail too. */
-const OF_THE_COMMAND: ReadonlySet<ClientRefusalCode> = new Set<ClientRefusalCode>([
+const COMMAND_ERRORS: ReadonlySet<ClientRefusalCode> = new Set<ClientRefusalCode>([
   'BAD_REQUEST',
   'ENTRY_TOO_LARGE',
   'MACHINE_ERROR',
@@ -33,16 +33,16 @@ export class ClusterFailure extends Failure {
 export const notTried = (): Failure =>
   new Failure('TRYAGAIN not carried out, because the outcome of an earlier command is unknown.');
 
-export function failureOf(reply: NotDone, status: Pick<MemberStatus, 'founding'>): Failure {
-  const { sentence } = reasonOf(reply, status);
-  if (reply.type === 'Unknown') return new ClusterFailure(`UNKNOWN ${sentence}`, true);
+export function failureOf(reply: NotOk, status: Pick<MemberStatus, 'founding'>): Failure {
+  const { sentence: message } = reasonOf(reply, status);
+  if (reply.type === 'Unknown') return new ClusterFailure(`UNKNOWN ${message}`, true);
   if (LEADERLESS.has(reply.code))
-    return new ClusterFailure(`CLUSTERDOWN no leader: ${sentence}`, false);
-  if (reply.code === 'STATE_LIMIT') return new Failure(`OOM ${sentence}`);
-  return new Failure(`${OF_THE_COMMAND.has(reply.code) ? 'ERR' : 'TRYAGAIN'} ${sentence}`);
+    return new ClusterFailure(`CLUSTERDOWN no leader: ${message}`, false);
+  if (reply.code === 'STATE_LIMIT') return new Failure(`OOM ${message}`);
+  return new Failure(`${COMMAND_ERRORS.has(reply.code) ? 'ERR' : 'TRYAGAIN'} ${message}`);
 }
 
 /** Whether other commands would fail now too. */
-export function isAboutCluster(reply: NotDone): boolean {
-  return reply.type === 'Unknown' || !OF_THE_COMMAND.has(reply.code);
+export function isAboutCluster(reply: NotOk): boolean {
+  return reply.type === 'Unknown' || !COMMAND_ERRORS.has(reply.code);
 }

@@ -19,7 +19,7 @@ export function matches(pattern: Uint8Array, text: Uint8Array): boolean {
       mark = t;
       continue;
     }
-    const end = p < pattern.length ? oneMatches(pattern, p, text[t]!) : -1;
+    const end = p < pattern.length ? matchElement(pattern, p, text[t]!) : -1;
     if (end >= 0) {
       p = end;
       t += 1;
@@ -33,12 +33,12 @@ export function matches(pattern: Uint8Array, text: Uint8Array): boolean {
 }
 
 /** Matches the element at `p` against a byte. Returns the position after it, or -1. */
-function oneMatches(pattern: Uint8Array, p: number, byte: number): number {
+function matchElement(pattern: Uint8Array, p: number, byte: number): number {
   switch (pattern[p]) {
     case QUESTION:
       return p + 1;
     case OPEN:
-      return classMatches(pattern, p + 1, byte);
+      return matchClass(pattern, p + 1, byte);
     case BACKSLASH:
       if (p + 1 < pattern.length) return pattern[p + 1] === byte ? p + 2 : -1;
       return byte === BACKSLASH ? p + 1 : -1;
@@ -48,7 +48,7 @@ function oneMatches(pattern: Uint8Array, p: number, byte: number): number {
 }
 
 /** Like `matchElement`, for a class. Without a closing bracket it extends to the pattern's end. */
-function classMatches(pattern: Uint8Array, from: number, byte: number): number {
+function matchClass(pattern: Uint8Array, from: number, byte: number): number {
   const isNegated = pattern[from] === CARET;
   let p = isNegated ? from + 1 : from;
   let isIn = false;

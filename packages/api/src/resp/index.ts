@@ -13,7 +13,7 @@ export function redis(context: ApiContext): Dialect {
   const server: RedisServer = {
     context,
     sessions: new Set(),
-    optimist: transaction,
+    optimistic: transaction,
     scripts: new Scripts(transaction, COMMANDS),
   };
   let ids = 0;

@@ -14,39 +14,39 @@ import {
   remove,
   removeMany,
 } from 'seedraft/kv';
-import { failure, SYNTAX, shown, wordOf } from './arguments.ts';
-import { type CommandTable, commandsOf, type RedisCommand } from './command.ts';
-import { deciding } from './deciding.ts';
+import { failure, SYNTAX, excerpt, upperCase } from './arguments.ts';
+import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
+import { readModifyWrite } from './deciding.ts';
 import { type ExpiryUnit, timeLeft } from './expiry.ts';
 import { TYPES } from './paging.ts';
-import { expectResult, type Plan, read, readOwn, type Say, write } from './plan.ts';
+import { expectResult, type Plan, read, readLocal, type ToReply, write } from './plan.ts';
 import { keyOf } from './redis-key.ts';
 import { Line, OK, type Reply } from './reply.ts';
 import type { Arguments } from './request-parser.ts';
 import { DATABASES, namespaceOf, type RedisSession } from './session.ts';
 
-const onKey = commandsOf({ group: 'generic', keys: [1, 1, 1] });
-const onDatabase = commandsOf({ group: 'server' });
-const onKeys = commandsOf({ group: 'generic', keys: [1, -1, 1] });
+const onKey = commandFactory({ group: 'generic', keys: [1, 1, 1] });
+const onDatabase = commandFactory({ group: 'server' });
+const onKeys = commandFactory({ group: 'generic', keys: [1, -1, 1] });
 
 export const KEYSPACE: CommandTable = {
-  del: removing('Deletes keys; returns how many existed.'),
-  unlink: removing('As DEL.'),
-  exists: existing('Returns how many of these keys exist; a key named twice counts twice.'),
-  touch: existing('As EXISTS.'),
-  expire: expiring('EX', 'expire', 'Expires a key after a number of seconds: NX XX GT LT.'),
-  pexpire: expiring('PX', 'pexpire', 'Expires a key after a number of milliseconds: NX XX GT LT.'),
-  expireat: expiring('EXAT', 'expireat', 'Expires a key at a Unix time in seconds: NX XX GT LT.'),
-  pexpireat: expiring(
+  del: deleteCommand('Deletes keys; returns how many existed.'),
+  unlink: deleteCommand('As DEL.'),
+  exists: existsCommand('Returns how many of these keys exist; a key named twice counts twice.'),
+  touch: existsCommand('As EXISTS.'),
+  expire: expireCommand('EX', 'expire', 'Expires a key after a number of seconds: NX XX GT LT.'),
+  pexpire: expireCommand('PX', 'pexpire', 'Expires a key after a number of milliseconds: NX XX GT LT.'),
+  expireat: expireCommand('EXAT', 'expireat', 'Expires a key at a Unix time in seconds: NX XX GT LT.'),
+  pexpireat: expireCommand(
     'PXAT',
     'pexpireat',
     'Expires a key at a Unix time in milliseconds: NX XX GT LT.',
   ),
-  ttl: remaining(
+  ttl: ttlCommand(
     'Returns the seconds until a key expires; -1: it never does; -2: there is no such key.',
     (ms) => Math.floor((ms + 500) / 1000),
   ),
-  pttl: remaining(
+  pttl: ttlCommand(
     'Returns the milliseconds until a key expires; -1: it never does; -2: there is no such key.',
     (ms) => ms,
   ),
@@ -66,34 +66,34 @@ export const KEYSPACE: CommandTable = {
     1,
     'Returns the number of keys in the database, as known to this member.',
     (_, { namespace }) =>
-      readOwn([count(namespace)], ([result]) => expectResult(result, 'counted').count),
+      readLocal([count(namespace)], ([result]) => expectResult(result, 'counted').count),
   ),
-  flushdb: flushing('Deletes all keys of the database.', ({ namespace }) => [namespace]),
-  flushall: flushing('Deletes all keys of all databases.', () =>
+  flushdb: flushCommand('Deletes all keys of the database.', ({ namespace }) => [namespace]),
+  flushall: flushCommand('Deletes all keys of all databases.', () =>
     Array.from({ length: DATABASES }, (_, database) => namespaceOf(database)),
   ),
 };
 
-function removing(summary: string): RedisCommand {
+function deleteCommand(summary: string): RedisCommand {
   return onKeys('write', -2, summary, (args, { namespace }) =>
     write(
       chunksOf(args.slice(1).map(keyOf)).map((keys) => removeMany(namespace, keys)),
-      counted,
+      sumCounts,
     ),
   );
 }
 
-function existing(summary: string): RedisCommand {
+function existsCommand(summary: string): RedisCommand {
   return onKeys('read', -2, summary, (args, { namespace }) => {
     const chunks = chunksOf(args.slice(1).map(keyOf));
     return readTogether(
       chunks.map((keys) => exists(namespace, keys)),
-      counted,
+      sumCounts,
     );
   });
 }
 
-function counted(results: readonly KvResult[]): Reply {
+function sumCounts(results: readonly KvResult[]): Reply {
   return results.reduce((sum, result) => sum + expectResult(result, 'counted').count, 0);
 }
 
@@ -106,11 +106,11 @@ export function chunksOf(keys: readonly string[]): string[][] {
 }
 
 /** Plans queries that must see the same state. Several are sent as one log entry. */
-export function readTogether(queries: readonly KvQuery[], say: Say): Plan {
-  return queries.length === 1 ? read(queries, say) : write(queries, say);
+export function readTogether(queries: readonly KvQuery[], toReply: ToReply): Plan {
+  return queries.length === 1 ? read(queries, toReply) : write(queries, toReply);
 }
 
-function expiring(unit: ExpiryUnit, name: string, summary: string): RedisCommand {
+function expireCommand(unit: ExpiryUnit, name: string, summary: string): RedisCommand {
   return onKey('write', -3, summary, (args, session) => {
     const { namespace } = session;
     const key = keyOf(args[1]!);
@@ -118,10 +118,10 @@ function expiring(unit: ExpiryUnit, name: string, summary: string): RedisCommand
     const left = timeLeft(args[2], unit, name);
 
     if (when === 'set and earlier') {
-      return deciding(session, key, (carryOut) => {
-        const found = expectResult(carryOut(describe(namespace, key)), 'described', 'missing');
+      return readModifyWrite(session, key, (execute) => {
+        const found = expectResult(execute(describe(namespace, key)), 'described', 'missing');
         if (found.status === 'missing' || found.expires === null) return 0;
-        const done = carryOut(expire(namespace, key, Math.max(1, left), 'earlier'));
+        const done = execute(expire(namespace, key, Math.max(1, left), 'earlier'));
         return expectResult(done, 'lives', 'conflict').status === 'lives' ? 1 : 0;
       });
     }
@@ -145,9 +145,9 @@ const CONDITIONS: Readonly<Record<string, KvExpireWhen>> = {
 };
 
 function conditionOf(args: Arguments): KvExpireWhen | 'set and earlier' | undefined {
-  const given = new Set(args.slice(3).map(wordOf));
-  const unknown = args.slice(3).find((one) => !Object.hasOwn(CONDITIONS, wordOf(one)));
-  if (unknown !== undefined) throw failure(`ERR Unsupported option ${shown(unknown)}`);
+  const given = new Set(args.slice(3).map(upperCase));
+  const unknown = args.slice(3).find((one) => !Object.hasOwn(CONDITIONS, upperCase(one)));
+  if (unknown !== undefined) throw failure(`ERR Unsupported option ${excerpt(unknown)}`);
   if (given.has('NX') && given.size > 1) {
     throw failure('ERR NX and XX, GT or LT options at the same time are not compatible');
   }
@@ -166,12 +166,12 @@ function conditionOf(args: Arguments): KvExpireWhen | 'set and earlier' | undefi
  * Defines TTL or PTTL. They go through the log, because the remaining time depends on cluster time,
  * which advances only with writes.
  */
-function remaining(summary: string, of: (ms: number) => number): RedisCommand {
+function ttlCommand(summary: string, convert: (ms: number) => number): RedisCommand {
   return onKey('read', 2, summary, ([, key], { namespace }) =>
     write([describe(namespace, keyOf(key!))], ([result]) => {
       const found = expectResult(result, 'described', 'missing');
       if (found.status === 'missing') return -2;
-      return found.remaining === null ? -1 : of(found.remaining);
+      return found.remaining === null ? -1 : convert(found.remaining);
     }),
   );
 }
@@ -185,12 +185,12 @@ function planPersist([, key]: Arguments, { namespace }: RedisSession): Plan {
   });
 }
 
-function flushing(
+function flushCommand(
   summary: string,
   namespacesOf: (session: RedisSession) => readonly string[],
 ): RedisCommand {
   return onDatabase('write', -1, summary, (args, session) => {
-    const isKnown = args.length === 1 || ['ASYNC', 'SYNC'].includes(wordOf(args[1]));
+    const isKnown = args.length === 1 || ['ASYNC', 'SYNC'].includes(upperCase(args[1]));
     if (args.length > 2 || !isKnown) throw failure(SYNTAX);
     return write(namespacesOf(session).map(flush), (results) => {
       for (const result of results) expectResult(result, 'counted');

@@ -1,7 +1,7 @@
 /** The subcommands of OBJECT that have a meaning here. */
 import { describe, getMany } from 'seedraft/kv';
-import { arityFailure, failure, shown, wordOf } from './arguments.ts';
-import { type CommandTable, commandsOf } from './command.ts';
+import { arityFailure, failure, excerpt, upperCase } from './arguments.ts';
+import { type CommandTable, commandFactory } from './command.ts';
 import { expectResult, type Plan, read } from './plan.ts';
 import { keyOf } from './redis-key.ts';
 import { bytesOfItem } from './redis-value.ts';
@@ -9,7 +9,7 @@ import type { Arguments } from './request-parser.ts';
 import type { RedisSession } from './session.ts';
 
 export const OBJECTS: CommandTable = {
-  object: commandsOf({ group: 'generic', keys: [2, 2, 1] })(
+  object: commandFactory({ group: 'generic', keys: [2, 2, 1] })(
     'read',
     -2,
     'Returns how a value is stored: ENCODING REFCOUNT.',
@@ -21,14 +21,14 @@ export const OBJECTS: CommandTable = {
 const MAX_EMBEDDED = 44;
 
 function planObject(args: Arguments, { namespace }: RedisSession): Plan {
-  const word = wordOf(args[1]);
+  const word = upperCase(args[1]);
   if (word === 'IDLETIME' || word === 'FREQ') {
     throw failure(
       'ERR not supported: reads are not recorded, so idle time and frequency are unknown',
     );
   }
   if (word !== 'ENCODING' && word !== 'REFCOUNT') {
-    throw failure(`ERR unknown subcommand '${shown(args[1]!)}'. Try OBJECT HELP.`);
+    throw failure(`ERR unknown subcommand '${excerpt(args[1]!)}'. Try OBJECT HELP.`);
   }
   if (args.length !== 3) throw arityFailure(`object|${word.toLowerCase()}`);
 

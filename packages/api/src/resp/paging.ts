@@ -6,11 +6,11 @@ import {
   keys as keysFrom,
   MAX_SCAN_LIMIT,
 } from 'seedraft/kv';
-import { failure, integerOf, optionsOf, SYNTAX, wordOf } from './arguments.ts';
+import { failure, integerOf, optionsOf, SYNTAX, upperCase } from './arguments.ts';
 import { ask } from './ask.ts';
-import { type CommandTable, commandsOf } from './command.ts';
+import { type CommandTable, commandFactory } from './command.ts';
 import { matches } from './glob.ts';
-import { answer, expectResult, later, orFailure, type Plan, read } from './plan.ts';
+import { answer, expectResult, deferred, orFailure, type Plan, read } from './plan.ts';
 import { bytesOf } from './redis-key.ts';
 import { bytesOfReply, type Reply } from './reply.ts';
 import type { Arguments } from './request-parser.ts';
@@ -35,7 +35,7 @@ export const TYPES: Readonly<Record<KvType, string>> = {
   bloom: 'MBbloom--',
 };
 
-const generic = commandsOf({ group: 'generic' });
+const generic = commandFactory({ group: 'generic' });
 
 export const PAGING: CommandTable = {
   scan: generic('read', -2, 'Returns keys in pages: MATCH COUNT TYPE.', planScan),
@@ -56,19 +56,19 @@ function planScan(args: Arguments, session: RedisSession): Plan {
   const limit = wanted > MAX_SCAN_LIMIT ? MAX_SCAN_LIMIT : Number(wanted);
   const query = keysFrom(session.namespace, Number(from), limit);
   const pattern = options.get('MATCH') ?? null;
-  const type = options.has('TYPE') ? wordOf(options.get('TYPE')!).toLowerCase() : null;
+  const type = options.has('TYPE') ? upperCase(options.get('TYPE')!).toLowerCase() : null;
   if (type === null) {
     return read([query], ([result]) => {
       const { keys, cursor } = expectResult(result, 'keys');
-      return [String(cursor), matching(keys, pattern)];
+      return [String(cursor), filterKeys(keys, pattern)];
     });
   }
 
-  return later(async () => {
+  return deferred(async () => {
     const { keys, cursor } = await pageOf(session, query, true);
     const types = await Promise.all(keys.map((key) => typeOf(session, key)));
     const chosen = keys.filter((_, at) => types[at]?.toLowerCase() === type);
-    return orFailure(() => [String(cursor), matching(chosen, pattern)]);
+    return orFailure(() => [String(cursor), filterKeys(chosen, pattern)]);
   });
 }
 
@@ -96,20 +96,20 @@ async function typeOf({ server, namespace }: RedisSession, key: string): Promise
 function planKeys([, pattern]: Arguments, session: RedisSession): Plan {
   const { namespace } = session;
   const first = keysFrom(namespace, 0, MAX_SCAN_LIMIT);
-  const inTransaction = read([first], ([result]) => {
+  const singlePage = read([first], ([result]) => {
     const { keys, cursor } = expectResult(result, 'keys');
-    if (cursor === 0) return matching(keys, pattern!);
+    if (cursor === 0) return filterKeys(keys, pattern!);
     throw failure(
       `ERR in a transaction KEYS takes at most ${MAX_SCAN_LIMIT} keys: use SCAN before`,
     );
   });
 
-  return later(async () => {
+  return deferred(async () => {
     const found: Reply[] = [];
     let bytes = 0;
     for (let query = first; ; ) {
       const { keys, cursor } = await pageOf(session, query, query === first);
-      const page = matching(keys, pattern!);
+      const page = filterKeys(keys, pattern!);
       bytes += bytesOfReply(page);
       if (bytes > MAX_BYTES) {
         throw failure(`ERR the keys that match take more than ${MAX_BYTES} bytes: use SCAN`);
@@ -118,10 +118,10 @@ function planKeys([, pattern]: Arguments, session: RedisSession): Plan {
       if (cursor === 0) return found;
       query = keysFrom(namespace, cursor, MAX_SCAN_LIMIT);
     }
-  }, inTransaction);
+  }, singlePage);
 }
 
-function matching(keys: readonly string[], pattern: Buffer | null): Buffer[] {
+function filterKeys(keys: readonly string[], pattern: Buffer | null): Buffer[] {
   const all = keys.map(bytesOf);
   if (pattern === null) return all;
   const work = pattern.length * all.reduce((sum, { length }) => sum + length, 0);

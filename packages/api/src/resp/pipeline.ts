@@ -15,7 +15,7 @@ import type { ClientReply } from 'seedraft/replica';
 import type { GatewayRequest } from '../gateway.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
 import { ClusterFailure, failureOf, isAboutCluster, notTried } from './gateway-failure.ts';
-import { type Joined, type Later, said } from './plan.ts';
+import { type BatchablePlan, type DeferredPlan, replyFor } from './plan.ts';
 import { bytesOfReply, Failure, type Reply, type RespVersion } from './reply.ts';
 import type { Arguments } from './request-parser.ts';
 import type { RedisSession } from './session.ts';
@@ -23,20 +23,20 @@ import type { RedisSession } from './session.ts';
 export interface ReplySink {
   write(reply: Reply, version: RespVersion): void;
   /** So many replies are unread that further commands should be executed one by one. */
-  readonly isLaden: boolean;
+  readonly isBacklogged: boolean;
   /** Waits until the client has read enough. Resolves with false if it has disconnected. */
-  room(): Promise<boolean>;
+  drained(): Promise<boolean>;
 }
 
 interface Step {
-  readonly plan: Joined;
+  readonly plan: BatchablePlan;
   /** The protocol version at the time the command was planned. */
   readonly version: RespVersion;
   readonly readsStale: boolean;
 }
 
 /** Maximum number of concurrent reads. It is small, because each reply may be large. */
-const READS_AT_ONCE = 16;
+const MAX_CONCURRENT_READS = 16;
 /** Approximate limit for the commands of one entry, and for replies that need no request. */
 const MAX_ENTRY_BYTES = 1024 * 1024;
 
@@ -62,7 +62,7 @@ export class Pipeline {
       const plan = dispatch(args, this.#session);
       const { version, readsStale } = this.#session;
       if (plan.kind === 'later') {
-        if (!(await this.#settle(steps)) || !(await this.#carryOut(plan, version))) return;
+        if (!(await this.#flush(steps)) || !(await this.#execute(plan, version))) return;
         steps = [];
         bytes = 0;
         continue;
@@ -70,54 +70,54 @@ export class Pipeline {
 
       steps.push({ plan, version, readsStale });
       bytes += bytesIn(args) + (plan.kind === 'answer' ? bytesOfReply(plan.reply) : 0);
-      if (this.#session.isOver) break;
-      const settles = plan.kind !== 'answer' && plan.settles;
+      if (this.#session.shouldClose) break;
+      const settles = plan.kind !== 'answer' && plan.isBarrier;
       if (!settles && bytes < MAX_ENTRY_BYTES) continue;
-      if (!(await this.#settle(steps))) return;
+      if (!(await this.#flush(steps))) return;
       steps = [];
       bytes = 0;
     }
 
-    await this.#settle(steps);
+    await this.#flush(steps);
   }
 
   /** Executes the steps and sends their replies. Returns false if the client has disconnected. */
-  async #settle(steps: readonly Step[]): Promise<boolean> {
+  async #flush(steps: readonly Step[]): Promise<boolean> {
     const first = steps.findIndex(({ plan }) => plan.kind === 'write');
     const last = steps.findLastIndex(({ plan }) => plan.kind === 'write');
-    const isThere = await this.#read(first < 0 ? steps : steps.slice(0, first));
-    if (first < 0 || !isThere) return isThere;
+    const isConnected = await this.#read(first < 0 ? steps : steps.slice(0, first));
+    if (first < 0 || !isConnected) return isConnected;
     if (!(await this.#write(steps.slice(first, last + 1)))) return false;
     return await this.#read(steps.slice(last + 1));
   }
 
-  async #carryOut(plan: Later, version: RespVersion): Promise<boolean> {
-    const reply = (plan.part === null ? null : this.#failure) ?? (await plan.run());
-    if (plan.part !== null && reply instanceof ClusterFailure) {
+  async #execute(plan: DeferredPlan, version: RespVersion): Promise<boolean> {
+    const reply = (plan.nested === null ? null : this.#failure) ?? (await plan.run());
+    if (plan.nested !== null && reply instanceof ClusterFailure) {
       this.#failure = reply.isOutcomeUnknown ? notTried() : reply;
     }
     this.#sink.write(reply, version);
-    return await this.#sink.room();
+    return await this.#sink.drained();
   }
 
   async #read(steps: readonly Step[]): Promise<boolean> {
-    let most = 1;
+    let batchSize = 1;
     for (let at = 0; at < steps.length; ) {
-      const together = [steps[at]!];
-      while (together.length < most && this.#readsHere(steps[at + together.length])) {
-        together.push(steps[at + together.length]!);
+      const batch = [steps[at]!];
+      while (batch.length < batchSize && this.#canReadLocally(steps[at + batch.length])) {
+        batch.push(steps[at + batch.length]!);
       }
-      const replies = await Promise.all(together.map((step) => this.#ask(step)));
-      for (const [i, { version }] of together.entries()) this.#sink.write(replies[i]!, version);
-      most = this.#sink.isLaden ? 1 : Math.min(2 * most, READS_AT_ONCE);
-      if (!(await this.#sink.room())) return false;
-      at += together.length;
+      const replies = await Promise.all(batch.map((step) => this.#ask(step)));
+      for (const [i, { version }] of batch.entries()) this.#sink.write(replies[i]!, version);
+      batchSize = this.#sink.isBacklogged ? 1 : Math.min(2 * batchSize, MAX_CONCURRENT_READS);
+      if (!(await this.#sink.drained())) return false;
+      at += batch.length;
     }
     return true;
   }
 
-  #readsHere(step: Step | undefined): boolean {
-    return step !== undefined && (this.#isFresh || step.readsStale || isOwn(step.plan));
+  #canReadLocally(step: Step | undefined): boolean {
+    return step !== undefined && (this.#isFresh || step.readsStale || isLocal(step.plan));
   }
 
   async #ask(step: Step): Promise<Reply> {
@@ -126,23 +126,23 @@ export class Pipeline {
 
     const results: KvResult[] = [];
     for (const query of plan.commands) {
-      if (this.#failure !== null && !isOwn(plan)) return this.#failure;
-      const mode = this.#readsHere(step) ? 'stale' : 'linearizable';
-      const reply = await this.#gateway({ type: 'Query', mode, query });
+      if (this.#failure !== null && !isLocal(plan)) return this.#failure;
+      const mode = this.#canReadLocally(step) ? 'stale' : 'linearizable';
+      const reply = await this.#request({ type: 'Query', mode, query });
       if (reply instanceof Failure) {
-        return plan.kind === 'read' && plan.without !== undefined ? plan.without() : reply;
+        return plan.kind === 'read' && plan.fallback !== undefined ? plan.fallback() : reply;
       }
       this.#isFresh ||= mode === 'linearizable';
       results.push(reply.value as KvResult);
     }
-    return said(plan, results);
+    return replyFor(plan, results);
   }
 
   async #write(steps: readonly Step[]): Promise<boolean> {
     const all = steps.flatMap(({ plan }): readonly KvCommand[] => commandsOf(plan));
-    const reply = this.#failure ?? (await this.#enter(all));
-    const isAboutOne = reply instanceof Failure && this.#failure === null;
-    if (isAboutOne && steps.length > 1) return await this.#oneByOne(steps);
+    const reply = this.#failure ?? (await this.#propose(all));
+    const isCommandError = reply instanceof Failure && this.#failure === null;
+    if (isCommandError && steps.length > 1) return await this.#oneByOne(steps);
 
     let at = 0;
     for (const step of steps) {
@@ -150,13 +150,13 @@ export class Pipeline {
       const from = at;
       at += commandsOf(plan).length;
       if (!(reply instanceof Failure)) {
-        this.#sink.write(said(plan, reply.slice(from, at)), version);
+        this.#sink.write(replyFor(plan, reply.slice(from, at)), version);
       } else {
-        const isAnswered = plan.kind === 'answer' || isOwn(plan);
+        const isAnswered = plan.kind === 'answer' || isLocal(plan);
         this.#sink.write(isAnswered ? await this.#ask(step) : reply, version);
       }
     }
-    return await this.#sink.room();
+    return await this.#sink.drained();
   }
 
   /** Retries the steps separately, after their entry was refused because of one of them. */
@@ -168,10 +168,10 @@ export class Pipeline {
     return true;
   }
 
-  async #enter(commands: readonly KvCommand[]): Promise<readonly KvResult[] | Failure> {
+  async #propose(commands: readonly KvCommand[]): Promise<readonly KvResult[] | Failure> {
     const [only] = commands;
     const isOne = commands.length === 1;
-    const reply = await this.#gateway(
+    const reply = await this.#request(
       isOne ? { type: 'Command', command: only } : { type: 'Batch', commands },
     );
     if (reply instanceof Failure) return reply;
@@ -180,7 +180,7 @@ export class Pipeline {
     return isOne ? [reply.value as KvResult] : (reply.value as readonly KvResult[]);
   }
 
-  async #gateway(request: GatewayRequest): Promise<Extract<ClientReply, { type: 'Ok' }> | Failure> {
+  async #request(request: GatewayRequest): Promise<Extract<ClientReply, { type: 'Ok' }> | Failure> {
     const { gateway } = this.#session.server.context;
     const reply = await gateway.ask(request);
     if (reply.type === 'Ok') return reply;
@@ -190,10 +190,10 @@ export class Pipeline {
   }
 }
 
-function isOwn(plan: Joined): boolean {
-  return plan.kind === 'read' && plan.isOwn;
+function isLocal(plan: BatchablePlan): boolean {
+  return plan.kind === 'read' && plan.isLocal;
 }
 
-function commandsOf(plan: Joined): readonly KvCommand[] {
+function commandsOf(plan: BatchablePlan): readonly KvCommand[] {
   return plan.kind === 'answer' ? [] : plan.commands;
 }

@@ -12,69 +12,69 @@ export type Step = Exclude<KvCommand, KvTransact>;
 /**
  * Converts results, in the order of the commands, to a reply. Throws a Failure for an error reply.
  */
-export type Say = (results: readonly KvResult[]) => Reply;
+export type ToReply = (results: readonly KvResult[]) => Reply;
 
-export type Plan = Joined | Later;
+export type Plan = BatchablePlan | DeferredPlan;
 
 /** A plan that can share a log entry with others. */
-export type Joined =
+export type BatchablePlan =
   | { readonly kind: 'answer'; readonly reply: Reply }
   /** Commands that change the state. */
-  | (Asked & { readonly kind: 'write'; readonly commands: readonly KvCommand[] })
+  | (RequestPlanBase & { readonly kind: 'write'; readonly commands: readonly KvCommand[] })
   /**
    * Reads. They are sent as queries, or as commands inside a transaction or between the writes of a
    * pipeline. With `isLocal` they read this member's state, even without a leader.
    */
-  | (Asked & {
+  | (RequestPlanBase & {
       readonly kind: 'read';
       readonly commands: readonly KvQuery[];
-      readonly isOwn: boolean;
+      readonly isLocal: boolean;
       /** The reply if the read fails, as when the member is stopping. By default, the failure. */
-      readonly without?: () => Reply;
+      readonly fallback?: () => Reply;
     });
 
 /** A plan that runs by itself, after all earlier commands are answered. */
-export interface Later {
+export interface DeferredPlan {
   readonly kind: 'later';
   /** Its form inside a transaction or script. Null if it is not allowed there. */
-  readonly part: Work | Joined | null;
+  readonly nested: Work | BatchablePlan | null;
   run(): Promise<Reply>;
 }
 
-export type Asking = Exclude<Joined, { kind: 'answer' }>;
+export type RequestPlan = Exclude<BatchablePlan, { kind: 'answer' }>;
 
-interface Asked {
-  readonly say: Say;
+interface RequestPlanBase {
+  readonly toReply: ToReply;
   /** True if later commands of the pipeline may be planned only after this one is answered. */
-  readonly settles: boolean;
+  readonly isBarrier: boolean;
 }
 
 export function answer(reply: Reply): Plan {
   return { kind: 'answer', reply };
 }
 
-export function write(commands: readonly KvCommand[], say: Say, settles = false): Asking {
-  return { kind: 'write', commands, say, settles };
+export function write(commands: readonly KvCommand[], toReply: ToReply, isBarrier = false): RequestPlan {
+  return { kind: 'write', commands, toReply, isBarrier };
 }
 
-export function read(commands: readonly KvQuery[], say: Say, settles = false): Asking {
-  return { kind: 'read', commands, say, settles, isOwn: false };
+export function read(commands: readonly KvQuery[], toReply: ToReply, isBarrier = false): RequestPlan {
+  return { kind: 'read', commands, toReply, isBarrier, isLocal: false };
 }
 
 /**
  * Plans queries about this member. They need no leader, since clients send them before they use a
  * connection.
  */
-export function readOwn(commands: readonly KvQuery[], say: Say, without?: () => Reply): Asking {
-  return { kind: 'read', commands, say, settles: false, isOwn: true, ...(without && { without }) };
+export function readLocal(commands: readonly KvQuery[], toReply: ToReply, fallback?: () => Reply): RequestPlan {
+  return { kind: 'read', commands, toReply, isBarrier: false, isLocal: true, ...(fallback && { fallback }) };
 }
 
-export function later(run: () => Promise<Reply>, part: Later['part'] = null): Later {
+export function deferred(run: () => Promise<Reply>, nested: DeferredPlan['nested'] = null): DeferredPlan {
   const orFailed = (thrown: unknown): Failure => {
     if (thrown instanceof Failure) return thrown;
     throw thrown;
   };
-  return { kind: 'later', part, run: () => run().catch(orFailed) };
+  return { kind: 'later', nested, run: () => run().catch(orFailed) };
 }
 
 const REFUSED: Readonly<Partial<Record<KvRefusalCode, string>>> = {
@@ -103,8 +103,8 @@ export function expectResult<S extends KvResult['status']>(
 }
 
 /** Converts the results of a plan to its reply, which may be a Failure. */
-export function said(plan: Joined, results: readonly KvResult[]): Reply {
-  return plan.kind === 'answer' ? plan.reply : orFailure(() => plan.say(results));
+export function replyFor(plan: BatchablePlan, results: readonly KvResult[]): Reply {
+  return plan.kind === 'answer' ? plan.reply : orFailure(() => plan.toReply(results));
 }
 
 /** Runs `work`, and returns a Failure that it throws. Any other error is a bug, and passes. */

@@ -21,7 +21,7 @@ export function keyOf(bytes: Buffer): string {
 
 export function textOf(bytes: Buffer): string {
   const text = bytes.toString();
-  return UNUSUAL.test(text) ? byPieces(bytes) : text;
+  return UNUSUAL.test(text) ? decodeByCharacter(bytes) : text;
 }
 
 export function bytesOf(key: string): Buffer {
@@ -34,7 +34,7 @@ export function bytesOf(key: string): Buffer {
   return Buffer.concat(pieces);
 }
 
-function byPieces(bytes: Buffer): string {
+function decodeByCharacter(bytes: Buffer): string {
   let text = '';
   for (let at = 0; at < bytes.length; ) {
     const length = characterAt(bytes, at);

@@ -36,7 +36,7 @@ export class Pushes {
 }
 
 /** The null array, which EXEC returns if a watched key has changed. */
-export const NO_LIST: unique symbol = Symbol('no list');
+export const NULL_ARRAY: unique symbol = Symbol('no list');
 
 export type Reply =
   | Line
@@ -49,7 +49,7 @@ export type Reply =
   | bigint
   | boolean
   | null
-  | typeof NO_LIST
+  | typeof NULL_ARRAY
   | readonly Reply[]
   | ReadonlyMap<string, Reply>;
 
@@ -95,7 +95,7 @@ export class ReplyWriter {
     else if (typeof reply === 'number' || typeof reply === 'bigint') this.#line(`:${reply}`);
     else if (typeof reply === 'boolean') this.#boolean(reply, version);
     else if (reply === null) this.#line(version === 3 ? '_' : '$-1');
-    else if (reply === NO_LIST) this.#line(version === 3 ? '_' : '*-1');
+    else if (reply === NULL_ARRAY) this.#line(version === 3 ? '_' : '*-1');
     else if (reply instanceof Line)
       this.#push(Buffer.from(`+${onOneLine(reply.text)}\r\n`, 'latin1'));
     else if (reply instanceof Failure)

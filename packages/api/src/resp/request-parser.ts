@@ -7,7 +7,7 @@
  * The parsers of Redis client libraries would not do: they read replies, and check no length before
  * they wait for data.
  */
-import { HeldBytes } from '../held-bytes.ts';
+import { ByteQueue } from '../held-bytes.ts';
 import { wordsOf } from './words.ts';
 
 /** The name of a command and its arguments. Never empty. */
@@ -17,8 +17,8 @@ export type Parsed =
   | { readonly at: 'command'; readonly command: Arguments }
   | { readonly at: 'more' }
   /** A command was too large and was skipped; the following ones are valid. */
-  | { readonly at: 'refused'; readonly sentence: string }
-  | { readonly at: 'invalid'; readonly sentence: string };
+  | { readonly at: 'refused'; readonly message: string }
+  | { readonly at: 'invalid'; readonly message: string };
 
 export interface RequestLimits {
   /** Maximum size of one command, including its framing. */
@@ -39,20 +39,20 @@ const MORE: Parsed = { at: 'more' };
 
 export class RequestParser {
   readonly #limits: RequestLimits;
-  readonly #held = new HeldBytes();
+  readonly #buffer = new ByteQueue();
   /** Position up to which the stored bytes, beginning with the current command, were parsed. */
   #at = 0;
   /** Number of arguments still missing, or 0 between commands. */
   #missing = 0;
   /** Length of the current argument, or -1 if it is not known yet. */
-  #awaited = -1;
+  #argumentLength = -1;
   /** Start and end of each complete argument. */
   #spans: number[] = [];
   /** The current command is too large, and is skipped. */
   #isTooLarge = false;
   /** Bytes to skip before the next length. */
   #skipped = 0;
-  #flaw: Parsed | null = null;
+  #error: Parsed | null = null;
 
   constructor(limits: RequestLimits) {
     this.#limits = limits;
@@ -60,22 +60,22 @@ export class RequestParser {
 
   /** Number of stored bytes, including those of an incomplete command. */
   get length(): number {
-    return this.#held.length;
+    return this.#buffer.length;
   }
 
   append(bytes: Uint8Array): void {
-    if (this.#flaw === null) this.#held.append(bytes);
+    if (this.#error === null) this.#buffer.append(bytes);
   }
 
   next(): Parsed {
-    if (this.#flaw !== null) return this.#flaw;
+    if (this.#error !== null) return this.#error;
     for (;;) {
-      const view = this.#held.view;
+      const view = this.#buffer.view;
       if (view.length === 0) return MORE;
       if (this.#skipped > 0) {
         this.#skip();
         if (this.#skipped > 0) return MORE;
-        if (this.#missing === 0) return this.#refused();
+        if (this.#missing === 0) return this.#tooLarge();
       } else if (this.#missing === 0) {
         const parsed = view[0] === ASTERISK ? this.#header(view) : this.#inline(view);
         if (parsed !== null) return parsed;
@@ -90,61 +90,61 @@ export class RequestParser {
   #header(view: Buffer): Parsed | null {
     const count = this.#number(view, 1, 'mbulk count string', 'invalid multibulk length');
     if (typeof count !== 'number') return count;
-    if (count > this.#limits.maxArguments) return this.#refuse('invalid multibulk length');
-    if (count <= 0) this.#forget();
+    if (count > this.#limits.maxArguments) return this.#fail('invalid multibulk length');
+    if (count <= 0) this.#reset();
     else this.#missing = count;
     return null;
   }
 
   #argument(view: Buffer): Parsed | null {
-    if (this.#awaited < 0) {
+    if (this.#argumentLength < 0) {
       const mark = view[this.#at];
       if (mark === undefined) return MORE;
       if (mark !== DOLLAR) {
         const shown = mark >= 0x20 && mark < 0x7f ? String.fromCharCode(mark) : '?';
-        return this.#refuse(`expected '$', got '${shown}'`);
+        return this.#fail(`expected '$', got '${shown}'`);
       }
 
       const { maxRequestBytes } = this.#limits;
       const length = this.#number(view, this.#at + 1, 'bulk count string', 'invalid bulk length');
       if (typeof length !== 'number') return length;
-      if (length < 0 || length > MAX_SKIPPED_BYTES) return this.#refuse('invalid bulk length');
+      if (length < 0 || length > MAX_SKIPPED_BYTES) return this.#fail('invalid bulk length');
       if (this.#isTooLarge || this.#at + length + 2 > maxRequestBytes) {
         this.#isTooLarge = true;
-        this.#held.drop(this.#at);
+        this.#buffer.drop(this.#at);
         this.#at = 0;
         this.#skipped = length + 2;
         this.#missing -= 1;
         return null;
       }
-      this.#awaited = length;
+      this.#argumentLength = length;
     }
 
-    const end = this.#at + this.#awaited;
+    const end = this.#at + this.#argumentLength;
     if (view.length < end + 2) return MORE;
     if (view[end] !== CR || view[end + 1] !== LF) {
-      return this.#refuse('expected CRLF behind a bulk string');
+      return this.#fail('expected CRLF behind a bulk string');
     }
     this.#spans.push(this.#at, end);
     this.#at = end + 2;
-    this.#awaited = -1;
+    this.#argumentLength = -1;
     this.#missing -= 1;
     return this.#missing === 0 ? this.#command(view) : null;
   }
 
   #skip(): void {
-    const here = Math.min(this.#skipped, this.#held.length);
-    this.#held.drop(here);
+    const here = Math.min(this.#skipped, this.#buffer.length);
+    this.#buffer.drop(here);
     this.#skipped -= here;
   }
 
-  #refused(): Parsed {
+  #tooLarge(): Parsed {
     this.#isTooLarge = false;
-    this.#forget();
+    this.#reset();
     const { maxRequestBytes } = this.#limits;
     return {
       at: 'refused',
-      sentence: `a request has at most ${maxRequestBytes} bytes, and this one was larger: nothing was executed. Send smaller requests.`,
+      message: `a request has at most ${maxRequestBytes} bytes, and this one was larger: nothing was executed. Send smaller requests.`,
     };
   }
 
@@ -154,48 +154,48 @@ export class RequestParser {
       // Copied, because the buffer moves when more bytes arrive.
       command.push(Buffer.from(view.subarray(this.#spans[i]!, this.#spans[i + 1]!)));
     }
-    this.#forget();
+    this.#reset();
     return { at: 'command', command };
   }
 
   #inline(view: Buffer): Parsed | null {
     const end = view.indexOf(LF, this.#at);
     const length = end < 0 ? view.length : end;
-    if (length > MAX_INLINE_BYTES) return this.#refuse('too big inline request');
+    if (length > MAX_INLINE_BYTES) return this.#fail('too big inline request');
     if (end < 0) {
       this.#at = view.length;
       return MORE;
     }
 
     const command = wordsOf(view.subarray(0, view[end - 1] === CR ? end - 1 : end));
-    if (command === null) return this.#refuse('unbalanced quotes in request');
+    if (command === null) return this.#fail('unbalanced quotes in request');
     this.#at = end + 1;
-    this.#forget();
+    this.#reset();
     return command.length === 0 ? null : { at: 'command', command };
   }
 
   /** Parses the number of a line that begins at `from`, and moves past the line. */
-  #number(view: Buffer, from: number, what: string, flaw: string): number | Parsed {
+  #number(view: Buffer, from: number, what: string, error: string): number | Parsed {
     const end = view.subarray(from, from + MAX_NUMBER_LINE).indexOf(CR);
     if (end < 0)
-      return view.length - from < MAX_NUMBER_LINE ? MORE : this.#refuse(`too big ${what}`);
+      return view.length - from < MAX_NUMBER_LINE ? MORE : this.#fail(`too big ${what}`);
     if (from + end + 1 >= view.length) return MORE;
     const digits = view.toString('latin1', from, from + end);
-    if (view[from + end + 1] !== LF || !/^-?\d{1,10}$/.test(digits)) return this.#refuse(flaw);
+    if (view[from + end + 1] !== LF || !/^-?\d{1,10}$/.test(digits)) return this.#fail(error);
     this.#at = from + end + 2;
     return Number(digits);
   }
 
-  #forget(): void {
-    this.#held.drop(this.#at);
+  #reset(): void {
+    this.#buffer.drop(this.#at);
     this.#at = 0;
     this.#missing = 0;
     this.#spans = [];
   }
 
-  #refuse(sentence: string): Parsed {
-    this.#flaw = { at: 'invalid', sentence: `Protocol error: ${sentence}` };
-    this.#held.drop(this.#held.length);
-    return this.#flaw;
+  #fail(message: string): Parsed {
+    this.#error = { at: 'invalid', message: `Protocol error: ${message}` };
+    this.#buffer.drop(this.#buffer.length);
+    return this.#error;
   }
 }

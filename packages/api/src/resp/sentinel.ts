@@ -3,9 +3,9 @@
  * member accepts writes, so each names itself as the master: a client that reaches it for this
  * question can also use it.
  */
-import { arityFailure, failure, shown, wordOf } from './arguments.ts';
-import { type CommandTable, commandsOf, type RedisCommand } from './command.ts';
-import { answer, later, type Plan } from './plan.ts';
+import { arityFailure, failure, excerpt, upperCase } from './arguments.ts';
+import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
+import { answer, deferred, type Plan } from './plan.ts';
 import { Pushes, type Reply } from './reply.ts';
 import type { Arguments } from './request-parser.ts';
 import type { RedisSession } from './session.ts';
@@ -13,7 +13,7 @@ import type { RedisSession } from './session.ts';
 /** Any name is accepted, since there is only one cluster. */
 const MASTER = 'mymaster';
 
-const command = commandsOf({ group: 'sentinel', isForConnections: true });
+const command = commandFactory({ group: 'sentinel', isNoScript: true });
 
 export const SENTINEL: CommandTable = {
   sentinel: command(
@@ -22,16 +22,16 @@ export const SENTINEL: CommandTable = {
     'Returns the addresses of members for Redis clients: GET-MASTER-ADDR-BY-NAME MASTER MASTERS SENTINELS REPLICAS.',
     planSentinel,
   ),
-  role: commandsOf({ group: 'server', isForConnections: true })(
+  role: commandFactory({ group: 'server', isNoScript: true })(
     'read',
     1,
     'Returns the role of this member: always master, since every member accepts writes.',
     () => answer(['master', 0, []]),
   ),
-  subscribe: subscribing('subscribe', 1),
-  psubscribe: subscribing('psubscribe', 1),
-  unsubscribe: subscribing('unsubscribe', -1),
-  punsubscribe: subscribing('punsubscribe', -1),
+  subscribe: subscribeCommand('subscribe', 1),
+  psubscribe: subscribeCommand('psubscribe', 1),
+  unsubscribe: subscribeCommand('unsubscribe', -1),
+  punsubscribe: subscribeCommand('punsubscribe', -1),
 };
 
 /** The arity of each subcommand, counting command and subcommand. */
@@ -45,16 +45,16 @@ const ARITY: Readonly<Record<string, number>> = {
 };
 
 function planSentinel(args: Arguments, { server: { context } }: RedisSession): Plan {
-  const word = wordOf(args[1]);
+  const word = upperCase(args[1]);
   if (!Object.hasOwn(ARITY, word)) {
-    throw failure(`ERR unknown subcommand '${shown(args[1]!)}'. Try SENTINEL MASTERS.`);
+    throw failure(`ERR unknown subcommand '${excerpt(args[1]!)}'. Try SENTINEL MASTERS.`);
   }
   if (args.length !== ARITY[word]) throw arityFailure(`sentinel|${word.toLowerCase()}`);
 
   const name = args[2]?.toString() ?? MASTER;
   const own = context.ownAddress();
   if (word === 'GET-MASTER-ADDR-BY-NAME') return answer(partsOf(own));
-  return later(async () => {
+  return deferred(async () => {
     const { id } = context.gateway.status();
     const others = [...(await context.addresses())].filter(([member]) => member !== id);
     const master = stateOf(name, own, 'master', {
@@ -73,10 +73,10 @@ function stateOf(
   name: string,
   address: string,
   flags: string,
-  figures: Readonly<Record<string, number>>,
+  counts: Readonly<Record<string, number>>,
 ): Reply {
   const [ip, port] = partsOf(address);
-  const fields = { name, ip, port, runid: address, flags, 'config-epoch': 0, ...figures };
+  const fields = { name, ip, port, runid: address, flags, 'config-epoch': 0, ...counts };
   return new Map(Object.entries(fields).map(([field, value]) => [field, String(value)]));
 }
 
@@ -89,19 +89,19 @@ function partsOf(address: string): readonly [host: string, port: string] {
  * The channels to which client libraries subscribe. Nothing is published on them: clients notice that
  * a member is down when its connections close.
  */
-const OF_SENTINELS =
+const SENTINEL_CHANNELS =
   /^(\[[-+]+\]|[-+])?(switch-master|sdown|odown|slave|sentinel|slave-reconf-done)$/;
 
-function subscribing(kind: string, change: 1 | -1): RedisCommand {
+function subscribeCommand(kind: string, change: 1 | -1): RedisCommand {
   return command(
     'read',
     change === 1 ? -2 : -1,
     'Subscribes to the channels of Redis Sentinel; there are no others.',
     ([, ...names], session) => {
-      const other = names.find((name) => !OF_SENTINELS.test(name.toString('latin1')));
+      const other = names.find((name) => !SENTINEL_CHANNELS.test(name.toString('latin1')));
       if (other !== undefined) {
         throw failure(
-          `ERR unknown channel '${shown(other)}': only those of Redis Sentinel are supported`,
+          `ERR unknown channel '${excerpt(other)}': only those of Redis Sentinel are supported`,
         );
       }
       return answer(

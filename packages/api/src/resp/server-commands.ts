@@ -4,10 +4,10 @@
  */
 import { count } from 'seedraft/kv';
 import type { ApiContext } from '../protocol.ts';
-import { arityFailure, failure, shown, wordOf } from './arguments.ts';
-import { type CommandTable, commandsOf, type RedisCommand } from './command.ts';
+import { arityFailure, failure, excerpt, upperCase } from './arguments.ts';
+import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
 import { matches } from './glob.ts';
-import { answer, expectResult, type Plan, readOwn } from './plan.ts';
+import { answer, expectResult, type Plan, readLocal } from './plan.ts';
 import { type Reply, Verbatim } from './reply.ts';
 import type { Arguments } from './request-parser.ts';
 import { DATABASES, namespaceOf, type RedisSession } from './session.ts';
@@ -15,14 +15,14 @@ import { DATABASES, namespaceOf, type RedisSession } from './session.ts';
 /** The Redis version whose behaviour is implemented; clients choose their features by it. */
 export const REDIS_VERSION = '7.0.15';
 
-const command = commandsOf({ group: 'server' });
+const command = commandFactory({ group: 'server' });
 
 /** `table` returns all commands, including these. */
 export function serverCommands(table: () => CommandTable): CommandTable {
   return {
     info: command('read', -1, 'Returns information about this member.', planInfo),
     command: command('read', -1, 'Returns the supported commands: COUNT LIST INFO DOCS.', (args) =>
-      planCommand(args, table()),
+      planCommandInfo(args, table()),
     ),
     config: command('read', -2, 'Returns settings under their Redis names: GET.', planConfig),
     time: command('read', 1, "Returns this member's clock: seconds and microseconds.", () => {
@@ -33,7 +33,7 @@ export function serverCommands(table: () => CommandTable): CommandTable {
 }
 
 function planInfo(args: Arguments, session: RedisSession): Plan {
-  const wanted = args.slice(1).map((one) => wordOf(one).toLowerCase());
+  const wanted = args.slice(1).map((one) => upperCase(one).toLowerCase());
   const isWanted = (section: string): boolean =>
     wanted.length === 0 ||
     wanted.some((one) => one === section || ['all', 'default', 'everything'].includes(one));
@@ -42,21 +42,21 @@ function planInfo(args: Arguments, session: RedisSession): Plan {
     : [];
 
   const { context, sessions } = session.server;
-  const tell = (counts: readonly number[]): Verbatim => {
-    const sections = [...facts(context, sessions.size), ['Keyspace', keyspace(counts)] as const];
+  const render = (counts: readonly number[]): Verbatim => {
+    const sections = [...infoSections(context, sessions.size), ['Keyspace', keyspace(counts)] as const];
     const chosen = sections.filter(([name]) => isWanted(name.toLowerCase()));
     return new Verbatim(
       chosen.map(([name, lines]) => [`# ${name}`, ...lines, ''].join('\r\n')).join('\r\n'),
     );
   };
-  return readOwn(
+  return readLocal(
     queries,
-    (results) => tell(results.map((result) => expectResult(result, 'counted').count)),
-    () => tell([]),
+    (results) => render(results.map((result) => expectResult(result, 'counted').count)),
+    () => render([]),
   );
 }
 
-function facts(
+function infoSections(
   { gateway, ownAddress }: ApiContext,
   clients: number,
 ): (readonly [string, readonly string[]])[] {
@@ -100,21 +100,21 @@ function keyspace(counts: readonly number[]): string[] {
   );
 }
 
-function planCommand(args: Arguments, table: CommandTable): Plan {
+function planCommandInfo(args: Arguments, table: CommandTable): Plan {
   const names = Object.keys(table);
   const given = args.slice(2).map((one) => one.toString('latin1').toLowerCase());
   const chosen = given.length === 0 ? names : given;
-  const of = (name: string): RedisCommand | undefined =>
+  const lookUp = (name: string): RedisCommand | undefined =>
     Object.hasOwn(table, name) ? table[name] : undefined;
-  switch (wordOf(args[1])) {
+  switch (upperCase(args[1])) {
     case '':
       return answer(names.map((name) => infoOf(name, table[name]!)));
     case 'INFO':
-      return answer(chosen.map((name) => (of(name) ? infoOf(name, of(name)!) : null)));
+      return answer(chosen.map((name) => (lookUp(name) ? infoOf(name, lookUp(name)!) : null)));
     case 'DOCS':
       return answer(
         new Map<string, Reply>(
-          chosen.flatMap((name) => (of(name) ? [[name, docsOf(of(name)!)] as const] : [])),
+          chosen.flatMap((name) => (lookUp(name) ? [[name, docsOf(lookUp(name)!)] as const] : [])),
         ),
       );
     case 'COUNT':
@@ -124,7 +124,7 @@ function planCommand(args: Arguments, table: CommandTable): Plan {
       if (args.length > 2) throw failure('ERR syntax error');
       return answer(names);
     default: {
-      throw failure(`ERR unknown subcommand '${shown(args[1]!)}'. Try COMMAND HELP.`);
+      throw failure(`ERR unknown subcommand '${excerpt(args[1]!)}'. Try COMMAND HELP.`);
     }
   }
 }
@@ -158,9 +158,9 @@ const CONFIG: Readonly<Record<string, (context: ApiContext) => string>> = {
 };
 
 function planConfig(args: Arguments, { server: { context } }: RedisSession): Plan {
-  if (wordOf(args[1]) !== 'GET') {
+  if (upperCase(args[1]) !== 'GET') {
     throw failure(
-      `ERR unknown subcommand '${shown(args[1]!)}'. Settings are given when the member is started.`,
+      `ERR unknown subcommand '${excerpt(args[1]!)}'. Settings are given when the member is started.`,
     );
   }
   if (args.length < 3) throw arityFailure('config|get');
@@ -168,5 +168,5 @@ function planConfig(args: Arguments, { server: { context } }: RedisSession): Pla
   const found = Object.entries(CONFIG).filter(([name]) =>
     patterns.some((pattern) => matches(pattern, Buffer.from(name))),
   );
-  return answer(new Map(found.map(([name, of]) => [name, of(context)])));
+  return answer(new Map(found.map(([name, lookUp]) => [name, lookUp(context)])));
 }

@@ -19,14 +19,14 @@ export interface Queue {
   readonly plans: (() => Plan)[];
   bytes: number;
   /** True if a command was refused, so that EXEC refuses all of them. */
-  isFlawed: boolean;
+  hasError: boolean;
 }
 
 /** Shared by all connections of one port. */
 export interface RedisServer {
   readonly context: ApiContext;
   readonly sessions: Set<RedisSession>;
-  readonly optimist: OptimisticTransaction;
+  readonly optimistic: OptimisticTransaction;
   readonly scripts: Scripts;
 }
 
@@ -50,9 +50,9 @@ export class RedisSession {
   /** Subscribed channels. */
   readonly channels = new Set<string>();
   /** True if the connection must close after the current reply. */
-  isOver = false;
+  shouldClose = false;
   /** True if the client has closed the connection, or at least its sending side. */
-  hasLeft = false;
+  hasDisconnected = false;
 
   constructor(id: number, address: string, server: RedisServer) {
     this.id = id;
@@ -73,7 +73,7 @@ export class RedisSession {
   }
 
   /** Returns a function that restores everything but the transaction. */
-  remember(): () => void {
+  checkpoint(): () => void {
     const { version, access, name, database, readsStale } = this;
     return () => {
       Object.assign(this, { version, access, name, database, readsStale });

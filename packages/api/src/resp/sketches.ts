@@ -15,8 +15,8 @@ import {
   type KvResult,
   MAX_BLOOM_CAPACITY,
 } from 'seedraft/kv';
-import { failure, numberOf, optionsOf, wordOf } from './arguments.ts';
-import { type CommandTable, commandsOf, type RedisCommand } from './command.ts';
+import { failure, numberOf, optionsOf, upperCase } from './arguments.ts';
+import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
 import { expectResult, type Plan, read, write } from './plan.ts';
 import { keyOf } from './redis-key.ts';
 import { OK, type Reply } from './reply.ts';
@@ -27,9 +27,9 @@ import type { RedisSession } from './session.ts';
 const EXPANSION = 2;
 const NOT_A_SKETCH = 'WRONGTYPE Key is not a valid HyperLogLog string value.';
 
-const onSketch = commandsOf({ group: 'hyperloglog', keys: [1, 1, 1] });
-const onSketches = commandsOf({ group: 'hyperloglog', keys: [1, -1, 1] });
-const onFilter = commandsOf({ group: 'bf', keys: [1, 1, 1] });
+const onSketch = commandFactory({ group: 'hyperloglog', keys: [1, 1, 1] });
+const onSketches = commandFactory({ group: 'hyperloglog', keys: [1, -1, 1] });
+const onFilter = commandFactory({ group: 'bf', keys: [1, 1, 1] });
 
 export const SKETCHES: CommandTable = {
   pfadd: onSketch(
@@ -38,7 +38,7 @@ export const SKETCHES: CommandTable = {
     'Adds elements to a HyperLogLog; returns 1 if it changed.',
     ([, key, ...elements], { namespace }) =>
       write([hllAdd(namespace, keyOf(key!), elements)], ([result]) =>
-        ofSketch(result, 'sketched').changed ? 1 : 0,
+        expectSketch(result, 'sketched').changed ? 1 : 0,
       ),
   ),
   pfcount: onSketches(
@@ -48,7 +48,7 @@ export const SKETCHES: CommandTable = {
     (args, { namespace }) =>
       read(
         [hllCount(namespace, args.slice(1).map(keyOf))],
-        ([result]) => ofSketch(result, 'counted').count,
+        ([result]) => expectSketch(result, 'counted').count,
       ),
   ),
   pfmerge: onSketches(
@@ -57,7 +57,7 @@ export const SKETCHES: CommandTable = {
     'Stores the union of HyperLogLogs in the first one.',
     ([, key, ...sources], { namespace }) =>
       write([hllMerge(namespace, keyOf(key!), sources.map(keyOf))], ([result]) => {
-        ofSketch(result, 'sketched');
+        expectSketch(result, 'sketched');
         return OK;
       }),
   ),
@@ -67,10 +67,10 @@ export const SKETCHES: CommandTable = {
     'Creates a Bloom filter: error rate, capacity, NONSCALING.',
     planReserve,
   ),
-  'bf.add': adding('Adds an element; returns true if it was new.', false),
-  'bf.madd': adding('Adds elements; returns true for each that was new.', true),
-  'bf.exists': having('Tells whether the filter may contain an element.', false),
-  'bf.mexists': having('Tells for each element whether the filter may contain it.', true),
+  'bf.add': addCommand('Adds an element; returns true if it was new.', false),
+  'bf.madd': addCommand('Adds elements; returns true for each that was new.', true),
+  'bf.exists': existsCommand('Tells whether the filter may contain an element.', false),
+  'bf.mexists': existsCommand('Tells for each element whether the filter may contain it.', true),
   'bf.card': onFilter(
     'read',
     2,
@@ -89,7 +89,7 @@ export const SKETCHES: CommandTable = {
   ),
 };
 
-function ofSketch<S extends KvResult['status']>(
+function expectSketch<S extends KvResult['status']>(
   result: KvResult | undefined,
   status: S,
 ): Extract<KvResult, { status: S }> {
@@ -108,14 +108,14 @@ function planReserve(args: Arguments, { namespace }: RedisSession): Plan {
     numberOf(given, EXPANSION, EXPANSION, `ERR only the expansion ${EXPANSION} is supported`);
   }
 
-  const how = { capacity, error, ...(options.has('NONSCALING') && { fixed: true }) };
-  return write([bloomReserve(namespace, keyOf(args[1]!), how)], ([result]) => {
+  const settings = { capacity, error, ...(options.has('NONSCALING') && { fixed: true }) };
+  return write([bloomReserve(namespace, keyOf(args[1]!), settings)], ([result]) => {
     if (expectResult(result, 'stored', 'conflict').status === 'stored') return OK;
     throw failure('ERR item exists');
   });
 }
 
-function adding(summary: string, isMany: boolean): RedisCommand {
+function addCommand(summary: string, isMany: boolean): RedisCommand {
   return onFilter('write', isMany ? -3 : 3, summary, ([, key, ...elements], { namespace }) =>
     write([bloomAdd(namespace, keyOf(key!), elements)], ([result]) => {
       const { added } = expectResult(result, 'added');
@@ -124,7 +124,7 @@ function adding(summary: string, isMany: boolean): RedisCommand {
   );
 }
 
-function having(summary: string, isMany: boolean): RedisCommand {
+function existsCommand(summary: string, isMany: boolean): RedisCommand {
   return onFilter('read', isMany ? -3 : 3, summary, ([, key, ...elements], { namespace }) =>
     read([bloomHas(namespace, keyOf(key!), elements) as KvQuery], ([result]) => {
       const { contained } = expectResult(result, 'contained');
@@ -133,7 +133,7 @@ function having(summary: string, isMany: boolean): RedisCommand {
   );
 }
 
-const FACTS: ReadonlyMap<string, readonly [string, (facts: KvBloomFacts) => Reply]> = new Map([
+const INFO_FIELDS: ReadonlyMap<string, readonly [string, (facts: KvBloomFacts) => Reply]> = new Map([
   ['CAPACITY', ['Capacity', ({ capacity }: KvBloomFacts) => capacity]],
   ['SIZE', ['Size', ({ bytes }) => bytes]],
   ['FILTERS', ['Number of filters', ({ layers }) => layers]],
@@ -142,12 +142,12 @@ const FACTS: ReadonlyMap<string, readonly [string, (facts: KvBloomFacts) => Repl
 ]);
 
 function planInfo(args: Arguments, { namespace }: RedisSession): Plan {
-  const fact = args.length === 2 ? null : FACTS.get(wordOf(args[2]));
-  if (args.length > 3 || fact === undefined) throw failure('ERR Invalid information value');
+  const field = args.length === 2 ? null : INFO_FIELDS.get(upperCase(args[2]));
+  if (args.length > 3 || field === undefined) throw failure('ERR Invalid information value');
   return read([bloomInfo(namespace, keyOf(args[1]!))], ([result]) => {
     const found = expectResult(result, 'bloom', 'missing');
     if (found.status === 'missing') throw failure('ERR not found');
-    if (fact !== null) return [fact[1](found)];
-    return new Map([...FACTS.values()].map(([name, of]) => [name, of(found)]));
+    if (field !== null) return [field[1](found)];
+    return new Map([...INFO_FIELDS.values()].map(([name, of]) => [name, of(found)]));
   });
 }

@@ -12,8 +12,8 @@ import {
   remove,
 } from 'seedraft/kv';
 import { arityFailure, failure, integerOf, optionsOf, SYNTAX } from './arguments.ts';
-import { type CommandTable, commandsOf } from './command.ts';
-import { deciding } from './deciding.ts';
+import { type CommandTable, commandFactory } from './command.ts';
+import { readModifyWrite } from './deciding.ts';
 import { EXPIRY_UNITS, type ExpiryUnit, optionTime } from './expiry.ts';
 import { chunksOf, readTogether } from './keyspace.ts';
 import { expectResult, type Plan, read, write, wrongType } from './plan.ts';
@@ -25,8 +25,8 @@ import type { RedisSession } from './session.ts';
 
 const SET_OPTIONS = { NX: 0, XX: 0, GET: 0, KEEPTTL: 0, EX: 1, PX: 1, EXAT: 1, PXAT: 1 } as const;
 
-const onKey = commandsOf({ group: 'string', keys: [1, 1, 1] });
-const onKeys = commandsOf({ group: 'string', keys: [1, -1, 1] });
+const onKey = commandFactory({ group: 'string', keys: [1, 1, 1] });
+const onKeys = commandFactory({ group: 'string', keys: [1, -1, 1] });
 
 export const STRINGS: CommandTable = {
   get: onKey('read', 2, 'Returns the value of a key.', ([, key], { namespace }) =>
@@ -75,7 +75,7 @@ export const STRINGS: CommandTable = {
       (results) => results.flatMap((one) => expectResult(one, 'items').items.map(bytesOfItem)),
     ),
   ),
-  mset: commandsOf({ group: 'string', keys: [1, -1, 2] })(
+  mset: commandFactory({ group: 'string', keys: [1, -1, 2] })(
     'write',
     -3,
     'Sets several keys at once.',
@@ -112,11 +112,11 @@ function planGetex(args: Arguments, session: RedisSession): Plan {
   if (options.size === 0) return read([get(namespace, key)], ([found]) => foundValue(found));
 
   const unit = EXPIRY_UNITS.find((one) => options.has(one));
-  return deciding(session, key, (carryOut) => {
-    const value = foundValue(carryOut(get(namespace, key)));
+  return readModifyWrite(session, key, (execute) => {
+    const value = foundValue(execute(get(namespace, key)));
     if (value === null) return null;
-    if (unit === undefined) carryOut(persist(namespace, key));
-    else carryOut(expire(namespace, key, optionTime(options.get(unit)!, unit, 'getex')));
+    if (unit === undefined) execute(persist(namespace, key));
+    else execute(expire(namespace, key, optionTime(options.get(unit)!, unit, 'getex')));
     return value;
   });
 }
@@ -133,10 +133,10 @@ function putPlan(
   key: Buffer,
   value: Buffer,
   options: PutOptions,
-  say: (result: Stored) => Reply,
+  toReply: (result: Stored) => Reply,
 ): Plan {
   return write([put(namespace, keyOf(key), value, options)], ([result]) =>
-    say(expectResult(result, 'stored', 'conflict')),
+    toReply(expectResult(result, 'stored', 'conflict')),
   );
 }
 
@@ -150,19 +150,19 @@ function previousOf(result: Stored): Reply {
 function planSet(args: Arguments, session: RedisSession): Plan {
   const options = optionsOf(args, 3, SET_OPTIONS);
   const units = EXPIRY_UNITS.filter((unit) => options.has(unit));
-  const ends = units.length + Number(options.has('KEEPTTL'));
-  if (ends > 1 || (options.has('NX') && options.has('XX'))) throw failure(SYNTAX);
+  const expiries = units.length + Number(options.has('KEEPTTL'));
+  if (expiries > 1 || (options.has('NX') && options.has('XX'))) throw failure(SYNTAX);
 
   const [unit] = units;
   const isGet = options.has('GET');
-  const how: PutOptions = {
+  const putOptions: PutOptions = {
     ...(isGet ? { previous: true } : { anyType: true }),
     ...(options.has('NX') && { ifAbsent: true }),
     ...(options.has('XX') && { ifPresent: true }),
     ...(options.has('KEEPTTL') && { keepTtl: true }),
     ...(unit !== undefined && { ttl: optionTime(options.get(unit)!, unit, 'set') }),
   };
-  return putPlan(session, args[1]!, args[2]!, how, (result) => {
+  return putPlan(session, args[1]!, args[2]!, putOptions, (result) => {
     if (isGet) return previousOf(result);
     return result.status === 'stored' ? OK : null;
   });

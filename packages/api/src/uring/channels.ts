@@ -21,11 +21,11 @@ export function subscribe(
 ): () => void {
   switch (channel) {
     case 'kv':
-      return watching(gateway, DEFAULT_NAMESPACE, kvMessage, push);
+      return watchKeys(gateway, DEFAULT_NAMESPACE, kvMessage, push);
     case 'mring':
-      return watching(gateway, RING_NAMESPACE, ringMessage, push);
+      return watchKeys(gateway, RING_NAMESPACE, ringMessage, push);
     case 'uring':
-      return looking(gateway, push);
+      return watchMembers(gateway, push);
   }
 }
 
@@ -33,7 +33,7 @@ export function subscribe(
  * Publishes the changes of a namespace. If a snapshot replaces the state, changes are missed: the
  * subscriber gets `Lost`, and the watch starts again.
  */
-function watching(
+function watchKeys(
   gateway: Gateway,
   namespace: string,
   describe: (change: KvChange) => unknown,
@@ -86,32 +86,32 @@ function ringMessage({ item, ring }: KvChange): unknown {
   if (ring.change === 'sized') return { SetSize: { size, strategy } };
   const { node } = ring;
   const next = nodes.map(({ id, vnodes }) => ({ id, vnodes }));
-  const told = { node, strategy, next, relocations: relocationsOf(ring.relocations) };
-  return ring.change === 'added' ? { NodeAdded: told } : { NodeRemoved: told };
+  const body = { node, strategy, next, relocations: relocationsOf(ring.relocations) };
+  return ring.change === 'added' ? { NodeAdded: body } : { NodeRemoved: body };
 }
 
 /** Format: `{source: {destinations: {destination: [vnodes]}}}`. */
 function relocationsOf(relocations: readonly KvRelocation[]) {
   // A node may be called `__proto__`, which only a Map and Object.fromEntries treat as a normal
   // name.
-  const told = new Map<string, { readonly destinations: Record<string, readonly number[]> }>();
+  const body = new Map<string, { readonly destinations: Record<string, readonly number[]> }>();
   for (const { source, destination, vnodes } of relocations) {
-    const before = Object.entries(told.get(source)?.destinations ?? {});
-    told.set(source, { destinations: Object.fromEntries([...before, [destination, vnodes]]) });
+    const before = Object.entries(body.get(source)?.destinations ?? {});
+    body.set(source, { destinations: Object.fromEntries([...before, [destination, vnodes]]) });
   }
-  return Object.fromEntries(told);
+  return Object.fromEntries(body);
 }
 
-function looking(gateway: Gateway, push: (message: unknown) => void): () => void {
-  const look = (role: MemberStatus['role']) => {
+function watchMembers(gateway: Gateway, push: (message: unknown) => void): () => void {
+  const observe = (role: MemberStatus['role']) => {
     const status = gateway.status();
     const members = new Set(status.configuration.members.map(numberOf));
     return { id: numberOf(status), role, members };
   };
 
-  let before = look(gateway.status().role);
+  let before = observe(gateway.status().role);
   return gateway.onChange((role) => {
-    const now = look(role);
+    const now = observe(role);
     if (now.role !== before.role) {
       const [prev_state, next_state] = [ROLES[before.role], ROLES[now.role]];
       push({ StateChange: { node: now.id, prev_state, next_state } });

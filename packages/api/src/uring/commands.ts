@@ -22,12 +22,12 @@ import type { GatewayRequest } from '../gateway.ts';
 import { DEFAULT_NAMESPACE, RING_NAMESPACE } from '../namespace.ts';
 import type { ApiContext } from '../protocol.ts';
 import { reasonOf, refusalReason } from '../reason.ts';
-import { bad, failed, type Outcome, outcome } from './outcome.ts';
+import { badRequest, failed, type Outcome, outcome } from './outcome.ts';
 import { numberOf } from './status.ts';
 
 const RING = 'mring';
 
-type Answered = Exclude<KvResult, { status: 'refused' }>;
+type Accepted = Exclude<KvResult, { status: 'refused' }>;
 
 export class UringCommands {
   readonly #context: ApiContext;
@@ -74,17 +74,17 @@ export class UringCommands {
   // --- the ring
 
   ringSize(): Promise<Outcome> {
-    return this.#ring((held) => outcome(200, held.size), outcome(404, null));
+    return this.#ring((stored) => outcome(200, stored.size), outcome(404, null));
   }
 
   ringNodes(): Promise<Outcome> {
-    return this.#ring((held) => outcome(200, nodesOf(held)), UNSET);
+    return this.#ring((stored) => outcome(200, nodesOf(stored)), UNSET);
   }
 
   setRingSize(size: unknown, strategy: unknown): Promise<Outcome> {
-    if (typeof size !== 'number') return Promise.resolve(bad('"size" must be a whole number.'));
+    if (typeof size !== 'number') return Promise.resolve(badRequest('"size" must be a whole number.'));
     if (strategy !== undefined && strategy !== 'continuous' && strategy !== 'minimal') {
-      return Promise.resolve(bad('"strategy" must be "continuous" or "minimal".'));
+      return Promise.resolve(badRequest('"strategy" must be "continuous" or "minimal".'));
     }
     return this.#command(ringSize(RING_NAMESPACE, RING, size, strategy), (result) =>
       result.status === 'conflict' ? outcome(409, sizeOf(result.current)) : outcome(200, size),
@@ -92,19 +92,19 @@ export class UringCommands {
   }
 
   addRingNode(node: unknown): Promise<Outcome> {
-    if (typeof node !== 'string') return Promise.resolve(bad('"node" must be a string.'));
+    if (typeof node !== 'string') return Promise.resolve(badRequest('"node" must be a string.'));
     return this.#command(ringAdd(RING_NAMESPACE, RING, node), ringAnswer);
   }
 
   removeRingNode(node: unknown): Promise<Outcome> {
-    if (typeof node !== 'string') return Promise.resolve(bad('"node" must be a string.'));
+    if (typeof node !== 'string') return Promise.resolve(badRequest('"node" must be a string.'));
     return this.#command(ringRemove(RING_NAMESPACE, RING, node), ringAnswer);
   }
 
-  #ring(say: (ring: KvRing) => Outcome, unset: Outcome): Promise<Outcome> {
+  #ring(format: (ring: KvRing) => Outcome, unset: Outcome): Promise<Outcome> {
     const query = ring(RING_NAMESPACE, RING);
     return this.#ask({ type: 'Query', mode: 'linearizable', query }, (result) =>
-      result.status === 'ring' ? say(result.ring) : unset,
+      result.status === 'ring' ? format(result.ring) : unset,
     );
   }
 
@@ -120,8 +120,8 @@ export class UringCommands {
     const { membership } = this.#context;
     if (membership === null) {
       if (this.isMember(number)) return outcome(200, true);
-      const sentence = `There is no member ${number}: start it with \`npx seedraft serve --join ADDRESS\`.`;
-      return bad(sentence, 'UNKNOWN_MEMBER', 500);
+      const message = `There is no member ${number}: start it with \`npx seedraft serve --join ADDRESS\`.`;
+      return badRequest(message, 'UNKNOWN_MEMBER', 500);
     }
 
     const waiting = membership.waiting?.() ?? null;
@@ -147,25 +147,25 @@ export class UringCommands {
 
   // --- requests to the gateway
 
-  #command(command: unknown, say: (result: Answered) => Outcome): Promise<Outcome> {
-    return this.#ask({ type: 'Command', command }, say);
+  #command(command: unknown, format: (result: Accepted) => Outcome): Promise<Outcome> {
+    return this.#ask({ type: 'Command', command }, format);
   }
 
-  async #ask(request: GatewayRequest, say: (result: Answered) => Outcome): Promise<Outcome> {
+  async #ask(request: GatewayRequest, format: (result: Accepted) => Outcome): Promise<Outcome> {
     const waiting = this.#context.membership?.waiting?.() ?? null;
     if (waiting !== null) return failed(waiting);
 
     const reply = await this.#context.gateway.ask(request);
     if (reply.type !== 'Ok') return failed(reasonOf(reply, this.#context.gateway.status()));
     const result = reply.value as KvResult;
-    if (result.status !== 'refused') return say(result);
+    if (result.status !== 'refused') return format(result);
     return { ...failed(refusalReason(result)), code: 400 };
   }
 }
 
 const UNSET = outcome(412, 'mring size not set');
 
-function ringAnswer(result: Answered): Outcome {
+function ringAnswer(result: Accepted): Outcome {
   return result.status === 'ring' ? outcome(200, nodesOf(result.ring)) : UNSET;
 }
 

@@ -15,15 +15,15 @@ export function uring(context: ApiContext): Dialect {
   const { maxRequestBytes: maxPayload, idle } = context.limits;
   const upgrader = new WebSocketServer({ noServer: true, maxPayload, clientTracking: false });
 
-  const probing = setInterval(() => {
+  const pingTimer = setInterval(() => {
     for (const socket of sockets) socket.probe();
   }, idle / 2);
-  probing.unref();
+  pingTimer.unref();
 
   let onEmpty: () => void = () => {};
   return new HttpDialect(context, {
     answer: (request) => answerRest(request, { commands, context }),
-    error: (status, code, sentence) => json(status, { error: sentence, code }),
+    error: (status, code, message) => json(status, { error: message, code }),
     upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer, access) => {
       if (!/^\/uring\/?(\?|$)/.test(request.url ?? '')) return json(404, 'not found');
       upgrader.handleUpgrade(request, socket, head, (opened: WebSocket) => {
@@ -44,7 +44,7 @@ export function uring(context: ApiContext): Dialect {
       });
     },
     closeUpgraded: () => {
-      clearInterval(probing);
+      clearInterval(pingTimer);
       for (const socket of sockets) socket.terminate();
     },
   });

@@ -13,11 +13,11 @@ export function outcome(code: number, data: unknown): Outcome {
   return { code, data: jsonOf(data) };
 }
 
-export function failed({ code, sentence, isDefinite }: Reason): Outcome {
+export function failed({ code, sentence: message, isDefinite }: Reason): Outcome {
   // With 504 the outcome of a write is unknown, and the client must read before it retries.
-  return { code: isDefinite ? 503 : 504, data: { error: sentence, code } };
+  return { code: isDefinite ? 503 : 504, data: { error: message, code } };
 }
 
-export function bad(sentence: string, code = 'BAD_REQUEST', status = 400): Outcome {
-  return { code: status, data: { error: sentence, code } };
+export function badRequest(message: string, code = 'BAD_REQUEST', status = 400): Outcome {
+  return { code: status, data: { error: message, code } };
 }

@@ -8,7 +8,7 @@ import { parseJsonBytes } from '../json-value.ts';
 import type { ApiContext } from '../protocol.ts';
 import { type Handler, type Operands, type Routes, router } from '../routes.ts';
 import type { UringCommands } from './commands.ts';
-import { bad, failed, type Outcome } from './outcome.ts';
+import { badRequest, failed, type Outcome } from './outcome.ts';
 import { numberOf, uringStatus } from './status.ts';
 
 type Fields = { readonly [name: string]: KvValue };
@@ -29,42 +29,42 @@ const ROUTES: Routes<Uring> = {
     'GET /status': async (_, { context }) => json(200, uringStatus(context.gateway.status())),
     'GET /version': async (_, { context }) => json(200, context.gateway.status().version),
     'GET /kv/:key': async ([key], { commands }, { query }) =>
-      saidOrMissing(await commands.get(key, query.has('stale'))),
+      toAnswerOrNotFound(await commands.get(key, query.has('stale'))),
     'GET /data/:key': async ([key], { commands }, { query }) =>
-      keyed(key, await commands.get(key, query.has('stale'))),
-    'GET /mring': async (_, uring) => sized(uring, await uring.commands.ringSize()),
-    'GET /mring/node': async (_, { commands }) => said(await commands.ringNodes()),
+      toKeyValue(key, await commands.get(key, query.has('stale'))),
+    'GET /mring': async (_, uring) => toSizeAnswer(uring, await uring.commands.ringSize()),
+    'GET /mring/node': async (_, { commands }) => toAnswer(await commands.ringNodes()),
     'GET /node/:number': async ([id], { commands }) =>
       commands.isMember(Number(id)) ? json(200, { id: Number(id) }) : json(404, 'not found'),
     'GET /uring/:number': async ([id], { commands }) => json(200, commands.isMember(Number(id))),
   },
   write: {
     'POST /kv/:key': withFields(['value'], async ({ value }, [key], { commands }) =>
-      said(await commands.put(key, value!)),
+      toAnswer(await commands.put(key, value!)),
     ),
-    'DELETE /kv/:key': async ([key], { commands }) => saidOrMissing(await commands.delete(key)),
+    'DELETE /kv/:key': async ([key], { commands }) => toAnswerOrNotFound(await commands.delete(key)),
     'POST /kv/:key/cas': withFields(['store'], async ({ check, store }, [key], { commands }) =>
-      said(await commands.cas(key, check, store!)),
+      toAnswer(await commands.cas(key, check, store!)),
     ),
     'POST /data/:key': withFields(['value'], async ({ value }, [key], { commands }) =>
-      keyed(key, await commands.put(key, value!), value),
+      toKeyValue(key, await commands.put(key, value!), value),
     ),
-    'DELETE /data/:key': async ([key], { commands }) => keyed(key, await commands.delete(key)),
+    'DELETE /data/:key': async ([key], { commands }) => toKeyValue(key, await commands.delete(key)),
     'POST /data/:key/cas': withFields(['store'], async ({ check, store }, [key], { commands }) =>
-      keyed(key, await commands.cas(key, check, store!), store),
+      toKeyValue(key, await commands.cas(key, check, store!), store),
     ),
     'POST /mring': withFields(['size'], async ({ size, strategy }, _, uring) =>
-      sized(uring, await uring.commands.setRingSize(size, strategy)),
+      toSizeAnswer(uring, await uring.commands.setRingSize(size, strategy)),
     ),
     'POST /mring/node': withFields(['node'], async ({ node }, _, { commands }) =>
-      said(await commands.addRingNode(node)),
+      toAnswer(await commands.addRingNode(node)),
     ),
-    'DELETE /mring/node/:id': async ([id], { commands }) => said(await commands.removeRingNode(id)),
+    'DELETE /mring/node/:id': async ([id], { commands }) => toAnswer(await commands.removeRingNode(id)),
   },
   admin: {
-    'POST /node/:number': async ([id], { commands }) => said(await commands.addMember(Number(id))),
+    'POST /node/:number': async ([id], { commands }) => toAnswer(await commands.addMember(Number(id))),
     'DELETE /node/:number': async ([id], { commands }) =>
-      said(await commands.removeMember(Number(id))),
+      toAnswer(await commands.removeMember(Number(id))),
     // Internal to `seedraft compat`: tells a member that has no cluster yet which one to join.
     'POST /node/:number/join': withFields(['endpoints'], joinCluster),
     'POST /uring/:number': async ([id], { commands }) => {
@@ -83,13 +83,13 @@ async function joinCluster(
   if (join === undefined || Number(id) !== numberOf(context.gateway.status())) {
     return json(404, 'not found');
   }
-  if (!Array.isArray(endpoints)) return said(bad('"endpoints" must be a list of addresses.'));
+  if (!Array.isArray(endpoints)) return toAnswer(badRequest('"endpoints" must be a list of addresses.'));
   const reason = await join.call(context.membership, endpoints.map(String));
-  return reason === null ? json(200, true) : said({ ...failed(reason), code: 500 });
+  return reason === null ? json(200, true) : toAnswer({ ...failed(reason), code: 500 });
 }
 
-const answer = router(ROUTES, (status, sentence) => {
-  if (status === 401) return said(bad(sentence, 'UNAUTHORIZED', 401));
+const answer = router(ROUTES, (status, message) => {
+  if (status === 401) return toAnswer(badRequest(message, 'UNAUTHORIZED', 401));
   return json(status, status === 404 ? 'not found' : 'method not allowed');
 });
 
@@ -103,35 +103,35 @@ function withFields(
 ): Handler<Uring> {
   return async (operands, uring, { body }) => {
     const parsed = parseJsonBytes(body);
-    if (!parsed.ok) return said(bad(parsed.sentence, parsed.code));
+    if (!parsed.ok) return toAnswer(badRequest(parsed.message, parsed.code));
     const { value } = parsed;
     if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-      return said(bad('The body must be one JSON object.'));
+      return toAnswer(badRequest('The body must be one JSON object.'));
     }
 
     const fields = value as Fields;
     const absent = names.find((name) => fields[name] === undefined);
-    if (absent !== undefined) return said(bad(`The body needs a "${absent}".`));
+    if (absent !== undefined) return toAnswer(badRequest(`The body needs a "${absent}".`));
     return await then(fields, operands, uring);
   };
 }
 
-function said({ code, data }: Outcome): HttpAnswer {
+function toAnswer({ code, data }: Outcome): HttpAnswer {
   return json(code, data);
 }
 
 /** The format of uring's later code, which reports a missing key as text. */
-function saidOrMissing(result: Outcome): HttpAnswer {
-  return result.code === 404 ? json(404, 'not found') : said(result);
+function toAnswerOrNotFound(result: Outcome): HttpAnswer {
+  return result.code === 404 ? json(404, 'not found') : toAnswer(result);
 }
 
 /** The format of uring's documentation, with key and value. A write echoes `stored`. */
-function keyed(key: string, { code, data }: Outcome, stored?: KvValue): HttpAnswer {
+function toKeyValue(key: string, { code, data }: Outcome, stored?: KvValue): HttpAnswer {
   if (code === 404) return json(404, 'not found');
   if (code === 201) return json(code, { key, value: stored });
   return code < 300 || code === 409 ? json(code, { key, value: data }) : json(code, data);
 }
 
-function sized({ context }: Uring, { code, data }: Outcome): HttpAnswer {
+function toSizeAnswer({ context }: Uring, { code, data }: Outcome): HttpAnswer {
   return json(code, context.answers === 'doc' && code === 200 ? { size: data } : data);
 }

@@ -11,10 +11,10 @@ import type { RawData, WebSocket } from 'ws';
 import { parseJson } from '../json-value.ts';
 import { ownEntry } from '../own-entry.ts';
 import { type Access, type ApiContext, mayDo } from '../protocol.ts';
-import { untilTaken } from '../room.ts';
+import { waitForDrain } from '../room.ts';
 import { CHANNELS, type Channel, subscribe } from './channels.ts';
 import type { UringCommands } from './commands.ts';
-import { bad, type Outcome, outcome } from './outcome.ts';
+import { badRequest, type Outcome, outcome } from './outcome.ts';
 import { uringStatus } from './status.ts';
 
 type Fields = { readonly [name: string]: KvValue };
@@ -25,7 +25,7 @@ type UringProtocol = (typeof PROTOCOLS)[number];
 /** With this many commands waiting, the socket is not read. */
 const MAX_WAITING = 64;
 
-export interface UringSpeaker {
+export interface UringSocketOptions {
   readonly context: ApiContext;
   readonly commands: UringCommands;
   readonly access: Access;
@@ -34,7 +34,7 @@ export interface UringSpeaker {
 export class UringSocket {
   readonly #socket: WebSocket;
   /** The TCP connection under the WebSocket. */
-  readonly #wire: Socket;
+  readonly #tcp: Socket;
   readonly #context: ApiContext;
   readonly #commands: UringCommands;
   readonly #access: Access;
@@ -46,13 +46,13 @@ export class UringSocket {
   #isDraining = false;
   #isAlive = true;
 
-  constructor(socket: WebSocket, wire: Socket, { context, commands, access }: UringSpeaker) {
+  constructor(socket: WebSocket, tcp: Socket, { context, commands, access }: UringSocketOptions) {
     this.#socket = socket;
-    this.#wire = wire;
+    this.#tcp = tcp;
     this.#context = context;
     this.#commands = commands;
     this.#access = access;
-    this.#address = wire.remoteAddress ?? '';
+    this.#address = tcp.remoteAddress ?? '';
 
     socket.on('message', (data: RawData, isBinary: boolean) => this.#onMessage(data, isBinary));
     socket.on('pong', () => {
@@ -99,11 +99,11 @@ export class UringSocket {
     this.#isBusy = true;
     for (let text = this.#waiting.shift(); text !== undefined; text = this.#waiting.shift()) {
       try {
-        await this.#carryOut(text);
+        await this.#execute(text);
       } catch (thrown) {
-        this.#send(null, bad(String(thrown), 'INTERNAL', 500));
+        this.#send(null, badRequest(String(thrown), 'INTERNAL', 500));
       }
-      await untilTaken(this.#wire, this.#context.limits);
+      await waitForDrain(this.#tcp, this.#context.limits);
       if (this.#waiting.length < MAX_WAITING / 2) this.#resume();
     }
     this.#isBusy = false;
@@ -114,23 +114,23 @@ export class UringSocket {
   #resume(): void {
     if (this.#socket.readyState !== this.#socket.OPEN) return;
     if (this.#socket.isPaused) this.#socket.resume();
-    else if (this.#wire.isPaused()) this.#wire.resume();
+    else if (this.#tcp.isPaused()) this.#tcp.resume();
   }
 
-  async #carryOut(text: string): Promise<void> {
+  async #execute(text: string): Promise<void> {
     if (!this.#context.gate.admit(this.#address)) {
-      this.#send(null, bad('Too many commands per second: send fewer.', 'OVERLOADED', 429));
+      this.#send(null, badRequest('Too many commands per second: send fewer.', 'OVERLOADED', 429));
       return;
     }
 
     const parsed = parseJson(text);
     if (!parsed.ok) {
-      this.#send(ridOf(parsed.readable), bad(parsed.sentence, parsed.code));
+      this.#send(ridOf(parsed.readable), badRequest(parsed.message, parsed.code));
       return;
     }
     const named = nameAndFields(parsed.value);
     if (named === null) {
-      this.#send(null, bad('A command must be an object with one field, its name: {"Get":{...}}.'));
+      this.#send(null, badRequest('A command must be an object with one field, its name: {"Get":{...}}.'));
       return;
     }
 
@@ -140,14 +140,14 @@ export class UringSocket {
     else if (name === 'As') await this.#as(rid, fields);
     else if (name === 'Subscribe' || name === 'Unsubscribe') this.#subscribe(name, rid, fields);
     else if (this.#selected === null) {
-      this.#send(rid, bad('Select a protocol first: {"Select":{"rid":1,"protocol":"KV"}}.'));
+      this.#send(rid, badRequest('Select a protocol first: {"Select":{"rid":1,"protocol":"KV"}}.'));
     } else this.#send(rid, await this.#answer(this.#selected, name, fields));
   }
 
   #select(rid: KvValue, protocol: KvValue | undefined): void {
     const known = PROTOCOLS.find((one) => one === protocol);
     if (known === undefined) {
-      this.#send(rid, bad(`"protocol" must be one of ${PROTOCOLS.join(', ')}.`));
+      this.#send(rid, badRequest(`"protocol" must be one of ${PROTOCOLS.join(', ')}.`));
       return;
     }
     this.#selected = known;
@@ -158,8 +158,8 @@ export class UringSocket {
     const known = PROTOCOLS.find((one) => one === protocol);
     const named = nameAndFields(cmd);
     if (known === undefined || named === null) {
-      const sentence = `As needs a "protocol" (${PROTOCOLS.join(', ')}) and a "cmd" such as {"Get":{...}}.`;
-      this.#send(rid, bad(sentence));
+      const message = `As needs a "protocol" (${PROTOCOLS.join(', ')}) and a "cmd" such as {"Get":{...}}.`;
+      this.#send(rid, badRequest(message));
       return;
     }
     const [name, fields] = named;
@@ -169,7 +169,7 @@ export class UringSocket {
   #subscribe(name: 'Subscribe' | 'Unsubscribe', rid: KvValue, fields: Fields): void {
     const channel = CHANNELS.find((one) => one === fields.channel);
     if (channel === undefined) {
-      this.#send(rid, bad(`"channel" must be one of ${CHANNELS.join(', ')}.`));
+      this.#send(rid, badRequest(`"channel" must be one of ${CHANNELS.join(', ')}.`));
       return;
     }
     if (!mayDo(this.#access, 'read')) {
@@ -190,7 +190,7 @@ export class UringSocket {
     const command = ownEntry(COMMANDS[protocol], name) ?? COMMANDS[protocol]['*'];
     if (command === undefined) {
       const known = Object.keys(COMMANDS[protocol]).join(', ');
-      return bad(`${protocol} has no command ${name.slice(0, 50)}. Use one of: ${known}.`);
+      return badRequest(`${protocol} has no command ${name.slice(0, 50)}. Use one of: ${known}.`);
     }
     if (!mayDo(this.#access, command.needs)) return UNAUTHORIZED;
     return await command.run(fields, this.#commands, this.#context);
@@ -211,7 +211,7 @@ export class UringSocket {
   }
 }
 
-const UNAUTHORIZED = bad(
+const UNAUTHORIZED = badRequest(
   'The token of this connection does not allow this command.',
   'UNAUTHORIZED',
   401,
@@ -252,9 +252,9 @@ function onKey(
   return {
     needs,
     run: async (fields, commands) => {
-      if (typeof fields.key !== 'string') return bad('"key" must be a string.');
+      if (typeof fields.key !== 'string') return badRequest('"key" must be a string.');
       if (operand !== null && fields[operand] === undefined)
-        return bad(`The command needs a "${operand}".`);
+        return badRequest(`The command needs a "${operand}".`);
       return await run(fields.key, fields, commands);
     },
   };
@@ -269,7 +269,7 @@ function onMember(
     run: async ({ id, node }, commands) => {
       const member = Number(id ?? node);
       if (!Number.isSafeInteger(member) || member < 1)
-        return bad('"id" must be the id of a member.');
+        return badRequest('"id" must be the id of a member.');
       return await run(member, commands);
     },
   };

@@ -8,10 +8,10 @@
 import type { Draw, Plan } from 'seedraft/sim';
 import { type ChaosApi, sharedKey } from './apis.ts';
 import type { HistoryRecorder } from './recorder.ts';
-import { NotDone, type RingStore, type Store, UnexpectedAnswer } from './store.ts';
+import { OperationError, type RingStore, type Store, UnexpectedAnswer } from './store.ts';
 
 /** Prefix of keys that are written once. */
-export const KEPT = 'kept/';
+export const WRITE_ONCE_PREFIX = 'kept/';
 /** The ring's name in histories. A cluster has only one ring. */
 const RING = 'mring';
 const RING_SIZE = 16;
@@ -24,7 +24,7 @@ const READS: ReadonlySet<string> = new Set(['get', 'nodes']);
 
 type Kind = 'get' | 'put' | 'cas' | 'delete';
 
-export interface AskerOptions {
+export interface OperationRunnerOptions {
   readonly store: Store;
   readonly api: ChaosApi;
   readonly recorder: HistoryRecorder;
@@ -32,22 +32,22 @@ export interface AskerOptions {
   readonly plan: Plan['workload'];
 }
 
-export class Asker {
-  readonly #options: AskerOptions;
+export class OperationRunner {
+  readonly #options: OperationRunnerOptions;
   readonly #known = new Map<string, string | null>();
   #process: number;
 
-  constructor(options: AskerOptions) {
+  constructor(options: OperationRunnerOptions) {
     this.#options = options;
     this.#process = options.recorder.newProcess(options.api);
   }
 
   /** Performs one operation. Resolves with false if it timed out. */
-  ask(): Promise<boolean> {
+  performNext(): Promise<boolean> {
     const { recorder, store, draw, plan, api } = this.#options;
     const { ring } = store;
-    if (ring !== undefined && this.#isStore && draw.between('ring', 1, RING_SHARE) === 1) {
-      return this.#askRing(ring);
+    if (ring !== undefined && this.#isKv && draw.between('ring', 1, RING_SHARE) === 1) {
+      return this.#performOnRing(ring);
     }
 
     const id = recorder.newOperation();
@@ -57,7 +57,7 @@ export class Asker {
       case 'get':
         return this.#get(key);
       case 'put':
-        return this.#put(this.#isStore && id % 2 === 0 ? `${KEPT}${id}` : key, value);
+        return this.#put(this.#isKv && id % 2 === 0 ? `${WRITE_ONCE_PREFIX}${id}` : key, value);
       case 'cas':
         return this.#cas(key, value);
       case 'delete':
@@ -65,12 +65,12 @@ export class Asker {
     }
   }
 
-  get #isStore(): boolean {
+  get #isKv(): boolean {
     return this.#options.plan.kind === 'kv';
   }
 
   get #keys(): number {
-    return this.#isStore ? this.#options.plan.keys : 1;
+    return this.#isKv ? this.#options.plan.keys : 1;
   }
 
   /** Draws the kind of an operation. Puts replace the kinds that the protocol lacks. */
@@ -95,7 +95,7 @@ export class Asker {
   #put(key: string, value: string): Promise<boolean> {
     return this.#perform('put', { key, value }, async (store) => {
       await store.put(key, value);
-      if (key.startsWith(KEPT)) this.#options.recorder.acknowledged.set(key, value);
+      if (key.startsWith(WRITE_ONCE_PREFIX)) this.#options.recorder.acknowledged.set(key, value);
       else this.#known.set(key, value);
       return null;
     });
@@ -119,7 +119,7 @@ export class Asker {
     });
   }
 
-  #askRing(ring: RingStore): Promise<boolean> {
+  #performOnRing(ring: RingStore): Promise<boolean> {
     const { draw } = this.#options;
     const node = draw.pick('node', RING_NODES);
     switch (draw.pick('ring operation', RING_KINDS)) {
@@ -150,14 +150,14 @@ export class Asker {
       recorder.ok(process, f, await act(store));
       return true;
     } catch (error) {
-      if (!(error instanceof NotDone)) throw error;
+      if (!(error instanceof OperationError)) throw error;
       if (error instanceof UnexpectedAnswer) recorder.unexpected.push(error.message);
       if (error.outcome === 'not applied' || READS.has(f)) recorder.failed(process, f);
       else {
         recorder.unknown(process, f);
         this.#process = recorder.newProcess(api);
       }
-      return !error.isSilence;
+      return !error.isTimeout;
     }
   }
 }

@@ -38,70 +38,70 @@ const LOST_SHOWN = 5;
  * Operations on the ring; all others are on the store. The two are checked separately, since a
  * history is linearizable if that of each object is.
  */
-const OF_THE_RING: ReadonlySet<string> = new Set(['size', 'add', 'remove', 'nodes']);
+const RING_OPERATIONS: ReadonlySet<string> = new Set(['size', 'add', 'remove', 'nodes']);
 
-export function histories(events: readonly HistoryEvent[]): {
+export function splitHistory(events: readonly HistoryEvent[]): {
   readonly store: readonly HistoryEvent[];
   readonly ring: readonly HistoryEvent[];
 } {
-  const isOfRing = ({ f }: HistoryEvent): boolean => OF_THE_RING.has(f);
+  const isOfRing = ({ f }: HistoryEvent): boolean => RING_OPERATIONS.has(f);
   return { store: events.filter((event) => !isOfRing(event)), ring: events.filter(isOfRing) };
 }
 
-interface Searched {
+interface HistoryVerdict {
   readonly verdict: 'ok' | 'illegal' | 'unknown';
   readonly explained: string;
 }
 
 /** Checks both histories, and returns the worst result: illegal, then undecided, then legal. */
-function search(events: readonly HistoryEvent[]): Searched {
-  const parts = histories(events);
-  const all = [searchOne(parts.store, kv()), searchOne(parts.ring, ring())];
-  const graver = (verdict: Searched['verdict']) => all.find((one) => one.verdict === verdict);
-  return graver('illegal') ?? graver('unknown') ?? all[0]!;
+function checkHistories(events: readonly HistoryEvent[]): HistoryVerdict {
+  const parts = splitHistory(events);
+  const all = [checkOne(parts.store, kv()), checkOne(parts.ring, ring())];
+  const withVerdict = (verdict: HistoryVerdict['verdict']) => all.find((one) => one.verdict === verdict);
+  return withVerdict('illegal') ?? withVerdict('unknown') ?? all[0]!;
 }
 
-function searchOne<S>(events: readonly HistoryEvent[], model: Model<S>): Searched {
+function checkOne<S>(events: readonly HistoryEvent[], model: Model<S>): HistoryVerdict {
   const found = checkHistory(events, model);
   return { verdict: found.verdict, explained: explain(found, model) };
 }
 
 /** Reports the most serious problem: a wrong answer before a missing one. */
-export function judge(evidence: Evidence): CheckResult {
-  const searched = search(evidence.events);
+export function checkRun(evidence: Evidence): CheckResult {
+  const history = checkHistories(evidence.events);
   const lost = lostWrites(evidence);
   const shared = {
-    linearizable: searched.verdict === 'unknown' ? null : searched.verdict === 'ok',
+    linearizable: history.verdict === 'unknown' ? null : history.verdict === 'ok',
     acknowledgedWrites: evidence.acknowledged.size,
     lostWrites: lost.length,
   };
-  const violation = (sentence: string): CheckResult => ({
+  const violation = (message: string): CheckResult => ({
     ...shared,
     verdict: 'violation',
     exit: EXIT.safety,
-    sentence,
+    sentence: message,
   });
 
-  if (searched.verdict === 'illegal') return violation(searched.explained);
+  if (history.verdict === 'illegal') return violation(history.explained);
   if (lost.length > 0) {
     const shown = lost.slice(0, LOST_SHOWN).join('; ');
     return violation(`${lost.length} acknowledged writes are lost: ${shown}`);
   }
-  if (evidence.convergence.isDiverged) return violation(evidence.convergence.sentence);
+  if (evidence.convergence.isDiverged) return violation(evidence.convergence.message);
   if (evidence.findings.length > 0) return violation(evidence.findings.join('\n'));
 
   if (evidence.isInterrupted) {
-    const sentence = 'interrupted: the history up to that point is legal';
-    return { ...shared, verdict: 'interrupted', exit: EXIT.interrupted, sentence };
+    const message = 'interrupted: the history up to that point is legal';
+    return { ...shared, verdict: 'interrupted', exit: EXIT.interrupted, sentence: message };
   }
   const stuck = whyNotLive(evidence);
   if (stuck !== null) {
     return { ...shared, verdict: 'liveness', exit: EXIT.liveness, sentence: stuck };
   }
 
-  if (searched.verdict === 'unknown') {
-    const sentence = searched.explained;
-    return { ...shared, verdict: 'inconclusive', exit: EXIT.inconclusive, sentence };
+  if (history.verdict === 'unknown') {
+    const message = history.explained;
+    return { ...shared, verdict: 'inconclusive', exit: EXIT.inconclusive, sentence: message };
   }
   return { ...shared, verdict: 'pass', exit: EXIT.pass, sentence: null };
 }
@@ -117,7 +117,7 @@ function lostWrites({ acknowledged, readBack }: Evidence): string[] {
 }
 
 function whyNotLive({ convergence, readBack, answered }: Evidence): string | null {
-  if (!convergence.converged) return convergence.sentence;
+  if (!convergence.converged) return convergence.message;
   if (readBack === null) return 'no member answered when the writes were read back';
   const silent = [...answered].filter(([, count]) => count === 0).map(([api]) => api);
   return silent.length > 0 ? `no operation was answered through ${silent.join(', ')}` : null;

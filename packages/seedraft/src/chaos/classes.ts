@@ -18,7 +18,7 @@ interface ChaosClass {
   readonly draw: (draw: Draw) => Drawn;
 }
 
-const WHO = ['leader', 'leader', 'follower', 'random', 'random'] as const;
+const TARGETS = ['leader', 'leader', 'follower', 'random', 'random'] as const;
 const SHAPES = [
   'isolate-leader',
   'isolate-leader',
@@ -31,13 +31,13 @@ const SHAPES = [
   'random-pair',
 ] as const;
 
-const shaped = (draw: Draw, direction: 'symmetric' | 'inbound' | 'outbound'): Drawn => ({
+const drawPartition = (draw: Draw, direction: 'symmetric' | 'inbound' | 'outbound'): Drawn => ({
   fault: 'partition',
   parameters: { shape: draw.pick('shape', SHAPES), direction, clients: false },
   duration: draw.between('window', 400_000, 4_000_000),
 });
 
-const plain = (fault: string, draw: Draw): Drawn => {
+const drawAsInSimulator = (fault: string, draw: Draw): Drawn => {
   const { window: [shortest, longest] = [0, 0], draw: parametersOf } = faultNamed(fault)!;
   return {
     fault,
@@ -52,25 +52,25 @@ export const CHAOS_CLASSES = {
     draw: (draw) => ({
       fault: 'crash',
       parameters: {
-        target: draw.pick('target', WHO),
+        target: draw.pick('target', TARGETS),
         disk: 'kept',
         restart: 1000 * draw.between('restart', 50, 2000),
       },
       duration: 0,
     }),
   },
-  stop: { summary: 'SIGSTOP, and SIGCONT later', draw: (draw) => plain('pause', draw) },
+  stop: { summary: 'SIGSTOP, and SIGCONT later', draw: (draw) => drawAsInSimulator('pause', draw) },
   restart: {
     summary: 'a graceful stop and a restart',
     draw: (draw) => ({
       fault: 'restart',
-      parameters: { target: draw.pick('target', WHO) },
+      parameters: { target: draw.pick('target', TARGETS) },
       duration: 0,
     }),
   },
   wipe: {
     summary: 'a data directory is deleted, and a new member replaces the old one',
-    draw: (draw) => plain('wipe', draw),
+    draw: (draw) => drawAsInSimulator('wipe', draw),
   },
   transfer: {
     summary: 'leadership is transferred on request',
@@ -89,11 +89,11 @@ export const CHAOS_CLASSES = {
   },
   partition: {
     summary: 'the network is partitioned, in one of eight shapes',
-    draw: (draw) => shaped(draw, 'symmetric'),
+    draw: (draw) => drawPartition(draw, 'symmetric'),
   },
   'one-way': {
     summary: 'the same, in one direction',
-    draw: (draw) => shaped(draw, draw.pick('direction', ['inbound', 'outbound'])),
+    draw: (draw) => drawPartition(draw, draw.pick('direction', ['inbound', 'outbound'])),
   },
   delay: {
     summary: 'messages between members are delayed',
@@ -117,7 +117,7 @@ export const CHAOS_CLASSES = {
   },
   hold: {
     summary: 'messages are held back, then delivered all at once',
-    draw: (draw) => plain(draw.pick('which', ['hold', 'clog', 'swizzle']), draw),
+    draw: (draw) => drawAsInSimulator(draw.pick('which', ['hold', 'clog', 'swizzle']), draw),
   },
 } as const satisfies Readonly<Record<string, ChaosClass>>;
 

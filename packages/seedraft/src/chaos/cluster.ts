@@ -21,17 +21,17 @@ export interface ClusterOptions {
   readonly data: string;
   readonly logs: string;
   /** Adds a line to the run's log of events. */
-  readonly tell: (sentence: string) => void;
+  readonly log: (message: string) => void;
   /** A member that still runs this many ms after SIGTERM is a finding. */
   readonly stopWithin?: number;
 }
 
 const SUPERVISION_MS = 1000;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const JOIN_ATTEMPTS = 3;
-const STATUS_WITHIN_MS = 400;
+const STATUS_TIMEOUT_MS = 400;
 /** Members must exit within 10 s of SIGTERM. The rest is an allowance for a busy machine. */
-const STOP_WITHIN_MS = 30_000;
+const STOP_TIMEOUT_MS = 30_000;
 /**
  * While a member was down, another process may have taken its port. It is started again, and this
  * is not a finding.
@@ -87,7 +87,7 @@ export class ChaosCluster {
         onLine: (member, line) => cluster.#onLine(member, line),
         onExit: (member, exit) => cluster.#onExit(member, exit),
       },
-      (place, peer) => cluster.#proxied(place, peer),
+      (position, peer) => cluster.#startProxy(position, peer),
     );
 
     cluster.#local.members.forEach((local, at) => {
@@ -99,7 +99,7 @@ export class ChaosCluster {
   /** Starts all members, and resolves when they are ready. */
   async start(): Promise<void> {
     for (const member of this.members) this.#boot(member);
-    this.#lookOn();
+    this.#pollStatus();
     await Promise.all(this.members.map(({ local }) => this.#local.processOf(local)!.ready));
   }
 
@@ -109,8 +109,8 @@ export class ChaosCluster {
   }
 
   endpointsOf(api: ChaosApi): string[] {
-    const there = this.members.filter(({ status }) => status !== 'gone');
-    return there.map(({ local }) => (api === 'native' ? local.client : local.apis[api]!));
+    const remaining = this.members.filter(({ status }) => status !== 'gone');
+    return remaining.map(({ local }) => (api === 'native' ? local.client : local.apis[api]!));
   }
 
   byId(id: number): ChaosMember {
@@ -144,10 +144,10 @@ export class ChaosCluster {
   }
 
   /** Refreshes the status of all members continuously until the cluster is stopped. */
-  #lookOn(): void {
+  #pollStatus(): void {
     const again = (): void => {
       if (this.#isStopping) return;
-      setTimeout(() => void this.refresh().then(again), LOOK_MS).unref();
+      setTimeout(() => void this.refresh().then(again), POLL_MS).unref();
     };
     again();
   }
@@ -163,25 +163,25 @@ export class ChaosCluster {
 
   /** Starts the member once its previous process has exited. */
   restart(member: ChaosMember): void {
-    if (member.status !== 'down' || member.isWanted) return;
-    member.isWanted = true;
+    if (member.status !== 'down' || member.shouldRun) return;
+    member.shouldRun = true;
     const before = this.#local.processOf(member.local)?.exited ?? Promise.resolve();
     void before.then(() => {
-      if (member.isWanted && member.status === 'down' && !this.#isStopping) this.#boot(member);
+      if (member.shouldRun && member.status === 'down' && !this.#isStopping) this.#boot(member);
     });
   }
 
   /** Stops the member gracefully, and starts it again. */
-  bounce(member: ChaosMember): void {
+  restartGracefully(member: ChaosMember): void {
     if (member.status !== 'up') return;
     this.#down(member);
 
-    const { stopWithin = STOP_WITHIN_MS } = this.#options;
+    const { stopWithin = STOP_TIMEOUT_MS } = this.#options;
     const process = this.#local.processOf(member.local);
     process?.signal('SIGTERM');
     const timer = setTimeout(() => {
       if (this.#isStopping || member.status === 'gone') return;
-      this.#find(`${member.name} was told to stop, and runs ${stopWithin / 1000} s later`);
+      this.#addFinding(`${member.name} was told to stop, and runs ${stopWithin / 1000} s later`);
       process?.signal('SIGKILL');
     }, timerDelay(stopWithin));
     timer.unref();
@@ -195,10 +195,10 @@ export class ChaosCluster {
     member.pauses += 1;
     member.status = 'paused';
     process.signal('SIGSTOP');
-    let isOver = false;
+    let isResumed = false;
     return () => {
-      if (isOver || this.#local.processOf(member.local) !== process) return;
-      isOver = true;
+      if (isResumed || this.#local.processOf(member.local) !== process) return;
+      isResumed = true;
       member.pauses -= 1;
       if (member.pauses === 0) this.#resume(member);
     };
@@ -214,7 +214,7 @@ export class ChaosCluster {
   async wipe(member: ChaosMember): Promise<void> {
     this.kill(member);
     member.status = 'gone';
-    member.isWanted = false;
+    member.shouldRun = false;
     await this.#local.processOf(member.local)?.exited;
     this.#local.wipe(member.local);
   }
@@ -234,15 +234,15 @@ export class ChaosCluster {
         return await this.#join(flags);
       } catch (error) {
         if (attempt === JOIN_ATTEMPTS || this.#isStopping) throw error;
-        this.#options.tell(`a new member could not start: ${(error as Error).message}`);
+        this.#options.log(`a new member could not start: ${(error as Error).message}`);
       }
     }
   }
 
   async #join(flags: readonly string[]): Promise<ChaosMember> {
-    const proxied = (peer: string): Promise<string> => this.#proxied(0, peer);
+    const startProxy = (peer: string): Promise<string> => this.#startProxy(0, peer);
     const at = this.#proxies.length;
-    const local = await this.#local.plus(this.endpoints, proxied, flags);
+    const local = await this.#local.planJoin(this.endpoints, startProxy, flags);
     const member = new ChaosMember(local, this.#proxies[at]!);
     this.#boot(member);
     try {
@@ -276,7 +276,7 @@ export class ChaosCluster {
 
   async stop(): Promise<void> {
     this.#isStopping = true;
-    for (const member of this.members) member.isDying = true;
+    for (const member of this.members) member.isExitExpected = true;
     await this.#local.stop();
     for (const proxy of this.#proxies) proxy.close();
     await Promise.all(
@@ -285,8 +285,8 @@ export class ChaosCluster {
   }
 
   #boot(member: ChaosMember): void {
-    member.isWanted = true;
-    member.isDying = false;
+    member.shouldRun = true;
+    member.isExitExpected = false;
     member.lastStatus = null;
     member.pauses = 0;
     member.status = 'up';
@@ -295,12 +295,12 @@ export class ChaosCluster {
 
   #down(member: ChaosMember): void {
     member.status = 'down';
-    member.isDying = true;
-    member.isWanted = false;
+    member.isExitExpected = true;
+    member.shouldRun = false;
     member.lastStatus = null;
   }
 
-  async #proxied(id: number, peer: string): Promise<string> {
+  async #startProxy(id: number, peer: string): Promise<string> {
     const proxy = new MemberProxy(id, Number(peer.split(':')[1]), this.rules, Math.random);
     this.#proxies.push(proxy);
     return proxy.listen();
@@ -319,33 +319,33 @@ export class ChaosCluster {
     const term = Number(/is leader in term (\d+)/.exec(line)?.[1] ?? 0);
     if (term === 0) return;
     this.elections.add(term);
-    this.#options.tell(`${local.name} becomes leader in term ${term}`);
+    this.#options.log(`${local.name} becomes leader in term ${term}`);
   }
 
   #onExit(local: LocalMember, exit: Exit): void {
     const member = this.members.find((one) => one.local === local);
-    if (member === undefined || member.isDying || this.#isStopping) return;
+    if (member === undefined || member.isExitExpected || this.#isStopping) return;
     member.status = 'down';
     member.lastStatus = null;
-    member.isWanted = false;
+    member.shouldRun = false;
     if (member.isLeaving) return;
     if (!PORT_LOST.test(this.#lastLines.get(local) ?? '')) {
-      this.#find(`${local.name} ended by itself: ${endOf(local, exit)}`);
+      this.#addFinding(`${local.name} ended by itself: ${describeExit(local, exit)}`);
     }
     const timer = setTimeout(() => this.restart(member), SUPERVISION_MS);
     timer.unref();
   }
 
-  #find(sentence: string): void {
-    this.findings.push(sentence);
-    this.#options.tell(sentence);
+  #addFinding(message: string): void {
+    this.findings.push(message);
+    this.#options.log(message);
   }
 }
 
 /** Fetches a member's status. Returns null if it does not answer or is still starting. */
 export async function statusOf(http: string): Promise<MemberStatus | null> {
   try {
-    const signal = AbortSignal.timeout(STATUS_WITHIN_MS);
+    const signal = AbortSignal.timeout(STATUS_TIMEOUT_MS);
     const response = await fetch(`http://${http}/status`, { signal });
     const answer: unknown = await response.json();
     return response.ok ? (answer as MemberStatus) : null;
@@ -355,7 +355,7 @@ export async function statusOf(http: string): Promise<MemberStatus | null> {
 }
 
 /** Describes why a process exited, by its own report if it wrote one. */
-function endOf({ data }: LocalMember, { code, signal }: Exit): string {
+function describeExit({ data }: LocalMember, { code, signal }: Exit): string {
   try {
     const text = readFileSync(path.join(data, 'last-stop.json'), 'utf8');
     const report = JSON.parse(text) as { code: string; sentence: string };

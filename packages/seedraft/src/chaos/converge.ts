@@ -5,8 +5,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Kv, SeedraftError } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
-import { KEPT } from './asker.ts';
-import { NAMESPACE, reach } from './clients/native.ts';
+import { WRITE_ONCE_PREFIX } from './asker.ts';
+import { NAMESPACE, tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { Operator } from './operator.ts';
 import type { HistoryRecorder } from './recorder.ts';
@@ -17,18 +17,18 @@ export interface Convergence {
   readonly isDiverged: boolean;
   /** The digest that all members share, or null if they did not converge. */
   readonly stateDigest: string | null;
-  readonly sentence: string;
+  readonly message: string;
 }
 
 export const NOT_CONVERGED: Convergence = {
   converged: false,
   isDiverged: false,
   stateDigest: null,
-  sentence: 'the run ended before the members were asked',
+  message: 'the run ended before the members were asked',
 };
 
-const LOOK_MS = 100;
-const CALL_MS = 5000;
+const POLL_MS = 100;
+const CALL_TIMEOUT_MS = 5000;
 const PAGE = 1000;
 
 /** Waits up to `within` ms for the members to agree, and for a membership change in progress. */
@@ -44,39 +44,39 @@ export async function converge(
     await cluster.refresh();
     last = checkStates(cluster, operator.isBusy);
     if (last.converged || last.isDiverged || performance.now() >= until) break;
-    await sleep(LOOK_MS, undefined, { signal }).catch(() => {});
+    await sleep(POLL_MS, undefined, { signal }).catch(() => {});
   }
 
   if (!operator.isBusy) await operator.idle();
   if (last.converged || last.isDiverged) return last;
-  return { ...last, sentence: `${within / 1000} s after everything was healed: ${last.sentence}` };
+  return { ...last, message: `${within / 1000} s after everything was healed: ${last.message}` };
 }
 
 function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
-  const not = (sentence: string): Convergence => ({ ...NOT_CONVERGED, sentence });
+  const notYet = (message: string): Convergence => ({ ...NOT_CONVERGED, message });
   const leader = cluster.leader?.lastStatus;
-  if (leader == null) return not('there is no leader');
+  if (leader == null) return notYet('there is no leader');
 
   const running = cluster.members.filter(({ isRunning }) => isRunning);
   const statuses = running.flatMap(({ lastStatus }) => (lastStatus === null ? [] : [lastStatus]));
   const diverged = divergence(statuses);
-  if (diverged !== null) return { ...not(diverged), isDiverged: true };
+  if (diverged !== null) return { ...notYet(diverged), isDiverged: true };
 
-  if (isBusy) return not('a membership change has not finished');
+  if (isBusy) return notYet('a membership change has not finished');
   const { members } = leader.configuration;
   const missing = members.find(({ id }) => !statuses.some((status) => status.id === id));
-  if (missing !== undefined) return not(`${missing.name} does not answer`);
+  if (missing !== undefined) return notYet(`${missing.name} does not answer`);
   const named = statuses.filter(({ id }) => members.some((member) => member.id === id));
   const behind = named.find(({ appliedIndex }) => appliedIndex !== leader.lastIndex);
   if (behind !== undefined) {
-    return not(`${behind.name} has applied ${behind.appliedIndex} of ${leader.lastIndex} entries`);
+    return notYet(`${behind.name} has applied ${behind.appliedIndex} of ${leader.lastIndex} entries`);
   }
 
   return {
     converged: true,
     isDiverged: false,
     stateDigest: leader.stateDigest,
-    sentence: `all members are at entry ${leader.appliedIndex} with state ${leader.stateDigest}`,
+    message: `all members are at entry ${leader.appliedIndex} with state ${leader.stateDigest}`,
   };
 }
 
@@ -105,7 +105,7 @@ export async function readBack(
   recorder: HistoryRecorder,
   sharedKeys: readonly string[],
 ): Promise<ReadonlyMap<string, unknown> | null> {
-  const client = await reach(cluster.endpoints, CALL_MS);
+  const client = await tryConnect(cluster.endpoints, CALL_TIMEOUT_MS);
   try {
     return client === null ? null : await readAll(client, recorder, sharedKeys);
   } catch (error) {
@@ -146,7 +146,7 @@ function textOf(value: unknown): unknown {
 async function scan(kv: Kv): Promise<Map<string, unknown>> {
   const found = new Map<string, unknown>();
   for (let after: string | null = null; ; ) {
-    const page = await kv.scan(KEPT, { limit: PAGE, ...(after !== null && { after }) });
+    const page = await kv.scan(WRITE_ONCE_PREFIX, { limit: PAGE, ...(after !== null && { after }) });
     for (const { key, value } of page.items) found.set(key, textOf(value));
     if (!page.more) return found;
     after = page.items.at(-1)!.key;

@@ -10,7 +10,7 @@ import type { Plan } from 'seedraft/sim';
 import { UsageError } from '../support/exit-codes.ts';
 import { writeProblem } from '../support/write-problem.ts';
 import { createFolder, runFolderName } from '../testbed/run-folder/write.ts';
-import { histories } from './check.ts';
+import { splitHistory } from './check.ts';
 
 export class ChaosFolder {
   readonly path: string;
@@ -40,7 +40,7 @@ export class ChaosFolder {
   }
 
   writeHistory(events: readonly HistoryEvent[]): void {
-    const { store, ring } = histories(events);
+    const { store, ring } = splitHistory(events);
     this.#writeOne('history', store, 'kv');
     if (ring.length > 0) this.#writeOne('ring-history', ring, 'ring');
   }

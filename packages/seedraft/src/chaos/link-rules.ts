@@ -33,7 +33,7 @@ export interface LinkState {
   readonly loss: number;
 }
 
-interface Placed {
+interface ActiveRule {
   /** The source, or null for every member. The same goes for `to`. */
   readonly from: MemberId | null;
   readonly to: MemberId | null;
@@ -41,28 +41,28 @@ interface Placed {
 }
 
 export class LinkRules {
-  readonly #placed = new Set<Placed>();
+  readonly #active = new Set<ActiveRule>();
   readonly #listeners = new Set<() => void>();
 
   /** Adds a rule, and returns an idempotent function that removes it. */
-  place(from: MemberId | null, to: MemberId | null, rule: LinkRule): () => void {
-    const placed = { from, to, rule };
-    this.#placed.add(placed);
-    this.#tell();
+  add(from: MemberId | null, to: MemberId | null, rule: LinkRule): () => void {
+    const active = { from, to, rule };
+    this.#active.add(active);
+    this.#log();
     return () => {
-      if (this.#placed.delete(placed)) this.#tell();
+      if (this.#active.delete(active)) this.#log();
     };
   }
 
   clear(): void {
-    this.#placed.clear();
-    this.#tell();
+    this.#active.clear();
+    this.#log();
   }
 
   /** Combines the rules of a link. Losses are independent, and the longest delay applies. */
   stateOf(source: MemberId, target: MemberId): LinkState {
     let [lost, held, delay, arrives] = [false, false, 0, 1];
-    for (const { from, to, rule } of this.#placed) {
+    for (const { from, to, rule } of this.#active) {
       if (from !== null && from !== source) continue;
       if (to !== null && to !== target) continue;
       lost ||= rule.lost === true;
@@ -79,7 +79,7 @@ export class LinkRules {
     return () => this.#listeners.delete(listener);
   }
 
-  #tell(): void {
+  #log(): void {
     for (const listener of [...this.#listeners]) listener();
   }
 }

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Lock, SeedraftError } from 'seedraft/client';
-import { reach } from './clients/native.ts';
+import { tryConnect } from './clients/native.ts';
 
 export interface LockCounts {
   /** How often the lock was acquired. */
@@ -19,7 +19,7 @@ const NAME = 'chaos';
 const TTL = 2000;
 const TIMEOUT = 5000;
 /** The share of holders that vanish without releasing the lock, so that it has to expire. */
-const VANISHING = 0.1;
+const VANISH_PROBABILITY = 0.1;
 
 export class Lockers {
   /** A message for each case of two holders at once, or of tokens out of order. */
@@ -43,9 +43,9 @@ export class Lockers {
   async #client(): Promise<void> {
     while (!this.#signal.aborted) {
       const endpoints = this.#endpoints();
-      const client = endpoints.length === 0 ? null : await reach(endpoints, TIMEOUT);
+      const client = endpoints.length === 0 ? null : await tryConnect(endpoints, TIMEOUT);
       try {
-        if (client !== null) await this.#turn(client);
+        if (client !== null) await this.#round(client);
       } catch (error) {
         if (!(error instanceof SeedraftError || this.#signal.aborted)) throw error;
       } finally {
@@ -55,7 +55,7 @@ export class Lockers {
     }
   }
 
-  async #turn(client: Client): Promise<void> {
+  async #round(client: Client): Promise<void> {
     const signal = this.#signal;
     const lock = await client.lock(NAME, { ttl: TTL, signal });
     this.#checkTaken(lock);
@@ -69,7 +69,7 @@ export class Lockers {
     } finally {
       if (!lock.isHeld) this.counts.lost += 1;
     }
-    if (Math.random() >= VANISHING) await lock.release({ signal });
+    if (Math.random() >= VANISH_PROBABILITY) await lock.release({ signal });
   }
 
   #checkTaken(lock: Lock): void {

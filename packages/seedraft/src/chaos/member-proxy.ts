@@ -11,7 +11,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { MemberId } from 'seedraft/core';
 import { FrameDecoder, readHandshakeFrame } from 'seedraft/wire';
 import type { LinkRules } from './link-rules.ts';
-import { Passage } from './passage.ts';
+import { ProxyConnection } from './passage.ts';
 
 const HOST = '127.0.0.1';
 
@@ -19,17 +19,17 @@ export class MemberProxy {
   /** The id of the member behind the proxy. It is 0 until a joining member has one. */
   id: MemberId;
   readonly #rules: LinkRules;
-  readonly #chance: () => number;
+  readonly #random: () => number;
   readonly #target: number;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
   /** `target` is the member's real port. `random` returns numbers in [0, 1) for losses and delays. */
-  constructor(id: MemberId, target: number, rules: LinkRules, chance: () => number) {
+  constructor(id: MemberId, target: number, rules: LinkRules, random: () => number) {
     this.id = id;
     this.#target = target;
     this.#rules = rules;
-    this.#chance = chance;
+    this.#random = random;
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket));
   }
 
@@ -52,13 +52,13 @@ export class MemberProxy {
     socket.setNoDelay(true);
 
     const decoder = new FrameDecoder();
-    const heard: Buffer[] = [];
-    const introduce = (chunk: Buffer): void => {
-      heard.push(chunk);
+    const received: Buffer[] = [];
+    const readHandshake = (chunk: Buffer): void => {
+      received.push(chunk);
       const { frames, flaw } = decoder.push(chunk);
       const [first] = frames;
       if (first === undefined && flaw === null) return;
-      socket.off('data', introduce);
+      socket.off('data', readHandshake);
       const handshake = first === undefined ? null : readHandshakeFrame(first);
       if (handshake === null || !handshake.ok) {
         socket.destroy();
@@ -66,15 +66,15 @@ export class MemberProxy {
       }
 
       const source = handshake.message.id;
-      new Passage({
+      new ProxyConnection({
         incoming: socket,
-        heard: Buffer.concat(heard),
+        received: Buffer.concat(received),
         port: this.#target,
-        chance: this.#chance,
+        random: this.#random,
         state: () => this.#rules.stateOf(source, this.id),
         watch: (listener) => this.#rules.watch(listener),
       });
     };
-    socket.on('data', introduce);
+    socket.on('data', readHandshake);
   }
 }

@@ -19,9 +19,9 @@ export class ChaosMember implements MemberView {
   /** Null if it has not reported a status since its last start. */
   lastStatus: MemberStatus | null = null;
   /** Whether its process should be running. */
-  isWanted = false;
+  shouldRun = false;
   /** True if its process was signalled to exit, so that the exit is not a finding. */
-  isDying = false;
+  isExitExpected = false;
   /** True while the operator removes it, so that it may exit by itself at any time. */
   isLeaving = false;
   /** Number of overlapping pauses. */

@@ -27,7 +27,7 @@ type Inject = (world: ChaosWorld, parameters: Parameters, draw: Draw) => Injecte
 const MIN_VOTERS = 3;
 const MAX_VOTERS = 7;
 
-function chosen(world: ChaosWorld, word: unknown, draw: Draw): ChaosMember | null {
+function chooseTarget(world: ChaosWorld, word: unknown, draw: Draw): ChaosMember | null {
   const view = resolveTarget(world, String(word), draw)[0];
   return view === undefined ? null : world.cluster.byId(view.id);
 }
@@ -40,14 +40,14 @@ function voters({ leader }: ChaosCluster): number {
 }
 
 /** Skips a fault while the operator is busy or there is no leader. */
-function operated(inject: Inject): Inject {
+function whenOperatorFree(inject: Inject): Inject {
   return (world, parameters, draw) =>
     world.operator.isBusy || world.cluster.leader === null ? null : inject(world, parameters, draw);
 }
 
 const changeRole = (what: 'promote' | 'demote'): Inject =>
-  operated((world, { target }, draw) => {
-    const member = chosen(world, target, draw);
+  whenOperatorFree((world, { target }, draw) => {
+    const member = chooseTarget(world, target, draw);
     if (member === null) return null;
     const tooFew = what === 'demote' && voters(world.cluster) <= MIN_VOTERS;
     if (tooFew && !isNamed(target)) return null;
@@ -55,11 +55,11 @@ const changeRole = (what: 'promote' | 'demote'): Inject =>
     return { sentence: `the operator ${what}s ${member.name}` };
   });
 
-const OWN: Readonly<Record<string, Inject>> = {
+const OVERRIDES: Readonly<Record<string, Inject>> = {
   restart: (world, { target }, draw) => {
-    const member = chosen(world, target, draw);
+    const member = chooseTarget(world, target, draw);
     if (member?.status !== 'up') return null;
-    world.cluster.bounce(member);
+    world.cluster.restartGracefully(member);
     return { sentence: `${member.name} is stopped gracefully and restarted` };
   },
   add: (world, { role }) => {
@@ -68,14 +68,14 @@ const OWN: Readonly<Record<string, Inject>> = {
     return { sentence: `a new member joins as a ${String(role)}` };
   },
   remove: (world, { target }, draw) => {
-    const member = chosen(world, target, draw);
+    const member = chooseTarget(world, target, draw);
     if (member === null) return null;
     if (!isNamed(target) && voters(world.cluster) <= MIN_VOTERS) return null;
     world.operator.remove(member);
     return { sentence: `the operator removes ${member.name}` };
   },
   replace: (world, { target }, draw) => {
-    const member = chosen(world, target, draw);
+    const member = chooseTarget(world, target, draw);
     if (member === null) return null;
     world.operator.replace(member);
     return { sentence: `the operator replaces ${member.name} by a new member` };
@@ -85,9 +85,9 @@ const OWN: Readonly<Record<string, Inject>> = {
 };
 
 /** These faults wait until the operator is free and there is a leader to ask. */
-const OPERATED: readonly string[] = ['add', 'remove', 'replace', 'promote', 'demote', 'wipe'];
+const OPERATOR_FAULTS: readonly string[] = ['add', 'remove', 'replace', 'promote', 'demote', 'wipe'];
 /** How long they wait, in microseconds. */
-const TIMEOUT = 10_000_000;
+const OPERATOR_WAIT = 10_000_000;
 
 /** The classes whose names differ from those of their faults in scenario files. */
 const CLASSES: Readonly<Record<string, string>> = {
@@ -119,13 +119,13 @@ export class Nemesis {
   /** Planned faults for which there was no target. */
   missed = 0;
   readonly #world: ChaosWorld;
-  readonly #tell: (sentence: string) => void;
+  readonly #log: (message: string) => void;
   readonly #randomness: Randomness;
   readonly #heals = new Set<() => void>();
 
-  constructor(world: ChaosWorld, tell: (sentence: string) => void) {
+  constructor(world: ChaosWorld, log: (message: string) => void) {
     this.#world = world;
-    this.#tell = tell;
+    this.#log = log;
     this.#randomness = new Randomness(world.plan.root);
     for (const { fault, parameters } of world.plan.faults) {
       this.counts.set(classOf({ fault, parameters } as FaultPlan), 0);
@@ -143,7 +143,7 @@ export class Nemesis {
       await this.#until(planned.at, signal);
       if (signal.aborted) return;
       await this.#world.cluster.refresh();
-      if (OPERATED.includes(planned.fault)) this.#injectWhenFree(planned);
+      if (OPERATOR_FAULTS.includes(planned.fault)) this.#injectWhenFree(planned);
       else this.#inject(planned);
     }
     await this.#until(plan.duration, signal);
@@ -170,18 +170,18 @@ export class Nemesis {
     const miss = (): void => {
       this.missed += 1;
     };
-    this.#world.when(isFree, TIMEOUT, () => this.#inject(planned), miss);
+    this.#world.when(isFree, OPERATOR_WAIT, () => this.#inject(planned), miss);
   }
 
   #inject(planned: FaultPlan): void {
     const { fault, parameters, id, duration } = planned;
     const world = this.#world;
     const draw = this.#randomness.draw('fault', id);
-    const own = OWN[fault];
+    const override = OVERRIDES[fault];
     const injected =
-      own === undefined
+      override === undefined
         ? (faultNamed(fault)?.inject(world, parameters, draw) ?? null)
-        : own(world, parameters, draw);
+        : override(world, parameters, draw);
     if (injected === null) {
       this.missed += 1;
       return;
@@ -189,7 +189,7 @@ export class Nemesis {
 
     const name = classOf(planned);
     this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
-    this.#tell(injected.sentence);
+    this.#log(injected.sentence);
 
     const { heal } = injected;
     if (heal === undefined || duration === 0) {
@@ -200,7 +200,7 @@ export class Nemesis {
     world.after(duration, () => {
       if (!this.#heals.delete(heal)) return;
       heal();
-      this.#tell(`over: ${injected.sentence}`);
+      this.#log(`over: ${injected.sentence}`);
     });
   }
 

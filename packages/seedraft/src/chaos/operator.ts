@@ -10,27 +10,27 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, SeedraftError } from 'seedraft/client';
 import type { Configuration } from 'seedraft/core';
 import { timerDelay } from 'seedraft/wire';
-import { reach } from './clients/native.ts';
+import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { ChaosMember } from './member.ts';
 
-const AGAIN_MS = 200;
-const CALL_MS = 3000;
+const RETRY_MS = 200;
+const CALL_TIMEOUT_MS = 3000;
 
 export class Operator {
   readonly #cluster: ChaosCluster;
   readonly #signal: AbortSignal;
-  readonly #tell: (sentence: string) => void;
+  readonly #log: (message: string) => void;
   #work: Promise<void> | null = null;
   #failure: unknown = null;
   /** The member whose disk is lost and that is not replaced yet; at most one. */
   #lost: ChaosMember | null = null;
 
   /** `signal` aborts the operation in progress. */
-  constructor(cluster: ChaosCluster, signal: AbortSignal, tell: (sentence: string) => void) {
+  constructor(cluster: ChaosCluster, signal: AbortSignal, log: (message: string) => void) {
     this.#cluster = cluster;
     this.#signal = signal;
-    this.#tell = tell;
+    this.#log = log;
   }
 
   get isBusy(): boolean {
@@ -66,7 +66,7 @@ export class Operator {
       const joined = await this.#cluster.join(asLearner ? ['--learner'] : []);
       const wanted = asLearner ? 'learner' : 'voter';
       await this.#until((configuration) => roleIn(configuration, joined) === wanted);
-      this.#tell(`${joined.name} has joined as a ${wanted} with id ${joined.id}`);
+      this.#log(`${joined.name} has joined as a ${wanted} with id ${joined.id}`);
     });
   }
 
@@ -77,7 +77,7 @@ export class Operator {
   replace(leaving: ChaosMember): void {
     this.#begin(async () => {
       const joined = await this.#cluster.join(['--learner']);
-      await this.#takePlace(leaving, joined);
+      await this.#replaceWith(leaving, joined);
     });
   }
 
@@ -89,7 +89,7 @@ export class Operator {
       await this.#cluster.wipe(victim);
       await sleep(timerDelay(rejoin), undefined, { signal: this.#signal });
       const joined = await this.#cluster.join(['--learner']);
-      if (role === 'voter') await this.#takePlace(victim, joined);
+      if (role === 'voter') await this.#replaceWith(victim, joined);
       else await this.#remove(victim);
       this.#lost = null;
     });
@@ -98,32 +98,32 @@ export class Operator {
   change(what: 'promote' | 'demote', member: ChaosMember): void {
     const wanted = what === 'promote' ? 'voter' : 'learner';
     this.#begin(() =>
-      this.#insist(
+      this.#retryUntil(
         (client) => client.members[what](member.id),
         (configuration) => roleIn(configuration, member) === wanted,
       ),
     );
   }
 
-  async #takePlace(leaving: ChaosMember, joined: ChaosMember): Promise<void> {
+  async #replaceWith(leaving: ChaosMember, joined: ChaosMember): Promise<void> {
     leaving.isLeaving = true;
-    await this.#insist(
+    await this.#retryUntil(
       (client) => client.members.replace(leaving.id, joined.id),
       (configuration) =>
         roleIn(configuration, leaving) === null && roleIn(configuration, joined) === 'voter',
     );
     this.#cluster.dismiss(leaving);
-    this.#tell(`${joined.name} has replaced ${leaving.name}, with id ${joined.id}`);
+    this.#log(`${joined.name} has replaced ${leaving.name}, with id ${joined.id}`);
   }
 
   async #remove(leaving: ChaosMember): Promise<void> {
     leaving.isLeaving = true;
-    await this.#insist(
+    await this.#retryUntil(
       (client) => client.members.remove(leaving.id),
       (configuration) => roleIn(configuration, leaving) === null,
     );
     this.#cluster.dismiss(leaving);
-    this.#tell(`${leaving.name} is removed`);
+    this.#log(`${leaving.name} is removed`);
   }
 
   // --- retries
@@ -140,19 +140,19 @@ export class Operator {
   }
 
   #until(isDone: (configuration: Configuration) => boolean): Promise<void> {
-    return this.#insist(null, isDone);
+    return this.#retryUntil(null, isDone);
   }
 
   /**
    * Repeats a request until the change is done, by this request or by an earlier one whose answer
    * was lost.
    */
-  async #insist(
+  async #retryUntil(
     ask: ((client: Client) => Promise<void>) | null,
     isDone: (configuration: Configuration) => boolean,
   ): Promise<void> {
     for (;;) {
-      const client = await reach(this.#cluster.endpoints, CALL_MS);
+      const client = await tryConnect(this.#cluster.endpoints, CALL_TIMEOUT_MS);
       try {
         if (client !== null && (await this.#attempt(client, ask, isDone))) return;
       } catch (error) {
@@ -160,7 +160,7 @@ export class Operator {
       } finally {
         await client?.close({ within: 0 });
       }
-      await sleep(AGAIN_MS, undefined, { signal: this.#signal });
+      await sleep(RETRY_MS, undefined, { signal: this.#signal });
     }
   }
 

@@ -13,18 +13,18 @@ import { connect, type Socket } from 'node:net';
 import { timerDelay } from 'seedraft/wire';
 import type { LinkState } from './link-rules.ts';
 
-export interface PassageOptions {
+export interface ProxyConnectionOptions {
   /** The connection of the dialing member, after its handshake identified it. */
   readonly incoming: Socket;
   /** The bytes received so far. */
-  readonly heard: Buffer;
+  readonly received: Buffer;
   readonly port: number;
-  readonly chance: () => number;
+  readonly random: () => number;
   readonly state: () => LinkState;
   readonly watch: (listener: () => void) => () => void;
 }
 
-interface Piece {
+interface Chunk {
   readonly bytes: Buffer;
   /** The earliest time to forward it, on `performance.now`. */
   readonly at: number;
@@ -36,11 +36,11 @@ interface Piece {
  */
 const MAX_WAITING = 1 << 20;
 
-export class Passage {
-  readonly #options: PassageOptions;
+export class ProxyConnection {
+  readonly #options: ProxyConnectionOptions;
   readonly #incoming: Socket;
   readonly #outgoing: Socket;
-  readonly #queue: Piece[] = [];
+  readonly #queue: Chunk[] = [];
   readonly #unwatch: () => void;
   /** Whether it was dialed during a partition. */
   readonly #isNew: boolean;
@@ -54,7 +54,7 @@ export class Passage {
   /** True once the dialed member has closed the connection. */
   #isRefused = false;
 
-  constructor(options: PassageOptions) {
+  constructor(options: ProxyConnectionOptions) {
     this.#options = options;
     this.#incoming = options.incoming;
     this.#outgoing = connect({ host: '127.0.0.1', port: options.port });
@@ -68,20 +68,20 @@ export class Passage {
       this.#flush();
     });
     this.#outgoing.on('drain', () => this.#flush());
-    this.#incoming.on('data', (bytes: Buffer) => this.#take(bytes));
+    this.#incoming.on('data', (bytes: Buffer) => this.#enqueue(bytes));
     this.#incoming.once('end', () => this.#onEnd());
     this.#incoming.once('close', () => this.#onEnd());
     this.#unwatch = options.watch(() => this.#flush());
-    this.#take(options.heard);
+    this.#enqueue(options.received);
   }
 
-  #take(bytes: Buffer): void {
+  #enqueue(bytes: Buffer): void {
     const { delay, loss } = this.#options.state();
-    if (loss > 0 && this.#options.chance() < loss) {
+    if (loss > 0 && this.#options.random() < loss) {
       this.#end();
       return;
     }
-    const late = delay === 0 ? 0 : delay * (0.5 + this.#options.chance());
+    const late = delay === 0 ? 0 : delay * (0.5 + this.#options.random());
     const at = Math.max(performance.now() + late, this.#queue.at(-1)?.at ?? 0);
     this.#queue.push({ bytes, at });
     this.#waiting += bytes.length;
@@ -138,7 +138,7 @@ export class Passage {
     }
     if (this.#lostAt !== null) {
       const longest = this.#isNew ? 0 : now - this.#lostAt;
-      this.#silentUntil = now + longest * this.#options.chance();
+      this.#silentUntil = now + longest * this.#options.random();
       this.#lostAt = null;
     }
     const left = this.#silentUntil - now;

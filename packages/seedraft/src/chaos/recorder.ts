@@ -36,24 +36,24 @@ export class HistoryRecorder {
   }
 
   invoke(process: number, f: string, value: unknown): void {
-    this.#note(process, 'invoke', f, value);
+    this.#append(process, 'invoke', f, value);
   }
 
   ok(process: number, f: string, value: unknown): void {
     this.#count(process, 'ok');
-    this.#note(process, 'ok', f, value);
+    this.#append(process, 'ok', f, value);
   }
 
   /** The operation certainly had no effect. */
   failed(process: number, f: string): void {
     this.#count(process, 'failed');
-    this.#note(process, 'fail', f, null);
+    this.#append(process, 'fail', f, null);
   }
 
   /** The operation may have had an effect, or may still have one. */
   unknown(process: number, f: string): void {
     this.#count(process, 'unknown');
-    this.#note(process, 'info', f, null);
+    this.#append(process, 'info', f, null);
   }
 
   /** Total of all protocols. */
@@ -72,13 +72,13 @@ export class HistoryRecorder {
     return ok + failed + unknown;
   }
 
-  #count(process: number, how: keyof Counts): void {
+  #count(process: number, outcome: keyof Counts): void {
     const api = this.#apiOf[process] ?? null;
-    if (api !== null) this.byApi.get(api)![how] += 1;
+    if (api !== null) this.byApi.get(api)![outcome] += 1;
   }
 
   /** Appends an event, with its time in integer nanoseconds since the start. */
-  #note(process: number, type: Phase, f: string, value: unknown): void {
+  #append(process: number, type: Phase, f: string, value: unknown): void {
     const time = Math.round((performance.now() - this.#began) * 1e6);
     this.events.push({ process, type, f, value, time });
   }

@@ -1,6 +1,6 @@
 /** The output of `chaos`: a progress line, and the result with its statistics. */
 import pc from 'picocolors';
-import { harmlessBlock, harmlessLine } from '../support/escape.ts';
+import { sanitizeBlock, sanitizeLine } from '../support/escape.ts';
 import { commandLine, shellWord, shownPath } from '../support/shell.ts';
 import type { ChaosFolder } from './folder.ts';
 import type { ChaosProgress, ChaosResult } from './run.ts';
@@ -38,21 +38,21 @@ const HEADINGS = {
 } as const;
 
 /** Number of recent events that the report of a failure shows. */
-const TOLD = 14;
+const EVENTS_SHOWN = 14;
 const number = (count: number): string => count.toLocaleString('en');
 
 export function chaosText({ scenario, seed, result, folder, histories }: ChaosReport): string {
-  const { verdict, sentence, story } = result;
+  const { verdict, sentence: message, story } = result;
   const lines = [
-    `${HEADINGS[verdict]}  ${harmlessLine(`${scenario}, seed ${seed}`)}`,
-    ...figures(result),
+    `${HEADINGS[verdict]}  ${sanitizeLine(`${scenario}, seed ${seed}`)}`,
+    ...statistics(result),
   ];
-  if (sentence !== null) lines.splice(1, 0, harmlessBlock(sentence), '');
+  if (message !== null) lines.splice(1, 0, sanitizeBlock(message), '');
   if (verdict !== 'pass' && verdict !== 'interrupted') {
     lines.push(
       '',
       pc.bold('Events before it:'),
-      ...story.slice(-TOLD).map((line) => `  ${harmlessLine(line)}`),
+      ...story.slice(-EVENTS_SHOWN).map((line) => `  ${sanitizeLine(line)}`),
       '',
     );
   }
@@ -65,11 +65,11 @@ export function chaosText({ scenario, seed, result, folder, histories }: ChaosRe
   return lines.join('\n');
 }
 
-function figures(result: ChaosResult): string[] {
+function statistics(result: ChaosResult): string[] {
   const { seconds, members, operations, rate, ok, failed, unknown, convergence } = result;
   const faults = Object.entries(result.faults).map(([name, count]) => `${name} ${count}`);
   const { acknowledgedWrites, lostWrites, linearizable } = result;
-  const judged = linearizable === null ? 'not decided' : linearizable ? 'linearizable' : 'ILLEGAL';
+  const checked = linearizable === null ? 'not decided' : linearizable ? 'linearizable' : 'ILLEGAL';
   return [
     `${seconds.toFixed(1)} s, ${members} members at first; ${number(operations)} operations, ${rate.toFixed(0)} a second: ` +
       `${number(ok)} ok, ${number(failed)} failed, ${number(unknown)} unknown`,
@@ -77,7 +77,7 @@ function figures(result: ChaosResult): string[] {
     `faults: ${faults.join(', ') || 'none'}${result.missed > 0 ? ` (${result.missed} had no target)` : ''}; ` +
       `${result.kills} kills, ${result.elections} elections`,
     `a lock was taken ${number(result.locks.taken)} times, and lost ${number(result.locks.lost)} times`,
-    `history ${judged}; ${number(acknowledgedWrites)} acknowledged writes read back, ${number(lostWrites)} lost; ${convergence.sentence}`,
+    `history ${checked}; ${number(acknowledgedWrites)} acknowledged writes read back, ${number(lostWrites)} lost; ${convergence.message}`,
   ];
 }
 

@@ -4,7 +4,7 @@
  */
 import type { NetworkKnobs, Plan } from 'seedraft/sim';
 import { type ChaosApi, STORES, sharedKey } from './apis.ts';
-import { type CheckResult, type Evidence, judge } from './check.ts';
+import { type CheckResult, type Evidence, checkRun } from './check.ts';
 import { ChaosCluster } from './cluster.ts';
 import { type Convergence, converge, NOT_CONVERGED, readBack } from './converge.ts';
 import type { ChaosFolder } from './folder.ts';
@@ -27,7 +27,7 @@ export interface ChaosProgress {
 export interface ChaosOptions {
   readonly plan: Plan;
   /** Latency and loss that apply to all links for the whole run. */
-  readonly weather: Partial<NetworkKnobs>;
+  readonly network: Partial<NetworkKnobs>;
   readonly folder: ChaosFolder;
   /** The protocols of the clients; there are at least as many clients as protocols. */
   readonly apis: readonly ChaosApi[];
@@ -37,7 +37,7 @@ export interface ChaosOptions {
    */
   readonly stores?: typeof STORES;
   readonly signal: AbortSignal;
-  readonly onSentence: (line: string) => void;
+  readonly onEvent: (line: string) => void;
   readonly onProgress: (progress: ChaosProgress) => void;
 }
 
@@ -57,48 +57,48 @@ export interface ChaosResult extends CheckResult, Omit<ChaosProgress, 'faults'>,
  * Timeout for recovery after healing, in ms. It allows for restarts, elections, snapshots and a
  * replacement on a busy machine.
  */
-const BOUND = 60_000;
+const RECOVERY_TIMEOUT_MS = 60_000;
 const PROGRESS_MS = 250;
 
 export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
-  const { plan, weather, folder, signal, apis, stores = STORES } = options;
+  const { plan, network, folder, signal, apis, stores = STORES } = options;
   const began = performance.now();
   const secondsSince = (from: number): number => (performance.now() - from) / 1000;
   const story: string[] = [];
-  const tell = (sentence: string): void => {
-    const line = `t=${secondsSince(began).toFixed(3)} s  ${sentence}`;
+  const log = (message: string): void => {
+    const line = `t=${secondsSince(began).toFixed(3)} s  ${message}`;
     story.push(line);
-    options.onSentence(line);
+    options.onEvent(line);
   };
 
   const { data, logs } = folder;
-  const cluster = await ChaosCluster.plan({ plan, apis, data, logs, tell });
+  const cluster = await ChaosCluster.plan({ plan, apis, data, logs, log });
   // No paused process may remain, even if this process crashes.
   const killAll = (): void => cluster.killAll();
   process.once('exit', killAll);
 
   // The first stops the clients' requests, the second the operator.
-  const [asking, over] = [new AbortController(), new AbortController()];
+  const [stopClients, stopOperator] = [new AbortController(), new AbortController()];
   let timer: NodeJS.Timeout | undefined;
   try {
     await Promise.race([cluster.start(), aborted(signal)]);
-    tell(`${plan.members.length} members run`);
-    cluster.rules.place(null, null, {
-      ...(weather.latency !== undefined && { delay: weather.latency.mean / 1000 }),
-      ...(weather.drop !== undefined && { loss: weather.drop }),
+    log(`${plan.members.length} members run`);
+    cluster.rules.add(null, null, {
+      ...(network.latency !== undefined && { delay: network.latency.mean / 1000 }),
+      ...(network.drop !== undefined && { loss: network.drop }),
     });
 
     const recorder = new HistoryRecorder();
-    const operator = new Operator(cluster, over.signal, tell);
+    const operator = new Operator(cluster, stopOperator.signal, log);
     const workload = new Workload({
       plan,
       recorder,
       apis,
       stores,
-      signal: asking.signal,
+      signal: stopClients.signal,
       endpoints: (api) => cluster.endpointsOf(api),
     });
-    const nemesis = new Nemesis(new ChaosWorld({ plan, cluster, operator, workload, tell }), tell);
+    const nemesis = new Nemesis(new ChaosWorld({ plan, cluster, operator, workload, log }), log);
     const progress = (): ChaosProgress => ({
       seconds: secondsSince(began),
       operations: recorder.operations,
@@ -110,30 +110,30 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     timer = setInterval(() => options.onProgress(progress()), PROGRESS_MS);
 
     workload.start();
-    const lockers = new Lockers(() => cluster.endpointsOf('native'), asking.signal);
+    const lockers = new Lockers(() => cluster.endpointsOf('native'), stopClients.signal);
     const locking = lockers.run();
     // It is awaited below; until then its error must not count as unhandled.
     locking.catch(() => {});
     const from = performance.now();
     await nemesis.run(signal);
     const rate = recorder.operations / secondsSince(from);
-    asking.abort();
+    stopClients.abort();
 
     let convergence = NOT_CONVERGED;
     let found: Evidence['readBack'] = null;
     if (signal.aborted) nemesis.stop();
     else {
       nemesis.heal();
-      tell('everything is healed');
+      log('everything is healed');
       await Promise.all([workload.finished(), locking]);
-      convergence = await converge(cluster, operator, BOUND, signal);
-      tell(convergence.sentence);
+      convergence = await converge(cluster, operator, RECOVERY_TIMEOUT_MS, signal);
+      log(convergence.message);
       if (!signal.aborted) found = await readBack(cluster, recorder, sharedKeys(plan, apis));
     }
 
     const { events, acknowledged, byApi, unexpected } = recorder;
     folder.writeHistory(events);
-    const judgement = judge({
+    const checked = checkRun({
       events,
       acknowledged,
       readBack: found,
@@ -143,7 +143,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
       isInterrupted: signal.aborted,
     });
     return {
-      ...judgement,
+      ...checked,
       ...progress(),
       ...recorder.counts,
       rate,
@@ -157,16 +157,16 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     };
   } finally {
     clearInterval(timer);
-    asking.abort();
-    over.abort();
+    stopClients.abort();
+    stopOperator.abort();
     await cluster.stop();
     process.off('exit', killAll);
   }
 }
 
 function sharedKeys({ workload: { kind, keys } }: Plan, apis: readonly ChaosApi[]): string[] {
-  const places = Array.from({ length: kind === 'kv' ? keys : 1 }, (_, at) => at);
-  return apis.flatMap((api) => places.map((at) => sharedKey(api, at)));
+  const indexes = Array.from({ length: kind === 'kv' ? keys : 1 }, (_, at) => at);
+  return apis.flatMap((api) => indexes.map((at) => sharedKey(api, at)));
 }
 
 function aborted(signal: AbortSignal): Promise<void> {

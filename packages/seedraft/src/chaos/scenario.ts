@@ -141,21 +141,21 @@ const UNSUPPORTED_OPERATIONS = [
 ] as const;
 
 function faultRefusals({ faults }: Scenario): string[] {
-  return faults.flatMap(({ fault, at, parameters }, place) => {
+  return faults.flatMap(({ fault, at, parameters }, index) => {
     const support = SUPPORTED[fault];
     const why = support === undefined ? (faultNamed(fault)?.summary ?? fault) : support(parameters);
     if (why === null) return [];
-    return [`faults[${place}] (at ${formatDuration(at)}): only the simulator has ${fault}: ${why}`];
+    return [`faults[${index}] (at ${formatDuration(at)}): only the simulator has ${fault}: ${why}`];
   });
 }
 
 /** Settings that `serve` always uses. */
-const AS_SERVED: Readonly<Record<string, unknown>> = { preVote: true, checkQuorum: true };
+const FIXED_IN_SERVE: Readonly<Record<string, unknown>> = { preVote: true, checkQuorum: true };
 
 function raftRefusals({ raft = {} }: Scenario['cluster']): string[] {
   const { electionTimeout, heartbeatInterval: _, ...others } = raft;
   const refusals = Object.entries(others)
-    .filter(([key, value]) => value !== undefined && value !== AS_SERVED[key])
+    .filter(([key, value]) => value !== undefined && value !== FIXED_IN_SERVE[key])
     .map(([key]) => `cluster.raft.${key}: serve has no such setting`);
   if (electionTimeout !== undefined && electionTimeout[1] !== 2 * electionTimeout[0]) {
     refusals.push('cluster.raft.electionTimeout: in serve the maximum is always twice the minimum');
@@ -185,7 +185,7 @@ export function chaosPlan(scenario: Scenario, seed: string): Plan {
 }
 
 /** The scenario described by flags; its faults are drawn separately. */
-export function flagScenario(asked: {
+export function flagScenario(flags: {
   readonly members: number;
   readonly clients: number;
   readonly rate: number;
@@ -194,14 +194,14 @@ export function flagScenario(asked: {
 }): Scenario {
   return defineScenario({
     name: 'chaos',
-    cluster: { voters: asked.members, state: asked.state, snapshot: { everyEntries: 500 } },
+    cluster: { voters: flags.members, state: flags.state, snapshot: { everyEntries: 500 } },
     workload: {
       kind: 'kv',
-      clients: asked.clients,
-      rate: asked.rate,
+      clients: flags.clients,
+      rate: flags.rate,
       keys: 5,
       mix: { get: 4, put: 4, cas: 2 },
-      for: `${asked.milliseconds}ms`,
+      for: `${flags.milliseconds}ms`,
     },
   });
 }

@@ -31,23 +31,23 @@ export interface RingStore {
 }
 
 /** An operation that was not confirmed. */
-export class NotDone extends Error {
-  override readonly name = 'NotDone';
+export class OperationError extends Error {
+  override readonly name = 'OperationError';
   readonly outcome: 'not applied' | 'unknown';
   /** True if no answer came in time. */
-  readonly isSilence: boolean;
+  readonly isTimeout: boolean;
 
-  constructor(outcome: NotDone['outcome'], message: string, isSilence = false) {
+  constructor(outcome: OperationError['outcome'], message: string, isTimeout = false) {
     super(message);
     this.outcome = outcome;
-    this.isSilence = isSilence;
+    this.isTimeout = isTimeout;
   }
 }
 
 /**
  * An answer that violates the protocol, which is a finding. The effect of the request is unknown.
  */
-export class UnexpectedAnswer extends NotDone {
+export class UnexpectedAnswer extends OperationError {
   constructor(protocol: string, request: string, answer: string) {
     super('unknown', `${protocol} answered ${request} with ${answer.slice(0, 200)}`);
   }
@@ -60,13 +60,13 @@ export class UnexpectedAnswer extends NotDone {
  */
 export type OpenStore = (
   endpoints: () => readonly string[],
-  patience: number,
+  timeout: number,
 ) => Promise<Store | null>;
 
 /** Picks a random endpoint. Throws an OperationError if there is none. */
-export function anyOf(endpoints: () => readonly string[]): string {
+export function randomEndpoint(endpoints: () => readonly string[]): string {
   const all = endpoints();
   const one = all[Math.floor(Math.random() * all.length)];
-  if (one === undefined) throw new NotDone('not applied', 'there is no member to ask');
+  if (one === undefined) throw new OperationError('not applied', 'there is no member to ask');
   return one;
 }

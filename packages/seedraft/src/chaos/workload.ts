@@ -6,7 +6,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Plan, Randomness } from 'seedraft/sim';
 import type { ChaosApi } from './apis.ts';
-import { Asker } from './asker.ts';
+import { OperationRunner } from './asker.ts';
 import type { HistoryRecorder } from './recorder.ts';
 import type { OpenStore, Store } from './store.ts';
 
@@ -14,7 +14,7 @@ import type { OpenStore, Store } from './store.ts';
  * After this many requests in a row without an answer, a client gets the current addresses, since
  * all members that it knew may have left.
  */
-const MAX_SILENCES = 2;
+const MAX_TIMEOUTS = 2;
 
 export interface WorkloadOptions {
   readonly plan: Plan;
@@ -68,12 +68,12 @@ export class Workload {
   async #client(at: number): Promise<void> {
     const { signal, endpoints, plan, apis, stores } = this.#options;
     const api = apis[at % apis.length]!;
-    const patience = plan.workload.timeout / 1000;
+    const timeout = plan.workload.timeout / 1000;
     while (!signal.aborted) {
-      const store = await stores[api](() => endpoints(api), patience);
+      const store = await stores[api](() => endpoints(api), timeout);
       if (store === null) continue;
       try {
-        await this.#ask(store, api, at);
+        await this.#runOperations(store, api, at);
       } finally {
         await store.close();
       }
@@ -81,21 +81,21 @@ export class Workload {
   }
 
   /** Sends requests until the end, or until the members that this client knows seem to be gone. */
-  async #ask(store: Store, api: ChaosApi, at: number): Promise<void> {
+  async #runOperations(store: Store, api: ChaosApi, at: number): Promise<void> {
     const { signal, plan, recorder } = this.#options;
     const draw = this.#randomness.draw('client', at);
-    const asker = new Asker({ store, api, recorder, draw, plan: plan.workload });
+    const operations = new OperationRunner({ store, api, recorder, draw, plan: plan.workload });
     const gap = (1000 * plan.workload.clients) / Math.max(1, plan.workload.rate);
 
-    let silences = 0;
+    let timeouts = 0;
     let next = performance.now() + Math.random() * gap;
-    while (!signal.aborted && silences < MAX_SILENCES) {
+    while (!signal.aborted && timeouts < MAX_TIMEOUTS) {
       await pause(Math.min(next - performance.now(), 100), signal);
       if (this.#pace === 0 || performance.now() < next) continue;
       // A delayed client does not catch up, since a burst after each outage would be a different
       // test.
       next = Math.max(next, performance.now() - gap) + gap * (1_000_000 / this.#pace);
-      if (!signal.aborted) silences = (await asker.ask()) ? 0 : silences + 1;
+      if (!signal.aborted) timeouts = (await operations.performNext()) ? 0 : timeouts + 1;
     }
   }
 }

@@ -15,20 +15,20 @@ import {
   type RaftFaultWorld,
 } from 'seedraft/sim';
 import { timerDelay } from 'seedraft/wire';
-import { reach } from './clients/native.ts';
+import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { Operator } from './operator.ts';
 import type { Workload } from './workload.ts';
 
-const CALL_MS = 3000;
-const LOOK_MS = 50;
+const CALL_TIMEOUT_MS = 3000;
+const POLL_MS = 50;
 
 export interface WorldParts {
   readonly plan: Plan;
   readonly cluster: ChaosCluster;
   readonly operator: Operator;
   readonly workload: Workload;
-  readonly tell: (sentence: string) => void;
+  readonly log: (message: string) => void;
 }
 
 export class ChaosWorld implements RaftFaultWorld {
@@ -36,16 +36,16 @@ export class ChaosWorld implements RaftFaultWorld {
   readonly cluster: ChaosCluster;
   readonly operator: Operator;
   readonly #workload: Workload;
-  readonly #tell: (sentence: string) => void;
+  readonly #log: (message: string) => void;
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #began = performance.now();
 
-  constructor({ plan, cluster, operator, workload, tell }: WorldParts) {
+  constructor({ plan, cluster, operator, workload, log }: WorldParts) {
     this.plan = plan;
     this.cluster = cluster;
     this.operator = operator;
     this.#workload = workload;
-    this.#tell = tell;
+    this.#log = log;
   }
 
   /** Microseconds since the beginning of the phase with faults. */
@@ -79,11 +79,11 @@ export class ChaosWorld implements RaftFaultWorld {
   // --- network
 
   block(from: MemberId, to: MemberId): () => void {
-    return this.cluster.rules.place(from, to, { lost: true });
+    return this.cluster.rules.add(from, to, { lost: true });
   }
 
   clog(from: MemberId, to: MemberId): () => void {
-    return this.cluster.rules.place(from, to, { held: true });
+    return this.cluster.rules.add(from, to, { held: true });
   }
 
   tune(
@@ -91,7 +91,7 @@ export class ChaosWorld implements RaftFaultWorld {
     to: MemberId | null,
     { latency, drop }: Partial<NetworkKnobs>,
   ): () => void {
-    return this.cluster.rules.place(from, to, {
+    return this.cluster.rules.add(from, to, {
       ...(latency !== undefined && { delay: latency.mean / 1000 }),
       ...(drop !== undefined && { loss: drop }),
     });
@@ -129,13 +129,13 @@ export class ChaosWorld implements RaftFaultWorld {
   /** Sends the request once, and ignores the result. */
   ask(id: MemberId, request: ClientRequest): void {
     const { local } = this.cluster.byId(id);
-    void reach([local.client], CALL_MS).then(async (client) => {
+    void tryConnect([local.client], CALL_TIMEOUT_MS).then(async (client) => {
       if (client === null) return;
       try {
         if (request.type === 'TransferLeadership') await client.transfer(request.target);
         else if (request.type === 'Snapshot') await client.snapshot({ address: local.client });
       } catch (error) {
-        this.#tell(`${local.name} answers ${request.type}: ${(error as Error).message}`);
+        this.#log(`${local.name} answers ${request.type}: ${(error as Error).message}`);
       } finally {
         await client.close({ within: 0 });
       }
@@ -146,10 +146,10 @@ export class ChaosWorld implements RaftFaultWorld {
   backUp(id: MemberId): void {
     const { local } = this.cluster.byId(id);
     const read = async (): Promise<void> => {
-      const { chunks } = await openBackup({ endpoints: [local.client], timeout: CALL_MS });
+      const { chunks } = await openBackup({ endpoints: [local.client], timeout: CALL_TIMEOUT_MS });
       for await (const _ of chunks);
     };
-    read().catch((error: Error) => this.#tell(`${local.name} gives no backup: ${error.message}`));
+    read().catch((error: Error) => this.#log(`${local.name} gives no backup: ${error.message}`));
   }
 
   tuneClients(ratePpm: number): () => void {
@@ -157,7 +157,7 @@ export class ChaosWorld implements RaftFaultWorld {
   }
 
   report(_fault: string, message: Parameters<RaftFaultWorld['report']>[1]): void {
-    this.#tell(String(message));
+    this.#log(String(message));
   }
 
   // --- time
@@ -176,12 +176,12 @@ export class ChaosWorld implements RaftFaultWorld {
   /** Polls the predicate, since processes do not report their changes. */
   when(predicate: () => boolean, within: number, action: () => void, otherwise?: () => void): void {
     const until = this.now + within;
-    const look = (): void => {
+    const poll = (): void => {
       if (predicate()) action();
       else if (this.now >= until) otherwise?.();
-      else this.after(LOOK_MS * 1000, look);
+      else this.after(POLL_MS * 1000, poll);
     };
-    look();
+    poll();
   }
 
   /** Cancels all scheduled actions. */

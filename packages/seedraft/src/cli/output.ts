@@ -5,7 +5,7 @@
  */
 import { fstatSync, writeFileSync } from 'node:fs';
 import pc from 'picocolors';
-import { harmless, harmlessJson } from '../support/escape.ts';
+import { sanitize, sanitizeJson } from '../support/escape.ts';
 import { EXIT } from '../support/exit-codes.ts';
 import { writeProblem } from '../support/write-problem.ts';
 
@@ -30,7 +30,7 @@ export const out = (text: string): void => {
 };
 
 /** Prints a value as one line of JSON. */
-export const outObject = (value: unknown): void => out(harmlessJson(value));
+export const outObject = (value: unknown): void => out(sanitizeJson(value));
 
 /** Serializes a value as JSON, with bytes in base64 instead of an object of numbers. */
 export const jsonText = (value: unknown): string =>
@@ -43,7 +43,7 @@ export const note = (text: string): void => {
 };
 
 /** Prints a warning that does not affect the result. */
-export const warn = (text: string): void => note(`${pc.yellow('warning:')} ${harmless(text)}`);
+export const warn = (text: string): void => note(`${pc.yellow('warning:')} ${sanitize(text)}`);
 
 /**
  * Returns the exit code. If output was lost, success becomes an error; failures keep their code.

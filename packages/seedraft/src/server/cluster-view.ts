@@ -35,7 +35,7 @@ export async function ask(
 }
 
 /** A member, or an address whose member is unknown. */
-export interface Place {
+export interface MemberRow {
   /** The member's id, or 0 if it is unknown. */
   readonly id: number;
   /** Its entry in the best known configuration, or null if it has none. */
@@ -50,11 +50,11 @@ export interface Place {
   readonly isStarted: boolean;
 }
 
-export interface Seen {
+export interface ClusterView {
   readonly clusterId: string;
   /** The leader with the highest term, or null if no member that answered is a leader. */
   readonly leader: MemberStatus | null;
-  readonly places: readonly Place[];
+  readonly rows: readonly MemberRow[];
   /** Number of voters, and how many of them answered. */
   readonly voters: number;
   readonly answering: number;
@@ -63,7 +63,7 @@ export interface Seen {
   readonly spare: number;
 }
 
-export function see(answers: readonly Answer[]): Seen {
+export function combineAnswers(answers: readonly Answer[]): ClusterView {
   const statuses = answers.flatMap(({ status }) => (status === null ? [] : [status]));
   const leader = statuses
     .filter(({ role }) => role === 'leader')
@@ -71,8 +71,8 @@ export function see(answers: readonly Answer[]): Seen {
   const best = leader ?? statuses.reduce((one, other) => (knowsMore(other, one) ? other : one));
   const { configuration } = best;
 
-  const places = placesOf(configuration, answers);
-  const answered = new Set(places.flatMap(({ id, status }) => (status === null ? [] : [id])));
+  const rows = rowsOf(configuration, answers);
+  const answered = new Set(rows.flatMap(({ id, status }) => (status === null ? [] : [id])));
 
   const voters = configuration.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   const halves = [voters, configuration.outgoing ?? voters];
@@ -81,7 +81,7 @@ export function see(answers: readonly Answer[]): Seen {
   return {
     clusterId: best.clusterId,
     leader,
-    places,
+    rows,
     voters: voters.length,
     answering: countIn(voters, answered),
     hasMajority: spare >= 0,
@@ -102,7 +102,7 @@ function countIn(ids: readonly number[], among: ReadonlySet<number>): number {
  * The members in their order, then all other addresses. A member that answers at several addresses
  * appears once.
  */
-function placesOf({ members }: Configuration, answers: readonly Answer[]): readonly Place[] {
+function rowsOf({ members }: Configuration, answers: readonly Answer[]): readonly MemberRow[] {
   const rest = new Set(answers);
   const take = (isIt: (answer: Answer) => boolean): Answer | undefined => {
     const all = [...rest].filter(isIt);
@@ -116,25 +116,25 @@ function placesOf({ members }: Configuration, answers: readonly Answer[]): reado
       ({ status, address }) =>
         status?.id === id || (status === null && clientAddress !== '' && address === clientAddress),
     );
-    return placeOf(id, member, clientAddress, answer);
+    return rowOf(id, member, clientAddress, answer);
   });
 
-  const others: Place[] = [];
+  const others: MemberRow[] = [];
   for (const answer of answers) {
     if (!rest.has(answer)) continue;
     const id = answer.status?.id ?? 0;
     take((one) => one === answer || (id !== 0 && one.status?.id === id));
-    others.push(placeOf(id, null, answer.address, answer));
+    others.push(rowOf(id, null, answer.address, answer));
   }
   return [...known, ...others];
 }
 
-function placeOf(
+function rowOf(
   id: number,
   member: Member | null,
   address: string,
   answer: Answer | undefined,
-): Place {
+): MemberRow {
   const isSilent = answer?.status === null;
   const isReserved = member?.role === 'learner' && member.incarnation === '';
   return {
@@ -149,15 +149,15 @@ function placeOf(
 }
 
 /** The display name of a member. */
-export function nameOf({ id, status, member, address }: Place): string {
+export function nameOf({ id, status, member, address }: MemberRow): string {
   const known = status?.name || member?.name;
   if (known) return known;
   return id === 0 ? `the member at ${address}` : `n${id}`;
 }
 
 /** One line about the leader. */
-export function title({ clusterId, leader, places, hasMajority }: Seen): string {
-  const leads = places.find(({ status }) => status !== null && status === leader);
+export function title({ clusterId, leader, rows, hasMajority }: ClusterView): string {
+  const leads = rows.find(({ status }) => status !== null && status === leader);
   if (leader === null || leads === undefined) return `cluster ${clusterId}: no leader`;
   const { term } = leader;
   if (hasMajority) return `cluster ${clusterId}: ${nameOf(leads)} leads in term ${term}`;
@@ -168,8 +168,8 @@ export function title({ clusterId, leader, places, hasMajority }: Seen): string 
  * One line about the feature level, and what prevents a higher one. Returns null if all members that
  * answered run version 0.1.0, which has no levels.
  */
-export function levelLine({ leader, places }: Seen): string | null {
-  const statuses = [leader, ...places.map(({ status }) => status)];
+export function levelLine({ leader, rows }: ClusterView): string | null {
+  const statuses = [leader, ...rows.map(({ status }) => status)];
   const known = statuses.find((status) => status?.level !== undefined);
   if (known?.level === undefined) return null;
   const { level, highestLevel = level, heldBack } = known;
@@ -186,43 +186,43 @@ export function levelLine({ leader, places }: Seen): string | null {
  * member.
  */
 export function advice(
-  seen: Seen,
+  view: ClusterView,
   startLine: (address: string) => string | null,
-  ofSilent = (name: string) => `${name} does not answer`,
+  introduceSilent = (name: string) => `${name} does not answer`,
 ): string[] {
-  const { places, leader, voters, answering, hasMajority, spare } = seen;
+  const { rows, leader, voters, answering, hasMajority, spare } = view;
   const lines: string[] = [];
-  for (const place of places) {
-    const name = nameOf(place);
-    if (place.status === null && place.isStarted && place.address !== '') {
-      lines.push(`${ofSilent(name)}: ${silence(place)}`);
-      const line = place.code === 'CONNECTION_LOST' ? startLine(place.address) : null;
+  for (const row of rows) {
+    const name = nameOf(row);
+    if (row.status === null && row.isStarted && row.address !== '') {
+      lines.push(`${introduceSilent(name)}: ${describeSilence(row)}`);
+      const line = row.code === 'CONNECTION_LOST' ? startLine(row.address) : null;
       if (line !== null) lines.push(`  ${line}`);
-    } else if (!place.isStarted) {
+    } else if (!row.isStarted) {
       lines.push(
-        `${name} has an id but has never been started: start it with the command that \`member ticket\` or \`member add\` printed, or run \`${commandLine('member', 'remove', `${place.id}`)}\`.`,
+        `${name} has an id but has never been started: start it with the command that \`member ticket\` or \`member add\` printed, or run \`${commandLine('member', 'remove', `${row.id}`)}\`.`,
       );
     }
 
-    const { damaged, founding, configuration } = place.status ?? {};
+    const { damaged, founding, configuration } = row.status ?? {};
     if (damaged != null) lines.push(`${name} is damaged: ${damaged}`);
     if (founding != null) lines.push(`${name} waits for the first members: ${founding}`);
-    if (place.status !== null) {
-      const told = problemsOf(place.status).filter((problem) => !isToldAnyway(problem, seen));
-      lines.push(...told.map(({ sentence }) => `${name} reports: ${sentence}`));
+    if (row.status !== null) {
+      const problems = problemsOf(row.status).filter((problem) => !isReportedElsewhere(problem, view));
+      lines.push(...problems.map(({ sentence: message }) => `${name} reports: ${message}`));
     }
-    if (place.member === null && place.status !== null && configuration !== undefined) {
-      const isGone = leader !== null && place.id <= leader.configuration.highestId;
+    if (row.member === null && row.status !== null && configuration !== undefined) {
+      const isGone = leader !== null && row.id <= leader.configuration.highestId;
       if (isGone) lines.push(`${name} was removed from the cluster: stop it.`);
     }
   }
 
   const isElecting = leader === null && hasMajority;
-  if (isElecting && !places.some((place) => hasReason(place, seen))) {
+  if (isElecting && !rows.some((row) => mayBlockElection(row, view))) {
     const answer = answering === voters ? 'All voters answer' : 'A majority of the voters answers';
     lines.push(`${answer}: a leader will be elected within seconds; run this again.`);
   } else if (answering < voters && !isElecting) {
-    lines.push(majority(voters, answering, hasMajority, spare));
+    lines.push(describeMajority(voters, answering, hasMajority, spare));
   }
   return lines.map(withLocalCommands);
 }
@@ -230,25 +230,25 @@ export function advice(
 /**
  * Whether a member reports a problem that may prevent an election, so that waiting may not help.
  */
-function hasReason({ status }: Place, seen: Seen): boolean {
+function mayBlockElection({ status }: MemberRow, view: ClusterView): boolean {
   if (status === null) return false;
   const { founding, damaged } = status;
-  const mayHinder = (problem: Problem): boolean =>
-    !isToldAnyway(problem, seen) && !problem.code.startsWith('BACKUP');
-  return founding !== null || damaged !== null || problemsOf(status).some(mayHinder);
+  const mayBlock = (problem: Problem): boolean =>
+    !isReportedElsewhere(problem, view) && !problem.code.startsWith('BACKUP');
+  return founding !== null || damaged !== null || problemsOf(status).some(mayBlock);
 }
 
 /**
  * Silent members and a missing majority have their own lines, so the reports of other members about
  * them are left out.
  */
-function isToldAnyway({ code, subject }: Problem, { places, hasMajority }: Seen): boolean {
+function isReportedElsewhere({ code, subject }: Problem, { rows, hasMajority }: ClusterView): boolean {
   if (code === 'NO_LEADER') return !hasMajority;
-  const isSilent = ({ id, status }: Place): boolean => status === null && `${id}` === subject;
-  return code === 'PEER_UNREACHABLE' && places.some(isSilent);
+  const isSilent = ({ id, status }: MemberRow): boolean => status === null && `${id}` === subject;
+  return code === 'PEER_UNREACHABLE' && rows.some(isSilent);
 }
 
-function silence({ code, why, address }: Place): string {
+function describeSilence({ code, why, address }: MemberRow): string {
   switch (code) {
     case 'CONNECTION_LOST':
       return /ECONNREFUSED/.test(why)
@@ -261,7 +261,7 @@ function silence({ code, why, address }: Place): string {
   }
 }
 
-function majority(voters: number, answering: number, hasMajority: boolean, spare: number): string {
+function describeMajority(voters: number, answering: number, hasMajority: boolean, spare: number): string {
   const answer = `${answering} of ${voters} voters ${answering === 1 ? 'answers' : 'answer'}`;
   if (hasMajority) {
     const rest = spare === 0 ? 'no further voter may fail' : `${spare} more may fail`;

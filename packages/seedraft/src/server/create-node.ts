@@ -133,8 +133,8 @@ export interface CreateNodeOptions {
  */
 export class NodeStartError extends Error {
   readonly code: StartCode;
-  constructor(code: StartCode, sentence: string) {
-    super(withLocalCommands(sentence));
+  constructor(code: StartCode, message: string) {
+    super(withLocalCommands(message));
     this.name = 'NodeStartError';
     this.code = code;
   }
@@ -194,9 +194,9 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   const clientListen = listen('clientAddress');
   const { config, snapshot, durability, maxStateBytes, raiseLevelAfter, log } = options;
   const { state, stateCacheBytes } = options;
-  const wishes = wishesOf(options, parseAddress);
-  for (const { protocol } of wishes) await PROTOCOLS[protocol]().catch(blameBundle);
-  refuseOpen(options, peerListen, clientListen, wishes);
+  const apiSettings = apiSettingsOf(options, parseAddress);
+  for (const { protocol } of apiSettings) await PROTOCOLS[protocol]().catch(blameBundle);
+  refuseOpen(options, peerListen, clientListen, apiSettings);
   const credentials = new Credentials(securityOf(options));
 
   let machine: StateMachine | null = null;
@@ -223,10 +223,10 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   if (!started.ok && started.code === 'INTERNAL_ERROR' && isBundled)
     throw invalid(KEEP_OUTSIDE_BUNDLE);
   if (!started.ok) throw new NodeStartError(started.code, started.sentence);
-  await refuseOther(started.node, options);
+  await checkTicket(started.node, options);
 
   const origins = options.apiOrigins ?? [];
-  const ports = { wishes, credentials, isTlsOnly: false, origins, hasTesting: false };
+  const ports = { apis: apiSettings, credentials, isTlsOnly: false, origins, hasTesting: false };
   const apis = await openApis(started.node, ports).catch(
     async ({ code, message }: ApiPortError) => {
       await started.node.stop();
@@ -236,18 +236,18 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   return new NodeHandle(started.node, machine!, apis, () => asClient(credentials));
 }
 
-function wishesOf(
+function apiSettingsOf(
   { apis = {}, machine }: CreateNodeOptions,
   parse: (text: string) => Address | null,
 ): ApiSetting[] {
-  const wished = Object.entries(apis);
-  if (wished.length > 0 && machine !== undefined) {
+  const entries = Object.entries(apis);
+  if (entries.length > 0 && machine !== undefined) {
     throw invalid(
       "apis: other systems' protocols work only with the built-in key-value store: leave out machine, or apis.",
     );
   }
 
-  return wished.map(([protocol, text]) => {
+  return entries.map(([protocol, text]) => {
     const listen = parse(String(text));
     if (!Object.hasOwn(PROTOCOLS, protocol)) {
       throw invalid(
@@ -263,7 +263,7 @@ function wishesOf(
  * Stops the member if the ticket is for another id. A directory that holds a member always starts as
  * that member, so the ticket was meant for another directory.
  */
-async function refuseOther(node: RunningNode, { ticket, data }: CreateNodeOptions): Promise<void> {
+async function checkTicket(node: RunningNode, { ticket, data }: CreateNodeOptions): Promise<void> {
   if (ticket === undefined || ticket.reservedId === node.id) return;
   await node.stop();
   throw new NodeStartError(
@@ -272,18 +272,18 @@ async function refuseOther(node: RunningNode, { ticket, data }: CreateNodeOption
   );
 }
 
-const invalid = (sentence: string): NodeStartError =>
-  new NodeStartError('INVALID_OPTIONS', sentence);
+const invalid = (message: string): NodeStartError =>
+  new NodeStartError('INVALID_OPTIONS', message);
 
 function startOf(options: CreateNodeOptions): Start {
   const { id = 1, address, clientAddress = '', peers = [], cluster = 'seedraft' } = options;
-  const entering = joinOf(options);
-  if (entering !== null) {
+  const joining = joinOf(options);
+  if (joining !== null) {
     if (peers.length > 0)
       throw invalid(
         'join enters an existing cluster, and peers creates one: give only one of them.',
       );
-    return entering;
+    return joining;
   }
 
   const members = [{ id, address, clientAddress }, ...peers]
@@ -347,12 +347,12 @@ function refuseOpen(
   }
 
   if (security.clients?.tokens !== undefined) return;
-  const doors: [string, Address | null][] = [
+  const listeners: [string, Address | null][] = [
     [`clientAddress ${options.clientAddress}`, clients],
     ...apis.map(({ protocol, listen }): [string, Address] => [`apis.${protocol}`, listen]),
   ];
-  for (const [what, door] of doors) {
-    if (door !== null && !isLoopbackHost(door.host)) {
+  for (const [what, gateway] of listeners) {
+    if (gateway !== null && !isLoopbackHost(gateway.host)) {
       throw invalid(`${what}: anyone who can reach it could write. Give tokens, ${advice}`);
     }
   }

@@ -53,7 +53,7 @@ export class NodeHandle implements RunningNode {
   readonly apis: Apis['addresses'];
   readonly #node: RunningNode;
   readonly #apis: Apis;
-  readonly #door: MemberGateway;
+  readonly #gateway: MemberGateway;
   readonly #credentials: () => Pick<ConnectOptions, 'token' | 'tls'>;
 
   /** `credentials` returns the admin credentials with which this member connects to others. */
@@ -74,7 +74,7 @@ export class NodeHandle implements RunningNode {
     void node.stopped.then(() => apis.stop());
     this.#credentials = credentials;
     const askLeader = leaderAsker(() => node.status(), credentials);
-    this.#door = new MemberGateway(node, { askLeader, within: TIMEOUT_MS });
+    this.#gateway = new MemberGateway(node, { askLeader, within: TIMEOUT_MS });
   }
 
   // --- state
@@ -135,8 +135,8 @@ export class NodeHandle implements RunningNode {
 
   /** Reserves an id for a new member at an address, like `members.requestId` of a client. */
   requestId(peerAddress: string, options: ReserveOptions = {}): Promise<Ticket> {
-    const patience = new Deadline(options, TIMEOUT_MS);
-    return requestId(this.#desk(), peerAddress, options, patience);
+    const deadline = new Deadline(options, TIMEOUT_MS);
+    return requestId(this.#desk(), peerAddress, options, deadline);
   }
 
   /** Makes the members with these tickets voters, all or none, like `members.join` of a client. */
@@ -162,8 +162,8 @@ export class NodeHandle implements RunningNode {
     if (this.isLeader) return;
     await this.transferLeader(this.id);
     // The old leader may report the new term before this member has counted its votes.
-    const patience = new Deadline({}, TIMEOUT_MS);
-    await patience.until(() => Promise.resolve(this.isLeader || undefined));
+    const deadline = new Deadline({}, TIMEOUT_MS);
+    await deadline.until(() => Promise.resolve(this.isLeader || undefined));
   }
 
   /** Transfers leadership to another member, if this one is the leader. */
@@ -185,7 +185,7 @@ export class NodeHandle implements RunningNode {
   }
 
   async #ask(request: GatewayRequest): Promise<Extract<ClientReply, { type: 'Ok' }>> {
-    return told(await this.#door.ask(request));
+    return throwUnlessOk(await this.#gateway.ask(request));
   }
 
   #desk(): TicketDesk {
@@ -216,8 +216,8 @@ export class NodeHandle implements RunningNode {
     return { ...this.#node.status() };
   }
 
-  request(...asked: Parameters<RunningNode['request']>): ReturnType<RunningNode['request']> {
-    return this.#node.request(...asked);
+  request(...args: Parameters<RunningNode['request']>): ReturnType<RunningNode['request']> {
+    return this.#node.request(...args);
   }
 
   /** The whole state as a stream, including everything acknowledged so far. */
@@ -270,7 +270,7 @@ export class NodeHandle implements RunningNode {
   }
 }
 
-function told(reply: ClientReply): Extract<ClientReply, { type: 'Ok' }> {
+function throwUnlessOk(reply: ClientReply): Extract<ClientReply, { type: 'Ok' }> {
   switch (reply.type) {
     case 'Ok':
       return reply;

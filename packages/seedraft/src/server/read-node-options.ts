@@ -35,7 +35,7 @@ function amount(kind: typeof size, unit: string): Reader {
     const text = typeof value === 'string' || typeof value === 'bigint' ? `${value}` : '';
     const read = kind.read(text) ?? (text.trim() === '' ? Number.NaN : Number(text));
     if (read >= 0) return read;
-    warn(`${name}: ${shown(value)} is ignored. Give ${unit}${kind.wants}.`);
+    warn(`${name}: ${shown(value)} is ignored. Give ${unit}${kind.expected}.`);
     return undefined;
   };
 }

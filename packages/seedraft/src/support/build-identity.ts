@@ -18,7 +18,7 @@ export interface BuildIdentity {
 }
 
 /** The packages whose code determines the result of a seed. */
-const ROOMS = ['core', 'codec', 'replica', 'kv', 'check', 'wire', 'store', 'sim', 'programs'];
+const PACKAGES = ['core', 'codec', 'replica', 'kv', 'check', 'wire', 'store', 'sim', 'programs'];
 
 /** The sorted compiled files, without leftovers of earlier builds whose source no longer exists. */
 function compiledFiles(dist: string): string[] {
@@ -34,10 +34,10 @@ function compiledFiles(dist: string): string[] {
 
 function buildHash(): string {
   const hash = createHash('sha256');
-  for (const room of ROOMS) {
-    const dist = path.join(TOP, room === 'sim' ? room : `packages/${room}`, 'dist');
+  for (const name of PACKAGES) {
+    const dist = path.join(TOP, name === 'sim' ? name : `packages/${name}`, 'dist');
     for (const file of compiledFiles(dist)) {
-      hash.update(`${room}/${file}\0`).update(readFileSync(path.join(dist, file)));
+      hash.update(`${name}/${file}\0`).update(readFileSync(path.join(dist, file)));
     }
   }
   return hash.digest('hex').slice(0, 16);

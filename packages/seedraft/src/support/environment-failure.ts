@@ -12,7 +12,7 @@ export interface EnvironmentFailure {
 
 const FORBIDDEN: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS']);
 const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG']);
-const SCARCE: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE']);
+const TOO_MANY_FILES: ReadonlySet<string> = new Set(['EMFILE', 'ENFILE']);
 
 /** Returns the exit code and message for such an error, and null for any other. */
 export function environmentFailure(error: unknown): EnvironmentFailure | null {
@@ -40,7 +40,7 @@ export function environmentFailure(error: unknown): EnvironmentFailure | null {
     const why = code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be used (${code})`;
     return usage(`port ${port} of ${address} ${why}; use another port.`);
   }
-  if (SCARCE.has(code)) {
+  if (TOO_MANY_FILES.has(code)) {
     return usage('this process may open no more files; raise the limit (ulimit -n).');
   }
   if (path === undefined || !(FORBIDDEN.has(code) || FULL.has(code))) return null;

@@ -16,7 +16,7 @@ function escaped(character: string): string {
 }
 
 /** Escapes runner commands, and control characters other than line breaks. Apply it only once. */
-export function harmless(text: string): string {
+export function sanitize(text: string): string {
   return text
     .replaceAll(CONTROL, (character) => (character === '\n' ? character : escaped(character)))
     .replaceAll(/(^|\s)::/gu, '$1\\::')
@@ -24,13 +24,13 @@ export function harmless(text: string): string {
 }
 
 /** Escapes line breaks too. */
-export const harmlessLine = (text: string): string =>
-  harmless(text.replaceAll('\n', () => escaped('\n')));
+export const sanitizeLine = (text: string): string =>
+  sanitize(text.replaceAll('\n', () => escaped('\n')));
 
 /** Escapes the text, and indents all lines but the first. */
-export const harmlessBlock = (text: string): string => harmless(text).replaceAll('\n', '\n  ');
+export const sanitizeBlock = (text: string): string => sanitize(text).replaceAll('\n', '\n  ');
 
 /** A value as JSON on one line, which parses to the same value. */
-export function harmlessJson(value: unknown): string {
+export function sanitizeJson(value: unknown): string {
   return JSON.stringify(value).replaceAll(CONTROL, escaped).replaceAll('##[', '#\\u0023[');
 }

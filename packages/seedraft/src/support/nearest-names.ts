@@ -4,9 +4,9 @@
  * part of a long name, such as `entries` for `everyEntries`.
  */
 
-const MOST = 5;
+const MAX_SUGGESTIONS = 5;
 /** Less similar suggestions would confuse more than help. */
-const MIN_LIKENESS = 0.5;
+const MIN_SIMILARITY = 0.5;
 
 function pairsOf(text: string): Set<string> {
   const letters = text.toLowerCase();
@@ -16,7 +16,7 @@ function pairsOf(text: string): Set<string> {
 }
 
 /** Dice's coefficient of the letter pairs: 1 for equal texts, 0 if they share none. */
-function likeness(left: string, right: string): number {
+function similarity(left: string, right: string): number {
   const [a, b] = [pairsOf(left), pairsOf(right)];
   if (a.size + b.size === 0) return 0;
   let shared = 0;
@@ -33,14 +33,14 @@ export function nearestNames(written: string, known: readonly string[]): string[
     .map((name) => ({
       name,
       rate: Math.max(
-        likeness(written, name),
-        likeness(word, lastPart(name)),
-        word !== '' && name.includes(word) ? MIN_LIKENESS : 0,
+        similarity(written, name),
+        similarity(word, lastPart(name)),
+        word !== '' && name.includes(word) ? MIN_SIMILARITY : 0,
       ),
     }))
-    .filter(({ rate }) => rate >= MIN_LIKENESS)
+    .filter(({ rate }) => rate >= MIN_SIMILARITY)
     .sort((a, b) => b.rate - a.rate);
-  return rated.slice(0, MOST).map(({ name }) => name);
+  return rated.slice(0, MAX_SUGGESTIONS).map(({ name }) => name);
 }
 
 export function didYouMean(written: string, known: readonly string[]): string {

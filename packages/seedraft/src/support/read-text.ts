@@ -4,15 +4,15 @@ import { UsageError } from './exit-codes.ts';
 import { readInput } from './read-input.ts';
 
 /** About the most that one string can hold. */
-const LARGEST_MEBIBYTES = 500;
+const MAX_MEBIBYTES = 500;
 
 /** A Markdown code fence, with which none of our input formats begins. */
 const FENCE = /^\s*```/;
 
-interface Reading {
+interface ReadOptions {
   /** The file's name in messages. By default, its path. */
   readonly name?: string;
-  readonly mostMebibytes?: number;
+  readonly maxMebibytes?: number;
   /** If true, bytes that are not UTF-8 become U+FFFD instead of an error. */
   readonly isLenient?: boolean;
 }
@@ -21,9 +21,9 @@ interface Reading {
  * Reads the text of a file, a pipe or standard input (`-`), without its byte-order mark. Throws
  * UsageError, with the position of the first byte that is not UTF-8.
  */
-export function readText(file: string, reading: Reading = {}): string {
-  const { name = file, mostMebibytes = LARGEST_MEBIBYTES, isLenient = false } = reading;
-  const bytes = readInput(file, mostMebibytes, name);
+export function readText(file: string, options: ReadOptions = {}): string {
+  const { name = file, maxMebibytes = MAX_MEBIBYTES, isLenient = false } = options;
+  const bytes = readInput(file, maxMebibytes, name);
   const encoding = markedEncoding(bytes);
   if (encoding === 'utf-8' && !isLenient) refuseOtherBytes(name, bytes);
 
@@ -52,7 +52,7 @@ function refuseOtherBytes(name: string, bytes: Buffer): void {
   if (bytes.includes(0)) throw new UsageError(`${name} is not a text file.`);
 
   const asUtf8 = Buffer.from(bytes.toString('utf8'));
-  const at = bytes.findIndex((byte, place) => byte !== asUtf8[place]);
+  const at = bytes.findIndex((byte, index) => byte !== asUtf8[index]);
   const lines = bytes.toString('utf8', 0, at).split(/\r\n|\r|\n/);
   const byte = bytes.subarray(at, at + 1);
   throw new UsageError(

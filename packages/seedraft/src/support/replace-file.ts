@@ -1,5 +1,5 @@
 import { renameSync, statSync, writeFileSync } from 'node:fs';
-import { removeRest } from './write-problem.ts';
+import { removePartialFile } from './write-problem.ts';
 
 /** Replaces a file atomically: readers see the old or the new text, even after a kill. */
 export function replaceFile(file: string, text: string): void {
@@ -8,7 +8,7 @@ export function replaceFile(file: string, text: string): void {
     writeFileSync(draft, text, { mode: statSync(file, { throwIfNoEntry: false })?.mode });
     renameSync(draft, file);
   } catch (error) {
-    removeRest(draft);
+    removePartialFile(draft);
     throw error;
   }
 }

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { harmlessLine } from './escape.ts';
+import { sanitizeLine } from './escape.ts';
 import { TOP } from './installation.ts';
 import { foldersUp, packageManager } from './package-manager.ts';
 
@@ -18,13 +18,13 @@ const PLAIN = /^[\w@%+=:,./-]+$/;
 export function shellWord(text: string): string {
   if (PLAIN.test(text)) return text;
   const [, body = '', breaks = ''] = /^(.*?)(\n*)$/su.exec(text) ?? [];
-  return isHarmless(body)
+  return isPrintable(body)
     ? quoted(text)
     : `"$(printf '${printed(body)}')"${breaks && quoted(breaks)}`;
 }
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
-const isHarmless = (text: string): boolean => harmlessLine(text) === text;
+const isPrintable = (text: string): boolean => sanitizeLine(text) === text;
 
 /** For printf, in single quotes: escapes all but plain characters. */
 function printed(text: string): string {

@@ -26,7 +26,7 @@ export function reasonOf(error: unknown): string {
 }
 
 /** Deletes a partly written file. Leaves devices, pipes and links alone, and never throws. */
-export function removeRest(file: string): void {
+export function removePartialFile(file: string): void {
   try {
     if (lstatSync(file).isFile()) rmSync(file);
   } catch {

@@ -102,7 +102,7 @@ export function findScenarios(
 
 const sourceAt = (file: string): ScenarioSource => ({
   file: nameOf(file),
-  text: readText(file, { mostMebibytes: LARGEST_MEBIBYTES }),
+  text: readText(file, { maxMebibytes: LARGEST_MEBIBYTES }),
 });
 
 /** Scenarios written in the config itself, by name. */

@@ -9,29 +9,29 @@ const RECENT_MS = 10_000;
 
 export class ClusterClock {
   readonly #gateway: Gateway;
-  #ahead = 0;
+  #offset = 0;
   #term = 0;
-  #learnedAt = -Infinity;
+  #updatedAt = -Infinity;
 
   constructor(gateway: Gateway) {
     this.#gateway = gateway;
   }
 
   /** Updates the estimate. Call it after the reply to a write. */
-  learn(): void {
+  update(): void {
     const { clusterTime, term } = this.#gateway.status();
     const now = performance.now();
-    const ahead = clusterTime - now;
+    const offset = clusterTime - now;
     // The reply with the shortest delay is the most exact. A new leader has a different clock.
-    const isComparable = term === this.#term && now - this.#learnedAt < RECENT_MS;
-    this.#ahead = isComparable ? Math.max(this.#ahead, ahead) : ahead;
+    const isComparable = term === this.#term && now - this.#updatedAt < RECENT_MS;
+    this.#offset = isComparable ? Math.max(this.#offset, offset) : offset;
     this.#term = term;
-    this.#learnedAt = now;
+    this.#updatedAt = now;
   }
 
   /** The estimated cluster time, or null if there was no recent write. */
   get now(): number | null {
     const now = performance.now();
-    return now - this.#learnedAt < RECENT_MS ? Math.round(now + this.#ahead) : null;
+    return now - this.#updatedAt < RECENT_MS ? Math.round(now + this.#offset) : null;
   }
 }

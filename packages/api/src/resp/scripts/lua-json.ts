@@ -5,8 +5,8 @@
 import { JSON_NULL, type LuaValue } from './lua-values.ts';
 
 /** An array longer than ten may be at most this many times as long as it has elements. */
-const MAX_HOLES = 2;
-const MAX_NESTED = 1000;
+const MAX_SPARSE_RATIO = 2;
+const MAX_DEPTH = 1000;
 
 export class JsonError extends Error {}
 
@@ -15,8 +15,8 @@ export function jsonOf(value: LuaValue, depth = 0): string {
   if (typeof value === 'string') return quoted(value);
   if (typeof value === 'number') return numberOf(value);
   if (typeof value === 'boolean') return String(value);
-  if (depth === MAX_NESTED) {
-    throw new JsonError(`Cannot serialise, excessive depth (${MAX_NESTED + 1})`);
+  if (depth === MAX_DEPTH) {
+    throw new JsonError(`Cannot serialise, excessive depth (${MAX_DEPTH + 1})`);
   }
 
   const table = value as ReadonlyMap<number | string, LuaValue>;
@@ -40,7 +40,7 @@ function lengthOf(table: ReadonlyMap<number | string, LuaValue>): number {
     if (typeof name !== 'number' || !Number.isSafeInteger(name) || name < 1) return 0;
     length = Math.max(length, name);
   }
-  if (length > 10 && length > MAX_HOLES * table.size) {
+  if (length > 10 && length > MAX_SPARSE_RATIO * table.size) {
     throw new JsonError('Cannot serialise table: excessively sparse array');
   }
   return length;
@@ -64,7 +64,7 @@ function quoted(text: string): string {
 
 export function valueOfJson(text: string): LuaValue {
   try {
-    return luaOf(JSON.parse(text.replace(ESCAPED, inUtf8)));
+    return luaOf(JSON.parse(text.replace(ESCAPED, escapeToUtf8)));
   } catch (thrown) {
     if (thrown instanceof SyntaxError) throw new JsonError(`Cannot parse JSON: ${thrown.message}`);
     throw thrown;
@@ -77,7 +77,7 @@ export function valueOfJson(text: string): LuaValue {
  */
 const ESCAPED = /\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}|\\u[0-9a-fA-F]{4}|\\./g;
 
-function inUtf8(sequence: string): string {
+function escapeToUtf8(sequence: string): string {
   if (sequence[1] !== 'u') return sequence;
   const units = sequence
     .split('\\u')

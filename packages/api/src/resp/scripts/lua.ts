@@ -11,11 +11,11 @@ import { PRELUDE } from './prelude.ts';
 /** This many steps block the member for some tenths of a second. */
 export const MAX_STEPS = 5_000_000;
 export const MAX_MEMORY = 16 * 1024 * 1024;
-const STEPS_BETWEEN_LOOKS = 10_000;
+const STEPS_PER_HOOK = 10_000;
 /** Approximate limit for values that a script returns or encodes. */
-const MAX_SHOWN_BYTES = 8 * 1024 * 1024;
+const MAX_RESULT_BYTES = 8 * 1024 * 1024;
 const BYTES_OF_VALUE = 64;
-const MAX_NESTED = 100;
+const MAX_DEPTH = 100;
 
 type Pointer = number;
 /** The part of Lua's C interface that is used here. */
@@ -77,18 +77,18 @@ export interface LuaJob {
   command(words: readonly string[]): LuaValue | undefined;
 }
 
-export type LuaEnd =
-  | { readonly how: 'returned'; readonly value: LuaValue }
+export type LuaResult =
+  | { readonly kind: 'returned'; readonly value: LuaValue }
   /** `line` is the line in the script, or 0 if there is none. */
   | {
-      readonly how: 'failed';
+      readonly kind: 'failed';
       readonly text: string;
       readonly line: number;
       readonly isCompileError: boolean;
     }
   /** The script used too many steps or bytes. */
-  | { readonly how: 'exceeded'; readonly text: string }
-  | { readonly how: 'abandoned' };
+  | { readonly kind: 'exceeded'; readonly text: string }
+  | { readonly kind: 'abandoned' };
 
 export class Lua {
   readonly #module: LuaModule;
@@ -100,11 +100,11 @@ export class Lua {
   #run = 0;
   #used = 0;
   #job: LuaJob | null = null;
-  #isMeant = false;
-  #end: LuaEnd | null = null;
-  #looks = 0;
-  #isFull = false;
-  #shown = 0;
+  #shouldRun = false;
+  #result: LuaResult | null = null;
+  #hookCalls = 0;
+  #isOutOfMemory = false;
+  #resultBytes = 0;
 
   static async load(): Promise<Lua> {
     const { LuaApi } = await import('wasmoon-lua5.1');
@@ -119,7 +119,7 @@ export class Lua {
       (_, from, before, after) => this.#allocate(from!, before!, after!),
       'iiiii',
     );
-    this.#hook = module.addFunction((state) => this.#look(state!), 'vii');
+    this.#hook = module.addFunction((state) => this.#onHook(state!), 'vii');
     this.#enter = module.addFunction((state) => this.#begin(state!), 'ii');
 
     this.#state = module._lua_newstate(allocate, 0);
@@ -133,37 +133,37 @@ export class Lua {
   /** Compiles a script without running it. Returns the error message, or null if it is valid. */
   compile(sha: string, source: string): string | null {
     const job = { sha, source, keys: [], args: [], random: () => 0, command: () => null };
-    const end = this.#carryOut(job, false);
-    return end.how === 'failed' ? end.text : null;
+    const result = this.#execute(job, false);
+    return result.kind === 'failed' ? result.text : null;
   }
 
   /** Runs a script. Throws if the Lua state is broken, and the instance must then be discarded. */
-  run(job: LuaJob): LuaEnd {
-    return this.#carryOut(job, true);
+  run(job: LuaJob): LuaResult {
+    return this.#execute(job, true);
   }
 
-  #carryOut(job: LuaJob, isMeant: boolean): LuaEnd {
+  #execute(job: LuaJob, shouldRun: boolean): LuaResult {
     const module = this.#module;
     this.#job = job;
-    this.#isMeant = isMeant;
-    this.#end = null;
-    this.#looks = 0;
-    this.#isFull = false;
+    this.#shouldRun = shouldRun;
+    this.#result = null;
+    this.#hookCalls = 0;
+    this.#isOutOfMemory = false;
 
-    module._lua_sethook(this.#state, this.#hook, ON_COUNTS, STEPS_BETWEEN_LOOKS);
+    module._lua_sethook(this.#state, this.#hook, ON_COUNTS, STEPS_PER_HOOK);
     const status = module._lua_cpcall(this.#state, this.#enter, 0);
-    const flaw = status === 0 ? '' : this.#textAt(this.#state, -1);
+    const error = status === 0 ? '' : this.#textAt(this.#state, -1);
     module._lua_settop(this.#state, 0);
     // Frees memory of earlier scripts, so that it does not count for the next one.
     if (this.#used > MAX_MEMORY / 4) module._lua_gc(this.#state, COLLECT, 0);
 
-    const isOver = this.#looks > MAX_STEPS / STEPS_BETWEEN_LOOKS;
-    const end = this.#end as LuaEnd | null;
-    if (end?.how === 'abandoned') return end;
-    if (isOver) return { how: 'exceeded', text: TOO_LONG };
-    if (status !== 0 || this.#isFull)
-      return { how: 'exceeded', text: flaw === '' ? TOO_LARGE : flaw };
-    return end ?? { how: 'returned', value: null };
+    const isOverLimit = this.#hookCalls > MAX_STEPS / STEPS_PER_HOOK;
+    const result = this.#result as LuaResult | null;
+    if (result?.kind === 'abandoned') return result;
+    if (isOverLimit) return { kind: 'exceeded', text: TOO_LONG };
+    if (status !== 0 || this.#isOutOfMemory)
+      return { kind: 'exceeded', text: error === '' ? TOO_LARGE : error };
+    return result ?? { kind: 'returned', value: null };
   }
 
   // --- called by Lua
@@ -178,22 +178,22 @@ export class Lua {
       return 0;
     }
     if (after > had && this.#used + after - had > MAX_MEMORY) {
-      this.#isFull = true;
+      this.#isOutOfMemory = true;
       return 0;
     }
-    const place = module._realloc(from, after);
-    if (place !== 0) this.#used += after - had;
-    return place;
+    const pointer = module._realloc(from, after);
+    if (pointer !== 0) this.#used += after - had;
+    return pointer;
   }
 
   /**
    * Called at intervals to check the limits. Beyond a limit it is called for every line, since a
    * script that catches errors in a loop would otherwise continue.
    */
-  #look(state: Pointer): undefined {
-    this.#looks += 1;
-    const isOver = this.#isFull || this.#looks > MAX_STEPS / STEPS_BETWEEN_LOOKS;
-    if (isOver || this.#end?.how === 'abandoned') this.#stop(state);
+  #onHook(state: Pointer): undefined {
+    this.#hookCalls += 1;
+    const isOverLimit = this.#isOutOfMemory || this.#hookCalls > MAX_STEPS / STEPS_PER_HOOK;
+    if (isOverLimit || this.#result?.kind === 'abandoned') this.#stop(state);
   }
 
   #stop(state: Pointer): number {
@@ -204,15 +204,15 @@ export class Lua {
 
   #prepare(state: Pointer): number {
     const module = this.#module;
-    const source = this.#held(PRELUDE);
-    const name = this.#held('=prelude\0');
+    const source = this.#copyToHeap(PRELUDE);
+    const name = this.#copyToHeap('=prelude\0');
     const status = module._luaL_loadbuffer(state, source, PRELUDE.length, name);
     module._free(source);
     module._free(name);
     if (status !== 0) return module._lua_error(state);
 
     const callFirst = module.addFunction((caller) => this.#callFirst(caller!), 'ii');
-    const given: readonly ((state: Pointer) => number)[] = [
+    const callbacks: readonly ((state: Pointer) => number)[] = [
       (caller) => this.#command(caller),
       (caller) => this.#arguments(caller),
       (caller) => this.#answer(caller),
@@ -225,11 +225,11 @@ export class Lua {
       (caller) => this.#random(caller),
     ];
 
-    for (const work of given) {
-      const place = module.addFunction((caller) => work(caller!), 'ii');
-      module._lua_pushcclosure(state, place, 0);
+    for (const work of callbacks) {
+      const pointer = module.addFunction((caller) => work(caller!), 'ii');
+      module._lua_pushcclosure(state, pointer, 0);
     }
-    module._lua_call(state, given.length, 1);
+    module._lua_call(state, callbacks.length, 1);
     this.#run = module._luaL_ref(state, REGISTRY);
     return 0;
   }
@@ -239,7 +239,7 @@ export class Lua {
     this.#module._lua_rawgeti(state, REGISTRY, this.#run);
     this.#push(state, sha);
     this.#push(state, source);
-    this.#push(state, this.#isMeant);
+    this.#push(state, this.#shouldRun);
     this.#module._lua_call(state, 3, 0);
     return 0;
   }
@@ -250,7 +250,7 @@ export class Lua {
     );
     const reply = this.#job!.command(words);
     if (reply === undefined) {
-      this.#end = { how: 'abandoned' };
+      this.#result = { kind: 'abandoned' };
       return this.#stop(state);
     }
     this.#push(state, reply);
@@ -267,9 +267,9 @@ export class Lua {
   #answer(state: Pointer): number {
     const value = this.#read(state, 1);
     if (typeof value === 'string' || !(value instanceof Error)) {
-      this.#end ??= { how: 'returned', value: value as LuaValue };
+      this.#result ??= { kind: 'returned', value: value as LuaValue };
     } else
-      this.#end ??= { how: 'failed', text: `ERR ${value.message}`, line: 0, isCompileError: false };
+      this.#result ??= { kind: 'failed', text: `ERR ${value.message}`, line: 0, isCompileError: false };
     return 0;
   }
 
@@ -277,7 +277,7 @@ export class Lua {
   #failed(state: Pointer): number {
     const line = this.#module._lua_tonumber(state, 2);
     const isCompileError = this.#module._lua_toboolean(state, 3) === 1;
-    this.#end ??= { how: 'failed', text: this.#textAt(state, 1), line, isCompileError };
+    this.#result ??= { kind: 'failed', text: this.#textAt(state, 1), line, isCompileError };
     return 0;
   }
 
@@ -294,16 +294,16 @@ export class Lua {
   /** Called with (null, value); returns (result), or (nil, error). */
   #json(state: Pointer, work: (value: LuaValue) => LuaValue): number {
     const value = this.#read(state, 2);
-    let flaw = value instanceof Error ? value : null;
+    let error = value instanceof Error ? value : null;
     try {
-      if (flaw === null) this.#push(state, work(value as LuaValue), 1);
+      if (error === null) this.#push(state, work(value as LuaValue), 1);
     } catch (thrown) {
       if (!(thrown instanceof JsonError)) throw thrown;
-      flaw = thrown;
+      error = thrown;
     }
-    if (flaw === null) return 1;
+    if (error === null) return 1;
     this.#push(state, null);
-    this.#push(state, flaw.message);
+    this.#push(state, error.message);
     return 2;
   }
 
@@ -332,18 +332,18 @@ export class Lua {
 
   /** Reads a value from the stack. Returns an Error if it is too large or too deep for a reply. */
   #read(state: Pointer, index: number): LuaValue | Error {
-    this.#shown = 0;
+    this.#resultBytes = 0;
     try {
       return this.#valueAt(state, index, 0);
     } catch (thrown) {
-      if (thrown instanceof TooMuch) return thrown;
+      if (thrown instanceof ResultTooLarge) return thrown;
       throw thrown;
     }
   }
 
   #valueAt(state: Pointer, index: number, depth: number): LuaValue {
     const module = this.#module;
-    this.#shown += BYTES_OF_VALUE;
+    this.#resultBytes += BYTES_OF_VALUE;
     switch (module._lua_type(state, index)) {
       case TYPE.boolean:
         return module._lua_toboolean(state, index) === 1;
@@ -351,7 +351,7 @@ export class Lua {
         return module._lua_tonumber(state, index);
       case TYPE.string: {
         const text = this.#textAt(state, index);
-        this.#shown += text.length;
+        this.#resultBytes += text.length;
         return text;
       }
       case TYPE.userdata:
@@ -365,17 +365,17 @@ export class Lua {
 
   #tableAt(state: Pointer, index: number, depth: number): LuaValue {
     const module = this.#module;
-    if (depth === MAX_NESTED || module._lua_checkstack(state, 4) === 0) {
-      throw new TooMuch('reached lua stack limit');
+    if (depth === MAX_DEPTH || module._lua_checkstack(state, 4) === 0) {
+      throw new ResultTooLarge('reached lua stack limit');
     }
     const table = new Map<number | string, LuaValue>();
     const top = module._lua_gettop(state);
     module._lua_pushnil(state);
     while (module._lua_next(state, index) !== 0) {
-      if (this.#shown > MAX_SHOWN_BYTES) {
-        throw new TooMuch(`what a script returns has at most ${MAX_SHOWN_BYTES} bytes`);
+      if (this.#resultBytes > MAX_RESULT_BYTES) {
+        throw new ResultTooLarge(`what a script returns has at most ${MAX_RESULT_BYTES} bytes`);
       }
-      const name = this.#valueAt(state, top + 1, MAX_NESTED);
+      const name = this.#valueAt(state, top + 1, MAX_DEPTH);
       const isName = typeof name === 'number' || typeof name === 'string';
       if (isName) table.set(name, this.#valueAt(state, top + 2, depth + 1));
       module._lua_settop(state, top + 1);
@@ -395,7 +395,7 @@ export class Lua {
   #push(state: Pointer, value: LuaValue, nullAt = 0): void {
     const module = this.#module;
     if (typeof value === 'string') {
-      const from = this.#held(value);
+      const from = this.#copyToHeap(value);
       try {
         module._lua_pushlstring(state, from, value.length);
       } finally {
@@ -416,14 +416,14 @@ export class Lua {
     }
   }
 
-  #held(text: string): Pointer {
-    const place = this.#module._malloc(text.length + 1);
-    this.#module.HEAPU8.set(Buffer.from(text, 'latin1'), place);
-    return place;
+  #copyToHeap(text: string): Pointer {
+    const pointer = this.#module._malloc(text.length + 1);
+    this.#module.HEAPU8.set(Buffer.from(text, 'latin1'), pointer);
+    return pointer;
   }
 }
 
-class TooMuch extends Error {}
+class ResultTooLarge extends Error {}
 
 export function sha1Of(bytes: string): string {
   return createHash('sha1').update(bytes, 'latin1').digest('hex');

@@ -11,13 +11,13 @@ import {
 import type { Gateway } from '../../gateway.ts';
 import { ask } from '../ask.ts';
 import { expectResult } from '../plan.ts';
-import { type Found, idOf, type Place, type ReadData } from './script-state.ts';
+import { type ReadKey, keyId, type KeyRef, type ReadData } from './script-state.ts';
 import type { TimeLimit } from './time-limit.ts';
 
 const MAX_KEYS_PER_QUERY = 1000;
 
 export class MemberReads implements ReadData {
-  readonly found = new Map<string, Found>();
+  readonly found = new Map<string, ReadKey>();
   readonly answers = new Map<string, KvResult>();
   readonly #gateway: Gateway;
   readonly #limit: TimeLimit | undefined;
@@ -32,9 +32,9 @@ export class MemberReads implements ReadData {
     await ask(this.#gateway, { type: 'Query', mode: 'linearizable', query: count('') });
   }
 
-  async readKeys(places: readonly Place[]): Promise<void> {
-    for (const namespace of new Set(places.map((place) => place.namespace))) {
-      const keys = places.filter((place) => place.namespace === namespace).map(({ key }) => key);
+  async readKeys(refs: readonly KeyRef[]): Promise<void> {
+    for (const namespace of new Set(refs.map((ref) => ref.namespace))) {
+      const keys = refs.filter((ref) => ref.namespace === namespace).map(({ key }) => key);
       for (let at = 0; at < keys.length; at += MAX_KEYS_PER_QUERY) {
         if (at > 0) this.#limit?.check();
         await this.#readBatch(namespace, keys.slice(at, at + MAX_KEYS_PER_QUERY));
@@ -65,15 +65,15 @@ export class MemberReads implements ReadData {
 
     for (const [at, key] of keys.entries()) {
       const item = items[at]!;
-      let known: Found['known'] = null;
+      let known: ReadKey['known'] = null;
       if (item !== null) known = { type: 'value', revision: item.revision, expires: item.expires };
       else if (!areAbsent) known = await this.#describe(namespace, key);
-      this.found.set(idOf({ namespace, key }), { namespace, key, known, item });
+      this.found.set(keyId({ namespace, key }), { namespace, key, known, item });
     }
   }
 
   /** Describes a key that held no plain value when the values were read. */
-  async #describe(namespace: string, key: string): Promise<Found['known']> {
+  async #describe(namespace: string, key: string): Promise<ReadKey['known']> {
     const result = await this.#ask(describe(namespace, key));
     return result.status !== 'described' || result.type === 'value' ? null : result;
   }

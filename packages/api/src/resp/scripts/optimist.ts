@@ -9,17 +9,17 @@ import type { ReadMode } from 'seedraft/replica';
 import type { Gateway } from '../../gateway.ts';
 import { ask } from '../ask.ts';
 import { expectResult, type Step } from '../plan.ts';
-import { Failure, NO_LIST, type Reply } from '../reply.ts';
+import { Failure, NULL_ARRAY, type Reply } from '../reply.ts';
 import { ClusterClock } from './cluster-clock.ts';
 import { MemberReads } from './member-reads.ts';
-import { idOf, type Place, ScriptState } from './script-state.ts';
-import { SharedTurns } from './shared-turns.ts';
+import { keyId, type KeyRef, TransactionState } from './script-state.ts';
+import { ClusterLocks } from './shared-turns.ts';
 import { TimeLimit } from './time-limit.ts';
-import { Turns } from './turns.ts';
+import { LocalLocks } from './turns.ts';
 
 export interface Work {
   /** Keys that the work probably reads. Work on the same keys runs one after another. */
-  readonly places: readonly Place[];
+  readonly keys: readonly KeyRef[];
   /**
    * Additional guards, besides the keys that are read. If one fails, nothing is done, and the reply
    * is a null list.
@@ -31,7 +31,7 @@ export interface Work {
    * Does the work, and may be called repeatedly. Returns undefined if data must be read first. If it
    * throws a Failure, nothing is changed.
    */
-  run(state: ScriptState): Reply | undefined;
+  run(state: TransactionState): Reply | undefined;
 }
 
 /** The result of one attempt: the reply, or the keys of a conflict. */
@@ -46,34 +46,34 @@ const TOO_MANY_KEYS = `ERR a script uses at most ${MAX_LIST_LENGTH} keys: nothin
 export class OptimisticTransaction {
   readonly #gateway: Gateway;
   readonly #clock: ClusterClock;
-  readonly #turns = new Turns();
-  readonly #shared: SharedTurns;
+  readonly #localLocks = new LocalLocks();
+  readonly #clusterLocks: ClusterLocks;
   readonly #busy = new Set<TimeLimit>();
 
   constructor(gateway: Gateway) {
     this.#gateway = gateway;
     this.#clock = new ClusterClock(gateway);
-    this.#shared = new SharedTurns(gateway);
+    this.#clusterLocks = new ClusterLocks(gateway);
   }
 
   /** Runs the work until it commits. Throws a Failure if it must be given up. */
-  async carryOut(work: Work, client: { readonly hasLeft: boolean }): Promise<Reply> {
+  async execute(work: Work, client: { readonly hasDisconnected: boolean }): Promise<Reply> {
     const limit = new TimeLimit(client);
     const { until } = limit;
-    const end = await this.#turns.take(work.places.map(idOf));
-    let turn: Step | null = null;
+    const end = await this.#localLocks.acquire(work.keys.map(keyId));
+    let unlock: Step | null = null;
     try {
       for (let conflicts = 0; performance.now() < until; conflicts += 1) {
         // The local state is nearly always current. If not, the next attempt reads through the leader.
-        const attempt = await this.#try(work, conflicts === 0 ? 'stale' : 'linearizable', limit);
+        const attempt = await this.#attempt(work, conflicts === 0 ? 'stale' : 'linearizable', limit);
         if ('reply' in attempt) return attempt.reply;
-        if (conflicts >= MAX_CONFLICTS) turn ??= await this.#shared.take(attempt.changed, until);
+        if (conflicts >= MAX_CONFLICTS) unlock ??= await this.#clusterLocks.acquire(attempt.changed, until);
       }
       return new Failure(
         'TRYAGAIN other clients kept changing the same keys: nothing was changed. Try again.',
       );
     } finally {
-      if (turn !== null) await this.#gateway.ask({ type: 'Command', command: turn });
+      if (unlock !== null) await this.#gateway.ask({ type: 'Command', command: unlock });
       end();
     }
   }
@@ -88,18 +88,18 @@ export class OptimisticTransaction {
     for (const limit of this.#busy) limit.kill();
   }
 
-  async #try(work: Work, mode: ReadMode, limit: TimeLimit): Promise<Attempt> {
+  async #attempt(work: Work, mode: ReadMode, limit: TimeLimit): Promise<Attempt> {
     const reads = new MemberReads(this.#gateway, limit);
     if (mode === 'linearizable') await reads.refresh();
-    await reads.readKeys(work.places);
+    await reads.readKeys(work.keys);
     const { state, reply } = await this.#run(work, reads, limit).finally(() =>
       this.#busy.delete(limit),
     );
 
-    const keys = state.guards.map(([namespace, key]) => idOf({ namespace, key }));
+    const keys = state.guards.map(([namespace, key]) => keyId({ namespace, key }));
     if (keys.length > MAX_LIST_LENGTH) throw new Failure(TOO_MANY_KEYS);
-    const hasWaited = await this.#shared.waited(keys, limit.until);
-    const end = hasWaited ? undefined : await this.#conclude(work, state, reply);
+    const hasWaited = await this.#clusterLocks.waitUntilFree(keys, limit.until);
+    const end = hasWaited ? undefined : await this.#commit(work, state, reply);
     return end === undefined ? { changed: keys } : { reply: end };
   }
 
@@ -108,14 +108,14 @@ export class OptimisticTransaction {
     work: Work,
     reads: MemberReads,
     limit: TimeLimit,
-  ): Promise<{ state: ScriptState; reply: Reply }> {
+  ): Promise<{ state: TransactionState; reply: Reply }> {
     const isLate = (): boolean => performance.now() >= limit.until;
     // Not kept after a conflict: the script would see a time before that of the write that won.
     const timeReplies: Reply[] = [];
     let mayGuess = true;
 
     for (let runs = 1; ; runs += 1) {
-      const state = new ScriptState(reads, work.places, {
+      const state = new TransactionState(reads, work.keys, {
         time: this.#clock.now,
         timeReplies,
         mayGuess,
@@ -125,56 +125,56 @@ export class OptimisticTransaction {
       try {
         reply = work.run(state);
       } catch (thrown) {
-        if (state.wanted === null || !(thrown instanceof Failure)) throw thrown;
+        if (state.missing === null || !(thrown instanceof Failure)) throw thrown;
         // A guessed value may have caused an endless loop, which is too slow to risk again.
         mayGuess = false;
       }
-      const { wanted } = state;
-      if (wanted === null && reply !== undefined) return { state, reply };
+      const { missing } = state;
+      if (missing === null && reply !== undefined) return { state, reply };
 
       limit.check();
       if (runs === BUSY_RUNS) this.#busy.add(limit);
-      if (wanted === null) continue;
-      if (state.guards.length - wanted.places.length > MAX_LIST_LENGTH) {
+      if (missing === null) continue;
+      if (state.guards.length - missing.keys.length > MAX_LIST_LENGTH) {
         throw new Failure(TOO_MANY_KEYS);
       }
-      if (wanted.time) {
+      if (missing.time) {
         await ask(this.#gateway, { type: 'Command', command: count('') });
-        this.#clock.learn();
+        this.#clock.update();
       }
-      await reads.readKeys(wanted.places);
-      for (const query of wanted.queries) await reads.readQuery(query);
+      await reads.readKeys(missing.keys);
+      for (const query of missing.queries) await reads.readQuery(query);
       if (runs > 1) limit.check();
     }
   }
 
   /** Commits the changes and returns the reply. Returns undefined if a key has changed. */
-  async #conclude(work: Work, state: ScriptState, reply: Reply): Promise<Reply | undefined> {
+  async #commit(work: Work, state: TransactionState, reply: Reply): Promise<Reply | undefined> {
     const steps = state.steps();
     if (steps.length === 0 && work.guards.length === 0) {
-      return work.isStale || (await this.#stillHold(state.guards)) ? reply : undefined;
+      return work.isStale || (await this.#areStillCurrent(state.guards)) ? reply : undefined;
     }
 
     const guards = [...work.guards, ...state.guards];
     const command = transact(guards, steps);
     const result = await ask(this.#gateway, { type: 'Command', command });
-    this.#clock.learn();
+    this.#clock.update();
     if (result.status === 'unmet') {
-      return result.guard < work.guards.length ? NO_LIST : undefined;
+      return result.guard < work.guards.length ? NULL_ARRAY : undefined;
     }
     expectResult(result, 'done');
     return reply;
   }
 
   /** Whether the values that were read are still current. */
-  async #stillHold(guards: readonly KvGuard[]): Promise<boolean> {
+  async #areStillCurrent(guards: readonly KvGuard[]): Promise<boolean> {
     if (guards.length === 0) return true;
     const reads = new MemberReads(this.#gateway);
     await reads.refresh();
-    const places = guards.map(([namespace, key]) => ({ namespace, key }));
-    await reads.readKeys(places);
+    const refs = guards.map(([namespace, key]) => ({ namespace, key }));
+    await reads.readKeys(refs);
     return guards.every(([namespace, key, expected]) => {
-      const revision = reads.found.get(idOf({ namespace, key }))!.known?.revision;
+      const revision = reads.found.get(keyId({ namespace, key }))!.known?.revision;
       return revision === (expected[0] === 'revision' ? expected[1] : undefined);
     });
   }

@@ -1,9 +1,9 @@
 /** The commands for scripts, such as EVAL, which clients for locks and rate limiters use. */
 import { randomUUID } from 'node:crypto';
 import { mayDo } from '../../protocol.ts';
-import { arityFailure, failure, integerOf, shown, wordOf } from '../arguments.ts';
-import { type CommandTable, commandsOf, type RedisCommand } from '../command.ts';
-import { answer, later, type Plan } from '../plan.ts';
+import { arityFailure, failure, integerOf, excerpt, upperCase } from '../arguments.ts';
+import { type CommandTable, commandFactory, type RedisCommand } from '../command.ts';
+import { answer, deferred, type Plan } from '../plan.ts';
 import { keyOf } from '../redis-key.ts';
 import { OK } from '../reply.ts';
 import type { Arguments } from '../request-parser.ts';
@@ -11,13 +11,13 @@ import type { RedisSession } from '../session.ts';
 import type { Work } from './optimist.ts';
 import type { Script } from './scripts.ts';
 
-const command = commandsOf({ group: 'scripting', isForConnections: true });
+const command = commandFactory({ group: 'scripting', isNoScript: true });
 
 export const SCRIPTING: CommandTable = {
-  eval: evaluating('Runs a Lua script on the given keys, as one transaction.', false, false),
-  evalsha: evaluating('Runs a script that was sent before, by its SHA1; see EVAL.', true, false),
-  eval_ro: evaluating('Runs a script that may only read; see EVAL.', false, true),
-  evalsha_ro: evaluating(
+  eval: evalCommand('Runs a Lua script on the given keys, as one transaction.', false, false),
+  evalsha: evalCommand('Runs a script that was sent before, by its SHA1; see EVAL.', true, false),
+  eval_ro: evalCommand('Runs a script that may only read; see EVAL.', false, true),
+  evalsha_ro: evalCommand(
     'Runs a script that was sent before and may only read; see EVALSHA.',
     true,
     true,
@@ -30,7 +30,7 @@ export const SCRIPTING: CommandTable = {
   ),
 };
 
-function evaluating(summary: string, isBySha: boolean, isReadOnly: boolean): RedisCommand {
+function evalCommand(summary: string, isBySha: boolean, isReadOnly: boolean): RedisCommand {
   return command('read', -3, summary, (args, session) =>
     planEval(args, session, isBySha, isReadOnly),
   );
@@ -42,39 +42,39 @@ function planEval(
   isBySha: boolean,
   isReadOnly: boolean,
 ): Plan {
-  const given = integerOf(count);
-  if (given > rest.length) {
+  const keyCount = integerOf(count);
+  if (keyCount > rest.length) {
     throw failure("ERR Number of keys can't be greater than number of args");
   }
-  if (given < 0n) throw failure("ERR Number of keys can't be negative");
+  if (keyCount < 0n) throw failure("ERR Number of keys can't be negative");
 
   const { scripts } = session.server;
-  const named = text!.toString('latin1');
-  const sha = isBySha ? named.toLowerCase() : scripts.remember(named);
+  const sourceOrSha = text!.toString('latin1');
+  const sha = isBySha ? sourceOrSha.toLowerCase() : scripts.add(sourceOrSha);
   const source = scripts.sourceOf(sha);
   if (source === undefined) throw failure('NOSCRIPT No matching script. Please use EVAL.');
 
-  const [keys, args] = [rest.slice(0, Number(given)), rest.slice(Number(given))];
+  const [keys, args] = [rest.slice(0, Number(keyCount)), rest.slice(Number(keyCount))];
   const script: Script = { sha, source, keys, args, isReadOnly, seed: randomUUID() };
   const { namespace, readsStale } = session;
-  const asked = session.forScript();
+  const scriptSession = session.forScript();
   const work: Work = {
-    places: keys.map((key) => ({ namespace, key: keyOf(key) })),
+    keys: keys.map((key) => ({ namespace, key: keyOf(key) })),
     guards: [],
     isStale: readsStale,
-    run: (state) => scripts.run(script, asked, state),
+    run: (state) => scripts.run(script, scriptSession, state),
   };
-  return later(() => scripts.carryOut(work, session), work);
+  return deferred(() => scripts.execute(work, session), work);
 }
 
 /** The arity of each subcommand, counting command and subcommand. Negative means "at least". */
 const SCRIPT_ARITY: Readonly<Record<string, number>> = { LOAD: 3, EXISTS: -3, FLUSH: -2, KILL: 2 };
 
 function planScript(args: Arguments, { server, access }: RedisSession): Plan {
-  const { scripts, optimist: transaction } = server;
-  const word = wordOf(args[1]);
+  const { scripts, optimistic: transaction } = server;
+  const word = upperCase(args[1]);
   if (!Object.hasOwn(SCRIPT_ARITY, word)) {
-    throw failure(`ERR unknown subcommand '${shown(args[1]!)}'. Try SCRIPT HELP.`);
+    throw failure(`ERR unknown subcommand '${excerpt(args[1]!)}'. Try SCRIPT HELP.`);
   }
   const arity = SCRIPT_ARITY[word]!;
   if (arity >= 0 ? args.length !== arity : args.length < -arity) {
@@ -83,7 +83,7 @@ function planScript(args: Arguments, { server, access }: RedisSession): Plan {
 
   switch (word) {
     case 'LOAD':
-      return later(() => scripts.load(args[2]!.toString('latin1')));
+      return deferred(() => scripts.load(args[2]!.toString('latin1')));
     case 'EXISTS':
       return answer(args.slice(2).map((sha) => Number(scripts.has(sha.toString().toLowerCase()))));
     case 'KILL':
@@ -94,7 +94,7 @@ function planScript(args: Arguments, { server, access }: RedisSession): Plan {
       transaction.kill();
       return answer(OK);
     default: {
-      const isKnown = args.length === 2 || ['ASYNC', 'SYNC'].includes(wordOf(args[2]));
+      const isKnown = args.length === 2 || ['ASYNC', 'SYNC'].includes(upperCase(args[2]));
       if (args.length > 3 || !isKnown) {
         throw failure('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
       }

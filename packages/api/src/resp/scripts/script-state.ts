@@ -30,13 +30,13 @@ import {
 import type { Step } from '../plan.ts';
 import type { Reply } from '../reply.ts';
 
-export interface Place {
+export interface KeyRef {
   readonly namespace: string;
   readonly key: string;
 }
 
 /** The value of a key when it was read. */
-export interface Found extends Place {
+export interface ReadKey extends KeyRef {
   /** The key's metadata, or null if it does not exist. */
   readonly known: Pick<KvDescribed, 'type' | 'revision' | 'expires'> | null;
   /** The item, if the key holds a plain value. */
@@ -44,8 +44,8 @@ export interface Found extends Place {
 }
 
 /** Data that a script needs and that must be read before it runs again. */
-export interface Wanted {
-  readonly places: readonly Place[];
+export interface MissingData {
+  readonly keys: readonly KeyRef[];
   readonly queries: readonly KvQuery[];
   /** True if the script needs cluster time, for the remaining time of a key. */
   readonly time: boolean;
@@ -54,7 +54,7 @@ export interface Wanted {
 /** What was read from the member. */
 export interface ReadData {
   /** Keys, indexed by `keyId`. */
-  readonly found: ReadonlyMap<string, Found>;
+  readonly found: ReadonlyMap<string, ReadKey>;
   /** Query results, indexed by the query as JSON. */
   readonly answers: ReadonlyMap<string, KvResult>;
 }
@@ -74,11 +74,11 @@ const MIN_GUESSES = 16;
 /** The revision that marks keys which the script wrote. No log entry has this index. */
 const WRITTEN = Number.MAX_SAFE_INTEGER;
 /** Marks keys whose expiry alone was changed, which is allowed even when the state is full. */
-const RETIMED = WRITTEN - 1;
+const EXPIRY_CHANGED = WRITTEN - 1;
 /** Queries over a whole namespace. */
-const OF_ALL: ReadonlySet<string> = new Set(['keys', 'count']);
-const OF_MANY: ReadonlySet<string> = new Set(['deleteMany', 'getMany', 'exists']);
-const OF_ONE: ReadonlySet<string> = new Set([
+const NAMESPACE_QUERIES: ReadonlySet<string> = new Set(['keys', 'count']);
+const MULTI_KEY_COMMANDS: ReadonlySet<string> = new Set(['deleteMany', 'getMany', 'exists']);
+const SINGLE_KEY_COMMANDS: ReadonlySet<string> = new Set([
   'put',
   'delete',
   'increment',
@@ -89,27 +89,27 @@ const OF_ONE: ReadonlySet<string> = new Set([
   'describe',
 ]);
 
-export class ScriptState {
+export class TransactionState {
   readonly #machine = new KvMachine();
   /** The keys that the script has declared or used. */
-  readonly #found = new Map<string, Found>();
+  readonly #found = new Map<string, ReadKey>();
   readonly #read: ReadData;
   readonly #options: RunOptions;
   /** Cluster time, ms. Remaining times do not depend on it, so 0 is used while it is unknown. */
   readonly #time: number;
-  readonly #wanted = { places: [] as Place[], queries: [] as KvQuery[], time: false };
+  readonly #missing = { keys: [] as KeyRef[], queries: [] as KvQuery[], time: false };
   /** Keys in a loop mostly have values of one form, so the last one that was read is the guess. */
-  #guess: Pick<Found, 'known' | 'item'> = { known: null, item: null };
+  #guess: Pick<ReadKey, 'known' | 'item'> = { known: null, item: null };
   #commands = 0;
   #timeCalls = 0;
   #maxCommands = Infinity;
 
   /** The `declared` keys have been read, and are guarded even if the script does not use them. */
-  constructor(read: ReadData, declared: readonly Place[], options: RunOptions) {
+  constructor(read: ReadData, declared: readonly KeyRef[], options: RunOptions) {
     this.#read = read;
     this.#options = options;
     this.#time = options.time ?? 0;
-    for (const place of declared) this.#use(place);
+    for (const ref of declared) this.#use(ref);
   }
 
   /** Returns the reply that this call of TIME had in earlier runs, since key names may depend on it. */
@@ -120,61 +120,61 @@ export class ScriptState {
   }
 
   /** The data that this run lacked. Unless it is null, the run's result must be discarded. */
-  get wanted(): Wanted | null {
-    const { places, queries, time } = this.#wanted;
-    return places.length > 0 || queries.length > 0 || time ? this.#wanted : null;
+  get missing(): MissingData | null {
+    const { keys, queries, time } = this.#missing;
+    return keys.length > 0 || queries.length > 0 || time ? this.#missing : null;
   }
 
   /**
    * Applies commands to the private state. Returns null if one is not supported here, and undefined
    * if the run must end because data is missing or time is up.
    */
-  carryOut(commands: readonly KvCommand[]): KvResult[] | null | undefined {
-    if (!commands.every(([name]) => OF_ALL.has(name) || OF_MANY.has(name) || OF_ONE.has(name))) {
+  execute(commands: readonly KvCommand[]): KvResult[] | null | undefined {
+    if (!commands.every(([name]) => NAMESPACE_QUERIES.has(name) || MULTI_KEY_COMMANDS.has(name) || SINGLE_KEY_COMMANDS.has(name))) {
       return null;
     }
 
     this.#commands += 1;
-    for (const place of commands.flatMap(placesOf)) this.#use(place);
+    for (const ref of commands.flatMap(keysOf)) this.#use(ref);
     const queries = commands.filter(
       (command): command is KvQuery =>
-        OF_ALL.has(command[0]) && !this.#read.answers.has(JSON.stringify(command)),
+        NAMESPACE_QUERIES.has(command[0]) && !this.#read.answers.has(JSON.stringify(command)),
     );
-    this.#wanted.queries.push(...queries);
+    this.#missing.queries.push(...queries);
     if (queries.length > 0 || this.#commands > this.#maxCommands || this.#options.isLate()) {
       return undefined;
     }
 
-    const results = commands.map((command) => this.#one(command));
+    const results = commands.map((command) => this.#applyOne(command));
     const isTimeAsked = results.some(
       (result, at) =>
         (result.status === 'described' && result.expires !== null) ||
         (commands[at]![0] === 'expire' && commands[at]!.length > 4),
     );
     if (!isTimeAsked || this.#options.time !== null) return results;
-    this.#wanted.time = true;
+    this.#missing.time = true;
     return undefined;
   }
 
   /** Brings the key into the machine, with a guessed value if it was not read. */
-  #use(place: Place): void {
-    const id = idOf(place);
+  #use(ref: KeyRef): void {
+    const id = keyId(ref);
     if (this.#found.has(id)) return;
     const found = this.#read.found.get(id);
     if (found === undefined) {
-      this.#wanted.places.push(place);
+      this.#missing.keys.push(ref);
       const limit = this.#options.mayGuess ? 2 * this.#commands + MIN_GUESSES : 0;
       this.#maxCommands = Math.min(this.#maxCommands, limit);
     } else if (found.known !== null) this.#guess = { known: found.known, item: found.item };
-    this.#restore(found ?? { ...place, ...this.#guess });
+    this.#restore(found ?? { ...ref, ...this.#guess });
   }
 
-  #one(command: KvCommand): KvResult {
-    if (OF_ALL.has(command[0])) {
+  #applyOne(command: KvCommand): KvResult {
+    if (NAMESPACE_QUERIES.has(command[0])) {
       const answer = this.#read.answers.get(JSON.stringify(command))!;
-      return this.#asChanged(command[1] as string, answer);
+      return this.#withOwnChanges(command[1] as string, answer);
     }
-    const index = this.#keepsValue(command) ? RETIMED : WRITTEN;
+    const index = this.#keepsValue(command) ? EXPIRY_CHANGED : WRITTEN;
     return this.#machine.apply(command, { index, time: this.#time, sessionId: 0 });
   }
 
@@ -186,24 +186,24 @@ export class ScriptState {
   }
 
   /** Adjusts the result of a query over a namespace by the keys that the script added or deleted. */
-  #asChanged(namespace: string, result: KvResult): KvResult {
-    const isThere = (key: string): boolean =>
+  #withOwnChanges(namespace: string, result: KvResult): KvResult {
+    const exists = (key: string): boolean =>
       this.#machine.query(describe(namespace, key)).status === 'described';
     const isGone = (key: string): boolean =>
-      Boolean(this.#found.get(idOf({ namespace, key }))?.known) && !isThere(key);
-    const used = (): Found[] =>
-      [...this.#found.values()].filter((one) => one.namespace === namespace);
-    const come = (): string[] =>
-      used().flatMap(({ key, known }) => (known === null && isThere(key) ? [key] : []));
+      Boolean(this.#found.get(keyId({ namespace, key }))?.known) && !exists(key);
+    const used = (): ReadKey[] =>
+      [...this.#found.values()].filter((applyOne) => applyOne.namespace === namespace);
+    const added = (): string[] =>
+      used().flatMap(({ key, known }) => (known === null && exists(key) ? [key] : []));
 
     if (result.status === 'counted') {
       const gone = used().filter(({ key }) => isGone(key));
-      return { ...result, count: result.count + come().length - gone.length };
+      return { ...result, count: result.count + added().length - gone.length };
     }
     if (result.status !== 'keys') return result;
     const left = result.keys.filter((key) => !isGone(key));
     // New keys appear on the last page.
-    return { ...result, keys: result.cursor === 0 ? [...left, ...come()] : left };
+    return { ...result, keys: result.cursor === 0 ? [...left, ...added()] : left };
   }
 
   get guards(): KvGuard[] {
@@ -225,12 +225,12 @@ export class ScriptState {
         if (known === null) continue;
         if (!gone.has(namespace)) gone.set(namespace, []);
         gone.get(namespace)!.push(key);
-      } else if (left.revision >= RETIMED) steps.push(this.#stepTo(found, left));
+      } else if (left.revision >= EXPIRY_CHANGED) steps.push(this.#stepTo(found, left));
     }
     return [...[...gone].map(([namespace, keys]) => removeMany(namespace, keys)), ...steps];
   }
 
-  #stepTo({ namespace, key, known }: Found, { type, expires, revision }: KvDescribed): Step {
+  #stepTo({ namespace, key, known }: ReadKey, { type, expires, revision }: KvDescribed): Step {
     const ttl = expires === null ? null : Math.max(1, expires - this.#time);
     const isValueNew = type === 'value' && revision === WRITTEN;
     const result = isValueNew ? this.#machine.query(get(namespace, key)) : null;
@@ -239,13 +239,13 @@ export class ScriptState {
     }
 
     const isKept = known !== null && known.expires === expires && expires !== null;
-    const life = isKept ? { keepTtl: true } : ttl === null ? {} : { ttl };
-    return put(namespace, key, result.item.value, { anyType: true, ...life });
+    const expiry = isKept ? { keepTtl: true } : ttl === null ? {} : { ttl };
+    return put(namespace, key, result.item.value, { anyType: true, ...expiry });
   }
 
-  #restore(found: Found): void {
+  #restore(found: ReadKey): void {
     const { namespace, key, known, item } = found;
-    this.#found.set(idOf(found), found);
+    this.#found.set(keyId(found), found);
     if (known === null) return;
 
     const { type, revision, expires } = known;
@@ -262,13 +262,13 @@ export class ScriptState {
   }
 }
 
-export function idOf({ namespace, key }: Place): string {
+export function keyId({ namespace, key }: KeyRef): string {
   return `${namespace}/${key}`;
 }
 
-function placesOf(command: KvCommand): Place[] {
+function keysOf(command: KvCommand): KeyRef[] {
   const [name, namespace, keys] = command;
-  if (OF_ALL.has(name)) return [];
-  const all = OF_MANY.has(name) ? (keys as readonly string[]) : [keys as string];
+  if (NAMESPACE_QUERIES.has(name)) return [];
+  const all = MULTI_KEY_COMMANDS.has(name) ? (keys as readonly string[]) : [keys as string];
   return all.map((key) => ({ namespace: namespace as string, key }));
 }

@@ -6,15 +6,15 @@
 import { ownEntry } from '../../own-entry.ts';
 import { mayDo } from '../../protocol.ts';
 import { failure } from '../arguments.ts';
-import { type CommandTable, planned } from '../command.ts';
+import { type CommandTable, planCommand } from '../command.ts';
 import { Failure, type Reply } from '../reply.ts';
 import type { RedisSession } from '../session.ts';
 import { NOT_ALLOWED, replyIn } from './in-state.ts';
-import { Lua, type LuaEnd, sha1Of } from './lua.ts';
+import { Lua, type LuaResult, sha1Of } from './lua.ts';
 import { type LuaValue, luaOf, replyOf } from './lua-values.ts';
 import type { OptimisticTransaction, Work } from './optimist.ts';
 import { randomWords } from './random-words.ts';
-import type { ScriptState } from './script-state.ts';
+import type { TransactionState } from './script-state.ts';
 
 /**
  * Limit for all stored scripts; the least recently used one is dropped first, and clients send it
@@ -57,7 +57,7 @@ export class Scripts {
     return this.#sources.has(sha);
   }
 
-  remember(source: string): string {
+  add(source: string): string {
     const sha = sha1Of(source);
     this.#forget(sha);
     this.#sources.set(sha, source);
@@ -82,13 +82,13 @@ export class Scripts {
   /** Compiles and caches a script. Returns its SHA1, or an error. */
   async load(source: string): Promise<Reply> {
     await this.#ready();
-    const flaw = this.#lua!.compile(sha1Of(source), withoutMark(source));
-    return flaw === null ? this.remember(source) : new Failure(flaw);
+    const error = this.#lua!.compile(sha1Of(source), withoutShebang(source));
+    return error === null ? this.add(source) : new Failure(error);
   }
 
-  async carryOut(work: Work, session: RedisSession): Promise<Reply> {
+  async execute(work: Work, session: RedisSession): Promise<Reply> {
     await this.#ready();
-    return await this.#transaction.carryOut(work, session);
+    return await this.#transaction.execute(work, session);
   }
 
   /** Lua is loaded with the first script, so that members without scripts do not need it. */
@@ -101,26 +101,26 @@ export class Scripts {
    * Runs a script as part of other work. Undefined: the state needs data that must be read first.
    * If it throws a Failure, nothing is done.
    */
-  run(script: Script, session: RedisSession, state: ScriptState): Reply | undefined {
+  run(script: Script, session: RedisSession, state: TransactionState): Reply | undefined {
     const { sha, source, keys, args } = script;
     const own = session.forScript();
-    const end = this.#end({
+    const result = this.#result({
       sha,
-      source: withoutMark(source),
+      source: withoutShebang(source),
       keys: keys.map((key) => key.toString('latin1')),
       args: args.map((argument) => argument.toString('latin1')),
       random: randomWords(script.seed),
       command: (words) => this.#command(words, script, own, state),
     });
-    if (end.how === 'abandoned') return undefined;
-    if (end.how === 'returned') return replyOf(end.value);
-    if (end.how === 'exceeded') throw new Failure(end.text);
-    if (end.isCompileError) this.#forget(sha);
-    const where = end.line === 0 ? '' : ` script: ${sha}, on @user_script:${end.line}.`;
-    return new Failure(`${end.text}${where}`);
+    if (result.kind === 'abandoned') return undefined;
+    if (result.kind === 'returned') return replyOf(result.value);
+    if (result.kind === 'exceeded') throw new Failure(result.text);
+    if (result.isCompileError) this.#forget(sha);
+    const where = result.line === 0 ? '' : ` script: ${sha}, on @user_script:${result.line}.`;
+    return new Failure(`${result.text}${where}`);
   }
 
-  #end(job: Parameters<Lua['run']>[0]): LuaEnd {
+  #result(job: Parameters<Lua['run']>[0]): LuaResult {
     try {
       return this.#lua!.run(job);
     } catch (thrown) {
@@ -135,32 +135,32 @@ export class Scripts {
     words: readonly string[],
     { isReadOnly }: Script,
     session: RedisSession,
-    state: ScriptState,
+    state: TransactionState,
   ): LuaValue | undefined {
     const args = words.map((word) => Buffer.from(word, 'latin1'));
     const name = words[0]!.toLowerCase();
     const command = ownEntry(this.#commands, name);
-    const flaw = flawOf(command, args.length, session, isReadOnly);
-    if (flaw !== null) return luaOf(failure(flaw));
-    const plan = planned(command!, args, session);
+    const error = validateCall(command, args.length, session, isReadOnly);
+    if (error !== null) return luaOf(failure(error));
+    const plan = planCommand(command!, args, session);
     const reply = replyIn(state, plan);
     if (reply === undefined) return undefined;
     return luaOf(name === 'time' ? state.repeatableTime(reply) : reply);
   }
 }
 
-function flawOf(
+function validateCall(
   command: CommandTable[string] | undefined,
   count: number,
   { access }: RedisSession,
   isReadOnly: boolean,
 ): string | null {
   if (command === undefined) return 'ERR Unknown Redis command called from script';
-  const { arity, needs, isImmediate, isForConnections } = command;
+  const { arity, needs, isImmediate, isNoScript } = command;
   if (arity >= 0 ? count !== arity : count < -arity) {
     return 'ERR Wrong number of args calling Redis command from script';
   }
-  if (isImmediate === true || isForConnections === true) return NOT_ALLOWED;
+  if (isImmediate === true || isNoScript === true) return NOT_ALLOWED;
   if (isReadOnly && needs === 'write') {
     return 'ERR Write commands are not allowed from read-only scripts.';
   }
@@ -172,6 +172,6 @@ function flawOf(
 /**
  * Blanks a first line such as `#!lua flags=no-writes`, so that line numbers stay the same.
  */
-function withoutMark(source: string): string {
+function withoutShebang(source: string): string {
   return source.startsWith('#!') ? source.replace(/^[^\n]*/, '') : source;
 }

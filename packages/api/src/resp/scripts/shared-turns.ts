@@ -11,11 +11,11 @@ import { DIRECTORY_NAMESPACE } from '../../namespace.ts';
 import type { Step } from '../plan.ts';
 
 const PREFIX = 'turn/';
-const LASTS_MS = 2000;
+const TTL_MS = 2000;
 
-export class SharedTurns {
+export class ClusterLocks {
   readonly #gateway: Gateway;
-  readonly #own = randomUUID();
+  readonly #ownerId = randomUUID();
   /** Locks that other members hold. */
   readonly #taken = new Set<string>();
   readonly #waiting = new Set<() => void>();
@@ -29,12 +29,12 @@ export class SharedTurns {
    * Waits until no other member holds a lock on these keys, or until the time `until`. Returns
    * whether it had to wait.
    */
-  async waited(keys: readonly string[], until: number): Promise<boolean> {
+  async waitUntilFree(keys: readonly string[], until: number): Promise<boolean> {
     this.#watch();
     if (this.#taken.size === 0) return false;
-    const turns = keys.map(turnOf);
+    const locks = keys.map(lockName);
     let hasWaited = false;
-    while (turns.some((turn) => this.#taken.has(turn)) && performance.now() < until) {
+    while (locks.some((lock) => this.#taken.has(lock)) && performance.now() < until) {
       hasWaited = true;
       await this.#change(until);
     }
@@ -42,30 +42,30 @@ export class SharedTurns {
   }
 
   /** Locks the keys. Returns the command that unlocks them, or null if they were not free in time. */
-  async take(keys: readonly string[], until: number): Promise<Step | null> {
-    const turns = keys.map(turnOf);
-    const guards = turns.map((turn) => [DIRECTORY_NAMESPACE, turn, ['absent']] as const);
-    const steps = turns.map((turn) => put(DIRECTORY_NAMESPACE, turn, this.#own, { ttl: LASTS_MS }));
+  async acquire(keys: readonly string[], until: number): Promise<Step | null> {
+    const locks = keys.map(lockName);
+    const guards = locks.map((lock) => [DIRECTORY_NAMESPACE, lock, ['absent']] as const);
+    const steps = locks.map((lock) => put(DIRECTORY_NAMESPACE, lock, this.#ownerId, { ttl: TTL_MS }));
     while (performance.now() < until) {
       const reply = await this.#gateway.ask({ type: 'Command', command: transact(guards, steps) });
       if (reply.type !== 'Ok') return null;
       if ((reply.value as KvResult).status === 'done') {
-        return removeMany(DIRECTORY_NAMESPACE, turns);
+        return removeMany(DIRECTORY_NAMESPACE, locks);
       }
-      await this.waited(keys, until);
+      await this.waitUntilFree(keys, until);
     }
     return null;
   }
 
   #change(until: number): Promise<void> {
     return new Promise((resolve) => {
-      const go = (): void => {
+      const wake = (): void => {
         clearTimeout(timer);
-        this.#waiting.delete(go);
+        this.#waiting.delete(wake);
         resolve();
       };
-      const timer = setTimeout(go, Math.max(0, until - performance.now()));
-      this.#waiting.add(go);
+      const timer = setTimeout(wake, Math.max(0, until - performance.now()));
+      this.#waiting.add(wake);
     });
   }
 
@@ -82,17 +82,17 @@ export class SharedTurns {
   }
 
   #onChange({ key, item }: KvChange): void {
-    if (item !== null && item.value !== this.#own) this.#taken.add(key);
+    if (item !== null && item.value !== this.#ownerId) this.#taken.add(key);
     else this.#taken.delete(key);
     if (item === null) this.#wake();
   }
 
   #wake(): void {
-    for (const go of [...this.#waiting]) go();
+    for (const wake of [...this.#waiting]) wake();
   }
 }
 
 /** The name of a key's lock. It is a hash, since the name must fit into a key too. */
-function turnOf(key: string): string {
+function lockName(key: string): string {
   return `${PREFIX}${createHash('sha1').update(key).digest('base64')}`;
 }

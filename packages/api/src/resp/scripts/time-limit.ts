@@ -7,7 +7,7 @@ const MAX_MS = 4000;
  * The limit after the client has closed the connection. It is not zero, because some clients do not
  * wait for the reply, and a half-closed connection looks the same.
  */
-const MAX_MS_AFTER_LEAVING = 1000;
+const MAX_MS_AFTER_DISCONNECT = 1000;
 
 const REMEDY = 'nothing was changed. Name its keys in KEYS, or split the work over several calls.';
 
@@ -15,10 +15,10 @@ export class TimeLimit {
   readonly #began = performance.now();
   /** The deadline, on the clock of `performance.now()`. */
   readonly until = this.#began + MAX_MS;
-  readonly #client: { readonly hasLeft: boolean };
+  readonly #client: { readonly hasDisconnected: boolean };
   #isKilled = false;
 
-  constructor(client: { readonly hasLeft: boolean }) {
+  constructor(client: { readonly hasDisconnected: boolean }) {
     this.#client = client;
   }
 
@@ -31,7 +31,7 @@ export class TimeLimit {
     const now = performance.now();
     if (this.#isKilled) throw new Failure('ERR Script killed by user with SCRIPT KILL...');
     if (now >= this.until) throw new Failure(`ERR a script takes at most ${MAX_MS} ms: ${REMEDY}`);
-    if (this.#client.hasLeft && now - this.#began >= MAX_MS_AFTER_LEAVING) {
+    if (this.#client.hasDisconnected && now - this.#began >= MAX_MS_AFTER_DISCONNECT) {
       throw new Failure(`ERR the client closed the connection while its script ran: ${REMEDY}`);
     }
   }

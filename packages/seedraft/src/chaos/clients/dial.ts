@@ -3,18 +3,18 @@
  * applied. Once the first byte is sent, its outcome is unknown until the answer arrives.
  */
 import { connect, type Socket } from 'node:net';
-import { NotDone } from '../store.ts';
+import { OperationError } from '../store.ts';
 
-export function dial(endpoint: string, patience: number): Promise<Socket> {
+export function dial(endpoint: string, timeout: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const [host, port] = endpoint.split(':') as [string, string];
     const socket = connect({ host, port: Number(port), noDelay: true });
     const refuse = (why: string): void => {
       clearTimeout(timer);
       socket.destroy();
-      reject(new NotDone('not applied', `${endpoint}: ${why}`));
+      reject(new OperationError('not applied', `${endpoint}: ${why}`));
     };
-    const timer = setTimeout(() => refuse('the connection attempt timed out'), patience);
+    const timer = setTimeout(() => refuse('the connection attempt timed out'), timeout);
     const refused = (error: Error): void => refuse(error.message);
     socket.once('error', refused);
     socket.once('connect', () => {
@@ -33,13 +33,13 @@ export function dial(endpoint: string, patience: number): Promise<Socket> {
 }
 
 /** Waits for `answer`. After `timeout` ms it rejects and closes the connection. */
-export async function within<T>(patience: number, socket: Socket, answer: Promise<T>): Promise<T> {
+export async function withTimeout<T>(timeout: number, socket: Socket, answer: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
-      reject(new NotDone('unknown', `no answer within ${patience} ms`, true));
+      reject(new OperationError('unknown', `no answer within ${timeout} ms`, true));
       socket.destroy();
-    }, patience);
+    }, timeout);
   });
   try {
     return await Promise.race([answer, late]);

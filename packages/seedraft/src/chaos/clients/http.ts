@@ -3,12 +3,12 @@
  * a request that may already have been executed.
  */
 import { request as begin } from 'node:http';
-import { NotDone } from '../store.ts';
-import { dial, within } from './dial.ts';
+import { OperationError } from '../store.ts';
+import { dial, withTimeout } from './dial.ts';
 
 const MAX_HOPS = 5;
 
-export interface HttpAsked {
+export interface HttpRequest {
   readonly endpoint: string;
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
   readonly path: string;
@@ -16,19 +16,19 @@ export interface HttpAsked {
   readonly type?: string;
 }
 
-export interface HttpAnswered {
+export interface HttpResponse {
   readonly status: number;
   readonly text: string;
   /** The target of a redirect, or null. */
   readonly location: string | null;
 }
 
-export async function exchange(asked: HttpAsked, patience: number): Promise<HttpAnswered> {
-  const { endpoint, method, path, body, type } = asked;
-  const socket = await dial(endpoint, patience);
+export async function exchange(options: HttpRequest, timeout: number): Promise<HttpResponse> {
+  const { endpoint, method, path, body, type } = options;
+  const socket = await dial(endpoint, timeout);
 
-  const answer = new Promise<HttpAnswered>((resolve, reject) => {
-    const lost = (error: Error): void => reject(new NotDone('unknown', error.message));
+  const answer = new Promise<HttpResponse>((resolve, reject) => {
+    const lost = (error: Error): void => reject(new OperationError('unknown', error.message));
     const headers = {
       host: endpoint,
       connection: 'close',
@@ -55,10 +55,10 @@ export async function exchange(asked: HttpAsked, patience: number): Promise<Http
   });
 
   try {
-    const answered = await within(patience, socket, answer);
+    const result = await withTimeout(timeout, socket, answer);
     // The member's clock jumped before the request was complete.
-    if (answered.status === 408) throw new NotDone('not applied', answered.text);
-    return answered;
+    if (result.status === 408) throw new OperationError('not applied', result.text);
+    return result;
   } finally {
     socket.destroy();
   }
@@ -68,18 +68,18 @@ export async function exchange(asked: HttpAsked, patience: number): Promise<Http
  * Follows redirects like `curl -L`. A member that redirects has not executed the request, so losing
  * the connection on the way has no effect.
  */
-export async function follow(asked: HttpAsked, patience: number): Promise<HttpAnswered> {
-  let next = asked;
+export async function follow(options: HttpRequest, timeout: number): Promise<HttpResponse> {
+  let next = options;
   for (let hops = 0; hops < MAX_HOPS; hops += 1) {
-    const answered = await exchange(next, patience);
-    if (answered.location === null) return answered;
-    const { host, pathname, search } = new URL(answered.location);
+    const result = await exchange(next, timeout);
+    if (result.location === null) return result;
+    const { host, pathname, search } = new URL(result.location);
     next = { ...next, endpoint: host, path: pathname + search };
   }
-  throw new NotDone('not applied', 'too many redirects');
+  throw new OperationError('not applied', 'too many redirects');
 }
 
-export function parsed(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

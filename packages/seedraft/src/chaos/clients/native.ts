@@ -3,13 +3,13 @@
  * and repeats requests where that is safe.
  */
 import { type Client, connect, SeedraftError } from 'seedraft/client';
-import { NotDone, type OpenStore } from '../store.ts';
+import { OperationError, type OpenStore } from '../store.ts';
 
 /** The clients of other systems use this namespace too. */
 export const NAMESPACE = 'default';
 
 /** Connects to the cluster. Returns null if no member answers. */
-export async function reach(endpoints: readonly string[], call: number): Promise<Client | null> {
+export async function tryConnect(endpoints: readonly string[], call: number): Promise<Client | null> {
   try {
     return await connect({
       endpoints,
@@ -22,8 +22,8 @@ export async function reach(endpoints: readonly string[], call: number): Promise
   }
 }
 
-export const openNative: OpenStore = async (endpoints, patience) => {
-  const client = await reach(endpoints(), patience);
+export const openNative: OpenStore = async (endpoints, timeout) => {
+  const client = await tryConnect(endpoints(), timeout);
   if (client === null) return null;
   const kv = client.kv(NAMESPACE);
   return {
@@ -47,6 +47,6 @@ async function answerOf<T>(answer: Promise<T>): Promise<T> {
     return await answer;
   } catch (error) {
     if (!(error instanceof SeedraftError)) throw error;
-    throw new NotDone(error.outcome, error.message, error.code === 'TIMEOUT');
+    throw new OperationError(error.outcome, error.message, error.code === 'TIMEOUT');
   }
 }

@@ -2,18 +2,18 @@
  * The HTTP store of raftify's examples: keys and values as paths, answers in plain text. It only
  * supports reading and writing.
  */
-import { anyOf, NotDone, type OpenStore, UnexpectedAnswer } from '../store.ts';
+import { randomEndpoint, OperationError, type OpenStore, UnexpectedAnswer } from '../store.ts';
 import { exchange } from './http.ts';
 
-export const openRaftify: OpenStore = async (endpoints, patience) => {
+export const openRaftify: OpenStore = async (endpoints, timeout) => {
   const ask = async (method: 'GET' | 'PUT', ...operands: string[]) => {
     const path = `/store/${operands.map(encodeURIComponent).join('/')}`;
-    const answered = await exchange({ endpoint: anyOf(endpoints), method, path }, patience);
-    const { status, text } = answered;
-    if (status === 504) throw new NotDone('unknown', text);
-    if (status === 503) throw new NotDone('not applied', text);
+    const result = await exchange({ endpoint: randomEndpoint(endpoints), method, path }, timeout);
+    const { status, text } = result;
+    if (status === 504) throw new OperationError('unknown', text);
+    if (status === 503) throw new OperationError('not applied', text);
     const isMissing = status === 400 && method === 'GET' && text.startsWith('MISSING');
-    if (status === 200 || isMissing) return answered;
+    if (status === 200 || isMissing) return result;
     throw new UnexpectedAnswer('raftify', `${method} ${path}`, `${status} ${text}`);
   };
   return {

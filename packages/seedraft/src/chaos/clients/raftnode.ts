@@ -1,24 +1,24 @@
 /** raftnode's protocol: one JSON object in each direction, on a new connection. It has no swap. */
 import type { Socket } from 'node:net';
-import { anyOf, NotDone, type OpenStore, UnexpectedAnswer } from '../store.ts';
-import { dial, within } from './dial.ts';
-import { parsed } from './http.ts';
+import { randomEndpoint, OperationError, type OpenStore, UnexpectedAnswer } from '../store.ts';
+import { dial, withTimeout } from './dial.ts';
+import { tryParseJson } from './http.ts';
 
-interface Said {
+interface Reply {
   readonly data?: unknown;
   readonly code?: unknown;
   readonly error?: unknown;
 }
 
-export const openRaftnode: OpenStore = async (endpoints, patience) => {
+export const openRaftnode: OpenStore = async (endpoints, timeout) => {
   const ask = async (request: { readonly type: string; [field: string]: string }) => {
-    const socket = await dial(anyOf(endpoints), patience);
-    const text = await within(patience, socket, everything(socket, JSON.stringify(request)));
-    const said = parsed(text) as Said | null | undefined;
+    const socket = await dial(randomEndpoint(endpoints), timeout);
+    const text = await withTimeout(timeout, socket, readToEnd(socket, JSON.stringify(request)));
+    const reply = tryParseJson(text) as Reply | null | undefined;
     // The connection ended without an answer.
-    if (said == null) throw new NotDone('unknown', `the connection ended after ${text}`);
-    if (said.code === undefined) return said.data;
-    throw new NotDone(said.code === 'UNKNOWN' ? 'unknown' : 'not applied', String(said.error));
+    if (reply == null) throw new OperationError('unknown', `the connection ended after ${text}`);
+    if (reply.code === undefined) return reply.data;
+    throw new OperationError(reply.code === 'UNKNOWN' ? 'unknown' : 'not applied', String(reply.error));
   };
   return {
     get: async (key) => ((await ask({ type: 'get', key })) as { value: string | null }).value,
@@ -35,7 +35,7 @@ export const openRaftnode: OpenStore = async (endpoints, patience) => {
   };
 };
 
-function everything(socket: Socket, request: string): Promise<string> {
+function readToEnd(socket: Socket, request: string): Promise<string> {
   return new Promise((resolve) => {
     let text = '';
     socket.setEncoding('utf8');

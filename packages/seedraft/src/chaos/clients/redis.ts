@@ -4,8 +4,8 @@
  * which is not executed if the key was changed meanwhile.
  */
 import type { Socket } from 'node:net';
-import { anyOf, NotDone, type OpenStore, type Store, UnexpectedAnswer } from '../store.ts';
-import { dial, within } from './dial.ts';
+import { randomEndpoint, OperationError, type OpenStore, type Store, UnexpectedAnswer } from '../store.ts';
+import { dial, withTimeout } from './dial.ts';
 
 /** A reply, with null for Redis's nil. */
 type Reply = string | number | null | RedisError | readonly Reply[];
@@ -18,21 +18,21 @@ export class RedisError {
 }
 
 /** Number of operations on one connection, after which another member is used. */
-const MAX_ON_ONE = 20;
+const OPERATIONS_PER_CONNECTION = 20;
 
-export const openRedis: OpenStore = async (endpoints, patience) => {
-  return new RedisStore(endpoints, patience);
+export const openRedis: OpenStore = async (endpoints, timeout) => {
+  return new RedisStore(endpoints, timeout);
 };
 
 class RedisStore implements Store {
   readonly #endpoints: () => readonly string[];
-  readonly #patience: number;
+  readonly #timeout: number;
   #connection: RedisConnection | null = null;
-  #asked = 0;
+  #options = 0;
 
-  constructor(endpoints: () => readonly string[], patience: number) {
+  constructor(endpoints: () => readonly string[], timeout: number) {
     this.#endpoints = endpoints;
-    this.#patience = patience;
+    this.#timeout = timeout;
   }
 
   async get(key: string): Promise<string | null> {
@@ -40,16 +40,16 @@ class RedisStore implements Store {
   }
 
   async put(key: string, value: string): Promise<void> {
-    exactly('SET', await this.#ask('SET', key, value), 'OK');
+    expectExactly('SET', await this.#ask('SET', key, value), 'OK');
   }
 
   async cas(key: string, expected: string | null, value: string): Promise<boolean> {
     if (expected === null) {
-      const said = await this.#ask('SET', key, value, 'NX');
-      return said === null ? false : exactly('SET NX', said, 'OK') === 'OK';
+      const reply = await this.#ask('SET', key, value, 'NX');
+      return reply === null ? false : expectExactly('SET NX', reply, 'OK') === 'OK';
     }
 
-    const before = await this.#watched(key);
+    const before = await this.#watchAndGet(key);
     if (before !== expected) {
       // A failure here does not change the answer, and the next command reports it.
       await this.#ask('UNWATCH').catch(() => {});
@@ -58,7 +58,7 @@ class RedisStore implements Store {
 
     const [, , done] = await this.#askAll([['MULTI'], ['SET', key, value], ['EXEC']]);
     if (done instanceof RedisError) throw failureOf('EXEC', done);
-    if (done === null) throw new NotDone('not applied', 'the key was touched meanwhile');
+    if (done === null) throw new OperationError('not applied', 'the key was touched meanwhile');
     if (Array.isArray(done) && done[0] === 'OK') return true;
     throw new UnexpectedAnswer('redis', 'EXEC', JSON.stringify(done));
   }
@@ -74,50 +74,50 @@ class RedisStore implements Store {
   }
 
   /** Watches and reads a key. Nothing has been written yet, so any failure means `not applied`. */
-  async #watched(key: string): Promise<string | null> {
+  async #watchAndGet(key: string): Promise<string | null> {
     try {
-      const [watched, value] = await this.#askAll([
+      const [watchAndGet, value] = await this.#askAll([
         ['WATCH', key],
         ['GET', key],
       ]);
-      exactly('WATCH', refusing('WATCH', watched!), 'OK');
-      return text('GET', refusing('GET', value!));
+      expectExactly('WATCH', throwIfError('WATCH', watchAndGet!), 'OK');
+      return text('GET', throwIfError('GET', value!));
     } catch (error) {
-      if (!(error instanceof NotDone) || error instanceof UnexpectedAnswer) throw error;
+      if (!(error instanceof OperationError) || error instanceof UnexpectedAnswer) throw error;
       this.#drop();
-      throw new NotDone('not applied', error.message, error.isSilence);
+      throw new OperationError('not applied', error.message, error.isTimeout);
     }
   }
 
   async #ask(...words: string[]): Promise<Exclude<Reply, RedisError>> {
     const [reply] = await this.#askAll([words]);
-    return refusing(words[0]!, reply!);
+    return throwIfError(words[0]!, reply!);
   }
 
   /** Sends all commands in one write. After an error the connection is not used again. */
   async #askAll(commands: readonly (readonly string[])[]): Promise<Reply[]> {
     const isWatching = commands[0]![0] === 'MULTI' || commands[0]![0] === 'UNWATCH';
-    const connection = isWatching ? this.#watchingOne() : await this.#anyOne();
+    const connection = isWatching ? this.#watchingConnection() : await this.#anyConnection();
     try {
-      return await within(this.#patience, connection.socket, connection.ask(commands));
+      return await withTimeout(this.#timeout, connection.socket, connection.ask(commands));
     } catch (error) {
       this.#drop();
       throw error;
     }
   }
 
-  async #anyOne(): Promise<RedisConnection> {
-    this.#asked += 1;
-    const isOver = this.#asked % MAX_ON_ONE === 0 || this.#connection?.socket.destroyed === true;
-    if (isOver) this.#drop();
-    this.#connection ??= new RedisConnection(await dial(anyOf(this.#endpoints), this.#patience));
+  async #anyConnection(): Promise<RedisConnection> {
+    this.#options += 1;
+    const isSpent = this.#options % OPERATIONS_PER_CONNECTION === 0 || this.#connection?.socket.destroyed === true;
+    if (isSpent) this.#drop();
+    this.#connection ??= new RedisConnection(await dial(randomEndpoint(this.#endpoints), this.#timeout));
     return this.#connection;
   }
 
   /** The current connection, which a transaction must use because its WATCH belongs to it. */
-  #watchingOne(): RedisConnection {
+  #watchingConnection(): RedisConnection {
     if (this.#connection?.socket.destroyed === false) return this.#connection;
-    throw new NotDone('not applied', 'the connection ended before the transaction');
+    throw new OperationError('not applied', 'the connection ended before the transaction');
   }
 
   #drop(): void {
@@ -129,20 +129,20 @@ class RedisStore implements Store {
 /** A connection with one batch of commands in flight at a time. */
 export class RedisConnection {
   readonly socket: Socket;
-  #held = Buffer.alloc(0);
+  #buffer = Buffer.alloc(0);
   #onBytes: () => void = () => {};
 
   constructor(socket: Socket) {
     this.socket = socket;
     socket.on('data', (chunk: Buffer) => {
-      this.#held = Buffer.concat([this.#held, chunk]);
+      this.#buffer = Buffer.concat([this.#buffer, chunk]);
       this.#onBytes();
     });
     socket.once('close', () => this.#onBytes());
   }
 
   /** Sends the commands `spacing` ms apart, or by default in one write, and returns their replies. */
-  ask(commands: readonly (readonly string[])[], apart = 0): Promise<Reply[]> {
+  ask(commands: readonly (readonly string[])[], spacing = 0): Promise<Reply[]> {
     return new Promise((resolve, reject) => {
       const replies: Reply[] = [];
       this.#onBytes = () => {
@@ -153,13 +153,13 @@ export class RedisConnection {
         }
         if (replies.length === commands.length) resolve(replies);
         else if (this.socket.destroyed) {
-          reject(new NotDone('unknown', 'the connection ended before the answer'));
+          reject(new OperationError('unknown', 'the connection ended before the answer'));
         }
       };
 
-      if (apart === 0) this.socket.write(commands.map(encoded).join(''));
-      for (const [at, command] of apart === 0 ? [] : commands.entries()) {
-        setTimeout(() => this.socket.write(encoded(command)), at * apart);
+      if (spacing === 0) this.socket.write(commands.map(encoded).join(''));
+      for (const [at, command] of spacing === 0 ? [] : commands.entries()) {
+        setTimeout(() => this.socket.write(encoded(command)), at * spacing);
       }
       this.#onBytes();
     });
@@ -167,9 +167,9 @@ export class RedisConnection {
 
   /** Takes the next reply from the buffer. Returns undefined if it is not complete yet. */
   #take(): Reply | undefined {
-    const read = readReply(this.#held, 0);
+    const read = readReply(this.#buffer, 0);
     if (read === null) return undefined;
-    this.#held = this.#held.subarray(read.end);
+    this.#buffer = this.#buffer.subarray(read.end);
     return read.reply;
   }
 }
@@ -218,15 +218,15 @@ function readList(bytes: Buffer, from: number, count: number): ReturnType<typeof
   return { reply: list, end };
 }
 
-function refusing(command: string, reply: Reply): Exclude<Reply, RedisError> {
+function throwIfError(command: string, reply: Reply): Exclude<Reply, RedisError> {
   if (reply instanceof RedisError) throw failureOf(command, reply);
   return reply;
 }
 
-function failureOf(command: string, { message }: RedisError): NotDone {
-  if (message.startsWith('UNKNOWN ')) return new NotDone('unknown', message);
+function failureOf(command: string, { message }: RedisError): OperationError {
+  if (message.startsWith('UNKNOWN ')) return new OperationError('unknown', message);
   if (/^(CLUSTERDOWN|TRYAGAIN|EXECABORT) /.test(message))
-    return new NotDone('not applied', message);
+    return new OperationError('not applied', message);
   return new UnexpectedAnswer('redis', command, message);
 }
 
@@ -235,7 +235,7 @@ function text(command: string, reply: Exclude<Reply, RedisError>): string | null
   throw new UnexpectedAnswer('redis', command, JSON.stringify(reply));
 }
 
-function exactly(command: string, reply: Exclude<Reply, RedisError>, wanted: string): string {
+function expectExactly(command: string, reply: Exclude<Reply, RedisError>, wanted: string): string {
   if (reply === wanted) return wanted;
   throw new UnexpectedAnswer('redis', command, JSON.stringify(reply));
 }

@@ -1,46 +1,46 @@
 /** uring's REST interface: the store, and the ring of vnodes. */
 import type { RingNodes } from 'seedraft/check';
-import { anyOf, NotDone, type OpenStore, UnexpectedAnswer } from '../store.ts';
-import { exchange, type HttpAsked, parsed } from './http.ts';
+import { randomEndpoint, OperationError, type OpenStore, UnexpectedAnswer } from '../store.ts';
+import { exchange, type HttpRequest, tryParseJson } from './http.ts';
 
-interface Said {
+interface Reply {
   readonly status: number;
   readonly data: unknown;
 }
 
-export const openUring: OpenStore = async (endpoints, patience) => {
+export const openUring: OpenStore = async (endpoints, timeout) => {
   /** Sends a request. `legal` lists the status codes that it may get. */
   const ask = async (
-    method: HttpAsked['method'],
+    method: HttpRequest['method'],
     path: string,
     legal: readonly number[],
     fields?: object,
-  ): Promise<Said> => {
+  ): Promise<Reply> => {
     const body = fields === undefined ? {} : { body: JSON.stringify(fields), type: JSON_TYPE };
-    const asked = { endpoint: anyOf(endpoints), method, path, ...body };
-    const { status, text } = await exchange(asked, patience);
-    if (status === 504) throw new NotDone('unknown', text);
-    if (status === 503) throw new NotDone('not applied', text);
-    const data = parsed(text);
+    const options = { endpoint: randomEndpoint(endpoints), method, path, ...body };
+    const { status, text } = await exchange(options, timeout);
+    if (status === 504) throw new OperationError('unknown', text);
+    if (status === 503) throw new OperationError('not applied', text);
+    const data = tryParseJson(text);
     if (legal.includes(status) && data !== undefined) return { status, data };
     throw new UnexpectedAnswer('uring', `${method} ${path}`, `${status} ${text}`);
   };
 
-  const of = (key: string): string => `/kv/${encodeURIComponent(key)}`;
+  const pathOf = (key: string): string => `/kv/${encodeURIComponent(key)}`;
   return {
     get: async (key) => {
-      const { status, data } = await ask('GET', of(key), [200, 404]);
+      const { status, data } = await ask('GET', pathOf(key), [200, 404]);
       return status === 200 ? (data as string) : null;
     },
     put: async (key, value) => {
-      await ask('POST', of(key), [201], { value });
+      await ask('POST', pathOf(key), [201], { value });
     },
     cas: async (key, expected, value) => {
       const fields = { ...(expected !== null && { check: expected }), store: value };
-      const { status } = await ask('POST', `${of(key)}/cas`, [201, 409], fields);
+      const { status } = await ask('POST', `${pathOf(key)}/cas`, [201, 409], fields);
       return status === 201;
     },
-    delete: async (key) => (await ask('DELETE', of(key), [200, 404])).status === 200,
+    delete: async (key) => (await ask('DELETE', pathOf(key), [200, 404])).status === 200,
     ring: {
       size: async (size) =>
         (await ask('POST', '/mring', [200, 409], { size, strategy: 'continuous' })).status === 200,
@@ -54,7 +54,7 @@ export const openUring: OpenStore = async (endpoints, patience) => {
 
 const JSON_TYPE = 'application/json';
 
-function nodesOf({ status, data }: Said): RingNodes | null {
+function nodesOf({ status, data }: Reply): RingNodes | null {
   if (status === 412) return null;
   return (data as { id: string; vnodes: number[] }[]).map(({ id, vnodes }) => [id, vnodes]);
 }

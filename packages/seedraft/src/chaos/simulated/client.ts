@@ -16,7 +16,7 @@ const BYTES = ['bytes/a', 'bytes/b'];
 const TIMEOUT_MS = 1500;
 const NATIVE_SHARE = 0.4;
 /** One iteration in this many probes the monitoring port. */
-const MONITORING = 20;
+const PROBE_ONE_IN = 20;
 
 const pick = <T>(list: readonly T[]): T => list[Math.floor(list.length * Math.random())]!;
 const api: ChaosApi = Math.random() < NATIVE_SHARE ? 'native' : pick(CHAOS_APIS);
@@ -50,18 +50,18 @@ async function get(store: Store, key: string): Promise<void> {
 const open = (api: ChaosApi): Promise<Store | null> =>
   STORES[api](() => MEMBERS.map((name) => `${name}:${PORTS[api]}`), TIMEOUT_MS);
 
-export default async function visit({ client, visit }: ClientIteration): Promise<void> {
-  coordinate(client, visit);
-  if (visit % MONITORING === 0) {
-    await look(pick(MEMBERS), pick(PAGES));
-    await inform(pick(MEMBERS));
+export default async function iterate({ client, visit: iteration }: ClientIteration): Promise<void> {
+  coordinate(client, iteration);
+  if (iteration % PROBE_ONE_IN === 0) {
+    await probe(pick(MEMBERS), pick(PAGES));
+    await probeRedis(pick(MEMBERS));
   }
 
   store ??= await open(api);
   if (store === null) return;
 
   const key = pick(own);
-  const value = `${client}-${visit}`;
+  const value = `${client}-${iteration}`;
   const expected = seen.get(key) ?? null;
   const kind = Math.random();
   if (kind < 0.4) await get(store, pick(readable));
@@ -73,7 +73,7 @@ export default async function visit({ client, visit }: ClientIteration): Promise
 }
 
 /** Requests a page of the monitoring port. Returns the HTTP status, or 0 without an answer. */
-async function look(member: string, path: string): Promise<number> {
+async function probe(member: string, path: string): Promise<number> {
   try {
     const endpoint = `${member}:${HTTP_PORT}`;
     const { status, text } = await exchange({ endpoint, method: 'GET', path }, 1000);
@@ -87,13 +87,13 @@ async function look(member: string, path: string): Promise<number> {
 }
 
 /** Guarantees that have passed, and need not be checked again. */
-const kept = new Set<string>();
+const passed = new Set<string>();
 
 /**
  * Sends INFO, as Redis libraries do on each new connection. A member must answer it, whatever the
  * state of the cluster.
  */
-async function inform(member: string): Promise<void> {
+async function probeRedis(member: string): Promise<void> {
   try {
     await askRedis(member, [['INFO']]);
   } catch (error) {
@@ -107,20 +107,20 @@ export async function afterwards(): Promise<void> {
   await reader?.close();
   await exposeWatched();
 
-  const states = await Promise.all(MEMBERS.map((member) => look(member, '/readyz')));
+  const states = await Promise.all(MEMBERS.map((member) => probe(member, '/readyz')));
   const ready = states.filter((status) => status === 200).length;
   expose('ready', ready);
   if (ready < MEMBERS.length) return;
   for (const [name, guarantee] of Object.entries(GUARANTEES)) {
-    if (kept.has(name)) continue;
-    const flaw = await flawOf(guarantee);
-    if (flaw === null) kept.add(name);
-    expose(name, flaw);
+    if (passed.has(name)) continue;
+    const violation = await checkGuarantee(guarantee);
+    if (violation === null) passed.add(name);
+    expose(name, violation);
   }
 }
 
 /** Checks a guarantee. Returns the error message, or null if it holds. */
-async function flawOf(guarantee: () => Promise<void>): Promise<string | null> {
+async function checkGuarantee(guarantee: () => Promise<void>): Promise<string | null> {
   try {
     await guarantee();
     return null;

@@ -22,18 +22,18 @@ function isReadBack({ operations }: Seen): boolean {
 }
 
 /** The rule for a guarantee, which the first client checks and exposes. */
-const isKept =
+const holds =
   (guarantee: string) =>
   ({ exposed }: Seen): boolean | string => {
-    const flaw = exposed['client-1']?.[guarantee];
-    return typeof flaw === 'string' ? flaw : flaw === null;
+    const violation = exposed['client-1']?.[guarantee];
+    return typeof violation === 'string' ? violation : violation === null;
   };
 
 /**
  * The time allowed for recovery, however long a fault lasted: clients give up older requests, and
  * members reconnect, elect a leader and answer.
  */
-const SOON_MS = 6000;
+const RECOVERY_MS = 6000;
 
 const { native: _, ...api } = PORTS;
 const MOVING = MEMBERS.at(-1);
@@ -77,12 +77,12 @@ export default defineConfig({
       const first = operations.find((one) => one.began > healed! && isAnswered(one));
       return (
         first !== undefined &&
-        (first.ended! - healed! <= SOON_MS ||
+        (first.ended! - healed! <= RECOVERY_MS ||
           `the first answer came after ${Math.round(first.ended! - healed!)} ms`)
       );
     },
-    ...coordination.eventually(SOON_MS),
-    ...Object.fromEntries(Object.keys(GUARANTEES).map((name) => [name, isKept(name)])),
+    ...coordination.eventually(RECOVERY_MS),
+    ...Object.fromEntries(Object.keys(GUARANTEES).map((name) => [name, holds(name)])),
   },
   sometimes: {
     ...coordination.sometimes,

@@ -157,11 +157,11 @@ function couldRenew(seen: Seen, { input: { token, ttl }, ended }: Typed<'hold'>)
 }
 
 /** Operations by name. Rules run after every operation, so the index is built incrementally. */
-const sorted = new WeakMap<Seen, { count: number; byName: Map<string, SeenOperation[]> }>();
+const indexes = new WeakMap<Seen, { count: number; byName: Map<string, SeenOperation[]> }>();
 
 function named<Name extends keyof Inputs>(seen: Seen, name: Name): readonly Typed<Name>[] {
-  const known = sorted.get(seen) ?? { count: 0, byName: new Map(NAMES.map((one) => [one, []])) };
-  sorted.set(seen, known);
+  const known = indexes.get(seen) ?? { count: 0, byName: new Map(NAMES.map((one) => [one, []])) };
+  indexes.set(seen, known);
   for (; known.count < seen.operations.length; known.count += 1) {
     const operation = seen.operations[known.count]!;
     known.byName.get(operation.name)?.push(operation);

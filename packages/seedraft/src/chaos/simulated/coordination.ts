@@ -5,7 +5,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type Kv, type Lock, SeedraftError } from 'seedraft/client';
 import { expose, operation } from 'seedraft/programs';
-import { reach } from '../clients/native.ts';
+import { tryConnect } from '../clients/native.ts';
 import type { Attempt, FencedWrite, Hold, LockRequest, TtlRequest } from './coordination-rules.ts';
 import { askRedis } from './guarantees.ts';
 import { MEMBERS, PORTS } from './ports.ts';
@@ -25,14 +25,14 @@ let client: Client | null = null;
 const running = new Set<unknown>();
 
 /** Starts each activity that is not running. They continue alongside the client's iterations. */
-export function coordinate(number: number, visit: number): void {
+export function coordinate(number: number, iteration: number): void {
   if (client === null) {
     start(join, number);
     return;
   }
   start(compete, client);
-  start(keepOwn, { client, name: `own-${number}` });
-  start(outlive, { client, key: `${number}-${visit}` });
+  start(holdUncontended, { client, name: `own-${number}` });
+  start(awaitExpiry, { client, key: `${number}-${iteration}` });
 }
 
 function start<T>(activity: (given: T) => Promise<void>, given: T): void {
@@ -47,7 +47,7 @@ function report(error: unknown): void {
 
 async function join(number: number): Promise<void> {
   const endpoints = MEMBERS.map((name) => `${name}:${PORTS.native}`);
-  client = await reach(endpoints, CALL_TIMEOUT);
+  client = await tryConnect(endpoints, CALL_TIMEOUT);
   if (client === null || number > WATCHERS) return;
   mirror(client.kv(WATCHED)).catch(report);
   observe(client).catch(report);
@@ -57,16 +57,16 @@ function compete(client: Client): Promise<void> {
   const name = pick([...LOCKS, ELECTION]);
   const ttl = pick([1000, 1500, 3000]);
   const work = pick([0.1, 1, 3]) * ttl * Math.random();
-  return takeTurn(client, { name, ttl, timeout: pick([0, 500, 3000, 12_000]) }, work);
+  return lockAndWork(client, { name, ttl, timeout: pick([0, 500, 3000, 12_000]) }, work);
 }
 
 /** Takes a lock that no other client wants, so that it is held through most faults. */
-function keepOwn({ client, name }: { client: Client; name: string }): Promise<void> {
-  return takeTurn(client, { name, ttl: pick([2000, 4000, 6000, 8000]), timeout: 3000 }, 12_000);
+function holdUncontended({ client, name }: { client: Client; name: string }): Promise<void> {
+  return lockAndWork(client, { name, ttl: pick([2000, 4000, 6000, 8000]), timeout: 3000 }, 12_000);
 }
 
 /** Tries to take a lock, and holds it for `work` ms. */
-async function takeTurn(client: Client, request: LockRequest, work: number): Promise<void> {
+async function lockAndWork(client: Client, request: LockRequest, work: number): Promise<void> {
   const { name, ...options } = request;
   let lock: Lock | undefined;
   await operation('lock', request, async (): Promise<Attempt> => {
@@ -111,7 +111,7 @@ async function hold(lock: Lock, { name, ttl }: LockRequest, work: number): Promi
 }
 
 /** Writes a key with a ttl, and ends when a read finds it gone. */
-async function outlive({ client, key }: { client: Client; key: string }): Promise<void> {
+async function awaitExpiry({ client, key }: { client: Client; key: string }): Promise<void> {
   const request: TtlRequest = { ttl: pick([300, 1000, 4000]), api: pick(['native', 'redis']) };
   const { ttl, api } = request;
   const kv = client.kv(api === 'redis' ? 'default' : WATCHED);

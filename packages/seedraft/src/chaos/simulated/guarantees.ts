@@ -12,7 +12,7 @@ import {
   SeedraftError,
 } from 'seedraft/client';
 import type { Member } from 'seedraft/core';
-import { dial, within } from '../clients/dial.ts';
+import { dial, withTimeout } from '../clients/dial.ts';
 import { exchange } from '../clients/http.ts';
 import { RedisConnection, RedisError } from '../clients/redis.ts';
 import { UnexpectedAnswer } from '../store.ts';
@@ -29,7 +29,7 @@ const MANY_KEYS = 20_001;
 /** More connections than the monitoring port keeps open. */
 const IDLE = 257;
 /** Simulated addresses that no machine has, so that nothing answers. */
-const GONE = Array.from({ length: 8 }, (_, at) => `10.0.1.${at}`);
+const UNREACHABLE = Array.from({ length: 8 }, (_, at) => `10.0.1.${at}`);
 /** The limit for three members in two seconds. Their back-off grows from 20 ms to a second. */
 const MAX_DIALS = 60;
 /** The members' `max-state`, in bytes. */
@@ -48,11 +48,11 @@ export const PAGES = [
 
 /** The checks by name. Each throws an error that says what is wrong. */
 export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
-  'the port for monitoring answers every path': atEach(async (member) => {
+  'the port for monitoring answers every path': atEachMember(async (member) => {
     for (const path of PAGES) await page(member, path);
   }),
 
-  'idle connections keep no probe waiting': atEach(async (member) => {
+  'idle connections keep no probe waiting': atEachMember(async (member) => {
     const dialled = Array.from({ length: IDLE }, () => dial(`${member}:${HTTP_PORT}`, TIMEOUT));
     const idle = await Promise.all(dialled);
     try {
@@ -62,12 +62,12 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
     }
   }),
 
-  'Redis commands that overlap are all answered': atEach((member) => {
+  'Redis commands that overlap are all answered': atEachMember((member) => {
     const commands = Array.from({ length: 5 }, (_, at) => ['SET', KEY, `${at}`]);
     return askRedis(member, commands, 1);
   }),
 
-  'Redis libraries get what they ask for': atEach((member) =>
+  'Redis libraries get what they ask for': atEachMember((member) =>
     askRedis(member, [
       ['CLIENT', 'SETINFO', 'LIB-NAME', 'seedraft'],
       ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster'],
@@ -79,15 +79,15 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
   'Redis deletes as many keys as a request holds': () =>
     askRedis(MEMBERS[0]!, [['DEL', ...Array.from({ length: MANY_KEYS }, () => KEY)]]),
 
-  'a client that reaches only one member can write': atEach((member) =>
+  'a client that reaches only one member can write': atEachMember((member) =>
     withClient([member], TIMEOUT, (client) => client.kv('default').put(KEY, '')),
   ),
 
-  'addresses that lead nowhere delay a client only once': atEach((member) =>
-    withClient([...GONE, member], 1500, (client) => client.kv('default').put(KEY, '')),
+  'addresses that lead nowhere delay a client only once': atEachMember((member) =>
+    withClient([...UNREACHABLE, member], 1500, (client) => client.kv('default').put(KEY, '')),
   ),
 
-  'the list of members leads to each of them': atEach((member) =>
+  'the list of members leads to each of them': atEachMember((member) =>
     withClient([member], TIMEOUT, async ({ members }) => {
       for (const { peerAddress } of (await members.configuration()).members) {
         (await dial(peerAddress, TIMEOUT)).destroy();
@@ -115,8 +115,8 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
   },
 
   'a client that expects TLS is told at once that there is none': async () => {
-    const told = await withClient(MEMBERS, TIMEOUT, async () => {}, { tls: {} }).catch(codeOf);
-    if (told !== 'TLS_UNSUPPORTED') throw new Error(`it was told ${told}`);
+    const code = await withClient(MEMBERS, TIMEOUT, async () => {}, { tls: {} }).catch(codeOf);
+    if (code !== 'TLS_UNSUPPORTED') throw new Error(`it was told ${code}`);
   },
 
   'one address has one member': () =>
@@ -170,7 +170,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
 const codeOf = (error: unknown): string | null =>
   error instanceof SeedraftError ? error.code : null;
 
-function atEach(ask: (member: string) => Promise<void>): () => Promise<void> {
+function atEachMember(ask: (member: string) => Promise<void>): () => Promise<void> {
   return async () => {
     for (const member of MEMBERS) {
       try {
@@ -192,11 +192,11 @@ async function page(member: string, path: string): Promise<void> {
 export async function askRedis(
   member: string,
   commands: readonly (readonly string[])[],
-  apart = 0,
+  spacing = 0,
 ): Promise<void> {
   const socket = await dial(`${member}:${PORTS.redis}`, TIMEOUT);
   try {
-    const replies = await within(TIMEOUT, socket, new RedisConnection(socket).ask(commands, apart));
+    const replies = await withTimeout(TIMEOUT, socket, new RedisConnection(socket).ask(commands, spacing));
     const refusal = replies.find((reply) => reply instanceof RedisError);
     if (refusal !== undefined)
       throw new UnexpectedAnswer('redis', `${commands[0]![0]}`, refusal.message);
@@ -207,12 +207,12 @@ export async function askRedis(
 
 async function withClient(
   hosts: readonly string[],
-  patience: number,
+  timeout: number,
   act: (client: Client) => Promise<unknown>,
   more: Partial<ConnectOptions> = {},
 ): Promise<void> {
   const endpoints = hosts.map((host) => `${host}:${PORTS.native}`);
-  const timeouts = { connect: patience, call: patience };
+  const timeouts = { connect: timeout, call: timeout };
   const client = await connect({ endpoints, timeouts, ...more });
   try {
     await act(client);

@@ -3,7 +3,7 @@
  * reads it back before it reports success.
  */
 import type { BackupAbout, CheckedBackup } from 'seedraft/store';
-import { isFlaw, lineageOf } from '../../server/s3/backups.ts';
+import { isInvalidBackup, lineageOf } from '../../server/s3/backups.ts';
 import type { S3Failure } from '../../server/s3/failure.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { note } from '../output.ts';
@@ -21,7 +21,7 @@ export async function writeToS3(
 ): Promise<{ readonly name: string; readonly bytes: number }> {
   const { backups, key, isObject } = await openLocation(destination, flags);
   try {
-    if (isObject && !flags.force && (await backups.bucket.about(key, signal)) !== null) {
+    if (isObject && !flags.force && (await backups.bucket.metadata(key, signal)) !== null) {
       throw new UsageError(
         `OBJECT_EXISTS: ${destination} already exists. Choose another key, or use --force.`,
       );
@@ -51,7 +51,7 @@ export async function checkInS3(source: string, flags: S3Flags): Promise<S3Check
     const { about, chunks, bytes } = await backups.check(key);
     return { outcome: 'ok', file: backups.url(key), fileBytes: bytes, about, chunks };
   } catch (error) {
-    if (!isFlaw(error)) throw error;
+    if (!isInvalidBackup(error)) throw error;
     return { outcome: 'refused', code: error.code, sentence: error.message };
   } finally {
     backups.bucket.close();
@@ -70,7 +70,7 @@ export async function fetchFromS3(source: string, file: string, flags: S3Flags):
     if (!location.isObject) note(`the newest is ${backups.url(key)}`);
     await backups.download(key, file);
   } catch (error) {
-    if (!isFlaw(error)) throw error;
+    if (!isInvalidBackup(error)) throw error;
     throw new UsageError(`${error.code}: ${error.message}.`);
   } finally {
     backups.bucket.close();

@@ -18,7 +18,7 @@ import { ChaosFolder } from '../../chaos/folder.ts';
 import { type ChaosReport, chaosJson, chaosProgress, chaosText } from '../../chaos/report.ts';
 import { type ChaosResult, runChaos } from '../../chaos/run.ts';
 import { chaosPlan, flagScenario, refusalsOf } from '../../chaos/scenario.ts';
-import { harmlessLine } from '../../support/escape.ts';
+import { sanitizeLine } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { didYouMean } from '../../support/nearest-names.ts';
 import { shownPath } from '../../support/shell.ts';
@@ -95,7 +95,7 @@ export function addChaos(program: CliCommand): void {
 /** The input of one run, validated before anything starts. */
 interface Act {
   readonly plan: Plan;
-  readonly weather: Partial<NetworkKnobs>;
+  readonly network: Partial<NetworkKnobs>;
 }
 
 async function chaos(names: readonly string[], flags: ChaosFlags): Promise<number> {
@@ -123,7 +123,7 @@ async function chaos(names: readonly string[], flags: ChaosFlags): Promise<numbe
 }
 
 async function execute(
-  { plan, weather }: Act,
+  { plan, network }: Act,
   apis: readonly ChaosApi[],
   data: string | null,
   flags: ChaosFlags,
@@ -137,11 +137,11 @@ async function execute(
   try {
     result = await runChaos({
       plan,
-      weather,
+      network,
       apis,
       folder,
       signal,
-      onSentence: (line) => isQuiet || status.say(pc.dim(harmlessLine(line))),
+      onEvent: (line) => isQuiet || status.say(pc.dim(sanitizeLine(line))),
       onProgress: (now) => status.update(() => chaosProgress(now, plan.duration / 1e6)),
     });
   } finally {
@@ -170,7 +170,7 @@ function randomRun(seed: string, flags: ChaosFlags): Act {
   });
   const plan = chaosPlan(scenario, seed);
   const faults = drawSchedule(seed, parseClasses(flags.faults), plan.duration, every * 1000);
-  return { plan: { ...plan, faults }, weather: {} };
+  return { plan: { ...plan, faults }, network: {} };
 }
 
 function parseState(text = 'memory'): 'memory' | 'disk' {
@@ -226,7 +226,7 @@ function scenarioRuns(names: readonly string[], seed: string, flags: ChaosFlags)
   }
   return scenarios.map((scenario) => ({
     plan: chaosPlan(scenario, seed),
-    weather: networkOf(scenario),
+    network: networkOf(scenario),
   }));
 }
 

@@ -3,7 +3,7 @@
 import { Option } from 'commander';
 import pc from 'picocolors';
 import { explain, plain, readEdn, type Verdict } from 'seedraft/check';
-import { harmless } from '../../support/escape.ts';
+import { sanitize } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { type Assumptions, judge } from '../../testbed/histories/check.ts';
 import { findHistory } from '../../testbed/histories/find.ts';
@@ -100,7 +100,7 @@ async function check(given: string, flags: CheckFlags): Promise<number> {
     const counts = Object.entries(leftOut).map(([what, count]) => `${what} (${count})`);
     const all = counts.length === 0 ? notes : [`Left out: ${counts.join(', ')}.`, ...notes];
     const text = [explain(verdict, model), ...all].join('\n');
-    out(`${verdictLabel(verdict)}  ${file}\n${harmless(text)}`);
+    out(`${verdictLabel(verdict)}  ${file}\n${sanitize(text)}`);
   }
   return verdictExit(verdict);
 }

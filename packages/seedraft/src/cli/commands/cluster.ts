@@ -19,9 +19,9 @@ import {
 } from '../../server/local-cluster/cluster-file.ts';
 import { freePorts } from '../../server/local-cluster/free-ports.ts';
 import {
-  type KeptCluster,
-  readKeptCluster,
-  writeKeptCluster,
+  type SavedCluster,
+  readSavedCluster,
+  writeSavedCluster,
 } from '../../server/local-cluster/kept-cluster.ts';
 import { LocalCluster, type LocalMember } from '../../server/local-cluster/local-cluster.ts';
 import type { Exit } from '../../server/local-cluster/process-member.ts';
@@ -152,7 +152,7 @@ async function start(flags: UpFlags, directory: string, held: HeldBackup | null)
     if (backup !== null) await restoreAll(backup, cluster, kept.cluster);
     // The backup may be large, and its data is now in the members' directories.
     held?.release();
-    writeKeptCluster(folder, kept);
+    writeSavedCluster(folder, kept);
 
     const stopped = untilInterrupted();
     const ready = cluster.members.map((member) => cluster.start(member).ready);
@@ -201,14 +201,14 @@ async function clusterSettings(
   flags: UpFlags,
   folder: string,
   backup: BackupFile | null,
-): Promise<KeptCluster> {
+): Promise<SavedCluster> {
   const size =
     flags.members === undefined ? null : wholeNumber('--members', flags.members, 1, MAX_MEMBERS);
   const port =
     flags.port === undefined
       ? null
       : wholeNumber('--port', flags.port, 1, 65_536 - 3 * MAX_MEMBERS);
-  const before = readKeptCluster(folder);
+  const before = readSavedCluster(folder);
 
   if (before === null) {
     if (backup !== null && readdirSync(folder).length > 0) {
@@ -240,13 +240,13 @@ async function clusterSettings(
 }
 
 async function restoreAll(backup: BackupFile, cluster: LocalCluster, name: string): Promise<void> {
-  const members = cluster.members.map(({ place, name: memberName, peer, client }) => ({
+  const members = cluster.members.map(({ position: place, name: memberName, peer, client }) => ({
     id: place,
     name: memberName,
     peerAddress: peer,
     clientAddress: client,
   }));
-  for (const { data, place } of cluster.members) {
+  for (const { data, position: place } of cluster.members) {
     await restoreMember(backup, data, name, place, members);
   }
   note(describeJump());
@@ -359,7 +359,7 @@ async function assertPortsFree(
   }
 
   if (problems.length === 0) return;
-  const isKept = readKeptCluster(folder) !== null;
+  const isKept = readSavedCluster(folder) !== null;
   const help = areAllApiPorts
     ? 'Give --api other ports, or stop the processes that use these.'
     : isKept
@@ -391,4 +391,4 @@ function apiSetting(written: string): ApiSetting {
   throw new UsageError(`--api ${written}: write protocol=port; the protocols are ${known}.`);
 }
 
-const colourOf = (member: LocalMember) => COLOURS[(member.place - 1) % COLOURS.length]!;
+const colourOf = (member: LocalMember) => COLOURS[(member.position - 1) % COLOURS.length]!;

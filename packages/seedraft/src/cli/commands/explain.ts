@@ -2,7 +2,7 @@
 
 import { printHistory } from 'seedraft/check';
 import { type RunResult, record } from 'seedraft/sim';
-import { harmless, harmlessBlock } from '../../support/escape.ts';
+import { sanitize, sanitizeBlock } from '../../support/escape.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { ownOf } from '../../testbed/config/define.ts';
 import { historyEvents } from '../../testbed/history-file.ts';
@@ -100,7 +100,7 @@ function formatExplanation(format: Format, explanation: Explanation, result: Run
     case 'shiviz':
       return shivizLog(explanation.events, ({ number, what }) => {
         const why = explanation.whys.get(number);
-        return harmless(`#${number} ${what}${why === undefined ? '' : ` | ${why}`}`);
+        return sanitize(`#${number} ${what}${why === undefined ? '' : ` | ${why}`}`);
       });
     case 'edn':
       return printHistory(historyEvents(result.history ?? []), 'edn').trimEnd();
@@ -110,6 +110,6 @@ function formatExplanation(format: Format, explanation: Explanation, result: Run
 function nothingToExplain(name: string, one: OneRun, result: RunResult): number {
   const { verdict, reason } = result;
   const why = reason === null ? '' : ` (${reason})`;
-  note(`${name}: ${verdict}${harmlessBlock(why)}. Only a broken rule can be explained.`);
+  note(`${name}: ${verdict}${sanitizeBlock(why)}. Only a broken rule can be explained.`);
   return exitWithout(one, result);
 }

@@ -27,7 +27,7 @@ import {
 } from '../../server/serve/settings.ts';
 import { listenForStop, type StopRequest } from '../../server/serve/stop-request.ts';
 import { setV8Flags } from '../../server/serve/v8-flags.ts';
-import { WatchedMember } from '../../server/serve/watched-member.ts';
+import { MonitoredMember } from '../../server/serve/watched-member.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
 import type { CliCommand } from '../command.ts';
@@ -111,7 +111,7 @@ async function serve(command: CliCommand): Promise<number> {
   reloadOnSignal(settings, credentials, logger);
 
   const schedule = await scheduleOf(settings, given, logger);
-  const watched = new WatchedMember(credentials, () => schedule?.figures ?? null);
+  const watched = new MonitoredMember(credentials, () => schedule?.metrics ?? null);
   const serving: Serving = { settings, converted, credentials, logger, schedule, watched };
 
   const http = await httpListener(serving);
@@ -170,8 +170,8 @@ async function startAndRun(
     signal,
     log: (event) => {
       write(event);
-      watched.heard(event);
-      schedule?.heard(event);
+      watched.onEvent(event);
+      schedule?.onEvent(event);
     },
   };
 
@@ -200,7 +200,7 @@ interface Serving {
   readonly credentials: Credentials;
   readonly logger: Logger;
   readonly schedule: BackupSchedule | null;
-  readonly watched: WatchedMember;
+  readonly watched: MonitoredMember;
 }
 
 async function run(

@@ -1,7 +1,7 @@
 /** `seedraft shrink`: reduces a failed run to the smallest one that breaks the same rule. */
 import path from 'node:path';
 import { failureOf, type Plan, type RunResult, run, type ShrinkProgress } from 'seedraft/sim';
-import { harmlessBlock } from '../../support/escape.ts';
+import { sanitizeBlock } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
@@ -223,7 +223,7 @@ function budgetOf(flags: Pick<ShrinkFlags, 'runs' | 'for'>): Budget {
 function nothingToShrink(name: string, one: OneRun, result: RunResult): number {
   const { verdict, reason, sentence } = result;
   const why = sentence ?? reason;
-  const suffix = why === null ? '' : ` (${harmlessBlock(why)})`;
+  const suffix = why === null ? '' : ` (${sanitizeBlock(why)})`;
   note(`${name}: ${verdict}${suffix}. Only a broken rule can be shrunk.`);
   return exitWithout(one, result);
 }

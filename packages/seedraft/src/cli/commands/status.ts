@@ -11,8 +11,8 @@ import {
   ask,
   levelLine,
   nameOf,
-  type Seen,
-  see,
+  type ClusterView,
+  combineAnswers,
   title,
 } from '../../server/cluster-view.ts';
 import { readClusterFile } from '../../server/local-cluster/cluster-file.ts';
@@ -46,11 +46,11 @@ async function status(client: Client, flags: ReachFlags) {
     addresses.map((address) => ask(client, address, MEMBER_TIMEOUT)),
   );
 
-  const seen = see(answers);
+  const seen = combineAnswers(answers);
   const level = levelLine(seen);
   const lines = [
     title(seen),
-    table(HEAD, seen.places.map(row(seen))),
+    table(HEAD, seen.rows.map(row(seen))),
     ...(level === null ? [] : [level]),
     ...advice(seen, startLine),
   ];
@@ -76,8 +76,8 @@ const HEAD = [
   'address',
 ];
 
-function row({ leader }: Seen) {
-  return (place: Seen['places'][number]): string[] => {
+function row({ leader }: ClusterView) {
+  return (place: ClusterView['rows'][number]): string[] => {
     const { id, member, address, status: it, isStarted } = place;
     const vote = voteOf(member, it);
     const who = id === 0 ? ['?', '?'] : [`${id}`, nameOf(place)];
@@ -101,14 +101,14 @@ function voteOf(member: Member | null, it: MemberStatus | null): string {
   return it === null ? '?' : 'none';
 }
 
-function asJson({ clusterId, leader, places, voters, answering, hasMajority }: Seen) {
+function asJson({ clusterId, leader, rows, voters, answering, hasMajority }: ClusterView) {
   return {
     clusterId,
     leader: leader?.id ?? 0,
     voters,
     answering,
     hasMajority,
-    members: places.map(({ id, member, address, status: it, why, isStarted }) =>
+    members: rows.map(({ id, member, address, status: it, why, isStarted }) =>
       it !== null
         ? { address, vote: voteOf(member, it), ...it }
         : {

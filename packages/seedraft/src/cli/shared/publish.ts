@@ -3,7 +3,7 @@
  */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { UsageError } from '../../support/exit-codes.ts';
-import { removeRest, writeProblem } from '../../support/write-problem.ts';
+import { removePartialFile, writeProblem } from '../../support/write-problem.ts';
 import { campaignJson } from '../../testbed/reporters/campaign-json.ts';
 import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
 import { campaignText } from '../../testbed/reporters/campaign-text.ts';
@@ -22,7 +22,7 @@ export interface PublishFlags {
 export function prepareJunit({ junit }: PublishFlags): void {
   if (junit === undefined) return;
   const problem = writeJunit(junit, '');
-  removeRest(junit);
+  removePartialFile(junit);
   if (problem !== null) throw new UsageError(problem);
 }
 
@@ -32,7 +32,7 @@ function writeJunit(file: string, text: string): string | null {
     writeFileSync(file, text);
     return null;
   } catch (error) {
-    removeRest(file);
+    removePartialFile(file);
     return `--junit ${file} ${writeProblem(error)}.`;
   }
 }

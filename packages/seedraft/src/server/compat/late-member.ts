@@ -24,11 +24,11 @@ export class LateMember implements GatewayHost {
 
   attach(node: RunningNode): void {
     this.#node = node;
-    const tell = (role: MemberStatus['role']): void => {
+    const orderToJoin = (role: MemberStatus['role']): void => {
       for (const notify of this.#changeListeners) notify(role);
     };
-    node.onChange(tell);
-    tell(node.status().role);
+    node.onChange(orderToJoin);
+    orderToJoin(node.status().role);
   }
 
   request(request: ClientRequest): Promise<ClientReply> {

@@ -81,14 +81,14 @@ export interface StartFailure {
 const TIMEOUTS = { electionTimeoutMin: 500, electionTimeoutMax: 1000, heartbeatInterval: 100 };
 
 const SECRET_VARIABLE = 'SEEDRAFT_CLUSTER_SECRET';
-const SHORTEST_SECRET = 16;
-const REJOIN_LOOK_MS = 200;
+const MIN_SECRET_LENGTH = 16;
+const REJOIN_POLL_MS = 200;
 
 export async function launch(plan: Launch): Promise<number> {
   const { protocol, name, listen, apiListen, directory, others, answers, membership } = plan;
   const secret = process.env[SECRET_VARIABLE] ?? null;
-  if (secret !== null && secret.length < SHORTEST_SECRET) {
-    throw new UsageError(`${SECRET_VARIABLE}: give at least ${SHORTEST_SECRET} characters.`);
+  if (secret !== null && secret.length < MIN_SECRET_LENGTH) {
+    throw new UsageError(`${SECRET_VARIABLE}: give at least ${MIN_SECRET_LENGTH} characters.`);
   }
 
   const logger = createLogger(name, { 'log-level': plan.logLevel, 'log-format': 'text' });
@@ -168,7 +168,7 @@ export async function launch(plan: Launch): Promise<number> {
       },
       log: (event) => {
         write(event);
-        next?.heard(event);
+        next?.onEvent(event);
       },
     });
 
@@ -241,7 +241,7 @@ export async function launch(plan: Launch): Promise<number> {
         const changes = [{ type: 'remove', id: old.id }] as const;
         await gateway.ask({ type: 'ChangeMembership', mode: 'single', changes });
       }
-      await sleep(REJOIN_LOOK_MS);
+      await sleep(REJOIN_POLL_MS);
     }
   };
 

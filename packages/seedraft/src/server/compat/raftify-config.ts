@@ -47,7 +47,7 @@ export interface RaftifyOptions {
   readonly unused: readonly string[];
 }
 
-const ELSEWHERE = {
+const UNUSED_KEYS = {
   maxCommittedSizePerReady: 'entries are applied as they are committed; they are not batched',
   priority: "it is part of the cluster's configuration: set it with `members.update`",
   snapshotInterval:
@@ -60,7 +60,7 @@ const ELSEWHERE = {
 /** Converts raftify's configuration. `own` is this member's id, which is left out of `peers`. */
 export function raftifyConfig(keys: RaftifyConfig, own = 1): RaftifyOptions {
   const { clusterId, tls, initialPeers } = keys;
-  const unused = Object.entries(ELSEWHERE)
+  const unused = Object.entries(UNUSED_KEYS)
     .filter(([key]) => keys[key as keyof RaftifyConfig] !== undefined)
     .map(([key, why]) => `${key}: ${why}.`);
   const learners = initialPeers?.filter(({ role }) => role === 'learner') ?? [];

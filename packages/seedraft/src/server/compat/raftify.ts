@@ -20,7 +20,7 @@ export function raftifyLaunch({ raftAddr, webServer, peerAddr }: RaftifyFlags): 
   const others = peerAddr === undefined ? [] : [formatAddress(addressOf('--peer-addr', peerAddr))];
   const self = { id: 1, name: 'n1', peerAddress: own, clientAddress: own };
   const clusterId = `raftify-${digestOf([own])}`;
-  const born: Start =
+  const start: Start =
     others.length > 0
       ? { how: 'join', endpoints: others }
       : { how: 'bootstrap', clusterId, id: 1, members: [self] };
@@ -31,7 +31,7 @@ export function raftifyLaunch({ raftAddr, webServer, peerAddr }: RaftifyFlags): 
     listen,
     apiListen: addressOf('--web-server', webServer),
     directory,
-    start: born,
+    start: start,
     others,
     logLevel: 'info',
   };

@@ -57,11 +57,11 @@ export function raftnodeLaunch(flags: RaftnodeFlags, environment: NodeJS.Process
  * durable log, a member could forget its vote and acknowledged entries in a restart.
  */
 function directoryOf({ store, database, volume }: RaftnodeFlags, own: string): string {
-  const place = own.replaceAll(/[^\w.-]/g, '-');
+  const folder = own.replaceAll(/[^\w.-]/g, '-');
   const isDatabase = store === 'database' || database !== undefined || volume !== undefined;
-  if (!isDatabase) return path.join('.seedraft', 'raftnode', place);
+  if (!isDatabase) return path.join('.seedraft', 'raftnode', folder);
   const name = typeof database === 'string' ? database : 'raftnode';
-  return path.join(volume ?? 'data', name, place);
+  return path.join(volume ?? 'data', name, folder);
 }
 
 export function addressOf(flag: string, text: string): Address {

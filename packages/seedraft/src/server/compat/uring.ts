@@ -75,8 +75,8 @@ export function uringLaunch(flags: UringFlags): Launch {
 }
 
 /** Timeout for becoming a voter. It is below the usual timeout of HTTP clients. */
-const WITHIN_MS = 9000;
-const LOOK_MS = 50;
+const JOIN_TIMEOUT_MS = 9000;
+const POLL_MS = 50;
 
 interface Self {
   readonly name: string;
@@ -92,7 +92,7 @@ function howToJoin(id: number, peers: readonly string[]): string {
   return `Member ${id} is in no cluster yet. POST /node/${id} to ${where}; that one must have this one's address among its -p.`;
 }
 
-function ofAnother(number: number, address: string): string {
+function inAnotherCluster(number: number, address: string): string {
   return (
     `Member ${number} at ${address} is in a cluster of its own (was it started with -b?). To have it here, losing what it holds: stop it, ` +
     `remove its ./raft-rocks-${number} and start it without -b.`
@@ -108,7 +108,7 @@ function membershipOf(
 
   const join = async (endpoints: readonly string[]): Promise<Reason | null> => {
     const token = secret === null ? {} : { token: secret };
-    const request = { how: 'join', endpoints, name: ownName, within: WITHIN_MS } as const;
+    const request = { how: 'join', endpoints, name: ownName, within: JOIN_TIMEOUT_MS } as const;
     const failure = await begin({ ...request, ...token });
     return failure === null ? null : reason('JOIN_FAILED', failure.message);
   };
@@ -122,14 +122,14 @@ function membershipOf(
     const found = await find(number);
     if (found === null || found.isJoined) {
       if (before.length > 0) return null;
-      if (found !== null) return reason('IN_ANOTHER_CLUSTER', ofAnother(number, found.address));
+      if (found !== null) return reason('IN_ANOTHER_CLUSTER', inAnotherCluster(number, found.address));
       const asked = peers.join(', ') || 'nobody: there is no -p';
       return reason('UNKNOWN_MEMBER', `No peer says that it is ${number} (asked: ${asked}).`);
     }
 
-    const until = performance.now() + WITHIN_MS;
-    const told = await tell(number, found.address);
-    if (told !== null) return told;
+    const until = performance.now() + JOIN_TIMEOUT_MS;
+    const answer = await orderToJoin(number, found.address);
+    if (answer !== null) return answer;
 
     // If the member was in the cluster before its disk was wiped, its old ids are removed once it is a
     // voter again.
@@ -143,7 +143,7 @@ function membershipOf(
         const changes = [{ type: 'remove', id: left.id }] as const;
         await gateway.ask({ type: 'ChangeMembership', mode: 'single', changes });
       }
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
     return reason('LAGGING', refusalMessage('LAGGING'));
   };
@@ -153,20 +153,20 @@ function membershipOf(
     const others = peers.filter((address) => address !== formatAddress(listen));
     const found = await Promise.all(
       others.map(async (address) => {
-        const said = await ask(address, 'GET', '/status');
-        const status = said as { id?: unknown; last_index?: unknown } | null;
+        const answer = await ask(address, 'GET', '/status');
+        const status = answer as { id?: unknown; last_index?: unknown } | null;
         return status?.id === number ? { address, isJoined: status.last_index !== 0 } : null;
       }),
     );
     return found.find((one) => one !== null) ?? null;
   };
 
-  const tell = async (number: number, address: string): Promise<Reason | null> => {
+  const orderToJoin = async (number: number, address: string): Promise<Reason | null> => {
     const known = gateway.status().configuration.members.map((one) => one.clientAddress);
     const endpoints = known.filter((one) => one !== address);
-    const told = await ask(address, 'POST', `/node/${number}/join`, { endpoints });
-    if (told === true) return null;
-    const answered = JSON.stringify(told);
+    const answer = await ask(address, 'POST', `/node/${number}/join`, { endpoints });
+    if (answer === true) return null;
+    const answered = JSON.stringify(answer);
     return reason('JOIN_FAILED', `Member ${number} at ${address} did not join: ${answered}.`);
   };
 
@@ -175,7 +175,7 @@ function membershipOf(
     try {
       const response = await fetch(`http://${address}${path}`, {
         method,
-        signal: AbortSignal.timeout(WITHIN_MS),
+        signal: AbortSignal.timeout(JOIN_TIMEOUT_MS),
         ...(secret !== null && { headers: { authorization: `Bearer ${secret}` } }),
         ...(body !== undefined && { body: JSON.stringify(body) }),
       });

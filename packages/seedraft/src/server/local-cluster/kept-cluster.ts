@@ -7,18 +7,18 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { replaceFile } from '../../support/replace-file.ts';
 
-export interface KeptCluster {
+export interface SavedCluster {
   readonly version: 1;
   readonly cluster: string;
   /** Three ports per member: peer, client and HTTP. */
   readonly ports: readonly number[];
 }
 
-const KEPT_FILE = 'cluster.json';
+const SAVED_FILE = 'cluster.json';
 
 /** Returns null if there is no cluster in this folder. Throws if the file is not valid. */
-export function readKeptCluster(folder: string): KeptCluster | null {
-  const file = path.join(folder, KEPT_FILE);
+export function readSavedCluster(folder: string): SavedCluster | null {
+  const file = path.join(folder, SAVED_FILE);
   let text: string;
   try {
     text = readFileSync(file, 'utf8');
@@ -27,15 +27,15 @@ export function readKeptCluster(folder: string): KeptCluster | null {
     throw error;
   }
 
-  const { version, cluster, ports } = JSON.parse(text) as Partial<KeptCluster>;
-  const isOne = version === 1 && typeof cluster === 'string' && Array.isArray(ports);
-  if (!isOne || ports.length === 0 || ports.length % 3 !== 0) {
+  const { version, cluster, ports } = JSON.parse(text) as Partial<SavedCluster>;
+  const isValid = version === 1 && typeof cluster === 'string' && Array.isArray(ports);
+  if (!isValid || ports.length === 0 || ports.length % 3 !== 0) {
     throw new Error(`${file} does not say what cluster this is`);
   }
   return { version, cluster, ports };
 }
 
-export function writeKeptCluster(folder: string, kept: KeptCluster): void {
+export function writeSavedCluster(folder: string, saved: SavedCluster): void {
   mkdirSync(folder, { recursive: true });
-  replaceFile(path.join(folder, KEPT_FILE), `${JSON.stringify(kept)}\n`);
+  replaceFile(path.join(folder, SAVED_FILE), `${JSON.stringify(saved)}\n`);
 }

@@ -34,7 +34,7 @@ export interface LocalClusterOptions {
 
 export interface LocalMember {
   /** Position in the cluster, from 1; for first members, also the id. */
-  readonly place: number;
+  readonly position: number;
   readonly name: string;
   readonly data: string;
   readonly peer: string;
@@ -43,7 +43,7 @@ export interface LocalMember {
   /** Addresses of ports for other protocols. */
   readonly apis: Readonly<Record<string, string>>;
   /** Flags of its first start, which later ones accept but do not need. */
-  readonly birth: readonly string[];
+  readonly firstFlags: readonly string[];
   /** The peer address that it announces, which differs from `peer` behind a proxy. */
   readonly advertised: string;
 }
@@ -63,28 +63,28 @@ export class LocalCluster {
    */
   static async plan(
     options: LocalClusterOptions,
-    advertise: (place: number, peer: string) => Promise<string> = async (_, peer) => peer,
+    advertise: (position: number, peer: string) => Promise<string> = async (_, peer) => peer,
   ): Promise<LocalCluster> {
     const cluster = new LocalCluster(options);
-    const places = Array.from({ length: options.size }, (_, at) => at + 1);
-    const take = await taker(options, options.size);
-    const addresses = places.map((place) => addressesOf(options, place, take));
+    const positions = Array.from({ length: options.size }, (_, at) => at + 1);
+    const take = await reservePorts(options, options.size);
+    const addresses = positions.map((position) => addressesOf(options, position, take));
     const advertised = await Promise.all(
-      addresses.map(({ peer }, at) => advertise(places[at]!, peer)),
+      addresses.map(({ peer }, at) => advertise(positions[at]!, peer)),
     );
 
-    const listed = places
-      .map((place, at) => `${place}=${advertised[at]}/${addresses[at]!.client}`)
+    const listed = positions
+      .map((position, at) => `${position}=${advertised[at]}/${addresses[at]!.client}`)
       .join(',');
-    for (const [at, place] of places.entries()) {
-      const identity = ['--cluster', options.cluster, '--id', `${place}`, '--members', listed];
+    for (const [at, position] of positions.entries()) {
+      const identity = ['--cluster', options.cluster, '--id', `${position}`, '--members', listed];
       cluster.members.push({
-        place,
-        name: `n${place}`,
-        data: path.join(options.folder, `n${place}`),
+        position,
+        name: `n${position}`,
+        data: path.join(options.folder, `n${position}`),
         ...addresses[at]!,
         advertised: advertised[at]!,
-        birth: ['--bootstrap', ...identity],
+        firstFlags: ['--bootstrap', ...identity],
       });
     }
     return cluster;
@@ -94,21 +94,21 @@ export class LocalCluster {
    * Plans one more member, which joins when it starts and gets its id from the cluster. `flags` are added
    * to its first start.
    */
-  async plus(
+  async planJoin(
     endpoints: readonly string[],
     advertise: (peer: string) => Promise<string> = async (peer) => peer,
     flags: readonly string[] = [],
   ): Promise<LocalMember> {
-    const place = this.members.length + 1;
+    const position = this.members.length + 1;
     const options = { ...this.#options, ports: undefined };
-    const addresses = addressesOf(options, place, await taker(options, 1));
+    const addresses = addressesOf(options, position, await reservePorts(options, 1));
     const member: LocalMember = {
-      place,
-      name: `n${place}`,
-      data: path.join(this.#options.folder, `n${place}`),
+      position,
+      name: `n${position}`,
+      data: path.join(this.#options.folder, `n${position}`),
       ...addresses,
       advertised: await advertise(addresses.peer),
-      birth: ['--join', endpoints.join(','), ...flags],
+      firstFlags: ['--join', endpoints.join(','), ...flags],
     };
     this.members.push(member);
     return member;
@@ -117,7 +117,7 @@ export class LocalCluster {
   start(member: LocalMember): ProcessMember {
     mkdirSync(member.data, { recursive: true });
     const started = new ProcessMember({
-      flags: [...this.#lasting(member), ...member.birth],
+      flags: [...this.#commonFlags(member), ...member.firstFlags],
       program: this.#options.program?.(member),
       onLine: (line) => this.#options.onLine(member, line),
       onExit: (exit) => this.#options.onExit(member, exit),
@@ -127,7 +127,7 @@ export class LocalCluster {
   }
 
   /** Flags for every start, without those of the first one. */
-  #lasting(member: LocalMember): string[] {
+  #commonFlags(member: LocalMember): string[] {
     return [
       '--data',
       member.data,
@@ -151,11 +151,11 @@ export class LocalCluster {
 
   /** The entry in `.seedraft/cluster.json`. */
   describe(member: LocalMember): ClusterMember {
-    const { place, name, peer, client, http, apis, data } = member;
+    const { position, name, peer, client, http, apis, data } = member;
     const pid = this.processOf(member)?.pid ?? 0;
     const isPlain = Object.keys(apis).length === 0;
-    const start = this.#lasting(member);
-    return { id: place, name, pid, peer, client, http, ...(!isPlain && { apis }), data, start };
+    const start = this.#commonFlags(member);
+    return { id: position, name, pid, peer, client, http, ...(!isPlain && { apis }), data, start };
   }
 
   /** Number of running processes. */
@@ -176,18 +176,18 @@ export class LocalCluster {
 type Ports = Pick<LocalClusterOptions, 'apis'> & { readonly ports?: readonly number[] | undefined };
 
 /** All free ports are found together, since two separate searches could return the same one. */
-async function taker({ ports, apis = [] }: Ports, members: number): Promise<() => number> {
+async function reservePorts({ ports, apis = [] }: Ports, members: number): Promise<() => number> {
   const each = (ports === undefined ? 3 : 0) + apis.length;
   const free = await freePorts(each * members);
   return () => free.pop()!;
 }
 
-function addressesOf({ ports, apis = [] }: Ports, place: number, take: () => number) {
-  const given = ports?.slice(3 * (place - 1), 3 * place) ?? [take(), take(), take()];
+function addressesOf({ ports, apis = [] }: Ports, position: number, take: () => number) {
+  const given = ports?.slice(3 * (position - 1), 3 * position) ?? [take(), take(), take()];
   const [peer, client, http] = given.map((port) => `127.0.0.1:${port}`);
-  const spoken = apis.map(({ protocol, listen: { host, port } }) => {
-    const own = port === 0 ? take() : port + place - 1;
+  const apiAddresses = apis.map(({ protocol, listen: { host, port } }) => {
+    const own = port === 0 ? take() : port + position - 1;
     return [protocol, formatAddress({ host, port: own })] as const;
   });
-  return { peer: peer!, client: client!, http: http!, apis: Object.fromEntries(spoken) };
+  return { peer: peer!, client: client!, http: http!, apis: Object.fromEntries(apiAddresses) };
 }

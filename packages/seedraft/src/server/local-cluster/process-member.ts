@@ -35,7 +35,7 @@ export interface ProcessMemberOptions {
 }
 
 /** A small young generation, as in deploy/: a member's data lives either long or very briefly. */
-const SMALL_NURSERY = '--max-semi-space-size=4';
+const SMALL_YOUNG_GENERATION = '--max-semi-space-size=4';
 
 export class ProcessMember {
   readonly #child: ChildProcess;
@@ -48,7 +48,7 @@ export class ProcessMember {
   constructor({ flags, program = BIN, environment, onLine, onExit }: ProcessMemberOptions) {
     // In a separate process group, so that Ctrl-C in a terminal reaches only the parent, which then
     // stops the members in order.
-    this.#child = spawn(process.execPath, [SMALL_NURSERY, program, 'serve', ...flags], {
+    this.#child = spawn(process.execPath, [SMALL_YOUNG_GENERATION, program, 'serve', ...flags], {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       env: { ...process.env, ...environment },
@@ -66,7 +66,7 @@ export class ProcessMember {
     });
     this.ready = new Promise((resolve, reject) => {
       this.#child.on('message', (message) => resolve(message as ReadyMessage));
-      void this.exited.then((exit) => reject(new Error(this.#sentence(exit))));
+      void this.exited.then((exit) => reject(new Error(this.#message(exit))));
     });
     // Callers may wait only for the exit.
     this.ready.catch(() => {});
@@ -86,10 +86,10 @@ export class ProcessMember {
   }
 
   /** Sends SIGTERM, and SIGKILL if the process still runs after `timeout` ms. */
-  async stop(patience: number): Promise<Exit> {
+  async stop(timeout: number): Promise<Exit> {
     this.signal('SIGCONT');
     this.signal('SIGTERM');
-    const timer = setTimeout(() => this.signal('SIGKILL'), patience);
+    const timer = setTimeout(() => this.signal('SIGKILL'), timeout);
     try {
       return await this.exited;
     } finally {
@@ -97,7 +97,7 @@ export class ProcessMember {
     }
   }
 
-  #sentence({ code, signal }: Exit): string {
+  #message({ code, signal }: Exit): string {
     const how = signal === null ? `with exit code ${code}` : `by ${signal}`;
     return [`A member ended ${how} before it was ready. Its last lines:`, ...this.#lastLines].join(
       '\n  ',

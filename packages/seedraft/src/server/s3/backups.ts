@@ -74,7 +74,7 @@ export class S3Backups {
 
   /** The members that made the backup; empty if the store does not keep metadata. */
   async madeBy(key: string, signal?: AbortSignal): Promise<readonly string[]> {
-    const metadata = await this.bucket.about(key, signal);
+    const metadata = await this.bucket.metadata(key, signal);
     return metadata?.['seedraft-members']?.split(',') ?? [];
   }
 
@@ -109,7 +109,7 @@ export class S3Backups {
       }
     } catch (error) {
       // The damage is the error to report, even if these credentials may not delete.
-      if (isFlaw(error)) await this.bucket.remove(key, signal).catch(() => {});
+      if (isInvalidBackup(error)) await this.bucket.remove(key, signal).catch(() => {});
       throw error;
     }
     return { key, bytes };
@@ -118,26 +118,26 @@ export class S3Backups {
   /** Reads the whole object. Throws S3Failure unless every byte is right. */
   async check(key: string, signal?: AbortSignal): Promise<CheckedBackup> {
     const check = new BackupCheck(this.url(key));
-    for await (const _ of this.#judged(key, check, signal));
+    for await (const _ of this.#readChecked(key, check, signal));
     return whole(check);
   }
 
   /** Downloads the object to a file, and verifies it; throws like `check`. */
   async download(key: string, file: string, signal?: AbortSignal): Promise<void> {
     const check = new BackupCheck(this.url(key));
-    const bytes = Readable.from(this.#judged(key, check, signal));
+    const bytes = Readable.from(this.#readChecked(key, check, signal));
     await pipeline(bytes, createWriteStream(file, { flags: 'wx', mode: 0o600 }));
     whole(check);
   }
 
-  async *#judged(
+  async *#readChecked(
     key: string,
     check: BackupCheck,
     signal: AbortSignal | undefined,
   ): AsyncGenerator<Uint8Array, void> {
     for await (const piece of this.bucket.read(key, signal)) {
-      const flaw = check.push(piece);
-      if (flaw !== null) throw new S3Failure(flaw.code, flaw.sentence);
+      const error = check.push(piece);
+      if (error !== null) throw new S3Failure(error.code, error.sentence);
       yield piece;
     }
   }
@@ -160,13 +160,13 @@ export class S3Backups {
     const all = await this.list(clusterId, signal);
     if (all.length <= keep) return { deleted: [], damaged: [], foreign: [] };
 
-    const { own, foreign } = await this.#parted(all, lineage, signal);
+    const { own, foreign } = await this.#partition(all, lineage, signal);
     const kept = new Set([latest]);
     const damaged: string[] = [];
     for (const backup of own) {
       if (kept.size === keep || own.length <= keep) break;
       if (kept.has(backup.key)) this.#whole.set(backup.key, backup.tag);
-      else if (await this.#isWhole(backup, signal)) kept.add(backup.key);
+      else if (await this.#isComplete(backup, signal)) kept.add(backup.key);
       else damaged.push(backup.key);
     }
 
@@ -178,7 +178,7 @@ export class S3Backups {
   }
 
   /** Separates the backups of this cluster, newest first, from foreign ones. */
-  async #parted(
+  async #partition(
     all: readonly StoredBackup[],
     lineage: readonly string[],
     signal: AbortSignal | undefined,
@@ -202,12 +202,12 @@ export class S3Backups {
   }
 
   /** Whether the object is a complete backup. Throws if it cannot be read. */
-  async #isWhole({ key, tag }: StoredBackup, signal: AbortSignal | undefined): Promise<boolean> {
+  async #isComplete({ key, tag }: StoredBackup, signal: AbortSignal | undefined): Promise<boolean> {
     if (tag !== '' && this.#whole.get(key) === tag) return true;
     try {
       await this.check(key, signal);
     } catch (error) {
-      if (!isFlaw(error)) throw error;
+      if (!isInvalidBackup(error)) throw error;
       return false;
     }
     this.#whole.set(key, tag);
@@ -216,7 +216,7 @@ export class S3Backups {
 }
 
 /** Whether the error says that the object is not a valid backup, so that a retry would not help. */
-export function isFlaw(error: unknown): error is S3Failure {
+export function isInvalidBackup(error: unknown): error is S3Failure {
   return (
     error instanceof S3Failure &&
     ['NOT_A_BACKUP', 'FORMAT_NEWER', 'BACKUP_DAMAGED'].includes(error.code)

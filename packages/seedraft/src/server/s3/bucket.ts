@@ -71,7 +71,7 @@ export class Bucket {
     for (let token = ''; ; ) {
       const page = { ...what, ...(token !== '' && { ContinuationToken: token }) };
       const command = new this.#sdk.ListObjectsV2Command(page);
-      const { Contents, IsTruncated, NextContinuationToken } = await this.#tried(prefix, () =>
+      const { Contents, IsTruncated, NextContinuationToken } = await this.#explainErrors(prefix, () =>
         this.#client.send(command, abortedBy(signal)),
       );
       for (const { Key, Size, LastModified, ETag } of Contents ?? []) {
@@ -84,18 +84,18 @@ export class Bucket {
       if (IsTruncated === false || token === '') return;
       emptyPages = Contents?.length ? 0 : emptyPages + 1;
       if (tokens.has(token) || emptyPages > MAX_EMPTY_PAGES) {
-        const sentence = `${this.where} lists ${urlOf(this.name, prefix)} without an end: it says that there is more, and repeats itself`;
-        throw new S3Failure('S3_FAILED', sentence);
+        const message = `${this.where} lists ${urlOf(this.name, prefix)} without an end: it says that there is more, and repeats itself`;
+        throw new S3Failure('S3_FAILED', message);
       }
       tokens.add(token);
     }
   }
 
   /** The object's metadata, or null if it does not exist. */
-  async about(key: string, signal?: AbortSignal): Promise<Readonly<Record<string, string>> | null> {
+  async metadata(key: string, signal?: AbortSignal): Promise<Readonly<Record<string, string>> | null> {
     const command = new this.#sdk.HeadObjectCommand({ Bucket: this.name, Key: key });
     try {
-      const head = await this.#tried(key, () => this.#client.send(command, abortedBy(signal)));
+      const head = await this.#explainErrors(key, () => this.#client.send(command, abortedBy(signal)));
       return head.Metadata ?? {};
     } catch (error) {
       if (error instanceof S3Failure && error.code === 'S3_NO_OBJECT') return null;
@@ -106,7 +106,7 @@ export class Bucket {
   /** The bytes of the object in order; throws if the transfer stops. */
   async *read(key: string, signal?: AbortSignal): AsyncGenerator<Uint8Array, void> {
     const command = new this.#sdk.GetObjectCommand({ Bucket: this.name, Key: key });
-    const { Body } = await this.#tried(key, () => this.#client.send(command, abortedBy(signal)));
+    const { Body } = await this.#explainErrors(key, () => this.#client.send(command, abortedBy(signal)));
     const body = Body as Readable;
     if (signal !== undefined) addAbortSignal(signal, body);
     try {
@@ -120,7 +120,7 @@ export class Bucket {
 
   async remove(key: string, signal?: AbortSignal): Promise<void> {
     const command = new this.#sdk.DeleteObjectCommand({ Bucket: this.name, Key: key });
-    await this.#tried(key, () => this.#client.send(command, abortedBy(signal)));
+    await this.#explainErrors(key, () => this.#client.send(command, abortedBy(signal)));
   }
 
   /**
@@ -144,7 +144,7 @@ export class Bucket {
       const object = { Bucket: this.name, Key: key, Metadata: { ...metadata } };
       const what = { ...object, ...this.#encryption, ...body(part) };
       const command = new this.#sdk.PutObjectCommand(what);
-      await this.#tried(key, () => this.#client.send(command, abortedBy(signal)));
+      await this.#explainErrors(key, () => this.#client.send(command, abortedBy(signal)));
       return part.length;
     } finally {
       // Tells the source that no more bytes are needed.
@@ -167,7 +167,7 @@ export class Bucket {
       Metadata: { ...metadata },
       ...this.#encryption,
     });
-    const { UploadId } = await this.#tried(key, () => this.#client.send(begin, options));
+    const { UploadId } = await this.#explainErrors(key, () => this.#client.send(begin, options));
     const upload = { ...object, UploadId };
 
     try {
@@ -177,14 +177,14 @@ export class Bucket {
       for (let part: Uint8Array | undefined = first; part !== undefined; ) {
         const PartNumber = done.length + 1;
         if (PartNumber > MAX_PARTS) {
-          const most = `${(MAX_PARTS * PART_BYTES) / 2 ** 30} GiB`;
+          const max = `${(MAX_PARTS * PART_BYTES) / 2 ** 30} GiB`;
           throw new S3Failure(
             'S3_FAILED',
-            `a backup of more than ${most} does not fit: use a file`,
+            `a backup of more than ${max} does not fit: use a file`,
           );
         }
         const send = new sdk.UploadPartCommand({ ...upload, PartNumber, ...body(part) });
-        const sending = this.#tried(key, () => this.#client.send(send, options));
+        const sending = this.#explainErrors(key, () => this.#client.send(send, options));
         sending.catch(() => {});
         size += part.length;
         const next: IteratorResult<Uint8Array, void> = await rest.next();
@@ -193,7 +193,7 @@ export class Bucket {
       }
 
       const end = { ...upload, MultipartUpload: { Parts: done } };
-      await this.#tried(key, () =>
+      await this.#explainErrors(key, () =>
         this.#client.send(new sdk.CompleteMultipartUploadCommand(end), options),
       );
       return size;
@@ -205,7 +205,7 @@ export class Bucket {
     }
   }
 
-  async #tried<T>(key: string, action: () => Promise<T>): Promise<T> {
+  async #explainErrors<T>(key: string, action: () => Promise<T>): Promise<T> {
     try {
       return await action();
     } catch (error) {

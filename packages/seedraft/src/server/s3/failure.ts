@@ -18,8 +18,8 @@ export type S3FailureCode =
 export class S3Failure extends Error {
   readonly code: S3FailureCode;
 
-  constructor(code: S3FailureCode, sentence: string) {
-    super(sentence);
+  constructor(code: S3FailureCode, message: string) {
+    super(message);
     this.name = 'S3Failure';
     this.code = code;
   }
@@ -45,15 +45,15 @@ export function s3Failure(thrown: unknown, what: string, where: string): S3Failu
   const status = error.$metadata?.httpStatusCode;
   const names = [error.name, error.code, error.Code, status].map(String);
   const is = (pattern: RegExp): boolean => names.some((name) => pattern.test(name));
-  const said = `${error.name ?? 'Error'}: ${error.message ?? String(thrown)}`;
+  const detail = `${error.name ?? 'Error'}: ${error.message ?? String(thrown)}`;
 
   if (is(/^AbortError$/)) return new S3Failure('ABORTED', 'it was interrupted');
   if (is(/^ERR_MODULE_NOT_FOUND$/)) return new S3Failure('S3_MISCONFIGURED', NO_SDK);
   if (is(/^CredentialsProviderError$/)) {
-    const sentence = `there are no credentials for ${where}: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or a role (${error.message})`;
-    return new S3Failure('S3_MISCONFIGURED', sentence);
+    const message = `there are no credentials for ${where}: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or a role (${error.message})`;
+    return new S3Failure('S3_MISCONFIGURED', message);
   }
-  if (/region is missing/i.test(said)) {
+  if (/region is missing/i.test(detail)) {
     return new S3Failure('S3_MISCONFIGURED', 'no region is known: set AWS_REGION');
   }
   if (is(/^NoSuchBucket$/)) {
@@ -63,11 +63,11 @@ export function s3Failure(thrown: unknown, what: string, where: string): S3Failu
     return new S3Failure('S3_NO_OBJECT', `there is no ${what} at ${where}`);
   }
   if (is(DENIED)) {
-    const sentence = `${where} denies these credentials access to ${what} (${said}): they need to list, get, put and delete there`;
-    return new S3Failure('S3_DENIED', sentence);
+    const message = `${where} denies these credentials access to ${what} (${detail}): they need to list, get, put and delete there`;
+    return new S3Failure('S3_DENIED', message);
   }
   if (is(UNREACHABLE)) {
-    return new S3Failure('S3_UNREACHABLE', `${where} cannot be reached (${said}): try again`);
+    return new S3Failure('S3_UNREACHABLE', `${where} cannot be reached (${detail}): try again`);
   }
-  return new S3Failure('S3_FAILED', `${where} refused ${what} (${said})`);
+  return new S3Failure('S3_FAILED', `${where} refused ${what} (${detail})`);
 }

@@ -36,20 +36,20 @@ export function validateEndpoint(url: string): string | null {
   return 'credentials do not belong in the URL: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.';
 }
 
-const OF_AWS = /(^|\.)amazonaws\.com(\.cn)?$/;
+const AWS_HOST = /(^|\.)amazonaws\.com(\.cn)?$/;
 
 /** A request without an answer is given up after this time, and repeated by the SDK. */
-const SILENCE_MS = 30_000;
+const SOCKET_TIMEOUT_MS = 30_000;
 
 /** Creates a client, or throws UsageError. Unless empty, `given` overrides the SDK's endpoint. */
 export async function openClient(sdk: Sdk, given: string): Promise<S3Connection> {
-  const wrong = given === '' ? null : validateEndpoint(given);
-  if (wrong !== null) throw new UsageError(`--s3-endpoint: ${wrong}`);
+  const problem = given === '' ? null : validateEndpoint(given);
+  if (problem !== null) throw new UsageError(`--s3-endpoint: ${problem}`);
 
   const endpoint = given === '' ? {} : { endpoint: given };
   const known = await regionOf(sdk);
   const url = await resolvedEndpoint(sdk, { ...endpoint, region: known ?? ANY_REGION });
-  const isAws = OF_AWS.test(url.hostname);
+  const isAws = AWS_HOST.test(url.hostname);
   const region = known ?? (isAws ? undefined : ANY_REGION);
 
   const client = new sdk.S3Client({
@@ -60,7 +60,7 @@ export async function openClient(sdk: Sdk, given: string): Promise<S3Connection>
     // Other stores do not support trailing checksums; Bucket sends one as a header.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    requestHandler: { connectionTimeout: 5000, socketTimeout: SILENCE_MS },
+    requestHandler: { connectionTimeout: 5000, socketTimeout: SOCKET_TIMEOUT_MS },
   });
   return { client, where: isAws && url.protocol === 'https:' ? 'AWS S3' : url.origin };
 }
@@ -90,7 +90,7 @@ async function regionOf(sdk: Sdk): Promise<string | undefined> {
  */
 async function resolvedEndpoint(sdk: Sdk, settings: S3ClientConfig): Promise<URL> {
   const found: URL[] = [];
-  const handle = async ({ protocol, hostname, port }: Asked): Promise<never> => {
+  const handle = async ({ protocol, hostname, port }: SdkRequest): Promise<never> => {
     found.push(new URL(`${protocol}//${hostname}${port === undefined ? '' : `:${port}`}`));
     throw new Error('the request is not sent');
   };
@@ -112,7 +112,7 @@ async function resolvedEndpoint(sdk: Sdk, settings: S3ClientConfig): Promise<URL
   throw new Error('invariant broken: the SDK made no request');
 }
 
-interface Asked {
+interface SdkRequest {
   readonly protocol: string;
   readonly hostname: string;
   readonly port?: number;

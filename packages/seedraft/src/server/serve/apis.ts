@@ -19,7 +19,7 @@ import { tlsGate } from './tls-gate.ts';
 const ANY_HOST: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
 
 export interface ApiPorts {
-  readonly wishes: readonly ApiSetting[];
+  readonly apis: readonly ApiSetting[];
   /** Tokens and certificates for clients, and the member's own token for requests to the leader. */
   readonly credentials: Credentials;
   /** With TLS for clients: refuses connections without TLS. */
@@ -40,8 +40,8 @@ export interface Apis {
 /** A port could not be opened. */
 export class ApiPortError extends Error {
   readonly code: ListenRefusal['code'];
-  constructor(code: ListenRefusal['code'], sentence: string) {
-    super(sentence);
+  constructor(code: ListenRefusal['code'], message: string) {
+    super(message);
     this.name = 'ApiPortError';
     this.code = code;
   }
@@ -51,7 +51,7 @@ export class ApiPortError extends Error {
 export async function openApis(
   node: RunningNode,
   ports: ApiPorts,
-  warn: (sentence: string) => void = () => {},
+  warn: (message: string) => void = () => {},
 ): Promise<Apis> {
   const opened: OpenedApi[] = [];
   const stop = async (): Promise<void> => {
@@ -65,7 +65,7 @@ export async function openApis(
   );
   const gateway = new MemberGateway(node, { askLeader });
   const addresses: Record<string, string> = {};
-  for (const { protocol, listen } of ports.wishes) {
+  for (const { protocol, listen } of ports.apis) {
     // For a wildcard address, the member announces the host of its peer address.
     const advertiseHost = ANY_HOST.has(listen.host)
       ? (parseAddress(node.peerAddress)?.host ?? listen.host)
@@ -85,8 +85,8 @@ export async function openApis(
       addresses[protocol] = api.address;
     } catch (error) {
       await stop();
-      const { code, sentence } = listeningFailed(listen, error as NodeJS.ErrnoException);
-      throw new ApiPortError(code, `${protocol}: ${sentence}`);
+      const { code, sentence: message } = listeningFailed(listen, error as NodeJS.ErrnoException);
+      throw new ApiPortError(code, `${protocol}: ${message}`);
     }
   }
   return { addresses, stop };

@@ -44,7 +44,7 @@ export function leaderAsker(
         return {
           type: 'Ok',
           index: status().appliedIndex,
-          value: await order(client, request, timeout),
+          value: await send(client, request, timeout),
         };
       } finally {
         await client.close({ within: 0 });
@@ -82,7 +82,7 @@ export async function askStatus(
 
 type Connected = Awaited<ReturnType<typeof connect>>;
 
-async function order(client: Connected, request: ClientRequest, timeout: number): Promise<unknown> {
+async function send(client: Connected, request: ClientRequest, timeout: number): Promise<unknown> {
   switch (request.type) {
     case 'ChangeMembership':
       await client.members.change(request.changes, request.mode, { timeout });

@@ -5,10 +5,10 @@
  * each write a complete backup. A backup counts only after every byte was read back, and older ones are
  * deleted only after that.
  */
-import { setImmediate as aTurn, setTimeout as pause } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import type { NodeEvent, RunningNode } from 'seedraft/node';
 import {
-  isFlaw,
+  isInvalidBackup,
   lineageOf,
   type Retention,
   type S3Backups,
@@ -44,7 +44,7 @@ export interface BackupPlan {
 }
 
 /** Longest wait before the bucket is listed again, since it may have gained a manual backup. */
-const LOOK_MS = 3_600_000;
+const POLL_MS = 3_600_000;
 /** How long an aborted upload may delay a stop. */
 const STOP_MS = 2000;
 
@@ -52,7 +52,7 @@ export class BackupSchedule {
   readonly #backups: S3Backups;
   readonly #plan: BackupPlan;
   readonly #logger: Logger;
-  #figures: BackupMetrics;
+  #metrics: BackupMetrics;
   #node: RunningNode | null = null;
   #isLeader = false;
   /** Aborted when this member loses leadership. */
@@ -72,36 +72,36 @@ export class BackupSchedule {
     this.#plan = plan;
     this.#logger = logger;
     const none = { lastSuccess: 0, url: '', bytes: 0, duration: 0, failuresTotal: 0, failure: '' };
-    this.#figures = { ...none, interval: plan.every };
+    this.#metrics = { ...none, interval: plan.every };
   }
 
-  get figures(): BackupMetrics {
-    return this.#figures;
+  get metrics(): BackupMetrics {
+    return this.#metrics;
   }
 
   /** Receives the member's events, possibly before `begin`. */
-  heard(event: NodeEvent): void {
+  onEvent(event: NodeEvent): void {
     if (event.type !== 'Raft' || event.event.type !== 'BecameRole') return;
     this.#isLeader = event.event.role === 'leader';
-    this.#settle();
+    this.#updateLeadership();
   }
 
   begin(node: RunningNode): void {
     this.#node = node;
-    this.#settle();
+    this.#updateLeadership();
     // Checks access to the store on followers too, so that a problem is noticed before they lead.
-    if (!this.#isLeader) this.#work = this.#look(node);
+    if (!this.#isLeader) this.#work = this.#checkBucket(node);
   }
 
   /** Aborts the current upload. */
   async stop(): Promise<void> {
     this.#node = null;
-    this.#settle();
+    this.#updateLeadership();
     await Promise.race([this.#work, pause(STOP_MS, undefined, { ref: false })]);
     this.#backups.bucket.close();
   }
 
-  #settle(): void {
+  #updateLeadership(): void {
     const node = this.#isLeader ? this.#node : null;
     if ((node !== null) === (this.#leading !== null)) return;
     this.#leading?.abort();
@@ -109,7 +109,7 @@ export class BackupSchedule {
     if (node !== null) this.#work = this.#lead(node, this.#leading!.signal);
   }
 
-  async #look(node: RunningNode): Promise<void> {
+  async #checkBucket(node: RunningNode): Promise<void> {
     try {
       const { newest } = await this.#newestOwn(node);
       if (newest !== null) this.#note(newest);
@@ -120,18 +120,18 @@ export class BackupSchedule {
 
   async #lead(node: RunningNode, signal: AbortSignal): Promise<void> {
     // The role is reported in the middle of a step.
-    await aTurn();
+    await nextTurn();
     for (let failures = 0; !signal.aborted; ) {
       try {
         const wait = await this.#untilDue(node, signal);
         if (wait <= 0) await this.#backUp(node, signal);
-        else await unlessAborted(Math.min(wait, LOOK_MS), signal);
+        else await unlessAborted(Math.min(wait, POLL_MS), signal);
         failures = 0;
       } catch (error) {
         if (signal.aborted) return;
-        const patience = this.#patience(failures++);
-        this.#failed(error, `the next try is in ${seconds(patience)}`);
-        await unlessAborted(patience, signal);
+        const backoff = this.#backoff(failures++);
+        this.#failed(error, `the next try is in ${seconds(backoff)}`);
+        await unlessAborted(backoff, signal);
       }
     }
   }
@@ -140,26 +140,26 @@ export class BackupSchedule {
    * Pause in ms after this many failures in a row: doubles from seconds to minutes, and is always
    * shorter than the interval.
    */
-  #patience(failures: number): number {
+  #backoff(failures: number): number {
     const { every } = this.#plan;
-    const least = Math.min(Math.max(every / 100, 100), 10_000);
-    const most = Math.max(Math.min(every / 4, 900_000), least);
-    return Math.min(least * 2 ** failures, most);
+    const min = Math.min(Math.max(every / 100, 100), 10_000);
+    const max = Math.max(Math.min(every / 4, 900_000), min);
+    return Math.min(min * 2 ** failures, max);
   }
 
   async #untilDue(node: RunningNode, signal: AbortSignal): Promise<number> {
-    const { newest, stranger } = await this.#newestOwn(node, signal);
+    const { newest, foreign } = await this.#newestOwn(node, signal);
     // In a young cluster, only the leader knows all members.
-    if (stranger !== null) this.#warnOfStranger(node.clusterId, stranger);
-    const least = this.#notBefore - performance.now();
-    if (newest === null || least > 0) return least;
+    if (foreign !== null) this.#warnOfForeign(node.clusterId, foreign);
+    const min = this.#notBefore - performance.now();
+    if (newest === null || min > 0) return min;
 
     if (this.#newest?.key !== newest.key) {
       const { every } = this.#plan;
-      const isWhole = await this.#isWhole(newest, signal);
-      if (isWhole) this.#note(newest);
+      const isComplete = await this.#isComplete(newest, signal);
+      if (isComplete) this.#note(newest);
       // Clocks may differ, so the next backup is due after one interval at the latest.
-      const age = isWhole ? Date.now() - newest.modified : every;
+      const age = isComplete ? Date.now() - newest.modified : every;
       const left = Math.min(Math.max(every - age, 0), every);
       this.#newest = { key: newest.key, due: performance.now() + left };
     }
@@ -167,12 +167,12 @@ export class BackupSchedule {
   }
 
   /** Verifies a backup, since the member that made it may have died before reading it back. */
-  async #isWhole({ key }: StoredBackup, signal: AbortSignal): Promise<boolean> {
+  async #isComplete({ key }: StoredBackup, signal: AbortSignal): Promise<boolean> {
     try {
       await this.#backups.check(key, signal);
       return true;
     } catch (error) {
-      if (!isFlaw(error)) throw error;
+      if (!isInvalidBackup(error)) throw error;
       this.#logger.warn(
         { key },
         `the newest backup is damaged, so a new one is made: ${error.message}`,
@@ -185,29 +185,29 @@ export class BackupSchedule {
   async #newestOwn(
     node: RunningNode,
     signal?: AbortSignal,
-  ): Promise<{ readonly newest: StoredBackup | null; readonly stranger: string | null }> {
+  ): Promise<{ readonly newest: StoredBackup | null; readonly foreign: string | null }> {
     const all = await this.#backups.list(node.clusterId, signal);
     const lineage = new Set(ownLineage(node));
-    let stranger: string | null = null;
+    let foreign: string | null = null;
     for (const backup of all.sort((a, b) => b.modified - a.modified)) {
       const makers = await this.#backups.madeBy(backup.key, signal);
-      if (makers.some((one) => lineage.has(one))) return { newest: backup, stranger };
-      if (makers.length > 0) stranger ??= backup.key;
+      if (makers.some((one) => lineage.has(one))) return { newest: backup, foreign };
+      if (makers.length > 0) foreign ??= backup.key;
     }
-    return { newest: null, stranger };
+    return { newest: null, foreign };
   }
 
-  #warnOfStranger(clusterId: string, key: string): void {
+  #warnOfForeign(clusterId: string, key: string): void {
     this.#warnOnce(
       'stranger',
       `${this.#backups.url(key)} belongs to another cluster that is also named ${clusterId}, so it is neither counted nor deleted: give each cluster its own prefix`,
     );
   }
 
-  #warnOnce(of: string, sentence: string): void {
-    if (this.#warnedOf.has(of)) return;
-    this.#warnedOf.add(of);
-    this.#logger.warn({ about: of }, sentence);
+  #warnOnce(topic: string, message: string): void {
+    if (this.#warnedOf.has(topic)) return;
+    this.#warnedOf.add(topic);
+    this.#logger.warn({ about: topic }, message);
   }
 
   async #backUp(node: RunningNode, signal: AbortSignal): Promise<void> {
@@ -224,16 +224,16 @@ export class BackupSchedule {
       this.#notBefore = began + this.#plan.every;
       this.#newest = { key, due: this.#notBefore };
       const url = this.#backups.url(key);
-      const { failuresTotal, interval } = this.#figures;
+      const { failuresTotal, interval } = this.#metrics;
       const now = { lastSuccess: about.takenAt, url, bytes, duration, failure: '' };
-      this.#figures = { ...now, failuresTotal, interval };
+      this.#metrics = { ...now, failuresTotal, interval };
       this.#logger.info(
         { key, bytes, duration },
         `backup up to entry ${about.index} made and verified: ${url}, ${bytes} bytes in ${seconds(duration)}`,
       );
 
-      const isKnownAgain = (await this.#backups.madeBy(key, signal)).length > 0;
-      if (!isKnownAgain) return this.#warnOnce('metadata', this.#noMetadata());
+      const hasMetadata = (await this.#backups.madeBy(key, signal)).length > 0;
+      if (!hasMetadata) return this.#warnOnce('metadata', this.#noMetadata());
     } finally {
       backup.close();
     }
@@ -251,9 +251,9 @@ export class BackupSchedule {
     const { clusterId, keep } = retention;
     if (keep === 0) return;
     try {
-      const whole = this.#newest!.key;
-      const { deleted, damaged, foreign } = await this.#backups.retain(retention, whole, signal);
-      for (const key of foreign) this.#warnOfStranger(clusterId, key);
+      const latest = this.#newest!.key;
+      const { deleted, damaged, foreign } = await this.#backups.retain(retention, latest, signal);
+      for (const key of foreign) this.#warnOfForeign(clusterId, key);
       for (const key of damaged) {
         this.#logger.warn(
           { key },
@@ -279,14 +279,14 @@ export class BackupSchedule {
 
   #note({ key, modified, bytes }: StoredBackup): void {
     const url = this.#backups.url(key);
-    this.#figures = { ...this.#figures, lastSuccess: modified, url, bytes };
+    this.#metrics = { ...this.#metrics, lastSuccess: modified, url, bytes };
   }
 
   #failed(error: unknown, then: string): void {
     const { code = 'FAILED', message } = error as { code?: string; message: string };
     const failure = error instanceof S3Failure ? `${code}: ${message}` : message;
-    const failuresTotal = this.#figures.failuresTotal + 1;
-    this.#figures = { ...this.#figures, failuresTotal, failure };
+    const failuresTotal = this.#metrics.failuresTotal + 1;
+    this.#metrics = { ...this.#metrics, failuresTotal, failure };
     this.#logger.error({ code }, `backup failed: ${failure}; ${then}`);
   }
 }

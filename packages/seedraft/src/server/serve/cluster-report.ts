@@ -6,22 +6,22 @@ import { type Client, connect } from 'seedraft/client';
 import type { Credentials, RunningNode } from 'seedraft/node';
 import { formatAddress, isLoopback, isWildcard, parseAddress } from 'seedraft/node/address';
 import type { ClusterReport, ReportedMember } from '#viewer';
-import { advice, ask, nameOf, type Place, type Seen, see, title } from '../cluster-view.ts';
+import { advice, ask, nameOf, type MemberRow, type ClusterView, combineAnswers, title } from '../cluster-view.ts';
 import { asClient } from './ask-leader.ts';
 
 /** A member that takes longer than this is shown as silent. */
-const WITHIN = 1500;
+const TIMEOUT_MS = 1500;
 /** Answers are reused for this long, however many people open the page. */
-const KEPT = 1000;
+const CACHE_MS = 1000;
 /** The client is closed after this long without a request. */
-const IDLE = 10_000;
+const IDLE_MS = 10_000;
 
 export class ClusterReporter {
   readonly #node: RunningNode;
   readonly #credentials: Credentials;
   #client: Promise<Client> | null = null;
   #idle: NodeJS.Timeout | undefined;
-  #asked: { readonly at: number; readonly seen: Promise<Seen> } | null = null;
+  #cached: { readonly at: number; readonly view: Promise<ClusterView> } | null = null;
 
   constructor(node: RunningNode, credentials: Credentials) {
     this.#node = node;
@@ -30,48 +30,48 @@ export class ClusterReporter {
 
   async report(): Promise<Omit<ClusterReport, 'history' | 'events'>> {
     const now = performance.now();
-    if (this.#asked === null || now - this.#asked.at > KEPT) {
-      this.#asked = { at: now, seen: this.#look() };
+    if (this.#cached === null || now - this.#cached.at > CACHE_MS) {
+      this.#cached = { at: now, view: this.#askMembers() };
     }
-    const seen = await this.#asked.seen;
+    const view = await this.#cached.view;
     const { name, clusterId, version, uptime } = this.#node.status();
     // The list of members says who does not answer, so these lines only say why.
     const lines = advice(
-      seen,
+      view,
       () => null,
       (silent) => silent,
     );
     return {
-      title: title(seen),
-      isWell: seen.leader !== null && seen.hasMajority,
+      title: title(view),
+      isWell: view.leader !== null && view.hasMajority,
       hasWarnings: lines.length > 0,
       advice: lines,
       self: { name, clusterId, version, uptime },
-      members: seen.places.map((place) => this.#memberOf(place, seen)),
+      members: view.rows.map((row) => this.#memberOf(row, view)),
     };
   }
 
-  async #look(): Promise<Seen> {
+  async #askMembers(): Promise<ClusterView> {
     const own = this.#node.status();
     const others = own.configuration.members
       .filter(({ id, clientAddress }) => id !== own.id && clientAddress !== '')
       .map(({ clientAddress }) => clientAddress);
     const endpoints = [this.#node.clientAddress, ...others].filter((one) => one !== '');
     const answers = await Promise.all(
-      others.map((address) => ask(this.#connected(endpoints), address, WITHIN)),
+      others.map((address) => ask(this.#connected(endpoints), address, TIMEOUT_MS)),
     );
-    return see([{ address: this.#node.clientAddress, status: own }, ...answers]);
+    return combineAnswers([{ address: this.#node.clientAddress, status: own }, ...answers]);
   }
 
   /** One client for all requests, closed when the page has not been open for a while. */
   #connected(endpoints: readonly string[]): Promise<Client> {
     clearTimeout(this.#idle);
-    this.#idle = setTimeout(() => this.stop(), IDLE).unref();
+    this.#idle = setTimeout(() => this.stop(), IDLE_MS).unref();
     this.#client ??= connect({
       endpoints,
       clusterId: this.#node.clusterId,
       name: 'page of a member',
-      timeouts: { connect: WITHIN, call: WITHIN },
+      timeouts: { connect: TIMEOUT_MS, call: TIMEOUT_MS },
       exactlyOnce: false,
       ...asClient(this.#credentials),
     });
@@ -88,26 +88,26 @@ export class ClusterReporter {
     void client?.then((one) => one.close({ within: 0 })).catch(() => {});
   }
 
-  #memberOf(place: Place, { leader }: Seen): ReportedMember {
-    const { id, member, status } = place;
+  #memberOf(row: MemberRow, { leader }: ClusterView): ReportedMember {
+    const { id, member, status } = row;
     const appliedIndex = status?.appliedIndex ?? null;
     const isKnown = appliedIndex !== null && leader !== null;
     return {
       id,
-      name: nameOf(place),
-      role: roleOf(place, member?.role === 'learner'),
+      name: nameOf(row),
+      role: roleOf(row, member?.role === 'learner'),
       isSelf: id === this.#node.id,
       appliedIndex,
       behind: isKnown ? Math.max(0, leader.commitIndex - appliedIndex) : null,
       peerAddress: member?.peerAddress ?? '',
-      clientAddress: place.address,
-      page: pageOf(place),
+      clientAddress: row.address,
+      page: pageOf(row),
     };
   }
 }
 
 /** The URL of a member's status page, or '' if it has none that other machines can reach. */
-export function pageOf({ status, address }: Pick<Place, 'status' | 'address'>): string {
+export function pageOf({ status, address }: Pick<MemberRow, 'status' | 'address'>): string {
   const listened = status?.httpAddress ?? '';
   const http = parseAddress(listened);
   const client = parseAddress(address);
@@ -117,7 +117,7 @@ export function pageOf({ status, address }: Pick<Place, 'status' | 'address'>): 
   return `http://${formatAddress({ host, port: http.port })}/`;
 }
 
-function roleOf({ status, isStarted }: Place, isLearner: boolean): string {
+function roleOf({ status, isStarted }: MemberRow, isLearner: boolean): string {
   if (status === null) return isStarted ? 'no answer' : 'not started';
   return isLearner ? 'learner' : status.role;
 }

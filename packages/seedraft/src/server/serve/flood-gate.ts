@@ -12,7 +12,7 @@ interface Window {
   withheld: number;
 }
 
-export class FloodGate {
+export class LogThrottle {
   readonly #windows = new Map<string, Window>();
 
   /**

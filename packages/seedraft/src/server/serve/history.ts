@@ -7,7 +7,7 @@ import type { Sample } from '#viewer';
 
 const EVERY_MS = 5000;
 /** Ten minutes. */
-const MOST = 120;
+const MAX_SAMPLES = 120;
 
 export class History {
   readonly #samples: Sample[] = [];
@@ -23,7 +23,7 @@ export class History {
     const read = async (): Promise<void> => {
       const reading = { at: Date.now(), metrics: await node.metrics() };
       if (this.#before !== null) this.#samples.push(sampleOf(this.#before, reading));
-      if (this.#samples.length > MOST) this.#samples.shift();
+      if (this.#samples.length > MAX_SAMPLES) this.#samples.shift();
       this.#before = reading;
     };
     // If the data directory cannot be read for a moment, a sample is missing.
@@ -44,14 +44,14 @@ interface Reading {
 
 function sampleOf(before: Reading, now: Reading): Sample {
   const seconds = Math.max(now.at - before.at, 1) / 1000;
-  const grown = (of: (metrics: NodeMetrics) => number): number =>
+  const increase = (of: (metrics: NodeMetrics) => number): number =>
     Math.max(0, of(now.metrics) - of(before.metrics));
-  const writes = grown(({ store }) => store.persist.count);
-  const writing = grown(({ store }) => store.persist.sumMilliseconds);
+  const writes = increase(({ store }) => store.persist.count);
+  const writing = increase(({ store }) => store.persist.sumMilliseconds);
   return {
     at: now.at,
-    entries: grown(({ raft }) => raft.commitIndex) / seconds,
-    requests: grown(({ raft }) => raft.requestsTotal) / seconds,
+    entries: increase(({ raft }) => raft.commitIndex) / seconds,
+    requests: increase(({ raft }) => raft.requestsTotal) / seconds,
     writeTime: writes === 0 ? 0 : writing / writes,
     memory: now.metrics.process.residentBytes,
   };

@@ -28,19 +28,19 @@ export type FromThread =
   | { readonly closed: true };
 
 /** A running member whose main thread does not answer for this many ms counts as hung. */
-const LONGEST_SILENCE = 60_000;
+const HANG_TIMEOUT_MS = 60_000;
 /** A main thread that is busy for longer than this many ms is not ready. Probes wait a second. */
-const READY_WITHIN = 800;
-const CONNECTIONS = 256;
+const READY_TIMEOUT_MS = 800;
+const MAX_CONNECTIONS = 256;
 const ALIVE = { status: 200, type: 'text/plain', body: 'alive\n' };
 
-const asked = new Map<number, ServerResponse>();
+const pending = new Map<number, ServerResponse>();
 let lastId = 0;
 let isStarted = false;
 /** When the unanswered ping was sent to the main thread, or 0 if there is none. */
 let silentSince = 0;
 
-const tell = (message: FromThread): void => parentPort!.postMessage(message);
+const post = (message: FromThread): void => parentPort!.postMessage(message);
 
 const server = createServer(
   { requestTimeout: 5000, headersTimeout: 5000, connectionsCheckingInterval: 1000 },
@@ -61,12 +61,12 @@ const server = createServer(
     }
 
     lastId += 1;
-    asked.set(lastId, response);
+    pending.set(lastId, response);
     const id = lastId;
-    response.on('close', () => asked.delete(id));
-    tell({ ask: path, id });
+    response.on('close', () => pending.delete(id));
+    post({ ask: path, id });
     if (path !== '/readyz') return;
-    const timer = setTimeout(() => send(response, busy()), READY_WITHIN);
+    const timer = setTimeout(() => send(response, busy()), READY_TIMEOUT_MS);
     response.on('close', () => clearTimeout(timer));
   },
 );
@@ -79,7 +79,7 @@ const sockets = new Set<Socket>();
 server.on('connection', (socket: Socket) => {
   sockets.add(socket);
   socket.once('close', () => sockets.delete(socket));
-  if (sockets.size > CONNECTIONS) sockets.values().next().value!.destroy();
+  if (sockets.size > MAX_CONNECTIONS) sockets.values().next().value!.destroy();
 });
 
 /** The path of a request target, without the query and without the host of an absolute form. */
@@ -107,9 +107,9 @@ function health(): Answer {
   const silence = silentSince === 0 ? 0 : now - silentSince;
   if (silentSince === 0) {
     silentSince = now;
-    tell({ ask: '', id: 0 });
+    post({ ask: '', id: 0 });
   }
-  if (!isStarted || silence < LONGEST_SILENCE) return ALIVE;
+  if (!isStarted || silence < HANG_TIMEOUT_MS) return ALIVE;
   const seconds = Math.round(silence / 1000);
   const body = `the member has not responded for ${seconds} s: it hangs, or is busy with one long operation\n`;
   return { status: 503, type: 'text/plain', body };
@@ -132,18 +132,18 @@ function send(response: ServerResponse, { status, type, body }: Answer): void {
 parentPort!.on('message', (message: ToThread) => {
   if ('answer' in message) {
     if (message.id === 0) silentSince = 0;
-    const response = asked.get(message.id);
+    const response = pending.get(message.id);
     if (response !== undefined) send(response, message.answer);
   } else if ('started' in message) {
     isStarted = true;
   } else {
-    server.close(() => tell({ closed: true }));
+    server.close(() => post({ closed: true }));
     server.closeAllConnections();
   }
 });
 
-server.on('error', ({ message }) => tell({ failure: message }));
+server.on('error', ({ message }) => post({ failure: message }));
 const { host, port } = workerData as Address;
 server.listen({ host, port }, () => {
-  tell({ port: (server.address() as { port: number }).port });
+  post({ port: (server.address() as { port: number }).port });
 });

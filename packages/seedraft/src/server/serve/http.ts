@@ -10,7 +10,7 @@ import type { ClusterReport } from '#viewer';
 import { withLocalCommands } from '../../support/shell.ts';
 import type { BackupMetrics } from './backup-schedule.ts';
 import type { Answer, FromThread, ToThread } from './http-thread.ts';
-import type { WatchedMember } from './watched-member.ts';
+import type { MonitoredMember } from './watched-member.ts';
 
 export interface HttpListener {
   readonly address: string;
@@ -22,10 +22,10 @@ export interface HttpListener {
 /** Opens the port. Rejects if it is in use. */
 export async function openHttpListener(
   address: Address,
-  member: WatchedMember,
+  member: MonitoredMember,
 ): Promise<HttpListener> {
   const thread = new Worker(new URL('./http-thread.js', import.meta.url), { workerData: address });
-  const tell = (message: ToThread): void => thread.postMessage(message);
+  const post = (message: ToThread): void => thread.postMessage(message);
   let onClosed = (): void => {};
   const port = await new Promise<number>((resolve, reject) => {
     thread.on('error', reject);
@@ -34,7 +34,7 @@ export async function openHttpListener(
       else if ('failure' in message) reject(new Error(message.failure));
       else if ('closed' in message) onClosed();
       else
-        void answerOrFailure(message.ask, member).then((a) => tell({ id: message.id, answer: a }));
+        void answerOrFailure(message.ask, member).then((a) => post({ id: message.id, answer: a }));
     });
   }).catch(async (error: unknown) => {
     await thread.terminate();
@@ -43,19 +43,19 @@ export async function openHttpListener(
 
   return {
     address: formatAddress({ host: address.host, port }),
-    started: () => tell({ started: true }),
+    started: () => post({ started: true }),
     close: async () => {
       await new Promise<void>((resolve) => {
         onClosed = resolve;
         thread.once('exit', resolve);
-        tell({ close: true });
+        post({ close: true });
       });
       await thread.terminate();
     },
   };
 }
 
-async function answerOrFailure(path: string, member: WatchedMember): Promise<Answer> {
+async function answerOrFailure(path: string, member: MonitoredMember): Promise<Answer> {
   try {
     return await answer(path, member);
   } catch (error) {
@@ -71,7 +71,7 @@ function json(status: number, value: unknown): Answer {
   return { status, type: 'application/json', body: `${JSON.stringify(value, null, 2)}\n` };
 }
 
-async function answer(path: string, member: WatchedMember): Promise<Answer> {
+async function answer(path: string, member: MonitoredMember): Promise<Answer> {
   const { node, backups, starting } = member;
   switch (path) {
     case '/metrics': {
@@ -83,7 +83,7 @@ async function answer(path: string, member: WatchedMember): Promise<Answer> {
     }
     case '/readyz': {
       const why = node === null ? starting : whyNotReady(node);
-      const problems = node?.status().problems?.map(({ sentence }) => sentence) ?? [];
+      const problems = node?.status().problems?.map((problem) => problem.sentence) ?? [];
       const lines = new Set([why ?? 'ready', ...problems]);
       return text(why === null ? 200 : 503, [...lines].join('\n'));
     }
@@ -110,9 +110,9 @@ function pageText({ title, members, advice }: ClusterReport): string {
 
 function statusOf(node: RunningNode, backups: BackupMetrics | null) {
   if (backups === null) return node.status();
-  const { lastSuccess, ...figures } = backups;
+  const { lastSuccess, ...rest } = backups;
   const last = lastSuccess === 0 ? null : new Date(lastSuccess).toISOString();
-  return { ...node.status(), backup: { lastSuccess: last, ...figures } };
+  return { ...node.status(), backup: { lastSuccess: last, ...rest } };
 }
 
 /**

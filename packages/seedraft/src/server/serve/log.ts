@@ -4,7 +4,7 @@ import pc from 'picocolors';
 import { type LogFn, type Logger, pino } from 'pino';
 import type { NodeEvent } from 'seedraft/node';
 import { withLocalCommands } from '../../support/shell.ts';
-import { FloodGate } from './flood-gate.ts';
+import { LogThrottle } from './flood-gate.ts';
 import type { ServeSettings } from './settings.ts';
 
 export type { Logger };
@@ -53,7 +53,7 @@ export function createLogger(
 }
 
 /** Events that unauthenticated clients can cause, and that are rare otherwise. */
-export const OF_STRANGERS: ReadonlySet<NodeEvent['type']> = new Set([
+export const UNAUTHENTICATED_EVENTS: ReadonlySet<NodeEvent['type']> = new Set([
   'BadFrame',
   'ConnectionRefused',
   'PeerRefused',
@@ -61,7 +61,7 @@ export const OF_STRANGERS: ReadonlySet<NodeEvent['type']> = new Set([
 
 /** Returns a function that logs the events of a member. */
 export function eventWriter(logger: Logger): (event: NodeEvent) => void {
-  const gate = new FloodGate();
+  const throttle = new LogThrottle();
   let id = 0;
   return (event) => {
     const { level, ...fields } = event;
@@ -70,17 +70,17 @@ export function eventWriter(logger: Logger): (event: NodeEvent) => void {
       logger[level](fields, 'leads the cluster');
       return;
     }
-    if (!OF_STRANGERS.has(event.type)) {
+    if (!UNAUTHENTICATED_EVENTS.has(event.type)) {
       logger[level](fields, describeEvent(event));
       return;
     }
 
-    const withheld = gate.admit(event.type, performance.now());
+    const withheld = throttle.admit(event.type, performance.now());
     if (withheld === null) return;
-    const sentence = describeEvent(event);
-    if (withheld === 0) logger[level](fields, sentence);
+    const message = describeEvent(event);
+    if (withheld === 0) logger[level](fields, message);
     else
-      logger[level]({ ...fields, withheld }, `${sentence} (and ${withheld} similar ones before)`);
+      logger[level]({ ...fields, withheld }, `${message} (and ${withheld} similar ones before)`);
   };
 }
 

@@ -16,7 +16,7 @@ export async function metricsText(
 ): Promise<string> {
   const page = new Page();
   const help = '1 once the member runs; 0 while it opens its directory or joins a cluster.';
-  page.figures({ is_started: [help, metrics !== null] });
+  page.add({ is_started: [help, metrics !== null] });
   if (metrics === null) return await page.text(null);
 
   if (status !== undefined) membership(page, status, metrics.raft.voters);
@@ -56,7 +56,7 @@ class Page {
   readonly #registry = new Registry();
 
   /** Adds metrics by name, each with its help and value. Names that end in `_total` are counters. */
-  figures(all: Readonly<Record<string, readonly [help: string, value: number | boolean]>>): void {
+  add(all: Readonly<Record<string, readonly [help: string, value: number | boolean]>>): void {
     for (const [name, [help, value]] of Object.entries(all)) {
       const options = { name: `seedraft_${name}`, help, registers: [this.#registry] };
       if (name.endsWith('_total')) new Counter(options).inc(Number(value));
@@ -102,7 +102,7 @@ function histogram(name: string, help: string, snapshot: HistogramSnapshot): str
 }
 
 function raft(page: Page, raft: NodeMetrics['raft']): void {
-  page.figures({
+  page.add({
     raft_member_id: ['The id of this member.', raft.id],
     raft_term: ['Its current term.', raft.term],
     raft_is_leader: ['1 if this member is the leader.', raft.isLeader],
@@ -142,23 +142,23 @@ function raft(page: Page, raft: NodeMetrics['raft']): void {
 }
 
 function store(page: Page, { isDamaged, diskBytes }: NodeMetrics['store']): void {
-  page.figures({
+  page.add({
     store_is_damaged: ['1 while entries that the disk lost are being repaired.', isDamaged],
     store_disk_bytes: ['Size of the data directory.', diskBytes],
   });
 }
 
-function resources(page: Page, figures: NodeMetrics['resources']): void {
-  const { diskFreeBytes, places } = figures;
-  page.figures({
+function resources(page: Page, metrics: NodeMetrics['resources']): void {
+  const { diskFreeBytes, places } = metrics;
+  page.add({
     ...(diskFreeBytes !== null && {
       disk_free_bytes: ['Free space on the volume of the data directory.', diskFreeBytes],
     }),
-    state_limit_bytes: ['Size of the state above which writes are refused.', figures.maxStateBytes],
-    state_heap_bytes: ['JavaScript heap that the state uses.', figures.stateHeapBytes],
+    state_limit_bytes: ['Size of the state above which writes are refused.', metrics.maxStateBytes],
+    state_heap_bytes: ['JavaScript heap that the state uses.', metrics.stateHeapBytes],
     state_heap_limit_bytes: [
       'JavaScript heap that the state may use; above it writes are refused.',
-      figures.maxStateHeapBytes,
+      metrics.maxStateHeapBytes,
     ],
     client_connections: ['Open connections of clients, over all protocols.', places.connections],
     client_connections_limit: [
@@ -184,40 +184,40 @@ function transport(page: Page, metrics: NodeMetrics['transport']): void {
   page.labelled('peer_is_connected', '1 while the peer is connected.', connected);
   const waiting = ofEach(({ waitingBytes }) => waitingBytes);
   page.labelled('peer_queue_bytes', 'Bytes that wait to be sent to the peer.', waiting);
-  for (const [who, figures] of [
+  for (const [who, counters] of [
     ['peer', peerSockets],
     ['client', clientSockets],
   ] as const) {
-    page.figures({
-      [`${who}_received_bytes_total`]: [`Bytes from ${who}s.`, figures.bytesReceived],
-      [`${who}_sent_bytes_total`]: [`Bytes to ${who}s.`, figures.bytesSent],
-      [`${who}_received_frames_total`]: [`Frames from ${who}s.`, figures.framesReceived],
-      [`${who}_sent_frames_total`]: [`Frames to ${who}s.`, figures.framesSent],
+    page.add({
+      [`${who}_received_bytes_total`]: [`Bytes from ${who}s.`, counters.bytesReceived],
+      [`${who}_sent_bytes_total`]: [`Bytes to ${who}s.`, counters.bytesSent],
+      [`${who}_received_frames_total`]: [`Frames from ${who}s.`, counters.framesReceived],
+      [`${who}_sent_frames_total`]: [`Frames to ${who}s.`, counters.framesSent],
     });
   }
 }
 
-function processMetrics(page: Page, figures: NodeMetrics['process']): void {
-  page.figures({
+function processMetrics(page: Page, metrics: NodeMetrics['process']): void {
+  page.add({
     process_uptime_seconds: [
       'Time since the start of the process.',
-      figures.uptimeMilliseconds / 1000,
+      metrics.uptimeMilliseconds / 1000,
     ],
-    process_resident_memory_bytes: ['Resident memory.', figures.residentBytes],
-    process_heap_used_bytes: ['Heap in use.', figures.heapUsedBytes],
-    process_external_memory_bytes: ['Memory outside of the heap.', figures.externalBytes],
-    process_cpu_user_seconds_total: ['CPU time in user mode.', figures.cpuUserMicroseconds / 1e6],
+    process_resident_memory_bytes: ['Resident memory.', metrics.residentBytes],
+    process_heap_used_bytes: ['Heap in use.', metrics.heapUsedBytes],
+    process_external_memory_bytes: ['Memory outside of the heap.', metrics.externalBytes],
+    process_cpu_user_seconds_total: ['CPU time in user mode.', metrics.cpuUserMicroseconds / 1e6],
     process_cpu_system_seconds_total: [
       'CPU time in system mode.',
-      figures.cpuSystemMicroseconds / 1e6,
+      metrics.cpuSystemMicroseconds / 1e6,
     ],
-    turns_total: ['Turns of the event loop of the member.', figures.turnsTotal],
+    turns_total: ['Turns of the event loop of the member.', metrics.turnsTotal],
   });
 }
 
-function backupMetrics(page: Page, figures: BackupMetrics): void {
-  const { lastSuccess, interval, bytes, duration, failuresTotal } = figures;
-  page.figures({
+function backupMetrics(page: Page, metrics: BackupMetrics): void {
+  const { lastSuccess, interval, bytes, duration, failuresTotal } = metrics;
+  page.add({
     backup_last_success_timestamp_seconds: [
       'Time of the newest complete backup; certain on the leader only. 0: none known.',
       lastSuccess / 1000,

@@ -163,8 +163,8 @@ function onlyMember(settings: ServeSettings) {
 function securityOf(settings: ServeSettings): Required<Security> {
   const peers = peerSecurity(settings);
   const clients = clientSecurity(settings);
-  if (peers.kind === 'tls') refuseFlaw(settings, 'peer', peers);
-  if (clients.tls !== undefined) refuseFlaw(settings, 'client', clients.tls);
+  if (peers.kind === 'tls') checkTls(settings, 'peer', peers);
+  if (clients.tls !== undefined) checkTls(settings, 'client', clients.tls);
   return { peers, clients };
 }
 
@@ -181,11 +181,11 @@ export function renewalOf(settings: ServeSettings): Renewal {
   };
 }
 
-function refuseFlaw(settings: ServeSettings, whose: 'peer' | 'client', tls: TlsMaterial): void {
-  const flaw = validateTls(tls);
-  if (flaw === null) return;
-  const name = `${whose}-${flaw.part}` as const;
-  throw new UsageError(`${settings[name]} (--${name}) ${flaw.sentence}.`);
+function checkTls(settings: ServeSettings, side: 'peer' | 'client', tls: TlsMaterial): void {
+  const error = validateTls(tls);
+  if (error === null) return;
+  const name = `${side}-${error.part}` as const;
+  throw new UsageError(`${settings[name]} (--${name}) ${error.sentence}.`);
 }
 
 function peerSecurity(settings: ServeSettings): PeerSecurity {
@@ -213,7 +213,7 @@ function peerSecurity(settings: ServeSettings): PeerSecurity {
   if (file === '') return { kind: 'open' };
   // The bytes are not decoded by their byte-order mark, because members of every version must get the
   // same secret from the same file.
-  const bytes = readInput(file, LARGEST_SECRET_MEBIBYTES, `--secret-file ${file}`);
+  const bytes = readInput(file, MAX_SECRET_MEBIBYTES, `--secret-file ${file}`);
   return { kind: 'secret', secret: bytes.toString('utf8').trim() };
 }
 
@@ -223,7 +223,7 @@ export function apiPorts(
   credentials = new Credentials(securityOf(settings)),
 ): ApiPorts {
   return {
-    wishes: settings.api.map((one) => parseApi(one)!),
+    apis: settings.api.map((one) => parseApi(one)!),
     credentials,
     isTlsOnly: settings['api-tls-only'],
     origins: settings['api-origin'],
@@ -231,7 +231,7 @@ export function apiPorts(
   };
 }
 
-const LARGEST_SECRET_MEBIBYTES = 1;
+const MAX_SECRET_MEBIBYTES = 1;
 const ROLES: readonly ClientRole[] = ['read', 'write', 'admin'];
 
 function clientSecurity(settings: ServeSettings): ClientSecurity {
@@ -272,22 +272,22 @@ function parseTokens(file: string, text: string) {
 }
 
 function refuseOpen(settings: ServeSettings, { peers, clients }: Required<Security>): void {
-  const isOff = (address: Address | null) => address !== null && !isLoopbackHost(address.host);
+  const isExposed = (address: Address | null) => address !== null && !isLoopbackHost(address.host);
   const advice = 'Or give --insecure if everybody on this network may have full access.';
-  if (isOff(settings['peer-listen']) && peers.kind === 'open') {
+  if (isExposed(settings['peer-listen']) && peers.kind === 'open') {
     throw new UsageError(
       `--peer-listen ${formatAddress(settings['peer-listen'])}: anyone who can reach this port could act as a member. ` +
         `Give --secret-file, or --peer-cert, --peer-key and --peer-ca. ${advice}`,
     );
   }
   const client = settings['client-listen'];
-  if (client !== null && isOff(client) && clients.tokens === undefined) {
+  if (client !== null && isExposed(client) && clients.tokens === undefined) {
     throw new UsageError(
       `--client-listen ${formatAddress(client)}: anyone who can reach this port could write. Give --tokens-file. ${advice}`,
     );
   }
   for (const { protocol, listen } of settings.api.map((one) => parseApi(one)!)) {
-    if (!isOff(listen) || clients.tokens !== undefined) continue;
+    if (!isExposed(listen) || clients.tokens !== undefined) continue;
     throw new UsageError(
       `--api ${protocol}=${formatAddress(listen)}: anyone who can reach this port could write. Give --tokens-file. ${advice}`,
     );

@@ -16,9 +16,9 @@ export function reloadOnSignal(
       credentials.replace(renewalOf(settings));
     } catch (error) {
       const { message } = error as Error;
-      const sentence = `SIGHUP changed nothing: ${message} ${staying(credentials)}`.trim();
-      credentials.refuse(sentence);
-      logger.error(sentence);
+      const text = `SIGHUP changed nothing: ${message} ${describeOldCertificates(credentials)}`.trim();
+      credentials.refuse(text);
+      logger.error(text);
       return;
     }
 
@@ -36,7 +36,7 @@ export function reloadOnSignal(
 const dayOf = (material: TlsMaterial): string =>
   expiryOf(material)?.end.toISOString().slice(0, 10) ?? 'an unknown date';
 
-function staying({ peerTls, clientTls }: Credentials): string {
+function describeOldCertificates({ peerTls, clientTls }: Credentials): string {
   const ends = [peerTls && `for members until ${dayOf(peerTls)}`];
   ends.push(clientTls && `for clients until ${dayOf(clientTls)}`);
   const valid = ends.filter((one) => one !== null).join(', ');

@@ -21,7 +21,7 @@ export interface Kind<T extends SettingValue> {
   /** Parses a value. Returns undefined if it is invalid. */
   readonly read: (text: string) => T | undefined;
   /** Describes the valid values, for error messages. */
-  readonly wants: string;
+  readonly expected: string;
   /** Formats a value as a user would write it. */
   show?(value: T): string;
 }
@@ -36,35 +36,35 @@ export interface Setting<T extends SettingValue = SettingValue> {
 const text: Kind<string> = {
   operand: '<text>',
   read: (given) => (given.trim() === '' ? undefined : given),
-  wants: 'some text',
+  expected: 'some text',
 };
-const path: Kind<string> = { ...text, operand: '<path>', wants: 'a path' };
+const path: Kind<string> = { ...text, operand: '<path>', expected: 'a path' };
 export const toggle: Kind<boolean> = {
   operand: '',
   read: (given) => (given === 'true' ? true : given === 'false' ? false : undefined),
-  wants: 'true or false',
+  expected: 'true or false',
 };
 const address: Kind<Address> = {
   operand: '<host:port>',
   read: (given) => parseAddress(given) ?? undefined,
-  wants: 'host:port, such as 127.0.0.1:7400 (port 0: any free one)',
+  expected: 'host:port, such as 127.0.0.1:7400 (port 0: any free one)',
 };
 const addressOrOff: Kind<Address | null> = {
   ...address,
   read: (given) => (given === 'off' ? null : (parseAddress(given) ?? undefined)),
-  wants: 'host:port, or off',
+  expected: 'host:port, or off',
 };
 /** A comma-separated list. */
 function listOf(
   operand: string,
-  isOne: (text: string) => boolean,
-  wants: string,
+  isValid: (text: string) => boolean,
+  expected: string,
 ): Kind<readonly string[]> {
   const read = (given: string) => {
     const all = given.split(',').map((one) => one.trim());
-    return all.every(isOne) ? all : undefined;
+    return all.every(isValid) ? all : undefined;
   };
-  return { operand, isMany: true, read, wants };
+  return { operand, isMany: true, read, expected };
 }
 const addresses = listOf(
   '<host:port>',
@@ -95,12 +95,12 @@ const origins = listOf(
 export const whole: Kind<number> = {
   operand: '<n>',
   read: (given) => (/^[1-9]\d{0,14}$/.test(given) ? Number(given) : undefined),
-  wants: 'a whole number above 0',
+  expected: 'a whole number above 0',
 };
 const wholeOrZero: Kind<number> = {
   ...whole,
   read: (given) => (given === '0' ? 0 : whole.read(given)),
-  wants: 'a whole number',
+  expected: 'a whole number',
 };
 export const duration: Kind<number> = {
   operand: '<time>',
@@ -108,7 +108,7 @@ export const duration: Kind<number> = {
     const milliseconds = (microsOf(given) ?? 0) / 1000;
     return milliseconds > 0 && Number.isInteger(milliseconds) ? milliseconds : undefined;
   },
-  wants: 'a time in whole milliseconds with its unit, such as 200ms, 2s or 1.5h',
+  expected: 'a time in whole milliseconds with its unit, such as 200ms, 2s or 1.5h',
   show: (value) => inLargestUnit(1000 * value, MICROS),
 };
 const bucket: Kind<string> = {
@@ -117,17 +117,17 @@ const bucket: Kind<string> = {
     const location = readLocation(given);
     return typeof location === 'string' || location.isObject ? undefined : given;
   },
-  wants: 's3://BUCKET/PREFIX/, without credentials, and a prefix rather than one backup',
+  expected: 's3://BUCKET/PREFIX/, without credentials, and a prefix rather than one backup',
 };
 const endpoint: Kind<string> = {
   operand: '<url>',
   read: (given) => (validateEndpoint(given) === null ? given : undefined),
-  wants: 'the URL of a store without credentials, such as https://s3.example.org',
+  expected: 'the URL of a store without credentials, such as https://s3.example.org',
 };
 const encryption: Kind<string> = {
   operand: '<AES256|aws:kms|aws:kms=KEY>',
   read: (given) => (given !== '' && parseEncryption(given) !== null ? given : undefined),
-  wants: ENCRYPTION_FORM,
+  expected: ENCRYPTION_FORM,
 };
 const SIZES: Readonly<Record<string, number>> = { B: 1, KiB: 1024, MiB: 1 << 20, GiB: 1 << 30 };
 export const size: Kind<number> = {
@@ -137,14 +137,14 @@ export const size: Kind<number> = {
     const value = match === null ? 0 : Number(match[1]) * SIZES[match[2]!]!;
     return value > 0 ? value : undefined;
   },
-  wants: 'a size with its unit, such as 64MiB or 2GiB',
+  expected: 'a size with its unit, such as 64MiB or 2GiB',
   show: (value) => inLargestUnit(value, SIZES),
 };
 function oneOf<T extends string>(...choices: readonly T[]): Kind<T> {
   return {
     operand: `<${choices.join('|')}>`,
     read: (given) => choices.find((choice) => choice === given),
-    wants: `one of ${choices.join(', ')}`,
+    expected: `one of ${choices.join(', ')}`,
   };
 }
 
@@ -386,7 +386,7 @@ export function mergeSettings(sources: Sources): MergedSettings {
     if (value === undefined) {
       // Credentials in a URL are not echoed.
       const shown = JSON.stringify(found.text.replace(/\/\/.*@/, '//...@'));
-      throw new UsageError(`${found.place}: ${shown} is not ${kind.wants}.`);
+      throw new UsageError(`${found.place}: ${shown} is not ${kind.expected}.`);
     }
     values[name] = value;
     given.add(name as SettingName);

@@ -21,7 +21,7 @@ const REFUSALS: Readonly<Record<ProtocolName, string>> = {
 export function tlsGate(
   protocol: ProtocolName,
   { credentials, isTlsOnly }: Pick<ApiPorts, 'credentials' | 'isTlsOnly'>,
-  warn: (sentence: string) => void,
+  warn: (message: string) => void,
 ): OpenGate {
   return (next) => {
     let isWarned = false;

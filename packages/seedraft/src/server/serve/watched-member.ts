@@ -8,11 +8,11 @@ import { withLocalCommands } from '../../support/shell.ts';
 import type { BackupMetrics } from './backup-schedule.ts';
 import type { ClusterReporter } from './cluster-report.ts';
 import { History } from './history.ts';
-import { describeEvent, isOwnLeadership, OF_STRANGERS } from './log.ts';
+import { describeEvent, isOwnLeadership, UNAUTHENTICATED_EVENTS } from './log.ts';
 
 const MAX_EVENTS = 12;
 
-export class WatchedMember {
+export class MonitoredMember {
   /** Null while the member is starting. */
   node: RunningNode | null = null;
   /** What the start is waiting for. */
@@ -34,12 +34,12 @@ export class WatchedMember {
     return this.#backups();
   }
 
-  heard(event: NodeEvent): void {
+  onEvent(event: NodeEvent): void {
     if (this.node === null) this.starting = `starting: ${describeEvent(event)}`;
     if (event.type === 'Started') this.#id = event.id;
     const { level, type } = event;
     // Unauthenticated clients must not be able to evict other events, or to put text on the page.
-    if (level === 'debug' || OF_STRANGERS.has(type) || isOwnLeadership(event, this.#id)) return;
+    if (level === 'debug' || UNAUTHENTICATED_EVENTS.has(type) || isOwnLeadership(event, this.#id)) return;
     this.#events.push({ at: Date.now(), level, message: withLocalCommands(describeEvent(event)) });
     if (this.#events.length > MAX_EVENTS) this.#events.shift();
   }

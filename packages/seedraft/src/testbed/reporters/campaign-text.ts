@@ -2,7 +2,7 @@
 
 import pc from 'picocolors';
 import { VACUITY_RUNS } from 'seedraft/sim';
-import { harmlessLine } from '../../support/escape.ts';
+import { sanitizeLine } from '../../support/escape.ts';
 import { EXIT } from '../../support/exit-codes.ts';
 import { shellWord } from '../../support/shell.ts';
 import type { CampaignProgress } from '../campaign/campaign.ts';
@@ -42,7 +42,7 @@ export function campaignText(report: CampaignReport): string {
     ...undecidedLines(report),
     ...vacuityLines(vacuity),
     ...(result.tally.units > 0 ? [`campaign hash ${result.tally.hash}`] : []),
-    `${passed ? pc.green('PASS') : pc.red('FAIL')} ${harmlessLine(verdict.sentence)} (exit ${verdict.exit})`,
+    `${passed ? pc.green('PASS') : pc.red('FAIL')} ${sanitizeLine(verdict.sentence)} (exit ${verdict.exit})`,
   ].join('\n');
 }
 
@@ -50,7 +50,7 @@ export function campaignText(report: CampaignReport): string {
 function failureLines({ unit, ...detail }: DetailedFailure, index: number): string {
   if (index < FAILURES_IN_FULL) return `${failureText({ ...unit, ...detail })}\n`;
   const { rule, check, verdict, scenario, seed } = unit;
-  return `${pc.red('also failed:')} ${harmlessLine(`${check ?? rule ?? verdict} ${scenario}, seed ${seed}`)}: ${detail.replay}`;
+  return `${pc.red('also failed:')} ${sanitizeLine(`${check ?? rule ?? verdict} ${scenario}, seed ${seed}`)}: ${detail.replay}`;
 }
 
 function seedsLine(report: CampaignReport): string {
@@ -78,7 +78,7 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
 }
 
 function vacuityLines({ judged, gaps, runs }: Vacuity): string[] {
-  if (judged) return gaps.map((gap) => `${pc.yellow('never exercised:')} ${harmlessLine(gap)}`);
+  if (judged) return gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);
   if (gaps.length === 0) return [];
   return [
     `${gaps.length} kinds of faults, rules and messages did not occur; they must in campaigns of at least ${VACUITY_RUNS} fully random runs (here ${runs})`,
@@ -90,7 +90,7 @@ function undecidedLines({ lineOf, result: { tally } }: CampaignReport): string[]
   const lines = reasons.slice(0, REASONS_SHOWN).map(([reason, count]) => {
     const example = tally.undecided.find((undecided) => undecided.reason === reason);
     const line = example === undefined ? '' : ` (${lineOf(example)})`;
-    return `inconclusive, ${count}x: ${harmlessLine(reason)}${line}`;
+    return `inconclusive, ${count}x: ${sanitizeLine(reason)}${line}`;
   });
   const more = reasons.length - lines.length;
   return more > 0 ? [...lines, `inconclusive for ${plural(more, 'other reason')} (--json)`] : lines;

@@ -15,7 +15,7 @@ import {
   type Waiting,
   whoWaits,
 } from 'seedraft/sim';
-import { harmless, harmlessLine } from '../../support/escape.ts';
+import { sanitize, sanitizeLine } from '../../support/escape.ts';
 import { checkJson, recordedRule } from '../rules.ts';
 import { table } from './table.ts';
 
@@ -51,14 +51,14 @@ export function explanationText(explanation: Explanation): string {
   const { recording, past, waiting } = explanation;
   const { scenario, seed, rule, check, cause } = recording.header;
   const definition = recordedRule(recording.header);
-  const heading = pc.red(pc.bold(harmlessLine(`${check ?? rule}: ${scenario}, seed ${seed}`)));
+  const heading = pc.red(pc.bold(sanitizeLine(`${check ?? rule}: ${scenario}, seed ${seed}`)));
   const lines = [heading];
-  if (cause !== undefined) lines.push(...wrapped(harmless(cause), WIDTH), '');
-  lines.push(...wrapped(harmless(paragraph(explanation)), WIDTH));
+  if (cause !== undefined) lines.push(...wrapped(sanitize(cause), WIDTH), '');
+  lines.push(...wrapped(sanitize(paragraph(explanation)), WIDTH));
   if (definition !== undefined) {
     const { name, definition: text } = definition;
-    const title = harmlessLine(`${definition.id} ${name}`.trimEnd());
-    lines.push('', pc.bold(`${title}:`), ...wrapped(harmless(text), WIDTH));
+    const title = sanitizeLine(`${definition.id} ${name}`.trimEnd());
+    lines.push('', pc.bold(`${title}:`), ...wrapped(sanitize(text), WIDTH));
   }
 
   if (waiting.length > 0)
@@ -72,17 +72,17 @@ export function explanationText(explanation: Explanation): string {
 
 function waitingTable(waiting: readonly Waiting[]): string {
   const rows = waiting.map(({ who, what, event }) => [
-    harmlessLine(who),
+    sanitizeLine(who),
     event === null ? '' : `since #${event}`,
-    harmlessLine(what),
+    sanitizeLine(what),
   ]);
   return table(['who', '', 'what'], rows);
 }
 
 function stepTable({ events, whys }: Explanation): string {
   const rows = events.flatMap(({ number, time, where, what }) => {
-    const [first = '', ...more] = wrapped(harmlessLine(whys.get(number) ?? ''), WHY_WIDTH);
-    const row = [`#${number}`, seconds(time), where, clip(harmlessLine(what), WHAT_WIDTH), first];
+    const [first = '', ...more] = wrapped(sanitizeLine(whys.get(number) ?? ''), WHY_WIDTH);
+    const row = [`#${number}`, seconds(time), where, clip(sanitizeLine(what), WHAT_WIDTH), first];
     return [row, ...more.map((line) => ['', '', '', '', line])];
   });
   return table(['event', 't (s)', 'who', 'what came in', 'why it mattered'], rows);

@@ -5,7 +5,7 @@
 
 import pc from 'picocolors';
 import type { Divergence } from 'seedraft/sim';
-import { harmlessBlock, harmlessLine } from '../../support/escape.ts';
+import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
 import { brokenRule } from '../rules.ts';
 import { lastEvent } from './last-event.ts';
@@ -55,14 +55,14 @@ export function failureText(report: FailureReport): string {
   const definition = brokenRule(report);
   const heading = headingOf(report);
   const lines = [
-    pc.red(pc.bold(`${heading}: ${harmlessLine(`${scenario}, seed ${seed}`)}`)),
-    `At ${lastEvent(report)}: ${harmlessBlock(report.sentence ?? 'no reason was given')}`,
+    pc.red(pc.bold(`${heading}: ${sanitizeLine(`${scenario}, seed ${seed}`)}`)),
+    `At ${lastEvent(report)}: ${sanitizeBlock(report.sentence ?? 'no reason was given')}`,
   ];
 
   if (definition !== undefined) {
     lines.push(
       '',
-      `${pc.bold(harmlessLine(`${definition.id} ${definition.name}`.trim()))}: ${harmlessBlock(definition.definition)}`,
+      `${pc.bold(sanitizeLine(`${definition.id} ${definition.name}`.trim()))}: ${sanitizeBlock(definition.definition)}`,
     );
   }
   if (report.divergence && report.verdict === 'nondeterminism')
@@ -73,14 +73,14 @@ export function failureText(report: FailureReport): string {
 
   lines.push('');
   if (report.folder !== null) lines.push(`${pc.bold('Run folder:')} ${shellWord(report.folder)}`);
-  if (note) lines.push(`${pc.bold('No run folder:')} ${harmlessBlock(note)}`);
+  if (note) lines.push(`${pc.bold('No run folder:')} ${sanitizeBlock(note)}`);
   lines.push(`${pc.bold('Replay it:')}  ${report.replay}`);
-  if (report.picture) lines.push(`${pc.bold('See it:')}     ${harmlessLine(report.picture)}`);
+  if (report.picture) lines.push(`${pc.bold('See it:')}     ${sanitizeLine(report.picture)}`);
   lines.push(...nextCommands(report));
   return lines.join('\n');
 }
 
-const indented = (line: string): string => `  ${harmlessLine(line)}`;
+const indented = (line: string): string => `  ${sanitizeLine(line)}`;
 
 /** Returns the `explain` and `shrink` commands for the run folder of a broken rule. */
 function nextCommands({ folder, verdict, replay }: FailureReport): string[] {

@@ -4,7 +4,7 @@
  * escaped, so that it can neither end a command nor begin one.
  */
 
-import { harmless } from '../../support/escape.ts';
+import { sanitize } from '../../support/escape.ts';
 import { EXIT } from '../../support/exit-codes.ts';
 import type { DetailedFailure } from '../campaign/failure-detail.ts';
 import { ruleDefinition } from '../rules.ts';
@@ -15,7 +15,7 @@ const MAX_ANNOTATIONS = 10;
 const MAX_TABLE_ROWS = 50;
 
 const escapeData = (text: string): string =>
-  harmless(text).replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A');
+  sanitize(text).replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A');
 const escapeProperty = (text: string): string =>
   escapeData(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
 

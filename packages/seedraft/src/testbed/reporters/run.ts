@@ -2,7 +2,7 @@
 
 import pc from 'picocolors';
 import type { Plan, RunResult } from 'seedraft/sim';
-import { harmlessBlock, harmlessLine } from '../../support/escape.ts';
+import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
 import { checkJson } from '../rules.ts';
 import { failureText } from './failure.ts';
@@ -45,7 +45,7 @@ export function runJson({
 
 export function runText(report: RunReport): string {
   const { plan, result, story, folder, replay, picture = null, note = null } = report;
-  const trace = (result.trace ?? []).map((line) => `${harmlessLine(line)}\n`).join('');
+  const trace = (result.trace ?? []).map((line) => `${sanitizeLine(line)}\n`).join('');
   if (result.verdict === 'pass') return trace + passText(report);
   const sentence = result.sentence ?? result.reason;
   const { scenario, seed } = plan;
@@ -58,10 +58,10 @@ export function runText(report: RunReport): string {
 function passText({ plan, subject, result, folder }: RunReport): string {
   const checks = Object.values(result.rules).reduce((sum, count) => sum + count, 0);
   const lines = [
-    `${pc.green('pass')}  ${harmlessLine(`${plan.scenario}, seed ${plan.seed}, ${subject}`)}: ${result.events} events, ${(result.simulatedMicros / 1e6).toFixed(1)} simulated seconds, ` +
+    `${pc.green('pass')}  ${sanitizeLine(`${plan.scenario}, seed ${plan.seed}, ${subject}`)}: ${result.events} events, ${(result.simulatedMicros / 1e6).toFixed(1)} simulated seconds, ` +
       `${result.operations.acknowledged} acknowledged operations, ${checks.toLocaleString('en')} rule checks`,
   ];
-  if (result.sentence !== null) lines.push(harmlessBlock(result.sentence));
+  if (result.sentence !== null) lines.push(sanitizeBlock(result.sentence));
   lines.push(`hash ${result.hash}`);
   if (folder !== null) lines.push(`run folder ${shellWord(folder)}`);
   return lines.join('\n');

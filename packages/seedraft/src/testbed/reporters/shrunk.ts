@@ -3,7 +3,7 @@
  * command that replays the result.
  */
 import pc from 'picocolors';
-import { harmlessBlock, harmlessLine } from '../../support/escape.ts';
+import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { shellWord } from '../../support/shell.ts';
 import { brokenRule, checkJson } from '../rules.ts';
 import type { ShrunkRun } from '../shrink/shrink-run.ts';
@@ -71,23 +71,23 @@ export function shrunkText(report: ShrunkReport): string {
   const lines = [
     pc.red(
       pc.bold(
-        `${harmlessLine(`${failure.check ?? failure.rule} ${rule?.name ?? ''}`.trim())}, in ${result.events} events (before: ${rawEvents})`,
+        `${sanitizeLine(`${failure.check ?? failure.rule} ${rule?.name ?? ''}`.trim())}, in ${result.events} events (before: ${rawEvents})`,
       ),
     ),
     `${left.join(', ')}; ${count(runs, 'run')} in ${seconds.toFixed(1)} s${earlyStopNote(report)}`,
     '',
-    `At ${lastEvent(result)}: ${harmlessBlock(result.sentence ?? '')}`,
-    harmlessBlock(rule?.definition ?? ''),
+    `At ${lastEvent(result)}: ${sanitizeBlock(result.sentence ?? '')}`,
+    sanitizeBlock(rule?.definition ?? ''),
   ];
   if (story.length > 0) {
-    lines.push('', pc.bold('Events before it:'), ...story.map((line) => `  ${harmlessLine(line)}`));
+    lines.push('', pc.bold('Events before it:'), ...story.map((line) => `  ${sanitizeLine(line)}`));
   }
 
   const named = folder === null ? '' : ` (${shellWord(`${folder}/scenario.yaml`)})`;
   lines.push(
     '',
     pc.bold(`As a scenario${named}, which fails in the same way:`),
-    `  ${harmlessBlock(artifacts.scenario.trimEnd())}`,
+    `  ${sanitizeBlock(artifacts.scenario.trimEnd())}`,
     '',
   );
   if (folder === null)
@@ -98,7 +98,7 @@ export function shrunkText(report: ShrunkReport): string {
     `${pc.bold('Run folders:')}  ${shellWord(folder)} (before shrinking: ${shellWord(raw)})`,
     `${pc.bold('Replay it:')}    ${replay}`,
   );
-  if (picture !== null) lines.push(`${pc.bold('See both:')}     ${harmlessLine(picture)}`);
+  if (picture !== null) lines.push(`${pc.bold('See both:')}     ${sanitizeLine(picture)}`);
   return lines.join('\n');
 }
 

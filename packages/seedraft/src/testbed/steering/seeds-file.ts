@@ -1,7 +1,7 @@
 /** The file of learned seeds (docs/formats.md). */
 import { appendFileSync, realpathSync } from 'node:fs';
 import { z } from 'zod';
-import { harmlessLine } from '../../support/escape.ts';
+import { sanitizeLine } from '../../support/escape.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
 import { replaceFile } from '../../support/replace-file.ts';
@@ -20,7 +20,7 @@ const schema = z.strictObject({
 /** `flag`: the option that names the file. Throws UsageError. */
 export function readSeedsFile(flag: string, file: string): SeedsByScenario {
   const name = `${flag} ${file}`;
-  const value = parsed(name, readText(file, { name, mostMebibytes: LARGEST_MEBIBYTES }));
+  const value = parsed(name, readText(file, { name, maxMebibytes: LARGEST_MEBIBYTES }));
   const { data, error } = schema.safeParse(value);
   if (data !== undefined) {
     return new Map(data.scenarios.map((one) => [one.name, [...new Set(one.seeds)]]));
@@ -44,7 +44,7 @@ function parsed(name: string, text: string): unknown {
 
 const refusal = (name: string, why: string): UsageError =>
   new UsageError(
-    `${name} is no file of learned seeds (${harmlessLine(why)}). Learn into a new file: use --learn new-seeds.json in place of this option.`,
+    `${name} is no file of learned seeds (${sanitizeLine(why)}). Learn into a new file: use --learn new-seeds.json in place of this option.`,
   );
 
 export function writeSeedsFile(file: string, learned: SeedsByScenario): void {

@@ -5,7 +5,7 @@
  */
 import { explain, type Model, type Verdict } from 'seedraft/check';
 import type { RunResult } from 'seedraft/sim';
-import { harmlessBlock, harmlessLine } from '../../support/escape.ts';
+import { sanitizeBlock, sanitizeLine } from '../../support/escape.ts';
 import { lastEvent } from '../reporters/last-event.ts';
 import { brokenRule } from '../rules.ts';
 
@@ -38,16 +38,16 @@ export function describeRun(result: RunResult, told: FailureDetails = {}): strin
     const { acknowledged } = result.operations;
     return `${which}: ${events} events, ${acknowledged} acknowledged operations, ${checks} rule checks`;
   }
-  const why = harmlessBlock(sentence ?? reason ?? 'no reason was given');
-  const lines = [`${harmlessLine(which)}: ${verdict} at ${lastEvent(result)}: ${why}`];
+  const why = sanitizeBlock(sentence ?? reason ?? 'no reason was given');
+  const lines = [`${sanitizeLine(which)}: ${verdict} at ${lastEvent(result)}: ${why}`];
   const definition = brokenRule(result);
   if (definition !== undefined) {
     const { id, name, definition: text } = definition;
-    lines.push('', `${harmlessLine(`${id} ${name}`.trim())}: ${harmlessBlock(text)}`);
+    lines.push('', `${sanitizeLine(`${id} ${name}`.trim())}: ${sanitizeBlock(text)}`);
   }
   const { story = [] } = told;
   if (story.length > 0) {
-    lines.push('', 'Events before it:', ...story.map((line) => `  ${harmlessLine(line)}`));
+    lines.push('', 'Events before it:', ...story.map((line) => `  ${sanitizeLine(line)}`));
   }
   if (told.lines !== undefined) lines.push('', ...told.lines);
   return lines.join('\n');
