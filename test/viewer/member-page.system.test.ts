@@ -12,7 +12,7 @@ import {
   openHttpListener,
 } from '../../packages/seedraft/src/server/serve/http.ts';
 import { eventWriter } from '../../packages/seedraft/src/server/serve/log.ts';
-import { MonitoredMember } from '../../packages/seedraft/src/server/serve/watched-member.ts';
+import { MonitoredMember } from '../../packages/seedraft/src/server/serve/monitored-member.ts';
 import { ROOT } from '../mutants/root.ts';
 import { NodeCluster } from '../node/cluster.ts';
 import { findChromium, silentPages } from './browser.ts';

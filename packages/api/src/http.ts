@@ -6,7 +6,7 @@
 import { isUtf8 } from 'node:buffer';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { HttpRequestQueue } from './http-turns.ts';
+import { HttpRequestQueue } from './http-request-queue.ts';
 import type { Dialect } from './listener.ts';
 import { corsHeaders, isPreflight, validateOrigin } from './origin.ts';
 import type { Access, ApiContext } from './protocol.ts';

@@ -21,7 +21,7 @@ import {
   type GatewayOptions,
   type GatewayRequest,
 } from './gateway.ts';
-import { WriteBatcher, type Write } from './shared-entry.ts';
+import { WriteBatcher, type Write } from './write-batcher.ts';
 
 type Refused = Extract<ClientReply, { type: 'Refused' }>;
 

@@ -115,7 +115,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'UNGUARDED-SCRIPT',
     title: 'a script writes what it made of values that have changed meanwhile',
-    file: 'packages/api/src/resp/scripts/optimist.ts',
+    file: 'packages/api/src/resp/optimistic/transaction.ts',
     find: 'const guards = [...work.guards, ...state.guards];',
     replace: 'const guards = [...work.guards];',
     test: {
@@ -297,7 +297,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'SCAN-WITHOUT-TYPE',
     title: 'libraries that empty a cache of Redis are told of a syntax error',
-    file: 'packages/api/src/resp/paging.ts',
+    file: 'packages/api/src/resp/commands/paging.ts',
     find: '{ MATCH: 1, COUNT: 1, TYPE: 1 }',
     replace: '{ MATCH: 1, COUNT: 1 }',
     rule: 'Redis libraries get what they ask for',
@@ -309,7 +309,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'NO-SENTINEL',
     title: 'Redis clients cannot find another member',
-    file: 'packages/api/src/resp/sentinel.ts',
+    file: 'packages/api/src/resp/commands/sentinel.ts',
     find: 'if (!Object.hasOwn(ARITY, word)) {',
     replace: "if (!Object.hasOwn(ARITY, word) || word.startsWith('GET')) {",
     rule: 'Redis libraries get what they ask for',
@@ -321,12 +321,12 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'INFO-NEEDS-A-LEADER',
     title: 'without a leader a Redis library never becomes ready',
-    file: 'packages/api/src/resp/server-commands.ts',
+    file: 'packages/api/src/resp/commands/server.ts',
     find: 'type Plan, readLocal }',
     replace: 'type Plan, read as readLocal }',
     also: [
       {
-        file: 'packages/api/src/resp/server-commands.ts',
+        file: 'packages/api/src/resp/commands/server.ts',
         find: '() => render([]),',
         replace: 'render([]) === null,',
       },
@@ -375,7 +375,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'NEGATIVE-CURSOR',
     title: 'a cursor below zero is refused, and not an empty page as in Redis',
-    file: 'packages/api/src/resp/paging.ts',
+    file: 'packages/api/src/resp/commands/paging.ts',
     find: 'if (!CURSOR.test(given)) throw',
     replace: "if (!CURSOR.test(given) || given.startsWith('-')) throw",
     rule: 'Redis libraries get what they ask for',

@@ -1,6 +1,6 @@
 /** Lines that strangers can cause are few, and none goes missing without being counted. */
 import { expect, test } from 'vitest';
-import { LogThrottle } from '../../../packages/seedraft/src/server/serve/flood-gate.ts';
+import { LogThrottle } from '../../../packages/seedraft/src/server/serve/log-throttle.ts';
 
 test('ten of a kind in ten seconds; the next one says how many were withheld', () => {
   const gate = new LogThrottle();

@@ -13,7 +13,7 @@ import {
   type HttpListener,
   openHttpListener,
 } from '../../../packages/seedraft/src/server/serve/http.ts';
-import { MonitoredMember } from '../../../packages/seedraft/src/server/serve/watched-member.ts';
+import { MonitoredMember } from '../../../packages/seedraft/src/server/serve/monitored-member.ts';
 import { NodeCluster } from '../../node/cluster.ts';
 
 const HTTP_PROTOCOLS = ['distraft', 'uring', 'raftify'] as const;

@@ -5,10 +5,10 @@
  * before AUTH or within a command, since Redis clients keep idle connections for hours.
  */
 import type { Socket } from 'node:net';
-import { waitForDrain } from '../room.ts';
+import { waitForDrain } from '../backpressure.ts';
 import { Pipeline, type ReplySink } from './pipeline.ts';
-import { Failure, type Reply, ReplyWriter, type RespVersion } from './reply.ts';
-import { type Arguments, type Parsed, RequestParser } from './request-parser.ts';
+import { Failure, type Reply, ReplyWriter, type RespVersion } from './codec/reply.ts';
+import { type Arguments, type Parsed, RequestParser } from './codec/request-parser.ts';
 import { type RedisServer, RedisSession } from './session.ts';
 
 /** Maximum number of pipelined commands that are executed as one batch. */

@@ -4,13 +4,13 @@
 import { MAX_LIST_LENGTH } from 'seedraft/kv';
 import { ownEntry } from '../own-entry.ts';
 import { mayDo } from '../protocol.ts';
-import { arityFailure, failure, excerpt } from './arguments.ts';
-import { planCommand, type RedisCommand } from './command.ts';
+import { arityFailure, failure, excerpt } from './codec/arguments.ts';
+import { planCommand, type RedisCommand } from './commands/command.ts';
 import { answer, type Plan } from './plan.ts';
-import { type Failure, Line } from './reply.ts';
-import type { Arguments } from './request-parser.ts';
+import { type Failure, Line } from './codec/reply.ts';
+import type { Arguments } from './codec/request-parser.ts';
 import type { RedisSession } from './session.ts';
-import { COMMANDS } from './table.ts';
+import { COMMANDS } from './commands/table.ts';
 
 const QUEUED = new Line('QUEUED');
 /** Maximum number of bytes of an unknown command that an error message quotes. */

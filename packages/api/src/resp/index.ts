@@ -3,10 +3,10 @@ import { overConnections } from '../connections.ts';
 import type { Dialect } from '../listener.ts';
 import type { ApiContext } from '../protocol.ts';
 import { RedisConnection } from './connection.ts';
-import { OptimisticTransaction } from './scripts/optimist.ts';
+import { OptimisticTransaction } from './optimistic/transaction.ts';
 import { Scripts } from './scripts/scripts.ts';
 import type { RedisServer } from './session.ts';
-import { COMMANDS } from './table.ts';
+import { COMMANDS } from './commands/table.ts';
 
 export function redis(context: ApiContext): Dialect {
   const transaction = new OptimisticTransaction(context.gateway);

@@ -14,10 +14,10 @@ import type { KvCommand, KvResult } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
 import type { GatewayRequest } from '../gateway.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
-import { ClusterFailure, failureOf, isAboutCluster, notTried } from './gateway-failure.ts';
+import { ClusterFailure, failureOf, isAboutCluster, notTried } from './kv/gateway-failure.ts';
 import { type BatchablePlan, type DeferredPlan, replyFor } from './plan.ts';
-import { bytesOfReply, Failure, type Reply, type RespVersion } from './reply.ts';
-import type { Arguments } from './request-parser.ts';
+import { bytesOfReply, Failure, type Reply, type RespVersion } from './codec/reply.ts';
+import type { Arguments } from './codec/request-parser.ts';
 import type { RedisSession } from './session.ts';
 
 export interface ReplySink {

@@ -4,8 +4,8 @@
  * a transaction.
  */
 import type { KvCommand, KvQuery, KvRefusalCode, KvResult, KvTransact } from 'seedraft/kv';
-import { Failure, type Reply } from './reply.ts';
-import type { Work } from './scripts/optimist.ts';
+import { Failure, type Reply } from './codec/reply.ts';
+import type { Work } from './optimistic/transaction.ts';
 
 /** Commands that a transaction can contain. */
 export type Step = Exclude<KvCommand, KvTransact>;

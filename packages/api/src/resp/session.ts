@@ -7,8 +7,8 @@ import type { KvGuard } from 'seedraft/kv';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
 import type { Access, ApiContext } from '../protocol.ts';
 import type { Plan } from './plan.ts';
-import type { RespVersion } from './reply.ts';
-import type { OptimisticTransaction } from './scripts/optimist.ts';
+import type { RespVersion } from './codec/reply.ts';
+import type { OptimisticTransaction } from './optimistic/transaction.ts';
 import type { Scripts } from './scripts/scripts.ts';
 
 export const DATABASES = 16;

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Kv, SeedraftError } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
-import { WRITE_ONCE_PREFIX } from './asker.ts';
+import { WRITE_ONCE_PREFIX } from './operations.ts';
 import { NAMESPACE, tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { Operator } from './operator.ts';

@@ -11,7 +11,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { MemberId } from 'seedraft/core';
 import { FrameDecoder, readHandshakeFrame } from 'seedraft/wire';
 import type { LinkRules } from './link-rules.ts';
-import { ProxyConnection } from './passage.ts';
+import { ProxyConnection } from './proxy-connection.ts';
 
 const HOST = '127.0.0.1';
 

@@ -6,7 +6,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Plan, Randomness } from 'seedraft/sim';
 import type { ChaosApi } from './apis.ts';
-import { OperationRunner } from './asker.ts';
+import { OperationRunner } from './operations.ts';
 import type { HistoryRecorder } from './recorder.ts';
 import type { OpenStore, Store } from './store.ts';
 

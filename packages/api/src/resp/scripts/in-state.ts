@@ -1,6 +1,6 @@
 import { type Plan, replyFor } from '../plan.ts';
-import { Failure, type Reply } from '../reply.ts';
-import type { TransactionState } from './script-state.ts';
+import { Failure, type Reply } from '../codec/reply.ts';
+import type { TransactionState } from '../optimistic/state.ts';
 
 export const NOT_ALLOWED = 'ERR This Redis command is not allowed from script';
 

@@ -1,5 +1,5 @@
 /** Converts values between Lua, JavaScript and Redis replies. */
-import { Failure, Line, NULL_ARRAY, Pushes, type Reply, Verbatim } from '../reply.ts';
+import { Failure, Line, NULL_ARRAY, Pushes, type Reply, Verbatim } from '../codec/reply.ts';
 
 /** The null of JSON, which Lua tables can contain, unlike nil. */
 export const JSON_NULL: unique symbol = Symbol('null of JSON');

@@ -5,16 +5,16 @@
  */
 import { ownEntry } from '../../own-entry.ts';
 import { mayDo } from '../../protocol.ts';
-import { failure } from '../arguments.ts';
-import { type CommandTable, planCommand } from '../command.ts';
-import { Failure, type Reply } from '../reply.ts';
+import { failure } from '../codec/arguments.ts';
+import { type CommandTable, planCommand } from '../commands/command.ts';
+import { Failure, type Reply } from '../codec/reply.ts';
 import type { RedisSession } from '../session.ts';
 import { NOT_ALLOWED, replyIn } from './in-state.ts';
 import { Lua, type LuaResult, sha1Of } from './lua.ts';
 import { type LuaValue, luaOf, replyOf } from './lua-values.ts';
-import type { OptimisticTransaction, Work } from './optimist.ts';
+import type { OptimisticTransaction, Work } from '../optimistic/transaction.ts';
 import { randomWords } from './random-words.ts';
-import type { TransactionState } from './script-state.ts';
+import type { TransactionState } from '../optimistic/state.ts';
 
 /**
  * Limit for all stored scripts; the least recently used one is dropped first, and clients send it

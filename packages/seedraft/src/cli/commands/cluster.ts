@@ -22,7 +22,7 @@ import {
   type SavedCluster,
   readSavedCluster,
   writeSavedCluster,
-} from '../../server/local-cluster/kept-cluster.ts';
+} from '../../server/local-cluster/saved-cluster.ts';
 import { LocalCluster, type LocalMember } from '../../server/local-cluster/local-cluster.ts';
 import type { Exit } from '../../server/local-cluster/process-member.ts';
 import { probePort } from '../../server/local-cluster/taken-ports.ts';

@@ -27,7 +27,7 @@ import {
 } from '../../server/serve/settings.ts';
 import { listenForStop, type StopRequest } from '../../server/serve/stop-request.ts';
 import { setV8Flags } from '../../server/serve/v8-flags.ts';
-import { MonitoredMember } from '../../server/serve/watched-member.ts';
+import { MonitoredMember } from '../../server/serve/monitored-member.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
 import type { CliCommand } from '../command.ts';

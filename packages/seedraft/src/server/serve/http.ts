@@ -10,7 +10,7 @@ import type { ClusterReport } from '#viewer';
 import { withLocalCommands } from '../../support/shell.ts';
 import type { BackupMetrics } from './backup-schedule.ts';
 import type { Answer, FromThread, ToThread } from './http-thread.ts';
-import type { MonitoredMember } from './watched-member.ts';
+import type { MonitoredMember } from './monitored-member.ts';
 
 export interface HttpListener {
   readonly address: string;

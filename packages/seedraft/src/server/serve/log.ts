@@ -4,7 +4,7 @@ import pc from 'picocolors';
 import { type LogFn, type Logger, pino } from 'pino';
 import type { NodeEvent } from 'seedraft/node';
 import { withLocalCommands } from '../../support/shell.ts';
-import { LogThrottle } from './flood-gate.ts';
+import { LogThrottle } from './log-throttle.ts';
 import type { ServeSettings } from './settings.ts';
 
 export type { Logger };

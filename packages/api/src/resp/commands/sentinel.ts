@@ -3,12 +3,12 @@
  * member accepts writes, so each names itself as the master: a client that reaches it for this
  * question can also use it.
  */
-import { arityFailure, failure, excerpt, upperCase } from './arguments.ts';
+import { arityFailure, failure, excerpt, upperCase } from '../codec/arguments.ts';
 import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
-import { answer, deferred, type Plan } from './plan.ts';
-import { Pushes, type Reply } from './reply.ts';
-import type { Arguments } from './request-parser.ts';
-import type { RedisSession } from './session.ts';
+import { answer, deferred, type Plan } from '../plan.ts';
+import { Pushes, type Reply } from '../codec/reply.ts';
+import type { Arguments } from '../codec/request-parser.ts';
+import type { RedisSession } from '../session.ts';
 
 /** Any name is accepted, since there is only one cluster. */
 const MASTER = 'mymaster';

@@ -7,8 +7,8 @@
  * The parsers of Redis client libraries would not do: they read replies, and check no length before
  * they wait for data.
  */
-import { ByteQueue } from '../held-bytes.ts';
-import { wordsOf } from './words.ts';
+import { ByteQueue } from '../../byte-queue.ts';
+import { wordsOf } from './inline-command.ts';
 
 /** The name of a command and its arguments. Never empty. */
 export type Arguments = readonly Buffer[];

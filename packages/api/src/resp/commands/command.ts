@@ -1,9 +1,9 @@
 /** The definition of a command: its description for COMMAND, and the function that plans it. */
-import type { Access } from '../protocol.ts';
-import { answer, orFailure, type Plan } from './plan.ts';
-import { Failure } from './reply.ts';
-import type { Arguments } from './request-parser.ts';
-import type { RedisSession } from './session.ts';
+import type { Access } from '../../protocol.ts';
+import { answer, orFailure, type Plan } from '../plan.ts';
+import { Failure } from '../codec/reply.ts';
+import type { Arguments } from '../codec/request-parser.ts';
+import type { RedisSession } from '../session.ts';
 
 export interface RedisCommand {
   /** Number of arguments, including the name; a negative number is a minimum. */

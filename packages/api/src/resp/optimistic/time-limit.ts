@@ -1,5 +1,5 @@
 /** Aborts a transaction that takes too long, that was killed, or whose client has disconnected. */
-import { Failure } from '../reply.ts';
+import { Failure } from '../codec/reply.ts';
 
 /** The limit for waiting and all runs together. It leaves a second for the commit. */
 const MAX_MS = 4000;

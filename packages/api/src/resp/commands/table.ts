@@ -1,12 +1,12 @@
 /** All commands, by name in lower case. */
 import type { CommandTable } from './command.ts';
-import { CONNECTION } from './connection-commands.ts';
+import { CONNECTION } from './connection.ts';
 import { KEYSPACE } from './keyspace.ts';
 import { OBJECTS } from './objects.ts';
 import { PAGING } from './paging.ts';
-import { SCRIPTING } from './scripts/script-commands.ts';
+import { SCRIPTING } from './scripting.ts';
 import { SENTINEL } from './sentinel.ts';
-import { serverCommands } from './server-commands.ts';
+import { serverCommands } from './server.ts';
 import { SKETCHES } from './sketches.ts';
 import { STRINGS } from './strings.ts';
 import { TRANSACTIONS } from './transactions.ts';

@@ -15,13 +15,13 @@ import {
   type KvResult,
   MAX_BLOOM_CAPACITY,
 } from 'seedraft/kv';
-import { failure, numberOf, optionsOf, upperCase } from './arguments.ts';
+import { failure, numberOf, optionsOf, upperCase } from '../codec/arguments.ts';
 import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
-import { expectResult, type Plan, read, write } from './plan.ts';
-import { keyOf } from './redis-key.ts';
-import { OK, type Reply } from './reply.ts';
-import type { Arguments } from './request-parser.ts';
-import type { RedisSession } from './session.ts';
+import { expectResult, type Plan, read, write } from '../plan.ts';
+import { keyOf } from '../codec/redis-key.ts';
+import { OK, type Reply } from '../codec/reply.ts';
+import type { Arguments } from '../codec/request-parser.ts';
+import type { RedisSession } from '../session.ts';
 
 /** Each layer is twice as large as the one before. */
 const EXPANSION = 2;

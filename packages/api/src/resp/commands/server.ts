@@ -3,14 +3,14 @@
  * look for, under Redis's names.
  */
 import { count } from 'seedraft/kv';
-import type { ApiContext } from '../protocol.ts';
-import { arityFailure, failure, excerpt, upperCase } from './arguments.ts';
+import type { ApiContext } from '../../protocol.ts';
+import { arityFailure, failure, excerpt, upperCase } from '../codec/arguments.ts';
 import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
-import { matches } from './glob.ts';
-import { answer, expectResult, type Plan, readLocal } from './plan.ts';
-import { type Reply, Verbatim } from './reply.ts';
-import type { Arguments } from './request-parser.ts';
-import { DATABASES, namespaceOf, type RedisSession } from './session.ts';
+import { matches } from '../codec/glob.ts';
+import { answer, expectResult, type Plan, readLocal } from '../plan.ts';
+import { type Reply, Verbatim } from '../codec/reply.ts';
+import type { Arguments } from '../codec/request-parser.ts';
+import { DATABASES, namespaceOf, type RedisSession } from '../session.ts';
 
 /** The Redis version whose behaviour is implemented; clients choose their features by it. */
 export const REDIS_VERSION = '7.0.15';

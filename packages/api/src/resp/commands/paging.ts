@@ -6,15 +6,15 @@ import {
   keys as keysFrom,
   MAX_SCAN_LIMIT,
 } from 'seedraft/kv';
-import { failure, integerOf, optionsOf, SYNTAX, upperCase } from './arguments.ts';
-import { ask } from './ask.ts';
+import { failure, integerOf, optionsOf, SYNTAX, upperCase } from '../codec/arguments.ts';
+import { ask } from '../kv/ask.ts';
 import { type CommandTable, commandFactory } from './command.ts';
-import { matches } from './glob.ts';
-import { answer, expectResult, deferred, orFailure, type Plan, read } from './plan.ts';
-import { bytesOf } from './redis-key.ts';
-import { bytesOfReply, type Reply } from './reply.ts';
-import type { Arguments } from './request-parser.ts';
-import type { RedisSession } from './session.ts';
+import { matches } from '../codec/glob.ts';
+import { answer, expectResult, deferred, orFailure, type Plan, read } from '../plan.ts';
+import { bytesOf } from '../codec/redis-key.ts';
+import { bytesOfReply, type Reply } from '../codec/reply.ts';
+import type { Arguments } from '../codec/request-parser.ts';
+import type { RedisSession } from '../session.ts';
 
 /** Cursors of the state machine are 32-bit hashes. */
 const LAST_CURSOR = 0x1_0000_0000n;

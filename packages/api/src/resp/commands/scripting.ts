@@ -1,15 +1,15 @@
 /** The commands for scripts, such as EVAL, which clients for locks and rate limiters use. */
 import { randomUUID } from 'node:crypto';
 import { mayDo } from '../../protocol.ts';
-import { arityFailure, failure, integerOf, excerpt, upperCase } from '../arguments.ts';
-import { type CommandTable, commandFactory, type RedisCommand } from '../command.ts';
+import { arityFailure, failure, integerOf, excerpt, upperCase } from '../codec/arguments.ts';
+import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
 import { answer, deferred, type Plan } from '../plan.ts';
-import { keyOf } from '../redis-key.ts';
-import { OK } from '../reply.ts';
-import type { Arguments } from '../request-parser.ts';
+import { keyOf } from '../codec/redis-key.ts';
+import { OK } from '../codec/reply.ts';
+import type { Arguments } from '../codec/request-parser.ts';
 import type { RedisSession } from '../session.ts';
-import type { Work } from './optimist.ts';
-import type { Script } from './scripts.ts';
+import type { Work } from '../optimistic/transaction.ts';
+import type { Script } from '../scripts/scripts.ts';
 
 const command = commandFactory({ group: 'scripting', isNoScript: true });
 

@@ -9,9 +9,9 @@ import {
   keys as keysFrom,
 } from 'seedraft/kv';
 import type { Gateway } from '../../gateway.ts';
-import { ask } from '../ask.ts';
+import { ask } from '../kv/ask.ts';
 import { expectResult } from '../plan.ts';
-import { type ReadKey, keyId, type KeyRef, type ReadData } from './script-state.ts';
+import { type ReadKey, keyId, type KeyRef, type ReadData } from './state.ts';
 import type { TimeLimit } from './time-limit.ts';
 
 const MAX_KEYS_PER_QUERY = 1000;

@@ -7,15 +7,15 @@
 import { count, type KvGuard, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
 import type { Gateway } from '../../gateway.ts';
-import { ask } from '../ask.ts';
+import { ask } from '../kv/ask.ts';
 import { expectResult, type Step } from '../plan.ts';
-import { Failure, NULL_ARRAY, type Reply } from '../reply.ts';
+import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
 import { ClusterClock } from './cluster-clock.ts';
 import { MemberReads } from './member-reads.ts';
-import { keyId, type KeyRef, TransactionState } from './script-state.ts';
-import { ClusterLocks } from './shared-turns.ts';
+import { keyId, type KeyRef, TransactionState } from './state.ts';
+import { ClusterLocks } from './cluster-locks.ts';
 import { TimeLimit } from './time-limit.ts';
-import { LocalLocks } from './turns.ts';
+import { LocalLocks } from './local-locks.ts';
 
 export interface Work {
   /** Keys that the work probably reads. Work on the same keys runs one after another. */

@@ -14,16 +14,16 @@ import {
   remove,
   removeMany,
 } from 'seedraft/kv';
-import { failure, SYNTAX, excerpt, upperCase } from './arguments.ts';
+import { failure, SYNTAX, excerpt, upperCase } from '../codec/arguments.ts';
 import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
-import { readModifyWrite } from './deciding.ts';
-import { type ExpiryUnit, timeLeft } from './expiry.ts';
+import { readModifyWrite } from './read-modify-write.ts';
+import { type ExpiryUnit, timeLeft } from '../codec/expiry.ts';
 import { TYPES } from './paging.ts';
-import { expectResult, type Plan, read, readLocal, type ToReply, write } from './plan.ts';
-import { keyOf } from './redis-key.ts';
-import { Line, OK, type Reply } from './reply.ts';
-import type { Arguments } from './request-parser.ts';
-import { DATABASES, namespaceOf, type RedisSession } from './session.ts';
+import { expectResult, type Plan, read, readLocal, type ToReply, write } from '../plan.ts';
+import { keyOf } from '../codec/redis-key.ts';
+import { Line, OK, type Reply } from '../codec/reply.ts';
+import type { Arguments } from '../codec/request-parser.ts';
+import { DATABASES, namespaceOf, type RedisSession } from '../session.ts';
 
 const onKey = commandFactory({ group: 'generic', keys: [1, 1, 1] });
 const onDatabase = commandFactory({ group: 'server' });

@@ -1,12 +1,12 @@
 /** The subcommands of OBJECT that have a meaning here. */
 import { describe, getMany } from 'seedraft/kv';
-import { arityFailure, failure, excerpt, upperCase } from './arguments.ts';
+import { arityFailure, failure, excerpt, upperCase } from '../codec/arguments.ts';
 import { type CommandTable, commandFactory } from './command.ts';
-import { expectResult, type Plan, read } from './plan.ts';
-import { keyOf } from './redis-key.ts';
-import { bytesOfItem } from './redis-value.ts';
-import type { Arguments } from './request-parser.ts';
-import type { RedisSession } from './session.ts';
+import { expectResult, type Plan, read } from '../plan.ts';
+import { keyOf } from '../codec/redis-key.ts';
+import { bytesOfItem } from '../codec/redis-value.ts';
+import type { Arguments } from '../codec/request-parser.ts';
+import type { RedisSession } from '../session.ts';
 
 export const OBJECTS: CommandTable = {
   object: commandFactory({ group: 'generic', keys: [2, 2, 1] })(

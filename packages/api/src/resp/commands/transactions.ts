@@ -4,7 +4,7 @@
  * deleted again before EXEC, counts as unchanged.
  */
 import { describe, type KvGuard, type KvResult, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
-import { failure } from './arguments.ts';
+import { failure } from '../codec/arguments.ts';
 import { type CommandTable, commandFactory } from './command.ts';
 import {
   answer,
@@ -17,13 +17,13 @@ import {
   type Step,
   replyFor,
   write,
-} from './plan.ts';
-import { keyOf } from './redis-key.ts';
-import { bytesOfReply, NULL_ARRAY, OK, type Reply } from './reply.ts';
-import type { Arguments } from './request-parser.ts';
-import { replyIn } from './scripts/in-state.ts';
-import type { Work } from './scripts/optimist.ts';
-import type { RedisSession } from './session.ts';
+} from '../plan.ts';
+import { keyOf } from '../codec/redis-key.ts';
+import { bytesOfReply, NULL_ARRAY, OK, type Reply } from '../codec/reply.ts';
+import type { Arguments } from '../codec/request-parser.ts';
+import { replyIn } from '../scripts/in-state.ts';
+import type { Work } from '../optimistic/transaction.ts';
+import type { RedisSession } from '../session.ts';
 
 const immediate = commandFactory({ group: 'transactions', isImmediate: true });
 

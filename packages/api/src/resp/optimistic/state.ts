@@ -28,7 +28,7 @@ import {
   ringSize,
 } from 'seedraft/kv';
 import type { Step } from '../plan.ts';
-import type { Reply } from '../reply.ts';
+import type { Reply } from '../codec/reply.ts';
 
 export interface KeyRef {
   readonly namespace: string;

@@ -3,7 +3,7 @@
  * decimal, all other values as JSON.
  */
 import type { KvItem, KvValue } from 'seedraft/kv';
-import { jsonOf } from '../json-out.ts';
+import { jsonOf } from '../../json-out.ts';
 
 export function bytesOfValue(value: KvValue): Uint8Array {
   if (value instanceof Uint8Array) return value;

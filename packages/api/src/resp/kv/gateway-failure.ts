@@ -1,8 +1,8 @@
 /** Converts failures of the cluster to errors that Redis clients know. */
 import type { ClientRefusalCode, ClientReply } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
-import { reasonOf } from '../reason.ts';
-import { Failure } from './reply.ts';
+import { reasonOf } from '../../reason.ts';
+import { Failure } from '../codec/reply.ts';
 
 type NotOk = Exclude<ClientReply, { type: 'Ok' }>;
 
