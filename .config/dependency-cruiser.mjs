@@ -68,6 +68,7 @@ const LAYERS = {
   'packages/replica/src': 'contract sessions rows state member.ts membership snapshots clients',
   'packages/kv/src': 'contract storage values keyspace commands',
   'packages/programs/src': 'define.ts kernel loader shims run',
+  'packages/api/src/resp': 'codec kv optimistic plan.ts scripts session.ts commands',
   'sim/src': `time violations plan disk properties engine faults workloads clients raft steps
     protocol scenario explore run shrink recording`,
   'sim/src/recording': 'format explanation recorder',

@@ -5,5 +5,5 @@ import type { ApiContext } from '../protocol.ts';
 import { RaftnodeConnection } from './connection.ts';
 
 export function raftnode(context: ApiContext): Dialect {
-  return overConnections((socket, onGone) => new RaftnodeConnection(socket, context, onGone));
+  return overConnections((socket, onClosed) => new RaftnodeConnection(socket, context, onClosed));
 }

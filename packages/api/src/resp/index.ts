@@ -6,7 +6,6 @@ import { RedisConnection } from './connection.ts';
 import { OptimisticTransaction } from './optimistic/transaction.ts';
 import { Scripts } from './scripts/scripts.ts';
 import type { RedisServer } from './session.ts';
-import { COMMANDS } from './commands/table.ts';
 
 export function redis(context: ApiContext): Dialect {
   const transaction = new OptimisticTransaction(context.gateway);
@@ -14,8 +13,8 @@ export function redis(context: ApiContext): Dialect {
     context,
     sessions: new Set(),
     optimistic: transaction,
-    scripts: new Scripts(transaction, COMMANDS),
+    scripts: new Scripts(transaction),
   };
   let ids = 0;
-  return overConnections((socket, onGone) => new RedisConnection(socket, ++ids, server, onGone));
+  return overConnections((socket, onClosed) => new RedisConnection(socket, ++ids, server, onClosed));
 }

@@ -61,7 +61,7 @@ export class Pipeline {
     for (const args of commands) {
       const plan = dispatch(args, this.#session);
       const { version, readsStale } = this.#session;
-      if (plan.kind === 'later') {
+      if (plan.kind === 'deferred') {
         if (!(await this.#flush(steps)) || !(await this.#execute(plan, version))) return;
         steps = [];
         bytes = 0;

@@ -3,12 +3,11 @@
  * that converts their results. A plan does not depend on whether it runs alone, in a pipeline or in
  * a transaction.
  */
-import type { KvCommand, KvQuery, KvRefusalCode, KvResult, KvTransact } from 'seedraft/kv';
+import type { TransactionState } from './optimistic/state.ts';
+import type { KvCommand, KvQuery, KvResult } from 'seedraft/kv';
 import { Failure, type Reply } from './codec/reply.ts';
 import type { Work } from './optimistic/transaction.ts';
 
-/** Commands that a transaction can contain. */
-export type Step = Exclude<KvCommand, KvTransact>;
 /**
  * Converts results, in the order of the commands, to a reply. Throws a Failure for an error reply.
  */
@@ -35,7 +34,7 @@ export type BatchablePlan =
 
 /** A plan that runs by itself, after all earlier commands are answered. */
 export interface DeferredPlan {
-  readonly kind: 'later';
+  readonly kind: 'deferred';
   /** Its form inside a transaction or script. Null if it is not allowed there. */
   readonly nested: Work | BatchablePlan | null;
   run(): Promise<Reply>;
@@ -74,32 +73,7 @@ export function deferred(run: () => Promise<Reply>, nested: DeferredPlan['nested
     if (thrown instanceof Failure) return thrown;
     throw thrown;
   };
-  return { kind: 'later', nested, run: () => run().catch(orFailed) };
-}
-
-const REFUSED: Readonly<Partial<Record<KvRefusalCode, string>>> = {
-  WRONG_TYPE: 'WRONGTYPE Operation against a key holding the wrong kind of value',
-  NOT_AN_INTEGER: 'ERR value is not an integer or out of range',
-  OVERFLOW: 'ERR increment or decrement would overflow',
-  FULL: 'ERR non scaling filter is full',
-};
-
-export function wrongType(): Failure {
-  return new Failure(REFUSED.WRONG_TYPE);
-}
-
-/** Returns the result if it has one of these statuses, and throws a refusal as a Failure. */
-export function expectResult<S extends KvResult['status']>(
-  result: KvResult | undefined,
-  ...statuses: readonly S[]
-): Extract<KvResult, { status: S }> {
-  if (result !== undefined && (statuses as readonly string[]).includes(result.status)) {
-    return result as Extract<KvResult, { status: S }>;
-  }
-  if (result?.status === 'refused') {
-    throw new Failure(REFUSED[result.code] ?? `ERR ${result.reason}`);
-  }
-  throw new Error(`invariant broken: ${statuses.join(' or ')} was answered by ${result?.status}`);
+  return { kind: 'deferred', nested, run: () => run().catch(orFailed) };
 }
 
 /** Converts the results of a plan to its reply, which may be a Failure. */
@@ -115,4 +89,21 @@ export function orFailure<T>(work: () => T): T | Failure {
     if (thrown instanceof Failure) return thrown;
     throw thrown;
   }
+}
+
+export const NOT_ALLOWED = 'ERR This Redis command is not allowed from script';
+
+/**
+ * Runs a plan inside an optimistic transaction. `refusal` is the error for commands that are not
+ * allowed there. Returns undefined if data must be read first.
+ */
+export function replyIn(state: TransactionState, plan: Plan, refusal = NOT_ALLOWED): Reply | undefined {
+  if (plan.kind === 'answer') return plan.reply;
+  if (plan.kind === 'deferred') {
+    if (plan.nested === null) return new Failure(refusal);
+    return 'run' in plan.nested ? plan.nested.run(state) : replyIn(state, plan.nested, refusal);
+  }
+  const results = state.execute(plan.commands);
+  if (results === undefined) return undefined;
+  return results === null ? new Failure(refusal) : replyFor(plan, results);
 }

@@ -19,7 +19,8 @@ import { type CommandTable, commandFactory, type RedisCommand } from './command.
 import { readModifyWrite } from './read-modify-write.ts';
 import { type ExpiryUnit, timeLeft } from '../codec/expiry.ts';
 import { TYPES } from './paging.ts';
-import { expectResult, type Plan, read, readLocal, type ToReply, write } from '../plan.ts';
+import { type Plan, read, readLocal, type ToReply, write } from '../plan.ts';
+import { expectResult } from '../kv/results.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { Line, OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';

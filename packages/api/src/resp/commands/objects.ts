@@ -2,7 +2,8 @@
 import { describe, getMany } from 'seedraft/kv';
 import { arityFailure, failure, excerpt, upperCase } from '../codec/arguments.ts';
 import { type CommandTable, commandFactory } from './command.ts';
-import { expectResult, type Plan, read } from '../plan.ts';
+import { type Plan, read } from '../plan.ts';
+import { expectResult } from '../kv/results.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { bytesOfItem } from '../codec/redis-value.ts';
 import type { Arguments } from '../codec/request-parser.ts';

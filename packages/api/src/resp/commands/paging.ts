@@ -10,7 +10,8 @@ import { failure, integerOf, optionsOf, SYNTAX, upperCase } from '../codec/argum
 import { ask } from '../kv/ask.ts';
 import { type CommandTable, commandFactory } from './command.ts';
 import { matches } from '../codec/glob.ts';
-import { answer, expectResult, deferred, orFailure, type Plan, read } from '../plan.ts';
+import { answer, deferred, orFailure, type Plan, read } from '../plan.ts';
+import { expectResult } from '../kv/results.ts';
 import { bytesOf } from '../codec/redis-key.ts';
 import { bytesOfReply, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';

@@ -3,7 +3,8 @@
  * command for both. They run as optimistic transactions.
  */
 import type { KvResult } from 'seedraft/kv';
-import { deferred, orFailure, type Plan, type Step } from '../plan.ts';
+import { deferred, orFailure, type Plan } from '../plan.ts';
+import { type Step } from '../kv/results.ts';
 import type { Reply } from '../codec/reply.ts';
 import type { Work } from '../optimistic/transaction.ts';
 import type { RedisSession } from '../session.ts';

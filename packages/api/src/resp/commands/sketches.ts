@@ -17,7 +17,8 @@ import {
 } from 'seedraft/kv';
 import { failure, numberOf, optionsOf, upperCase } from '../codec/arguments.ts';
 import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
-import { expectResult, type Plan, read, write } from '../plan.ts';
+import { type Plan, read, write } from '../plan.ts';
+import { expectResult } from '../kv/results.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';

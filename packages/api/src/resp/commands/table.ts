@@ -4,7 +4,7 @@ import { CONNECTION } from './connection.ts';
 import { KEYSPACE } from './keyspace.ts';
 import { OBJECTS } from './objects.ts';
 import { PAGING } from './paging.ts';
-import { SCRIPTING } from './scripting.ts';
+import { scriptCommands } from './scripting.ts';
 import { SENTINEL } from './sentinel.ts';
 import { serverCommands } from './server.ts';
 import { SKETCHES } from './sketches.ts';
@@ -19,7 +19,7 @@ export const COMMANDS: CommandTable = {
   ...PAGING,
   ...OBJECTS,
   ...TRANSACTIONS,
-  ...SCRIPTING,
+  ...scriptCommands(() => COMMANDS),
   ...SENTINEL,
   ...SKETCHES,
 };

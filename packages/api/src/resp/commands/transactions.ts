@@ -6,22 +6,12 @@
 import { describe, type KvGuard, type KvResult, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import { failure } from '../codec/arguments.ts';
 import { type CommandTable, commandFactory } from './command.ts';
-import {
-  answer,
-  expectResult,
-  type BatchablePlan,
-  deferred,
-  type Plan,
-  read,
-  type ToReply,
-  type Step,
-  replyFor,
-  write,
-} from '../plan.ts';
+import { answer, type BatchablePlan, deferred, type Plan, read, type ToReply, replyFor, write } from '../plan.ts';
+import { expectResult, type Step } from '../kv/results.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { bytesOfReply, NULL_ARRAY, OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
-import { replyIn } from '../scripts/in-state.ts';
+import { replyIn } from '../plan.ts';
 import type { Work } from '../optimistic/transaction.ts';
 import type { RedisSession } from '../session.ts';
 
@@ -119,7 +109,7 @@ function planExec(session: RedisSession): Plan {
     );
   }
 
-  if (!plans.every((plan) => plan.kind !== 'later')) {
+  if (!plans.every((plan) => plan.kind !== 'deferred')) {
     const redo = session.checkpoint();
     undo();
     return withScripts(plans, [...guards.values()], session, redo);
@@ -177,7 +167,7 @@ function withScripts(
   session: RedisSession,
   redo: () => void,
 ): Plan {
-  const works = plans.flatMap((plan) => (plan.kind === 'later' ? [plan.nested as Work | null] : []));
+  const works = plans.flatMap((plan) => (plan.kind === 'deferred' ? [plan.nested as Work | null] : []));
   if (works.includes(null)) {
     throw failure('EXECABORT a transaction may hold only commands on keys and scripts.');
   }
@@ -205,7 +195,7 @@ function withScripts(
 
 /** Returns the simpler plan that some commands have inside a transaction. */
 function asNested(plan: Plan): Plan {
-  const nested = plan.kind === 'later' ? plan.nested : null;
+  const nested = plan.kind === 'deferred' ? plan.nested : null;
   return nested !== null && 'kind' in nested ? nested : plan;
 }
 

@@ -8,7 +8,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { type KvChange, type KvResult, put, removeMany, transact } from 'seedraft/kv';
 import type { Gateway } from '../../gateway.ts';
 import { DIRECTORY_NAMESPACE } from '../../namespace.ts';
-import type { Step } from '../plan.ts';
+import type { Step } from '../kv/results.ts';
 
 const PREFIX = 'turn/';
 const TTL_MS = 2000;

@@ -10,7 +10,7 @@ import {
 } from 'seedraft/kv';
 import type { Gateway } from '../../gateway.ts';
 import { ask } from '../kv/ask.ts';
-import { expectResult } from '../plan.ts';
+import { expectResult } from '../kv/results.ts';
 import { type ReadKey, keyId, type KeyRef, type ReadData } from './state.ts';
 import type { TimeLimit } from './time-limit.ts';
 

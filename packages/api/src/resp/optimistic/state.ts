@@ -27,7 +27,7 @@ import {
   removeMany,
   ringSize,
 } from 'seedraft/kv';
-import type { Step } from '../plan.ts';
+import type { Step } from '../kv/results.ts';
 import type { Reply } from '../codec/reply.ts';
 
 export interface KeyRef {

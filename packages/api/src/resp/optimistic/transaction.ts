@@ -8,7 +8,7 @@ import { count, type KvGuard, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
 import type { Gateway } from '../../gateway.ts';
 import { ask } from '../kv/ask.ts';
-import { expectResult, type Step } from '../plan.ts';
+import { expectResult, type Step } from '../kv/results.ts';
 import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
 import { ClusterClock } from './cluster-clock.ts';
 import { MemberReads } from './member-reads.ts';

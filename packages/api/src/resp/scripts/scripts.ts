@@ -3,18 +3,11 @@
  * other members need neither Lua nor the same clock and random numbers: only the writes of a script
  * are replicated.
  */
-import { ownEntry } from '../../own-entry.ts';
-import { mayDo } from '../../protocol.ts';
-import { failure } from '../codec/arguments.ts';
-import { type CommandTable, planCommand } from '../commands/command.ts';
 import { Failure, type Reply } from '../codec/reply.ts';
-import type { RedisSession } from '../session.ts';
-import { NOT_ALLOWED, replyIn } from './in-state.ts';
-import { Lua, type LuaResult, sha1Of } from './lua.ts';
-import { type LuaValue, luaOf, replyOf } from './lua-values.ts';
+import { Lua, type LuaJob, type LuaResult, sha1Of } from './lua.ts';
+import { replyOf } from './lua-values.ts';
 import type { OptimisticTransaction, Work } from '../optimistic/transaction.ts';
 import { randomWords } from './random-words.ts';
-import type { TransactionState } from '../optimistic/state.ts';
 
 /**
  * Limit for all stored scripts; the least recently used one is dropped first, and clients send it
@@ -27,22 +20,19 @@ export interface Script {
   readonly source: string;
   readonly keys: readonly Buffer[];
   readonly args: readonly Buffer[];
-  readonly isReadOnly: boolean;
   /** The seed of the script's random numbers, the same for all runs of one call. */
   readonly seed: string;
 }
 
 export class Scripts {
   readonly #transaction: OptimisticTransaction;
-  readonly #commands: CommandTable;
   readonly #sources = new Map<string, string>();
   #bytes = 0;
   #loading: Promise<Lua> | null = null;
   #lua: Lua | null = null;
 
-  constructor(transaction: OptimisticTransaction, commands: CommandTable) {
+  constructor(transaction: OptimisticTransaction) {
     this.#transaction = transaction;
-    this.#commands = commands;
   }
 
   sourceOf(sha: string): string | undefined {
@@ -86,9 +76,10 @@ export class Scripts {
     return error === null ? this.add(source) : new Failure(error);
   }
 
-  async execute(work: Work, session: RedisSession): Promise<Reply> {
+  /** Executes work that contains scripts, as an optimistic transaction. */
+  async execute(work: Work, client: { readonly hasDisconnected: boolean }): Promise<Reply> {
     await this.#ready();
-    return await this.#transaction.execute(work, session);
+    return await this.#transaction.execute(work, client);
   }
 
   /** Lua is loaded with the first script, so that members without scripts do not need it. */
@@ -98,20 +89,20 @@ export class Scripts {
   }
 
   /**
-   * Runs a script as part of other work. Undefined: the state needs data that must be read first.
-   * If it throws a Failure, nothing is done.
+   * Runs a script once, with `command` for its calls of Redis. Returns undefined if `command` does,
+   * because data must be read first. Throws a Failure if the transaction must change nothing.
    */
-  run(script: Script, session: RedisSession, state: TransactionState): Reply | undefined {
+  run(script: Script, command: LuaJob['command']): Reply | undefined {
     const { sha, source, keys, args } = script;
-    const own = session.forScript();
-    const result = this.#result({
+    const result = this.#runJob({
       sha,
       source: withoutShebang(source),
       keys: keys.map((key) => key.toString('latin1')),
       args: args.map((argument) => argument.toString('latin1')),
       random: randomWords(script.seed),
-      command: (words) => this.#command(words, script, own, state),
+      command,
     });
+
     if (result.kind === 'abandoned') return undefined;
     if (result.kind === 'returned') return replyOf(result.value);
     if (result.kind === 'exceeded') throw new Failure(result.text);
@@ -120,7 +111,7 @@ export class Scripts {
     return new Failure(`${result.text}${where}`);
   }
 
-  #result(job: Parameters<Lua['run']>[0]): LuaResult {
+  #runJob(job: LuaJob): LuaResult {
     try {
       return this.#lua!.run(job);
     } catch (thrown) {
@@ -130,48 +121,9 @@ export class Scripts {
       throw new Failure(`ERR the script failed, and nothing was changed: ${String(thrown)}`);
     }
   }
-
-  #command(
-    words: readonly string[],
-    { isReadOnly }: Script,
-    session: RedisSession,
-    state: TransactionState,
-  ): LuaValue | undefined {
-    const args = words.map((word) => Buffer.from(word, 'latin1'));
-    const name = words[0]!.toLowerCase();
-    const command = ownEntry(this.#commands, name);
-    const error = validateCall(command, args.length, session, isReadOnly);
-    if (error !== null) return luaOf(failure(error));
-    const plan = planCommand(command!, args, session);
-    const reply = replyIn(state, plan);
-    if (reply === undefined) return undefined;
-    return luaOf(name === 'time' ? state.repeatableTime(reply) : reply);
-  }
 }
 
-function validateCall(
-  command: CommandTable[string] | undefined,
-  count: number,
-  { access }: RedisSession,
-  isReadOnly: boolean,
-): string | null {
-  if (command === undefined) return 'ERR Unknown Redis command called from script';
-  const { arity, needs, isImmediate, isNoScript } = command;
-  if (arity >= 0 ? count !== arity : count < -arity) {
-    return 'ERR Wrong number of args calling Redis command from script';
-  }
-  if (isImmediate === true || isNoScript === true) return NOT_ALLOWED;
-  if (isReadOnly && needs === 'write') {
-    return 'ERR Write commands are not allowed from read-only scripts.';
-  }
-  return mayDo(access, needs)
-    ? null
-    : "ERR The user executing the script can't run this command or subcommand";
-}
-
-/**
- * Blanks a first line such as `#!lua flags=no-writes`, so that line numbers stay the same.
- */
+/** Blanks a first line such as `#!lua flags=no-writes`, so that line numbers stay the same. */
 function withoutShebang(source: string): string {
   return source.startsWith('#!') ? source.replace(/^[^\n]*/, '') : source;
 }
