@@ -3,6 +3,7 @@
  * only to processes that were started here. A member that exits unexpectedly is a finding, and is
  * restarted as a supervisor would restart it.
  */
+import type { LogRecord } from '../server/local-cluster/log-record.ts';
 import { createWriteStream, mkdirSync, readFileSync, type WriteStream } from 'node:fs';
 import path from 'node:path';
 import type { Plan } from 'seedraft/sim';
@@ -36,7 +37,7 @@ const STOP_TIMEOUT_MS = 30_000;
  * While a member was down, another process may have taken its port. It is started again, and this
  * is not a finding.
  */
-const PORT_LOST = /PORT_TAKEN|EADDRINUSE|address already in use|Another process listens/;
+const PORT_LOST = /PORT_TAKEN|EADDRINUSE/;
 
 export class ChaosCluster {
   readonly rules = new LinkRules();
@@ -49,6 +50,7 @@ export class ChaosCluster {
   readonly #options: ClusterOptions;
   readonly #logs = new Map<LocalMember, WriteStream>();
   readonly #proxies: MemberProxy[] = [];
+  /** The last line of each member, after its error code if it has one. */
   readonly #lastLines = new Map<LocalMember, string>();
   #local!: LocalCluster;
   #isStopping = false;
@@ -84,7 +86,8 @@ export class ChaosCluster {
           '--state',
           state,
         ],
-        onLine: (member, line) => cluster.#onLine(member, line),
+        hasRecords: true,
+onLine: (member, line, record) => cluster.#onLine(member, line, record),
         onExit: (member, exit) => cluster.#onExit(member, exit),
       },
       (position, peer) => cluster.#startProxy(position, peer),
@@ -308,16 +311,18 @@ export class ChaosCluster {
 
   // --- output of processes
 
-  #onLine(local: LocalMember, line: string): void {
-    this.#lastLines.set(local, line);
+  #onLine(local: LocalMember, line: string, record: LogRecord | null): void {
+    this.#lastLines.set(local, `${record?.code ?? ''} ${line}`);
     let log = this.#logs.get(local);
     if (log === undefined) {
       log = createWriteStream(path.join(this.#options.logs, `${local.name}.log`), { flags: 'a' });
       this.#logs.set(local, log);
     }
     log.write(`${line}\n`);
-    const term = Number(/is leader in term (\d+)/.exec(line)?.[1] ?? 0);
-    if (term === 0) return;
+
+const event = record?.event;
+if (event?.type !== 'BecameRole' || event.role !== 'leader') return;
+const { term } = event;
     this.elections.add(term);
     this.#options.log(`${local.name} becomes leader in term ${term}`);
   }

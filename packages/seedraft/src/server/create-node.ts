@@ -18,7 +18,7 @@ import { withLocalCommands } from '../support/shell.ts';
 import type { NodeHandle } from './node-handle.ts';
 import type { ReadOptions } from './read-node-options.ts';
 import type { ApiPortError } from './serve/apis.ts';
-import type { ApiSetting } from './serve/settings.ts';
+import type { ApiSetting } from './serve/setting-kinds.ts';
 import { unusableOption } from './unusable-options.ts';
 
 /** Another first member of a new cluster. */

@@ -6,7 +6,7 @@
 import { defaultConfig } from 'seedraft/core';
 import { didYouMean } from '../support/nearest-names.ts';
 import type { CreateNodeOptions } from './create-node.ts';
-import { duration, size, toggle, whole } from './serve/settings.ts';
+import { duration, size, toggle, whole } from './serve/setting-kinds.ts';
 
 type Warn = (message: string) => void;
 /** Returns the value to use, or undefined for the default. `value` is never null or undefined. */

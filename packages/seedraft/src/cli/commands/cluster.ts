@@ -27,7 +27,7 @@ import { LocalCluster, type LocalMember } from '../../server/local-cluster/local
 import type { Exit } from '../../server/local-cluster/process-member.ts';
 import { probePort } from '../../server/local-cluster/taken-ports.ts';
 import { needsDisk, restoredClusterId, restoreMember } from '../../server/restore.ts';
-import { type ApiSetting, parseApi } from '../../server/serve/settings.ts';
+import { type ApiSetting, parseApi } from '../../server/serve/setting-kinds.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
@@ -240,14 +240,14 @@ async function clusterSettings(
 }
 
 async function restoreAll(backup: BackupFile, cluster: LocalCluster, name: string): Promise<void> {
-  const members = cluster.members.map(({ position: place, name: memberName, peer, client }) => ({
-    id: place,
+  const members = cluster.members.map(({ position, name: memberName, peer, client }) => ({
+    id: position,
     name: memberName,
     peerAddress: peer,
     clientAddress: client,
   }));
-  for (const { data, position: place } of cluster.members) {
-    await restoreMember(backup, data, name, place, members);
+  for (const { data, position } of cluster.members) {
+    await restoreMember(backup, data, name, position, members);
   }
   note(describeJump());
 }

@@ -6,7 +6,7 @@
 import { type FirstMember, parseAddress } from 'seedraft/node';
 import type { BackupFile } from 'seedraft/store/level';
 import { needsDisk, restoredClusterId, restoreMember } from '../../server/restore.ts';
-import { parseFirstMember } from '../../server/serve/settings.ts';
+import { parseFirstMember } from '../../server/serve/setting-kinds.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import type { CliCommand } from '../command.ts';

@@ -150,7 +150,8 @@ async function apisOf(
     }
     return apis;
   } catch (error) {
-    logger.error(`--api, ${(error as Error).message}`);
+    const { code, message } = error as Error & { readonly code?: string };
+logger.error({ code }, `--api, ${message}`);
     return 'failed';
   }
 }

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { formatAddress } from 'seedraft/node';
 import { UsageError } from '../../support/exit-codes.ts';
 import type { Launch } from './launch.ts';
-import { addressOf, digestOf, logLevelOf } from './raftnode.ts';
+import { addressOf, digestOf, logLevelOf } from './flags.ts';
 
 interface Listed {
   readonly name: string;

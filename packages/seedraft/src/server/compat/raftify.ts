@@ -5,7 +5,7 @@
 import path from 'node:path';
 import { formatAddress, type Start } from 'seedraft/node';
 import type { Launch } from './launch.ts';
-import { addressOf, digestOf } from './raftnode.ts';
+import { addressOf, digestOf } from './flags.ts';
 
 export interface RaftifyFlags {
   readonly raftAddr: string;

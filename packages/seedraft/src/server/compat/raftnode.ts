@@ -2,9 +2,9 @@
  * The command line of raftnode: `--ip`, `--peers` and the data directory. Members have no ids, so
  * they are numbered by the sorted list of all addresses.
  */
-import { createHash } from 'node:crypto';
+import { addressOf, digestOf, logLevelOf } from './flags.ts';
 import path from 'node:path';
-import { type Address, formatAddress, parseAddress } from 'seedraft/node';
+import { formatAddress } from 'seedraft/node';
 import { UsageError } from '../../support/exit-codes.ts';
 import type { Launch } from './launch.ts';
 
@@ -62,33 +62,6 @@ function directoryOf({ store, database, volume }: RaftnodeFlags, own: string): s
   if (!isDatabase) return path.join('.seedraft', 'raftnode', folder);
   const name = typeof database === 'string' ? database : 'raftnode';
   return path.join(volume ?? 'data', name, folder);
-}
-
-export function addressOf(flag: string, text: string): Address {
-  const address = parseAddress(text);
-  if (address !== null && address.port > 0) return address;
-  throw new UsageError(`${flag} ${text}: write host:port, such as 127.0.0.1:9001.`);
-}
-
-export function digestOf(texts: readonly string[]): string {
-  return createHash('sha256').update(texts.join('\n')).digest('hex').slice(0, 16);
-}
-
-export function logLevelOf(text: string | undefined): Launch['logLevel'] {
-  switch (text?.toLowerCase()) {
-    case 'debug':
-    case 'trace':
-      return 'debug';
-    case 'warning':
-    case 'warn':
-      return 'warn';
-    case 'error':
-    case 'critical':
-    case 'fatal':
-      return 'error';
-    default:
-      return 'info';
-  }
 }
 
 function milliseconds(

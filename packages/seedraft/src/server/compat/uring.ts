@@ -11,7 +11,7 @@ import { refusalMessage } from 'seedraft/replica';
 import { UsageError } from '../../support/exit-codes.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import type { Launch, Launched } from './launch.ts';
-import { addressOf } from './raftnode.ts';
+import { addressOf } from './flags.ts';
 
 export interface UringFlags {
   readonly id: string;

@@ -2,10 +2,11 @@
  * A cluster of processes on this machine, for `cluster up` and `chaos`. It chooses addresses, data
  * directories and the flags of each start for `serve`.
  */
+import type { LogRecord } from './log-record.ts';
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { formatAddress } from 'seedraft/node';
-import type { ApiSetting } from '../serve/settings.ts';
+import type { ApiSetting } from '../serve/setting-kinds.ts';
 import type { ClusterMember } from './cluster-file.ts';
 import { freePorts } from './free-ports.ts';
 import { type Exit, ProcessMember } from './process-member.ts';
@@ -28,7 +29,9 @@ export interface LocalClusterOptions {
   readonly flags: readonly string[];
   /** The program for a member's next start; default: this version. */
   readonly program?: (member: LocalMember) => string;
-  readonly onLine: (member: LocalMember, line: string) => void;
+  /** If true, `onLine` gets each log record beside its text. */
+  readonly hasRecords?: boolean;
+  readonly onLine: (member: LocalMember, line: string, record: LogRecord | null) => void;
   readonly onExit: (member: LocalMember, exit: Exit) => void;
 }
 
@@ -119,7 +122,8 @@ export class LocalCluster {
     const started = new ProcessMember({
       flags: [...this.#commonFlags(member), ...member.firstFlags],
       program: this.#options.program?.(member),
-      onLine: (line) => this.#options.onLine(member, line),
+      hasRecords: this.#options.hasRecords,
+onLine: (line, record) => this.#options.onLine(member, line, record),
       onExit: (exit) => this.#options.onExit(member, exit),
     });
     this.#processes.set(member, started);

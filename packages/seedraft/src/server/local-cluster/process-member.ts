@@ -2,6 +2,7 @@
  * A member as a child process that runs `seedraft serve`. It is controlled by signals, and observed
  * through its output and one message when it is ready. Every exit is reported, whatever the cause.
  */
+import { formatLogRecord, type LogRecord, parseLogRecord } from './log-record.ts';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -30,7 +31,9 @@ export interface ProcessMemberOptions {
   /** The `seedraft.js` of another version. */
   readonly program?: string | undefined;
   readonly environment?: Readonly<Record<string, string>>;
-  readonly onLine: (line: string) => void;
+  /** If true, the member logs JSON, and `onLine` gets each record beside its text. */
+  readonly hasRecords?: boolean | undefined;
+  readonly onLine: (line: string, record: LogRecord | null) => void;
   readonly onExit: (exit: Exit) => void;
 }
 
@@ -45,18 +48,21 @@ export class ProcessMember {
   readonly exited: Promise<Exit>;
   readonly #lastLines: string[] = [];
 
-  constructor({ flags, program = BIN, environment, onLine, onExit }: ProcessMemberOptions) {
+  constructor({ flags, program = BIN, environment, hasRecords, onLine, onExit }: ProcessMemberOptions) {
+ const format = hasRecords ? ['--log-format', 'json'] : [];
     // In a separate process group, so that Ctrl-C in a terminal reaches only the parent, which then
     // stops the members in order.
-    this.#child = spawn(process.execPath, [SMALL_YOUNG_GENERATION, program, 'serve', ...flags], {
+    this.#child = spawn(process.execPath, [SMALL_YOUNG_GENERATION, program, 'serve', ...flags, ...format], {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       env: { ...process.env, ...environment },
     });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
-      createInterface({ input: stream! }).on('line', (line) => {
+      createInterface({ input: stream! }).on('line', (raw) => {
+const record = hasRecords ? parseLogRecord(raw) : null;
+const line = record === null ? raw : formatLogRecord(record);
         if (this.#lastLines.push(line) > 20) this.#lastLines.shift();
-        onLine(line);
+        onLine(line, record);
       });
     }
 
@@ -66,7 +72,7 @@ export class ProcessMember {
     });
     this.ready = new Promise((resolve, reject) => {
       this.#child.on('message', (message) => resolve(message as ReadyMessage));
-      void this.exited.then((exit) => reject(new Error(this.#message(exit))));
+      void this.exited.then((exit) => reject(new Error(this.#earlyExitMessage(exit))));
     });
     // Callers may wait only for the exit.
     this.ready.catch(() => {});
@@ -97,7 +103,7 @@ export class ProcessMember {
     }
   }
 
-  #message({ code, signal }: Exit): string {
+  #earlyExitMessage({ code, signal }: Exit): string {
     const how = signal === null ? `with exit code ${code}` : `by ${signal}`;
     return [`A member ended ${how} before it was ready. Its last lines:`, ...this.#lastLines].join(
       '\n  ',

@@ -12,7 +12,7 @@ import {
 } from 'seedraft/node';
 import { asClient, leaderAsker } from './ask-leader.ts';
 import { connectionGate } from './connection-gate.ts';
-import type { ApiSetting } from './settings.ts';
+import type { ApiSetting } from './setting-kinds.ts';
 import { testingControls } from './testing.ts';
 import { tlsGate } from './tls-gate.ts';
 

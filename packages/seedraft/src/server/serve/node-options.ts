@@ -23,13 +23,8 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { readInput } from '../../support/read-input.ts';
 import { readText } from '../../support/read-text.ts';
 import type { ApiPorts } from './apis.ts';
-import {
-  parseApi,
-  parseFirstMember,
-  parsePeer,
-  type ServeSettings,
-  type SettingName,
-} from './settings.ts';
+import { type ServeSettings, type SettingName } from './settings.ts';
+import { parseApi, parseFirstMember, parsePeer } from './setting-kinds.ts';
 
 type Given = ReadonlySet<SettingName>;
 
