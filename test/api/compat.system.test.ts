@@ -36,7 +36,7 @@ launching(
     const members = ports.map(start);
     const put = { type: 'put', key: 'name', value: 'Fred', namespace: 'people' };
     await launchers.until('a put', async () => (await exchange(ports[1]!, put)).success === true);
-    const warnings = () => launchers.lines.filter((line) => line.includes('OPEN TO EVERYBODY'));
+    const warnings = () => launchers.lines.filter((line) => line.includes('NO AUTHENTICATION'));
     await expect.poll(warnings).toHaveLength(3);
     await launchers.end(members[2]!, 'SIGKILL');
     rmSync(path.join(launchers.folder, '.seedraft', 'raftnode', `127.0.0.1-${ports[2]}`), {

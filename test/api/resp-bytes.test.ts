@@ -7,11 +7,11 @@ import fc from 'fast-check';
 import { isWellFormed } from 'seedraft/codec';
 import { expect, test } from 'vitest';
 import { matches } from '../../packages/api/src/resp/codec/glob.ts';
+import { wordsOf } from '../../packages/api/src/resp/codec/inline-command.ts';
 import { bytesOf, textOf } from '../../packages/api/src/resp/codec/redis-key.ts';
 import { NULL_ARRAY, ReplyWriter } from '../../packages/api/src/resp/codec/reply.ts';
 import { type Parsed, RequestParser } from '../../packages/api/src/resp/codec/request-parser.ts';
 import { COMMANDS } from '../../packages/api/src/resp/commands/table.ts';
-import { wordsOf } from '../../packages/api/src/resp/codec/inline-command.ts';
 import { encoded } from './redis-peer.ts';
 
 const LIMITS = { maxRequestBytes: 4096, maxArguments: 100 };

@@ -3,9 +3,9 @@
  * show, and a script that must run once per key ends at a limit, on SCRIPT KILL or with its client.
  */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { OptimisticTransaction } from '../../packages/api/src/resp/optimistic/transaction.ts';
 import { TransactionState } from '../../packages/api/src/resp/optimistic/state.ts';
 import { TimeLimit } from '../../packages/api/src/resp/optimistic/time-limit.ts';
+import { OptimisticTransaction } from '../../packages/api/src/resp/optimistic/transaction.ts';
 import { ApiCluster } from './api-cluster.ts';
 import { bulk, RedisPeer } from './redis-peer.ts';
 

@@ -1,7 +1,7 @@
 /**
- * A queue of received bytes that have not been processed yet. Appending takes amortised linear time,
- * however small the chunks are. Concatenating buffers for each chunk would let a client that sends
- * byte by byte keep the process busy.
+ * A queue of received bytes that have not been processed yet. Appending takes amortised linear
+ * time, however small the chunks are. Concatenating buffers for each chunk would let a client that
+ * sends byte by byte keep the process busy.
  */
 export class ByteQueue {
   #buffer: Buffer = Buffer.alloc(0);
@@ -22,7 +22,9 @@ export class ByteQueue {
     if (this.#to + chunk.length > this.#buffer.length) {
       const needed = length + chunk.length;
       const larger =
-        needed <= this.#buffer.length ? this.#buffer : Buffer.allocUnsafe(Math.max(needed, 2 * length));
+        needed <= this.#buffer.length
+          ? this.#buffer
+          : Buffer.allocUnsafe(Math.max(needed, 2 * length));
       this.#buffer.copy(larger, 0, this.#from, this.#to);
       this.#buffer = larger;
       this.#from = 0;

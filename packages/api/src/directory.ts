@@ -77,7 +77,7 @@ export class Directory {
     for (const { key, value } of result.items) {
       const id = Number(key.slice(prefix.length));
       const incarnation = members.get(id)?.incarnation ?? '';
-// Until the id is bound to a data directory, no announcement can be attributed to it.
+      // Until the id is bound to a data directory, no announcement can be attributed to it.
       if (incarnation === '' || !Array.isArray(value)) continue;
       const address: unknown = value[2];
       if (typeof address !== 'string') continue;

@@ -1,8 +1,9 @@
 /**
  * The interface between a protocol and the member that serves it. It works on leaders and followers
- * alike, and its replies mean the same in all protocols. Every request gets exactly one reply within
- * its timeout. A write is applied at most once, and exactly once if the reply is `Ok`. `Refused`
- * means that it had no effect and never will; after `Unknown` it may or may not take effect.
+ * alike, and its replies mean the same in all protocols. Every request gets exactly one reply
+ * within its timeout. A write is applied at most once, and exactly once if the reply is `Ok`.
+ * `Refused` means that it had no effect and never will; after `Unknown` it may or may not take
+ * effect.
  */
 import type { ClientReply, ClientRequest } from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
@@ -24,8 +25,8 @@ export interface Gateway {
   /**
    * Reports each change that `query` selects, in order, as this member applies it. `notify` runs
    * while an entry is applied, and must not throw. `onLost` is called if changes were missed, and
-   * ends the watch. Returns a function that cancels the watch, or null if the state machine does not
-   * support the query.
+   * ends the watch. Returns a function that cancels the watch, or null if the state machine does
+   * not support the query.
    */
   watch(
     query: unknown,

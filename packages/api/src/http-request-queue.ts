@@ -1,7 +1,7 @@
 /**
- * Handles the pipelined HTTP requests of a connection in order, each after the previous response has
- * been sent. Node would start all of them at once, so a client that reads nothing could fill the
- * memory with responses. If too many requests wait, the connection is not read.
+ * Handles the pipelined HTTP requests of a connection in order, each after the previous response
+ * has been sent. Node would start all of them at once, so a client that reads nothing could fill
+ * the memory with responses. If too many requests wait, the connection is not read.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -19,8 +19,8 @@ export class HttpRequestQueue {
   readonly #queues = new WeakMap<Socket, Queue>();
 
   /**
-   * Runs `work`, which answers the request, after all earlier requests of the connection. Skips it if
-   * the connection has closed by then.
+   * Runs `work`, which answers the request, after all earlier requests of the connection. Skips it
+   * if the connection has closed by then.
    */
   async enqueue(
     { socket }: IncomingMessage,

@@ -1,6 +1,6 @@
 /**
- * The HTTP server that protocols share. It passes complete requests to a service, and reports errors
- * in the service's format. The listener hands it sockets, so that one port can serve several
+ * The HTTP server that protocols share. It passes complete requests to a service, and reports
+ * errors in the service's format. The listener hands it sockets, so that one port can serve several
  * protocols.
  */
 import { isUtf8 } from 'node:buffer';

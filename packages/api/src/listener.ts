@@ -63,7 +63,10 @@ export async function listen(
   let backlogTimer: NodeJS.Timeout | undefined;
   const accept = (socket: Socket): void => {
     if (sockets.size === 0) {
-      backlogTimer = setInterval(() => dropLargestBacklogs(sockets, limits.maxAllBacklogBytes), BACKLOG_CHECK_MS).unref();
+      backlogTimer = setInterval(
+        () => dropLargestBacklogs(sockets, limits.maxAllBacklogBytes),
+        BACKLOG_CHECK_MS,
+      ).unref();
     }
     sockets.add(socket);
     socket.once('close', () => {

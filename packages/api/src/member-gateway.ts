@@ -1,11 +1,12 @@
 /**
  * Implements the gateway (gateway.ts) on the member's own `request`. The core forwards a follower's
- * commands and reads to the leader. Compared with a client of its own, that needs no second session,
- * and the reply arrives only after this member has applied the command.
+ * commands and reads to the leader. Compared with a client of its own, that needs no second
+ * session, and the reply arrives only after this member has applied the command.
  *
- * Requests are retried through elections, overload and lost replies until their deadline. A write is
- * retried only with the same session and sequence number, so it is applied at most once. After an
- * `Unknown` attempt the outcome stays unknown until an `Ok`; a later refusal does not change that.
+ * Requests are retried through elections, overload and lost replies until their deadline. A write
+ * is retried only with the same session and sequence number, so it is applied at most once. After
+ * an `Unknown` attempt the outcome stays unknown until an `Ok`; a later refusal does not change
+ * that.
  *
  * All clients share one session, because opening one costs a log entry and many clients connect for
  * a single request.
@@ -21,7 +22,7 @@ import {
   type GatewayOptions,
   type GatewayRequest,
 } from './gateway.ts';
-import { WriteBatcher, type Write } from './write-batcher.ts';
+import { type Write, WriteBatcher } from './write-batcher.ts';
 
 type Refused = Extract<ClientReply, { type: 'Refused' }>;
 
@@ -113,7 +114,9 @@ export class MemberGateway implements Gateway {
         case 'Snapshot':
           return await this.#retry(request, deadline, (attempt) => this.#host.request(attempt));
         default:
-          return await this.#retry(request, deadline, (attempt) => this.#askLeader(attempt, deadline));
+          return await this.#retry(request, deadline, (attempt) =>
+            this.#askLeader(attempt, deadline),
+          );
       }
     } finally {
       this.#open -= 1;
@@ -158,7 +161,8 @@ export class MemberGateway implements Gateway {
         else if (reply.code === 'SESSION_EXPIRED') {
           if (this.#session === session) this.#session = null;
           if (unknownReply !== null) return unknownReply;
-          // This sequence number had no effect and never will, so the write starts over with a new one.
+          // This sequence number had no effect and never will, so the write starts over with a new
+          // one.
           sequence = 0;
           continue;
         } else if (!isTransient(reply.code)) return unknownReply ?? reply;
@@ -182,7 +186,9 @@ export class MemberGateway implements Gateway {
     return reply;
   }
 
-  /** Returns the current session, or opens one. Concurrent requests share one attempt to open it. */
+  /**
+   * Returns the current session, or opens one. Concurrent requests share one attempt to open it.
+   */
   async #getSession(deadline: Deadline): Promise<Session | ClientReply> {
     const session = this.#session;
     // A session that may expire soon is not used, since a command could lose its result with it.

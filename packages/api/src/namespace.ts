@@ -4,8 +4,8 @@
  */
 
 /**
- * The namespace of protocols that have none. They share it with `seedraft kv`, so that each can read
- * what the others wrote.
+ * The namespace of protocols that have none. They share it with `seedraft kv`, so that each can
+ * read what the others wrote.
  */
 export const DEFAULT_NAMESPACE = 'default';
 /** Addresses of members by protocol (directory.ts). */

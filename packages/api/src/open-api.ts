@@ -81,7 +81,8 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
   };
 
   const dialect = (await PROTOCOLS[protocol]())(context);
-  const served = options.native === undefined ? dialect : withSniffing(options.native, dialect, limits);
+  const served =
+    options.native === undefined ? dialect : withSniffing(options.native, dialect, limits);
   const listener = await listen(options.listen, served, limits, options.gate);
 
   const address = formatAddress(listener);

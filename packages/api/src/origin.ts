@@ -1,9 +1,9 @@
 /**
  * Access control for web pages. A browser lets any page send requests and open WebSockets to
- * 127.0.0.1 and internal networks, so a foreign page could write to any cluster that its visitor can
- * reach. The browser names the page's origin (`Origin`, RFC 6454). Origins other than the port's own
- * are refused unless they are listed, and listed ones get CORS headers. Clients that are not browsers
- * send no origin, and are not affected.
+ * 127.0.0.1 and internal networks, so a foreign page could write to any cluster that its visitor
+ * can reach. The browser names the page's origin (`Origin`, RFC 6454). Origins other than the
+ * port's own are refused unless they are listed, and listed ones get CORS headers. Clients that are
+ * not browsers send no origin, and are not affected.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
@@ -11,8 +11,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 export const ANY_ORIGIN = '*';
 
 /**
- * Checks the origin of a request, and returns an error message if it is not allowed. Returns null if
- * there is no origin, or if it is the port's own or a listed one.
+ * Checks the origin of a request, and returns an error message if it is not allowed. Returns null
+ * if there is no origin, or if it is the port's own or a listed one.
  */
 export function validateOrigin(
   { origin, host }: IncomingHttpHeaders,

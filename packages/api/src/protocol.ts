@@ -7,8 +7,8 @@ import type { Dialect } from './listener.ts';
 import type { Reason } from './reason.ts';
 
 /**
- * The role of a client. `read` allows reads, watches and status; `write` also commands; `admin` also
- * membership changes, leadership transfers and snapshots.
+ * The role of a client. `read` allows reads, watches and status; `write` also commands; `admin`
+ * also membership changes, leadership transfers and snapshots.
  */
 export type Access = 'none' | 'read' | 'write' | 'admin';
 
@@ -57,8 +57,8 @@ export interface Membership {
   /** Joins the cluster at these addresses. Absent if the member is already in one. */
   join?(endpoints: readonly string[]): Promise<Reason | null>;
   /**
-   * Returns the reason to give clients while this member waits to be told which cluster to join, and
-   * null once it is joining or has joined.
+   * Returns the reason to give clients while this member waits to be told which cluster to join,
+   * and null once it is joining or has joined.
    */
   waiting?(): Reason | null;
 }

@@ -34,7 +34,11 @@ export function reasonOf(
   const obstacle = founding ?? problems?.find((problem) => problem.code === 'DISK_FULL')?.sentence;
   if (obstacle && LEADERLESS.has(code)) {
     const capitalized = `${obstacle[0]!.toUpperCase()}${obstacle.slice(1)}`;
-    return { code, sentence: /[.?!)]$/.test(capitalized) ? capitalized : `${capitalized}.`, isDefinite: true };
+    return {
+      code,
+      sentence: /[.?!)]$/.test(capitalized) ? capitalized : `${capitalized}.`,
+      isDefinite: true,
+    };
   }
   return { code, sentence: reply.reason ?? refusalMessage(code), isDefinite: true };
 }

@@ -1,7 +1,8 @@
 /**
  * Serves members, native clients and one other protocol on the same port, like the systems that
- * `seedraft compat` imitates. The first bytes of a connection tell them apart. Everything that is not
- * a native frame goes to the other protocol, which also answers invalid input in its own format.
+ * `seedraft compat` imitates. The first bytes of a connection tell them apart. Everything that is
+ * not a native frame goes to the other protocol, which also answers invalid input in its own
+ * format.
  */
 import type { Socket } from 'node:net';
 import type { ApiLimits } from './limits.ts';

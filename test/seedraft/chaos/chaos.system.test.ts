@@ -15,7 +15,7 @@ import { defineScenario } from 'seedraft/sim';
 import { encodeHandshake, WIRE_VERSION } from 'seedraft/wire';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { CHAOS_APIS, STORES } from '../../../packages/seedraft/src/chaos/apis.ts';
-import { type Evidence, checkRun } from '../../../packages/seedraft/src/chaos/check.ts';
+import { checkRun, type Evidence } from '../../../packages/seedraft/src/chaos/check.ts';
 import { CHAOS_CLASS_NAMES, drawSchedule } from '../../../packages/seedraft/src/chaos/classes.ts';
 import { ChaosCluster } from '../../../packages/seedraft/src/chaos/cluster.ts';
 import { NOT_CONVERGED } from '../../../packages/seedraft/src/chaos/converge.ts';
@@ -28,7 +28,11 @@ import {
   flagScenario,
   refusalsOf,
 } from '../../../packages/seedraft/src/chaos/scenario.ts';
-import { OperationError, type OpenStore, type Store } from '../../../packages/seedraft/src/chaos/store.ts';
+import {
+  type OpenStore,
+  OperationError,
+  type Store,
+} from '../../../packages/seedraft/src/chaos/store.ts';
 import { BIN, runSeedraft } from '../../tools/command.ts';
 
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-chaos-'));

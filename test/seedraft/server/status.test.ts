@@ -10,8 +10,8 @@ import { statusText } from '../../../packages/seedraft/src/cli/commands/debug-no
 import {
   type Answer,
   advice,
-  levelLine,
   combineAnswers,
+  levelLine,
   title,
 } from '../../../packages/seedraft/src/server/cluster-view.ts';
 
@@ -76,7 +76,9 @@ test('a leader within seconds is promised only while no member says why there is
   const promise = /a leader will be elected within seconds/;
   const all = three.map(({ id }) => answers(status(id, three)));
   expect(advice(combineAnswers(all), nobody).join()).toMatch(promise);
-  expect(advice(combineAnswers([...all.slice(1), refused('h:11')]), nobody).join()).toMatch(promise);
+  expect(advice(combineAnswers([...all.slice(1), refused('h:11')]), nobody).join()).toMatch(
+    promise,
+  );
   const sentence = 'no leader is known, though a majority of the voters is connected';
   const problems = [{ code: 'NO_LEADER', subject: '', sentence, since: 0 }];
   const stuck = answers(status(1, three, { problems }));
@@ -112,7 +114,11 @@ test('a member that joined without a name is called by its id', () => {
 
 test('when all is well nothing is said', () => {
   const leads = status(1, three, { role: 'leader' });
-  const all = combineAnswers([answers(leads), answers(status(2, three)), answers(status(3, three))]);
+  const all = combineAnswers([
+    answers(leads),
+    answers(status(2, three)),
+    answers(status(3, three)),
+  ]);
   expect(advice(all, nobody)).toEqual([]);
 });
 
@@ -138,7 +144,11 @@ test('a leader of an older term is none', () => {
 
 test('a member that answers at several addresses is there once; one whose told address is unreachable counts by another', () => {
   const own = status(1, three, { role: 'leader' });
-  const seen = combineAnswers([refused('h:11'), answers(status(2, three)), { address: 'x:1', status: own }]);
+  const seen = combineAnswers([
+    refused('h:11'),
+    answers(status(2, three)),
+    { address: 'x:1', status: own },
+  ]);
   expect(seen.rows.map(({ id, address, status: it }) => [id, address, it !== null])).toEqual([
     [1, 'x:1', true],
     [2, 'h:12', true],
@@ -169,10 +179,12 @@ test('while voters change, a majority of both halves must answer', () => {
   const members = [member(1), member(2, { role: 'leaving' }), member(3, { role: 'leaving' })];
   const configuration = { members, outgoing: [1, 2, 3], autoLeave: true, highestId: 3 };
   const leads = status(1, members, { role: 'leader', configuration });
-  expect(combineAnswers([answers(leads), refused('h:12'), refused('h:13')]).hasMajority).toBe(false);
-  expect(combineAnswers([answers(leads), answers(status(2, members)), refused('h:13')]).hasMajority).toBe(
-    true,
+  expect(combineAnswers([answers(leads), refused('h:12'), refused('h:13')]).hasMajority).toBe(
+    false,
   );
+  expect(
+    combineAnswers([answers(leads), answers(status(2, members)), refused('h:13')]).hasMajority,
+  ).toBe(true);
 });
 
 test('what a member says of its disk, or of a founding, is passed on', () => {

@@ -42,9 +42,15 @@ const ROUTES: Routes<ApiContext> = {
   admin: {
     'POST /leave': adminRoute((_, { id }) => ({ ...SINGLE, changes: [{ type: 'remove', id }] })),
     'POST /snapshot': adminRoute(() => ({ type: 'Snapshot' })),
-    'POST /leave_joint': adminRoute(() => ({ type: 'ChangeMembership', mode: 'explicit', changes: [] })),
+    'POST /leave_joint': adminRoute(() => ({
+      type: 'ChangeMembership',
+      mode: 'explicit',
+      changes: [],
+    })),
     'POST /transfer_leader/:id': adminRoute(([target]) => transferTo(target)),
-    'POST /campaign': adminRoute((_, { id, role }) => (role === 'leader' ? null : transferTo(`${id}`))),
+    'POST /campaign': adminRoute((_, { id, role }) =>
+      role === 'leader' ? null : transferTo(`${id}`),
+    ),
     'POST /demote/:term/:leader': adminRoute(([, leader], { id, role }) => {
       if (role !== 'leader') return null;
       return transferTo(leader === `${id}` ? '0' : leader);
@@ -53,9 +59,7 @@ const ROUTES: Routes<ApiContext> = {
 };
 
 const REFUSED = { 401: 'UNAUTHORIZED', 404: 'NOT_FOUND', 405: 'METHOD_NOT_ALLOWED' } as const;
-const answer = router(ROUTES, (status, message) =>
-  text(status, `${REFUSED[status]}: ${message}`),
-);
+const answer = router(ROUTES, (status, message) => text(status, `${REFUSED[status]}: ${message}`));
 
 const SINGLE = { type: 'ChangeMembership', mode: 'single' } as const;
 

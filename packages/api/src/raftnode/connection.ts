@@ -7,10 +7,10 @@
  */
 import type { Socket } from 'node:net';
 import type { KvValue } from 'seedraft/kv';
+import { waitForDrain } from '../backpressure.ts';
 import { ByteQueue } from '../byte-queue.ts';
 import { type ParsedJson, parseJsonBytes } from '../json-value.ts';
 import type { ApiContext } from '../protocol.ts';
-import { waitForDrain } from '../backpressure.ts';
 import { JsonScanner } from './json-scanner.ts';
 import { type Answer, answer, errorAnswer, unreadable } from './requests.ts';
 

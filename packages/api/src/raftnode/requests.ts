@@ -111,7 +111,8 @@ async function answerSketch(
   context: ApiContext,
 ): Promise<Answer> {
   const type = request.type as string;
-  const error = unauthorized(request, context, needs) ?? validateNamespace(request, needs === 'write');
+  const error =
+    unauthorized(request, context, needs) ?? validateNamespace(request, needs === 'write');
   if (error !== null) return { ...error, data: null };
 
   const built = read(namespaceOf(request), request);

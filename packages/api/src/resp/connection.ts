@@ -6,9 +6,9 @@
  */
 import type { Socket } from 'node:net';
 import { waitForDrain } from '../backpressure.ts';
-import { Pipeline, type ReplySink } from './pipeline.ts';
 import { Failure, type Reply, ReplyWriter, type RespVersion } from './codec/reply.ts';
 import { type Arguments, type Parsed, RequestParser } from './codec/request-parser.ts';
+import { Pipeline, type ReplySink } from './pipeline.ts';
 import { type RedisServer, RedisSession } from './session.ts';
 
 /** Maximum number of pipelined commands that are executed as one batch. */
@@ -134,8 +134,8 @@ export class RedisConnection implements ReplySink {
   }
 
   /**
-   * Waits until the rate limit admits `count` commands. They are delayed instead of refused, because
-   * Redis clients do not expect such a refusal.
+   * Waits until the rate limit admits `count` commands. They are delayed instead of refused,
+   * because Redis clients do not expect such a refusal.
    */
   async #throttle(count: number): Promise<void> {
     const { gate } = this.#session.server.context;
@@ -176,7 +176,9 @@ export class RedisConnection implements ReplySink {
   #armTimeout(): void {
     const { firstRequest, idle } = this.#session.server.context.limits;
     const isMidCommand = this.#parser.length > 0;
-    this.#socket.setTimeout(this.#session.access === 'none' ? firstRequest : isMidCommand ? idle : 0);
+    this.#socket.setTimeout(
+      this.#session.access === 'none' ? firstRequest : isMidCommand ? idle : 0,
+    );
   }
 
   #onTimeout(): void {

@@ -4,13 +4,13 @@
 import { MAX_LIST_LENGTH } from 'seedraft/kv';
 import { ownEntry } from '../own-entry.ts';
 import { mayDo } from '../protocol.ts';
-import { arityFailure, failure, excerpt } from './codec/arguments.ts';
-import { planCommand, type RedisCommand } from './commands/command.ts';
-import { answer, type Plan } from './plan.ts';
+import { arityFailure, excerpt, failure } from './codec/arguments.ts';
 import { type Failure, Line } from './codec/reply.ts';
 import type { Arguments } from './codec/request-parser.ts';
-import type { RedisSession } from './session.ts';
+import { planCommand, type RedisCommand } from './commands/command.ts';
 import { COMMANDS } from './commands/table.ts';
+import { answer, type Plan } from './plan.ts';
+import type { RedisSession } from './session.ts';
 
 const QUEUED = new Line('QUEUED');
 /** Maximum number of bytes of an unknown command that an error message quotes. */

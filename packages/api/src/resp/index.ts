@@ -16,5 +16,7 @@ export function redis(context: ApiContext): Dialect {
     scripts: new Scripts(transaction),
   };
   let ids = 0;
-  return overConnections((socket, onClosed) => new RedisConnection(socket, ++ids, server, onClosed));
+  return overConnections(
+    (socket, onClosed) => new RedisConnection(socket, ++ids, server, onClosed),
+  );
 }

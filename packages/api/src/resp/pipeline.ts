@@ -3,9 +3,9 @@
  * first write to the last one form one log entry. That includes the reads between them, which keeps
  * their order at the cost of replicating them.
  *
- * If there are only reads, the first one confirms that this member is up to date, and the others read
- * its local state. This is linearizable: all commands had been sent when the first one began, and a
- * member's state never goes back.
+ * If there are only reads, the first one confirms that this member is up to date, and the others
+ * read its local state. This is linearizable: all commands had been sent when the first one began,
+ * and a member's state never goes back.
  *
  * Each command gets one reply, in order. Once the cluster cannot be reached, the following commands
  * are refused at once. After the client has disconnected, nothing more is executed.
@@ -13,11 +13,11 @@
 import type { KvCommand, KvResult } from 'seedraft/kv';
 import type { ClientReply } from 'seedraft/replica';
 import type { GatewayRequest } from '../gateway.ts';
+import { bytesOfReply, Failure, type Reply, type RespVersion } from './codec/reply.ts';
+import type { Arguments } from './codec/request-parser.ts';
 import { bytesIn, dispatch } from './dispatch.ts';
 import { ClusterFailure, failureOf, isAboutCluster, notTried } from './kv/gateway-failure.ts';
 import { type BatchablePlan, type DeferredPlan, replyFor } from './plan.ts';
-import { bytesOfReply, Failure, type Reply, type RespVersion } from './codec/reply.ts';
-import type { Arguments } from './codec/request-parser.ts';
 import type { RedisSession } from './session.ts';
 
 export interface ReplySink {

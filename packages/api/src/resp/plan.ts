@@ -3,9 +3,10 @@
  * that converts their results. A plan does not depend on whether it runs alone, in a pipeline or in
  * a transaction.
  */
-import type { TransactionState } from './optimistic/state.ts';
+
 import type { KvCommand, KvQuery, KvResult } from 'seedraft/kv';
 import { Failure, type Reply } from './codec/reply.ts';
+import type { TransactionState } from './optimistic/state.ts';
 import type { Work } from './optimistic/transaction.ts';
 
 /**
@@ -52,11 +53,19 @@ export function answer(reply: Reply): Plan {
   return { kind: 'answer', reply };
 }
 
-export function write(commands: readonly KvCommand[], toReply: ToReply, isBarrier = false): RequestPlan {
+export function write(
+  commands: readonly KvCommand[],
+  toReply: ToReply,
+  isBarrier = false,
+): RequestPlan {
   return { kind: 'write', commands, toReply, isBarrier };
 }
 
-export function read(commands: readonly KvQuery[], toReply: ToReply, isBarrier = false): RequestPlan {
+export function read(
+  commands: readonly KvQuery[],
+  toReply: ToReply,
+  isBarrier = false,
+): RequestPlan {
   return { kind: 'read', commands, toReply, isBarrier, isLocal: false };
 }
 
@@ -64,11 +73,25 @@ export function read(commands: readonly KvQuery[], toReply: ToReply, isBarrier =
  * Plans queries about this member. They need no leader, since clients send them before they use a
  * connection.
  */
-export function readLocal(commands: readonly KvQuery[], toReply: ToReply, fallback?: () => Reply): RequestPlan {
-  return { kind: 'read', commands, toReply, isBarrier: false, isLocal: true, ...(fallback && { fallback }) };
+export function readLocal(
+  commands: readonly KvQuery[],
+  toReply: ToReply,
+  fallback?: () => Reply,
+): RequestPlan {
+  return {
+    kind: 'read',
+    commands,
+    toReply,
+    isBarrier: false,
+    isLocal: true,
+    ...(fallback && { fallback }),
+  };
 }
 
-export function deferred(run: () => Promise<Reply>, nested: DeferredPlan['nested'] = null): DeferredPlan {
+export function deferred(
+  run: () => Promise<Reply>,
+  nested: DeferredPlan['nested'] = null,
+): DeferredPlan {
   const orFailed = (thrown: unknown): Failure => {
     if (thrown instanceof Failure) return thrown;
     throw thrown;
@@ -97,7 +120,11 @@ export const NOT_ALLOWED = 'ERR This Redis command is not allowed from script';
  * Runs a plan inside an optimistic transaction. `refusal` is the error for commands that are not
  * allowed there. Returns undefined if data must be read first.
  */
-export function replyIn(state: TransactionState, plan: Plan, refusal = NOT_ALLOWED): Reply | undefined {
+export function replyIn(
+  state: TransactionState,
+  plan: Plan,
+  refusal = NOT_ALLOWED,
+): Reply | undefined {
   if (plan.kind === 'answer') return plan.reply;
   if (plan.kind === 'deferred') {
     if (plan.nested === null) return new Failure(refusal);

@@ -1,14 +1,14 @@
 /**
  * The state of a connection: database, protocol version, name, role, and the transaction that is
- * being queued. Queued commands are executed as one log entry or not at all. They are not executed if
- * any of them was refused, or if a WATCH failed.
+ * being queued. Queued commands are executed as one log entry or not at all. They are not executed
+ * if any of them was refused, or if a WATCH failed.
  */
 import type { KvGuard } from 'seedraft/kv';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
 import type { Access, ApiContext } from '../protocol.ts';
-import type { Plan } from './plan.ts';
 import type { RespVersion } from './codec/reply.ts';
 import type { OptimisticTransaction } from './optimistic/transaction.ts';
+import type { Plan } from './plan.ts';
 import type { Scripts } from './scripts/scripts.ts';
 
 export const DATABASES = 16;

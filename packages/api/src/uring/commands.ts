@@ -82,7 +82,8 @@ export class UringCommands {
   }
 
   setRingSize(size: unknown, strategy: unknown): Promise<Outcome> {
-    if (typeof size !== 'number') return Promise.resolve(badRequest('"size" must be a whole number.'));
+    if (typeof size !== 'number')
+      return Promise.resolve(badRequest('"size" must be a whole number.'));
     if (strategy !== undefined && strategy !== 'continuous' && strategy !== 'minimal') {
       return Promise.resolve(badRequest('"strategy" must be "continuous" or "minimal".'));
     }

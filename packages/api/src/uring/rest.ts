@@ -42,7 +42,8 @@ const ROUTES: Routes<Uring> = {
     'POST /kv/:key': withFields(['value'], async ({ value }, [key], { commands }) =>
       toAnswer(await commands.put(key, value!)),
     ),
-    'DELETE /kv/:key': async ([key], { commands }) => toAnswerOrNotFound(await commands.delete(key)),
+    'DELETE /kv/:key': async ([key], { commands }) =>
+      toAnswerOrNotFound(await commands.delete(key)),
     'POST /kv/:key/cas': withFields(['store'], async ({ check, store }, [key], { commands }) =>
       toAnswer(await commands.cas(key, check, store!)),
     ),
@@ -59,10 +60,12 @@ const ROUTES: Routes<Uring> = {
     'POST /mring/node': withFields(['node'], async ({ node }, _, { commands }) =>
       toAnswer(await commands.addRingNode(node)),
     ),
-    'DELETE /mring/node/:id': async ([id], { commands }) => toAnswer(await commands.removeRingNode(id)),
+    'DELETE /mring/node/:id': async ([id], { commands }) =>
+      toAnswer(await commands.removeRingNode(id)),
   },
   admin: {
-    'POST /node/:number': async ([id], { commands }) => toAnswer(await commands.addMember(Number(id))),
+    'POST /node/:number': async ([id], { commands }) =>
+      toAnswer(await commands.addMember(Number(id))),
     'DELETE /node/:number': async ([id], { commands }) =>
       toAnswer(await commands.removeMember(Number(id))),
     // Internal to `seedraft compat`: tells a member that has no cluster yet which one to join.
@@ -83,7 +86,8 @@ async function joinCluster(
   if (join === undefined || Number(id) !== numberOf(context.gateway.status())) {
     return json(404, 'not found');
   }
-  if (!Array.isArray(endpoints)) return toAnswer(badRequest('"endpoints" must be a list of addresses.'));
+  if (!Array.isArray(endpoints))
+    return toAnswer(badRequest('"endpoints" must be a list of addresses.'));
   const reason = await join.call(context.membership, endpoints.map(String));
   return reason === null ? json(200, true) : toAnswer({ ...failed(reason), code: 500 });
 }

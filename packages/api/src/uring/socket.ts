@@ -8,10 +8,10 @@
 import type { Socket } from 'node:net';
 import type { KvValue } from 'seedraft/kv';
 import type { RawData, WebSocket } from 'ws';
+import { waitForDrain } from '../backpressure.ts';
 import { parseJson } from '../json-value.ts';
 import { ownEntry } from '../own-entry.ts';
 import { type Access, type ApiContext, mayDo } from '../protocol.ts';
-import { waitForDrain } from '../backpressure.ts';
 import { CHANNELS, type Channel, subscribe } from './channels.ts';
 import type { UringCommands } from './commands.ts';
 import { badRequest, type Outcome, outcome } from './outcome.ts';
@@ -130,7 +130,10 @@ export class UringSocket {
     }
     const named = nameAndFields(parsed.value);
     if (named === null) {
-      this.#send(null, badRequest('A command must be an object with one field, its name: {"Get":{...}}.'));
+      this.#send(
+        null,
+        badRequest('A command must be an object with one field, its name: {"Get":{...}}.'),
+      );
       return;
     }
 

@@ -57,7 +57,8 @@ interface HistoryVerdict {
 function checkHistories(events: readonly HistoryEvent[]): HistoryVerdict {
   const parts = splitHistory(events);
   const all = [checkOne(parts.store, kv()), checkOne(parts.ring, ring())];
-  const withVerdict = (verdict: HistoryVerdict['verdict']) => all.find((one) => one.verdict === verdict);
+  const withVerdict = (verdict: HistoryVerdict['verdict']) =>
+    all.find((one) => one.verdict === verdict);
   return withVerdict('illegal') ?? withVerdict('unknown') ?? all[0]!;
 }
 

@@ -1,7 +1,7 @@
 /**
- * The fault classes that `--faults` accepts, and the schedule that a seed draws from them. Faults are
- * drawn in the format of scenario files, so that a drawn plan reads like a written one. The schedule
- * is reproducible; its effect on a cluster in real time is not.
+ * The fault classes that `--faults` accepts, and the schedule that a seed draws from them. Faults
+ * are drawn in the format of scenario files, so that a drawn plan reads like a written one. The
+ * schedule is reproducible; its effect on a cluster in real time is not.
  */
 import { type Draw, expandSeed, type FaultPlan, faultNamed, Randomness } from 'seedraft/sim';
 

@@ -1,14 +1,15 @@
 /**
- * The cluster under test: its processes, their proxies, and the operations on them. Signals are sent
- * only to processes that were started here. A member that exits unexpectedly is a finding, and is
- * restarted as a supervisor would restart it.
+ * The cluster under test: its processes, their proxies, and the operations on them. Signals are
+ * sent only to processes that were started here. A member that exits unexpectedly is a finding, and
+ * is restarted as a supervisor would restart it.
  */
-import type { LogRecord } from '../server/local-cluster/log-record.ts';
+
 import { createWriteStream, mkdirSync, readFileSync, type WriteStream } from 'node:fs';
 import path from 'node:path';
 import type { Plan } from 'seedraft/sim';
 import { type MemberStatus, timerDelay } from 'seedraft/wire';
 import { LocalCluster, type LocalMember } from '../server/local-cluster/local-cluster.ts';
+import type { LogRecord } from '../server/local-cluster/log-record.ts';
 import type { Exit } from '../server/local-cluster/process-member.ts';
 import type { ChaosApi } from './apis.ts';
 import { LinkRules } from './link-rules.ts';
@@ -87,7 +88,7 @@ export class ChaosCluster {
           state,
         ],
         hasRecords: true,
-onLine: (member, line, record) => cluster.#onLine(member, line, record),
+        onLine: (member, line, record) => cluster.#onLine(member, line, record),
         onExit: (member, exit) => cluster.#onExit(member, exit),
       },
       (position, peer) => cluster.#startProxy(position, peer),
@@ -320,9 +321,9 @@ onLine: (member, line, record) => cluster.#onLine(member, line, record),
     }
     log.write(`${line}\n`);
 
-const event = record?.event;
-if (event?.type !== 'BecameRole' || event.role !== 'leader') return;
-const { term } = event;
+    const event = record?.event;
+    if (event?.type !== 'BecameRole' || event.role !== 'leader') return;
+    const { term } = event;
     this.elections.add(term);
     this.#options.log(`${local.name} becomes leader in term ${term}`);
   }

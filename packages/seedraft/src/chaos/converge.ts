@@ -5,9 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Kv, SeedraftError } from 'seedraft/client';
 import type { MemberStatus } from 'seedraft/wire';
-import { WRITE_ONCE_PREFIX } from './operations.ts';
 import { NAMESPACE, tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
+import { WRITE_ONCE_PREFIX } from './operations.ts';
 import type { Operator } from './operator.ts';
 import type { HistoryRecorder } from './recorder.ts';
 
@@ -69,7 +69,9 @@ function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
   const named = statuses.filter(({ id }) => members.some((member) => member.id === id));
   const behind = named.find(({ appliedIndex }) => appliedIndex !== leader.lastIndex);
   if (behind !== undefined) {
-    return notYet(`${behind.name} has applied ${behind.appliedIndex} of ${leader.lastIndex} entries`);
+    return notYet(
+      `${behind.name} has applied ${behind.appliedIndex} of ${leader.lastIndex} entries`,
+    );
   }
 
   return {
@@ -81,8 +83,8 @@ function checkStates(cluster: ChaosCluster, isBusy: boolean): Convergence {
 }
 
 /**
- * Describes two members with different states at the same index, or returns null. This holds even if
- * they were asked at different times.
+ * Describes two members with different states at the same index, or returns null. This holds even
+ * if they were asked at different times.
  */
 function divergence(statuses: readonly MemberStatus[]): string | null {
   const byIndex = new Map<number, MemberStatus>();
@@ -146,7 +148,10 @@ function textOf(value: unknown): unknown {
 async function scan(kv: Kv): Promise<Map<string, unknown>> {
   const found = new Map<string, unknown>();
   for (let after: string | null = null; ; ) {
-    const page = await kv.scan(WRITE_ONCE_PREFIX, { limit: PAGE, ...(after !== null && { after }) });
+    const page = await kv.scan(WRITE_ONCE_PREFIX, {
+      limit: PAGE,
+      ...(after !== null && { after }),
+    });
     for (const { key, value } of page.items) found.set(key, textOf(value));
     if (!page.more) return found;
     after = page.items.at(-1)!.key;

@@ -20,8 +20,8 @@ export class ChaosFolder {
   readonly #ownsData: boolean;
 
   /**
-   * Creates the folder, or throws UsageError. `data` is the parent of the members' data directories, if
-   * they are to be outside this folder.
+   * Creates the folder, or throws UsageError. `data` is the parent of the members' data
+   * directories, if they are to be outside this folder.
    */
   constructor(parent: string, plan: Plan, data: string | null) {
     try {

@@ -1,7 +1,7 @@
 /**
- * Clients that compete for one lock while faults are injected. They run in one process, so one clock
- * shows whether two hold it at once. Each also writes its fencing token under the lock, and compares
- * it with the previous one.
+ * Clients that compete for one lock while faults are injected. They run in one process, so one
+ * clock shows whether two hold it at once. Each also writes its fencing token under the lock, and
+ * compares it with the previous one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type Lock, SeedraftError } from 'seedraft/client';
@@ -39,7 +39,9 @@ export class Lockers {
     await Promise.all(Array.from({ length: CLIENTS }, () => this.#client()));
   }
 
-  /** Runs one client. It reconnects for each round, since all members that it knew may have left. */
+  /**
+   * Runs one client. It reconnects for each round, since all members that it knew may have left.
+   */
   async #client(): Promise<void> {
     while (!this.#signal.aborted) {
       const endpoints = this.#endpoints();

@@ -2,9 +2,10 @@
  * A proxy in front of one member's peer port. The member advertises the proxy's address, and each
  * connection is forwarded according to the rules of its link.
  *
- * The proxy learns who is dialing from the handshake (docs/wire-protocol.md, Handshake). There cannot
- * be one proxy per link, because a configuration has one address per member, and the id of a joining
- * member is not known before it dials. So members in chaos runs use neither TLS nor a secret.
+ * The proxy learns who is dialing from the handshake (docs/wire-protocol.md, Handshake). There
+ * cannot be one proxy per link, because a configuration has one address per member, and the id of a
+ * joining member is not known before it dials. So members in chaos runs use neither TLS nor a
+ * secret.
  */
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -24,7 +25,9 @@ export class MemberProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
-  /** `target` is the member's real port. `random` returns numbers in [0, 1) for losses and delays. */
+  /**
+   * `target` is the member's real port. `random` returns numbers in [0, 1) for losses and delays.
+   */
   constructor(id: MemberId, target: number, rules: LinkRules, random: () => number) {
     this.id = id;
     this.#target = target;

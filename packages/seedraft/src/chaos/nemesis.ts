@@ -1,7 +1,7 @@
 /**
  * Injects the planned faults at their times, ends those that have a duration, and counts them. Most
- * faults are the simulator's. OVERRIDES has those that work differently with real processes: a joining
- * member gets its id from the cluster, so the operator makes all membership changes.
+ * faults are the simulator's. OVERRIDES has those that work differently with real processes: a
+ * joining member gets its id from the cluster, so the operator makes all membership changes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -85,7 +85,14 @@ const OVERRIDES: Readonly<Record<string, Inject>> = {
 };
 
 /** These faults wait until the operator is free and there is a leader to ask. */
-const OPERATOR_FAULTS: readonly string[] = ['add', 'remove', 'replace', 'promote', 'demote', 'wipe'];
+const OPERATOR_FAULTS: readonly string[] = [
+  'add',
+  'remove',
+  'replace',
+  'promote',
+  'demote',
+  'wipe',
+];
 /** How long they wait, in microseconds. */
 const OPERATOR_WAIT = 10_000_000;
 

@@ -1,7 +1,7 @@
 /**
  * Draws, sends and records the operations of one client. Gets, puts, swaps and deletes go to a few
- * shared keys with distinct values, which only a linearizable store answers correctly. Other puts go
- * to keys that are written once, all of which must exist at the end. If the protocol has a ring,
+ * shared keys with distinct values, which only a linearizable store answers correctly. Other puts
+ * go to keys that are written once, all of which must exist at the end. If the protocol has a ring,
  * nodes are also added and removed. For a failed operation, the history records exactly what the
  * protocol guarantees.
  */

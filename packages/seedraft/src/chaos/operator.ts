@@ -1,10 +1,10 @@
 /**
  * The operator makes all membership changes, one at a time, and retries each until it is done.
  *
- * It also decides when a disk may be lost: only while no other disk is lost, no change is in progress
- * or in doubt, and the remaining members are a majority. The rule is strict because the cluster's
- * state is seen late from outside, and two overlapping losses destroy data in any system. A loss counts
- * as repaired once the configuration without the lost member is committed.
+ * It also decides when a disk may be lost: only while no other disk is lost, no change is in
+ * progress or in doubt, and the remaining members are a majority. The rule is strict because the
+ * cluster's state is seen late from outside, and two overlapping losses destroy data in any system.
+ * A loss counts as repaired once the configuration without the lost member is committed.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, SeedraftError } from 'seedraft/client';

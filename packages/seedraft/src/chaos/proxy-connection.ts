@@ -1,7 +1,7 @@
 /**
  * One connection through a proxy. Data to the dialed member is forwarded according to the rules of
- * the link: at once, late, or only when the link is restored. The only data in the other direction is
- * the end of the handshake, which is always forwarded.
+ * the link: at once, late, or only when the link is restored. The only data in the other direction
+ * is the end of the handshake, which is always forwarded.
  *
  * A partition behaves as it does with TCP: neither side notices it. A connection on which data was
  * sent stays silent afterwards for up to the same time again, since retransmissions back off. A

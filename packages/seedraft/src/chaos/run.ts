@@ -4,7 +4,7 @@
  */
 import type { NetworkKnobs, Plan } from 'seedraft/sim';
 import { type ChaosApi, STORES, sharedKey } from './apis.ts';
-import { type CheckResult, type Evidence, checkRun } from './check.ts';
+import { type CheckResult, checkRun, type Evidence } from './check.ts';
 import { ChaosCluster } from './cluster.ts';
 import { type Convergence, converge, NOT_CONVERGED, readBack } from './converge.ts';
 import type { ChaosFolder } from './folder.ts';

@@ -67,8 +67,8 @@ export const ELECTION_TIMEOUT = [300, 600] as const;
 const HEARTBEAT = 60;
 
 /**
- * Lists everything in the scenario that only the simulator supports, each with its location. An empty
- * list means that the scenario can run on real processes.
+ * Lists everything in the scenario that only the simulator supports, each with its location. An
+ * empty list means that the scenario can run on real processes.
  */
 export function refusalsOf(scenario: Scenario): string[] {
   const { cluster, workload, swarm, clocks, disk, expect } = scenario;

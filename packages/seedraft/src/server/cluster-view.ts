@@ -1,8 +1,8 @@
 /**
- * The state of a cluster, combined from the answers of all members. A member that does not answer is
- * known only from the best configuration: that of the leader with the highest term, or else the one
- * with the highest commit index. The cluster works if a majority answers, which during a joint change
- * means a majority of both halves.
+ * The state of a cluster, combined from the answers of all members. A member that does not answer
+ * is known only from the best configuration: that of the leader with the highest term, or else the
+ * one with the highest commit index. The cluster works if a majority answers, which during a joint
+ * change means a majority of both halves.
  */
 import { type Client, SeedraftError, type SeedraftErrorCode } from 'seedraft/client';
 import { type Configuration, type Member, quorumSize } from 'seedraft/core';
@@ -165,8 +165,8 @@ export function title({ clusterId, leader, rows, hasMajority }: ClusterView): st
 }
 
 /**
- * One line about the feature level, and what prevents a higher one. Returns null if all members that
- * answered run version 0.1.0, which has no levels.
+ * One line about the feature level, and what prevents a higher one. Returns null if all members
+ * that answered run version 0.1.0, which has no levels.
  */
 export function levelLine({ leader, rows }: ClusterView): string | null {
   const statuses = [leader, ...rows.map(({ status }) => status)];
@@ -181,9 +181,9 @@ export function levelLine({ leader, rows }: ClusterView): string | null {
 }
 
 /**
- * Lists the cluster's problems with their remedies, one per line. `startLine` returns the command that
- * starts the member at an address, if it is known. `introduceSilent` begins the line about a silent
- * member.
+ * Lists the cluster's problems with their remedies, one per line. `startLine` returns the command
+ * that starts the member at an address, if it is known. `introduceSilent` begins the line about a
+ * silent member.
  */
 export function advice(
   view: ClusterView,
@@ -208,7 +208,9 @@ export function advice(
     if (damaged != null) lines.push(`${name} is damaged: ${damaged}`);
     if (founding != null) lines.push(`${name} waits for the first members: ${founding}`);
     if (row.status !== null) {
-      const problems = problemsOf(row.status).filter((problem) => !isReportedElsewhere(problem, view));
+      const problems = problemsOf(row.status).filter(
+        (problem) => !isReportedElsewhere(problem, view),
+      );
       lines.push(...problems.map(({ sentence: message }) => `${name} reports: ${message}`));
     }
     if (row.member === null && row.status !== null && configuration !== undefined) {
@@ -242,7 +244,10 @@ function mayBlockElection({ status }: MemberRow, view: ClusterView): boolean {
  * Silent members and a missing majority have their own lines, so the reports of other members about
  * them are left out.
  */
-function isReportedElsewhere({ code, subject }: Problem, { rows, hasMajority }: ClusterView): boolean {
+function isReportedElsewhere(
+  { code, subject }: Problem,
+  { rows, hasMajority }: ClusterView,
+): boolean {
   if (code === 'NO_LEADER') return !hasMajority;
   const isSilent = ({ id, status }: MemberRow): boolean => status === null && `${id}` === subject;
   return code === 'PEER_UNREACHABLE' && rows.some(isSilent);
@@ -261,7 +266,12 @@ function describeSilence({ code, why, address }: MemberRow): string {
   }
 }
 
-function describeMajority(voters: number, answering: number, hasMajority: boolean, spare: number): string {
+function describeMajority(
+  voters: number,
+  answering: number,
+  hasMajority: boolean,
+  spare: number,
+): string {
   const answer = `${answering} of ${voters} voters ${answering === 1 ? 'answers' : 'answer'}`;
   if (hasMajority) {
     const rest = spare === 0 ? 'no further voter may fail' : `${spare} more may fail`;

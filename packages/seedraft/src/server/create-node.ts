@@ -31,7 +31,9 @@ export interface PeerAddress {
   readonly clientAddress?: string;
 }
 
-/** Options of `createNode`. Only `address` and `data` are required; a first member also needs `id`. */
+/**
+ * Options of `createNode`. Only `address` and `data` are required; a first member also needs `id`.
+ */
 export interface CreateNodeOptions {
   /**
    * Id of this member: 1, 2, ... An id must never be used for another member. Leave it out to join
@@ -260,8 +262,8 @@ function apiSettingsOf(
 }
 
 /**
- * Stops the member if the ticket is for another id. A directory that holds a member always starts as
- * that member, so the ticket was meant for another directory.
+ * Stops the member if the ticket is for another id. A directory that holds a member always starts
+ * as that member, so the ticket was meant for another directory.
  */
 async function checkTicket(node: RunningNode, { ticket, data }: CreateNodeOptions): Promise<void> {
   if (ticket === undefined || ticket.reservedId === node.id) return;
@@ -272,8 +274,7 @@ async function checkTicket(node: RunningNode, { ticket, data }: CreateNodeOption
   );
 }
 
-const invalid = (message: string): NodeStartError =>
-  new NodeStartError('INVALID_OPTIONS', message);
+const invalid = (message: string): NodeStartError => new NodeStartError('INVALID_OPTIONS', message);
 
 function startOf(options: CreateNodeOptions): Start {
   const { id = 1, address, clientAddress = '', peers = [], cluster = 'seedraft' } = options;

@@ -89,7 +89,9 @@ const texts: Reader = (value, name, warn) =>
     ? value.split(',').map((one) => one.trim())
     : listOf(typed('string'))(value, name, warn);
 
-/** Reads an object. `others` maps names known from `serve` or the client to the option to suggest. */
+/**
+ * Reads an object. `others` maps names known from `serve` or the client to the option to suggest.
+ */
 function fields(
   readers: Readonly<Record<string, Reader>>,
   others: Readonly<Record<string, string>> = {},

@@ -12,7 +12,9 @@ const isTextOrBytes = (value: unknown): boolean =>
   typeof value === 'string' || ArrayBuffer.isView(value) || value instanceof ArrayBuffer;
 const isIterable = (value: unknown): boolean => Symbol.iterator in Object(value);
 
-/** Returns an error message with a remedy, or null. It never shows a value, which may be a secret. */
+/**
+ * Returns an error message with a remedy, or null. It never shows a value, which may be a secret.
+ */
 export function unusableOption(options: CreateNodeOptions, security: Security): string | null {
   const { data, machine, log, apis } = options;
   if (typeof data !== 'string' || data === '' || data.includes('\0'))

@@ -2,7 +2,8 @@
  * Makes untrusted text safe to print: messages, names and values from runs, files and user code.
  * Such text must not move a terminal's cursor, ring its bell, change the reading direction, or be a
  * command for the runner of GitHub Actions. The runner executes lines that begin with `::`, also
- * after blanks, and `##[` anywhere. Text is escaped only where it is printed; files keep it unchanged.
+ * after blanks, and `##[` anywhere. Text is escaped only where it is printed; files keep it
+ * unchanged.
  */
 
 /** Control characters, including line breaks. */

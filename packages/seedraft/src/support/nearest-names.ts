@@ -1,7 +1,7 @@
 /**
- * Suggests names that the user may have meant: those that share the most letter pairs with the given
- * one, or contain it. Unlike the edit distance that scenario files use for typos, this also matches a
- * part of a long name, such as `entries` for `everyEntries`.
+ * Suggests names that the user may have meant: those that share the most letter pairs with the
+ * given one, or contain it. Unlike the edit distance that scenario files use for typos, this also
+ * matches a part of a long name, such as `entries` for `everyEntries`.
  */
 
 const MAX_SUGGESTIONS = 5;

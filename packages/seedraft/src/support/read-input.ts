@@ -24,8 +24,8 @@ export function fileProblem(error: unknown): string {
 }
 
 /**
- * Reads a file, a pipe or standard input (`-`). Throws UsageError. `maxMebibytes` keeps a device or a
- * wrong file from filling the memory.
+ * Reads a file, a pipe or standard input (`-`). Throws UsageError. `maxMebibytes` keeps a device or
+ * a wrong file from filling the memory.
  */
 export function readInput(file: string, maxMebibytes: number, name = file): Buffer {
   try {

@@ -18,8 +18,8 @@ export function arityFailure(name: string): Failure {
 }
 
 /**
- * Shortens an argument for an error message: at most `maxBytes` bytes, one character each, up to the
- * first zero byte.
+ * Shortens an argument for an error message: at most `maxBytes` bytes, one character each, up to
+ * the first zero byte.
  */
 export function excerpt(argument: Buffer, most = 128): string {
   const text = argument.toString('latin1', 0, Math.max(0, most));

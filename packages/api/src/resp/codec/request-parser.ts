@@ -177,8 +177,7 @@ export class RequestParser {
   /** Parses the number of a line that begins at `from`, and moves past the line. */
   #number(view: Buffer, from: number, what: string, error: string): number | Parsed {
     const end = view.subarray(from, from + MAX_NUMBER_LINE).indexOf(CR);
-    if (end < 0)
-      return view.length - from < MAX_NUMBER_LINE ? MORE : this.#fail(`too big ${what}`);
+    if (end < 0) return view.length - from < MAX_NUMBER_LINE ? MORE : this.#fail(`too big ${what}`);
     if (from + end + 1 >= view.length) return MORE;
     const digits = view.toString('latin1', from, from + end);
     if (view[from + end + 1] !== LF || !/^-?\d{1,10}$/.test(digits)) return this.#fail(error);

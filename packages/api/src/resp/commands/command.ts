@@ -1,8 +1,8 @@
 /** The definition of a command: its description for COMMAND, and the function that plans it. */
 import type { Access } from '../../protocol.ts';
-import { answer, orFailure, type Plan } from '../plan.ts';
 import { Failure } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
+import { answer, orFailure, type Plan } from '../plan.ts';
 import type { RedisSession } from '../session.ts';
 
 export interface RedisCommand {

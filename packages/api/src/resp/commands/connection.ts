@@ -1,12 +1,12 @@
 /** Commands about the connection itself: authentication, protocol version, database. */
 import { type Access, mayDo } from '../../protocol.ts';
-import { arityFailure, failure, numberOf, SYNTAX, excerpt, upperCase } from '../codec/arguments.ts';
-import { type CommandTable, commandFactory } from './command.ts';
-import { answer, type Plan } from '../plan.ts';
+import { arityFailure, excerpt, failure, numberOf, SYNTAX, upperCase } from '../codec/arguments.ts';
 import { Line, OK, type Reply, Verbatim } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
-import { REDIS_VERSION } from './server.ts';
+import { answer, type Plan } from '../plan.ts';
 import { DATABASES, type RedisSession } from '../session.ts';
+import { type CommandTable, commandFactory } from './command.ts';
+import { REDIS_VERSION } from './server.ts';
 
 const command = commandFactory({ group: 'connection' });
 const noScript = commandFactory({ group: 'connection', isNoScript: true });

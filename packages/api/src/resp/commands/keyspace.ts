@@ -14,17 +14,17 @@ import {
   remove,
   removeMany,
 } from 'seedraft/kv';
-import { failure, SYNTAX, excerpt, upperCase } from '../codec/arguments.ts';
-import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
-import { readModifyWrite } from './read-modify-write.ts';
+import { excerpt, failure, SYNTAX, upperCase } from '../codec/arguments.ts';
 import { type ExpiryUnit, timeLeft } from '../codec/expiry.ts';
-import { TYPES } from './paging.ts';
-import { type Plan, read, readLocal, type ToReply, write } from '../plan.ts';
-import { expectResult } from '../kv/results.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { Line, OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
+import { expectResult } from '../kv/results.ts';
+import { type Plan, read, readLocal, type ToReply, write } from '../plan.ts';
 import { DATABASES, namespaceOf, type RedisSession } from '../session.ts';
+import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
+import { TYPES } from './paging.ts';
+import { readModifyWrite } from './read-modify-write.ts';
 
 const onKey = commandFactory({ group: 'generic', keys: [1, 1, 1] });
 const onDatabase = commandFactory({ group: 'server' });
@@ -36,8 +36,16 @@ export const KEYSPACE: CommandTable = {
   exists: existsCommand('Returns how many of these keys exist; a key named twice counts twice.'),
   touch: existsCommand('As EXISTS.'),
   expire: expireCommand('EX', 'expire', 'Expires a key after a number of seconds: NX XX GT LT.'),
-  pexpire: expireCommand('PX', 'pexpire', 'Expires a key after a number of milliseconds: NX XX GT LT.'),
-  expireat: expireCommand('EXAT', 'expireat', 'Expires a key at a Unix time in seconds: NX XX GT LT.'),
+  pexpire: expireCommand(
+    'PX',
+    'pexpire',
+    'Expires a key after a number of milliseconds: NX XX GT LT.',
+  ),
+  expireat: expireCommand(
+    'EXAT',
+    'expireat',
+    'Expires a key at a Unix time in seconds: NX XX GT LT.',
+  ),
   pexpireat: expireCommand(
     'PXAT',
     'pexpireat',

@@ -1,13 +1,13 @@
 /** The subcommands of OBJECT that have a meaning here. */
 import { describe, getMany } from 'seedraft/kv';
-import { arityFailure, failure, excerpt, upperCase } from '../codec/arguments.ts';
-import { type CommandTable, commandFactory } from './command.ts';
-import { type Plan, read } from '../plan.ts';
-import { expectResult } from '../kv/results.ts';
+import { arityFailure, excerpt, failure, upperCase } from '../codec/arguments.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { bytesOfItem } from '../codec/redis-value.ts';
 import type { Arguments } from '../codec/request-parser.ts';
+import { expectResult } from '../kv/results.ts';
+import { type Plan, read } from '../plan.ts';
 import type { RedisSession } from '../session.ts';
+import { type CommandTable, commandFactory } from './command.ts';
 
 export const OBJECTS: CommandTable = {
   object: commandFactory({ group: 'generic', keys: [2, 2, 1] })(

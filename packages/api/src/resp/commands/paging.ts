@@ -7,15 +7,15 @@ import {
   MAX_SCAN_LIMIT,
 } from 'seedraft/kv';
 import { failure, integerOf, optionsOf, SYNTAX, upperCase } from '../codec/arguments.ts';
-import { ask } from '../kv/ask.ts';
-import { type CommandTable, commandFactory } from './command.ts';
 import { matches } from '../codec/glob.ts';
-import { answer, deferred, orFailure, type Plan, read } from '../plan.ts';
-import { expectResult } from '../kv/results.ts';
 import { bytesOf } from '../codec/redis-key.ts';
 import { bytesOfReply, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
+import { ask } from '../kv/ask.ts';
+import { expectResult } from '../kv/results.ts';
+import { answer, deferred, orFailure, type Plan, read } from '../plan.ts';
 import type { RedisSession } from '../session.ts';
+import { type CommandTable, commandFactory } from './command.ts';
 
 /** Cursors of the state machine are 32-bit hashes. */
 const LAST_CURSOR = 0x1_0000_0000n;

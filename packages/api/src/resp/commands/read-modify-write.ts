@@ -3,10 +3,10 @@
  * command for both. They run as optimistic transactions.
  */
 import type { KvResult } from 'seedraft/kv';
-import { deferred, orFailure, type Plan } from '../plan.ts';
-import { type Step } from '../kv/results.ts';
 import type { Reply } from '../codec/reply.ts';
+import type { Step } from '../kv/results.ts';
 import type { Work } from '../optimistic/transaction.ts';
+import { deferred, orFailure, type Plan } from '../plan.ts';
 import type { RedisSession } from '../session.ts';
 
 const DATA_MISSING: unique symbol = Symbol('data missing');

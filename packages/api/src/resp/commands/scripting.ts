@@ -1,18 +1,19 @@
 /** The commands for scripts, such as EVAL, which clients for locks and rate limiters use. */
-import { type LuaValue, luaOf } from '../scripts/lua-values.ts';
-import type { TransactionState } from '../optimistic/state.ts';
-import { ownEntry } from '../../own-entry.ts';
+
 import { randomUUID } from 'node:crypto';
+import { ownEntry } from '../../own-entry.ts';
 import { mayDo } from '../../protocol.ts';
-import { arityFailure, failure, integerOf, excerpt, upperCase } from '../codec/arguments.ts';
-import { type CommandTable, commandFactory, planCommand, type RedisCommand } from './command.ts';
-import { answer, deferred, NOT_ALLOWED, type Plan, replyIn } from '../plan.ts';
+import { arityFailure, excerpt, failure, integerOf, upperCase } from '../codec/arguments.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { OK } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
-import type { RedisSession } from '../session.ts';
+import type { TransactionState } from '../optimistic/state.ts';
 import type { Work } from '../optimistic/transaction.ts';
+import { answer, deferred, NOT_ALLOWED, type Plan, replyIn } from '../plan.ts';
+import { type LuaValue, luaOf } from '../scripts/lua-values.ts';
 import type { Script } from '../scripts/scripts.ts';
+import type { RedisSession } from '../session.ts';
+import { type CommandTable, commandFactory, planCommand, type RedisCommand } from './command.ts';
 
 const command = commandFactory({ group: 'scripting', isNoScript: true });
 
@@ -23,10 +24,20 @@ export function scriptCommands(table: () => CommandTable): CommandTable {
 
   return {
     eval: evalCommand('Runs a Lua script on the given keys, as one transaction.', {}),
-    evalsha: evalCommand('Runs a script that was sent before, by its SHA1; see EVAL.', { isBySha: true }),
+    evalsha: evalCommand('Runs a script that was sent before, by its SHA1; see EVAL.', {
+      isBySha: true,
+    }),
     eval_ro: evalCommand('Runs a script that may only read; see EVAL.', { isReadOnly: true }),
-    evalsha_ro: evalCommand('Runs a script that was sent before and may only read; see EVALSHA.', { isBySha: true, isReadOnly: true }),
-    script: command('read', -2, 'Manages the scripts that this member remembers: LOAD EXISTS FLUSH KILL.', planScript),
+    evalsha_ro: evalCommand('Runs a script that was sent before and may only read; see EVALSHA.', {
+      isBySha: true,
+      isReadOnly: true,
+    }),
+    script: command(
+      'read',
+      -2,
+      'Manages the scripts that this member remembers: LOAD EXISTS FLUSH KILL.',
+      planScript,
+    ),
   };
 }
 
@@ -78,7 +89,10 @@ interface Caller {
 }
 
 /** Executes one `redis.call`. Returns undefined if data must be read first. */
-function callFromScript(words: readonly string[], { commands, session, state, isReadOnly }: Caller): LuaValue | undefined {
+function callFromScript(
+  words: readonly string[],
+  { commands, session, state, isReadOnly }: Caller,
+): LuaValue | undefined {
   const args = words.map((word) => Buffer.from(word, 'latin1'));
   const name = words[0]!.toLowerCase();
   const command = ownEntry(commands, name);

@@ -3,12 +3,12 @@
  * member accepts writes, so each names itself as the master: a client that reaches it for this
  * question can also use it.
  */
-import { arityFailure, failure, excerpt, upperCase } from '../codec/arguments.ts';
-import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
-import { answer, deferred, type Plan } from '../plan.ts';
+import { arityFailure, excerpt, failure, upperCase } from '../codec/arguments.ts';
 import { Pushes, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
+import { answer, deferred, type Plan } from '../plan.ts';
 import type { RedisSession } from '../session.ts';
+import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
 
 /** Any name is accepted, since there is only one cluster. */
 const MASTER = 'mymaster';
@@ -86,8 +86,8 @@ function partsOf(address: string): readonly [host: string, port: string] {
 }
 
 /**
- * The channels to which client libraries subscribe. Nothing is published on them: clients notice that
- * a member is down when its connections close.
+ * The channels to which client libraries subscribe. Nothing is published on them: clients notice
+ * that a member is down when its connections close.
  */
 const SENTINEL_CHANNELS =
   /^(\[[-+]+\]|[-+])?(switch-master|sdown|odown|slave|sentinel|slave-reconf-done)$/;

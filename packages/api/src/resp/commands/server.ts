@@ -4,14 +4,14 @@
  */
 import { count } from 'seedraft/kv';
 import type { ApiContext } from '../../protocol.ts';
-import { arityFailure, failure, excerpt, upperCase } from '../codec/arguments.ts';
-import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
+import { arityFailure, excerpt, failure, upperCase } from '../codec/arguments.ts';
 import { matches } from '../codec/glob.ts';
-import { answer, type Plan, readLocal } from '../plan.ts';
-import { expectResult } from '../kv/results.ts';
 import { type Reply, Verbatim } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
+import { expectResult } from '../kv/results.ts';
+import { answer, type Plan, readLocal } from '../plan.ts';
 import { DATABASES, namespaceOf, type RedisSession } from '../session.ts';
+import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
 
 /** The Redis version whose behaviour is implemented; clients choose their features by it. */
 export const REDIS_VERSION = '7.0.15';
@@ -44,7 +44,10 @@ function planInfo(args: Arguments, session: RedisSession): Plan {
 
   const { context, sessions } = session.server;
   const render = (counts: readonly number[]): Verbatim => {
-    const sections = [...infoSections(context, sessions.size), ['Keyspace', keyspace(counts)] as const];
+    const sections = [
+      ...infoSections(context, sessions.size),
+      ['Keyspace', keyspace(counts)] as const,
+    ];
     const chosen = sections.filter(([name]) => isWanted(name.toLowerCase()));
     return new Verbatim(
       chosen.map(([name, lines]) => [`# ${name}`, ...lines, ''].join('\r\n')).join('\r\n'),

@@ -16,13 +16,13 @@ import {
   MAX_BLOOM_CAPACITY,
 } from 'seedraft/kv';
 import { failure, numberOf, optionsOf, upperCase } from '../codec/arguments.ts';
-import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
-import { type Plan, read, write } from '../plan.ts';
-import { expectResult } from '../kv/results.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
+import { expectResult } from '../kv/results.ts';
+import { type Plan, read, write } from '../plan.ts';
 import type { RedisSession } from '../session.ts';
+import { type CommandTable, commandFactory, type RedisCommand } from './command.ts';
 
 /** Each layer is twice as large as the one before. */
 const EXPANSION = 2;
@@ -134,13 +134,15 @@ function existsCommand(summary: string, isMany: boolean): RedisCommand {
   );
 }
 
-const INFO_FIELDS: ReadonlyMap<string, readonly [string, (facts: KvBloomFacts) => Reply]> = new Map([
-  ['CAPACITY', ['Capacity', ({ capacity }: KvBloomFacts) => capacity]],
-  ['SIZE', ['Size', ({ bytes }) => bytes]],
-  ['FILTERS', ['Number of filters', ({ layers }) => layers]],
-  ['ITEMS', ['Number of items inserted', ({ items }) => items]],
-  ['EXPANSION', ['Expansion rate', ({ options }) => (options.fixed ? null : EXPANSION)]],
-]);
+const INFO_FIELDS: ReadonlyMap<string, readonly [string, (facts: KvBloomFacts) => Reply]> = new Map(
+  [
+    ['CAPACITY', ['Capacity', ({ capacity }: KvBloomFacts) => capacity]],
+    ['SIZE', ['Size', ({ bytes }) => bytes]],
+    ['FILTERS', ['Number of filters', ({ layers }) => layers]],
+    ['ITEMS', ['Number of items inserted', ({ items }) => items]],
+    ['EXPANSION', ['Expansion rate', ({ options }) => (options.fixed ? null : EXPANSION)]],
+  ],
+);
 
 function planInfo(args: Arguments, { namespace }: RedisSession): Plan {
   const field = args.length === 2 ? null : INFO_FIELDS.get(upperCase(args[2]));

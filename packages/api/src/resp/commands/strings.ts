@@ -12,17 +12,17 @@ import {
   remove,
 } from 'seedraft/kv';
 import { arityFailure, failure, integerOf, optionsOf, SYNTAX } from '../codec/arguments.ts';
-import { type CommandTable, commandFactory } from './command.ts';
-import { readModifyWrite } from './read-modify-write.ts';
 import { EXPIRY_UNITS, type ExpiryUnit, optionTime } from '../codec/expiry.ts';
-import { chunksOf, readTogether } from './keyspace.ts';
-import { type Plan, read, write } from '../plan.ts';
-import { expectResult, wrongType } from '../kv/results.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { bytesOfItem, bytesOfValue } from '../codec/redis-value.ts';
 import { OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
+import { expectResult, wrongType } from '../kv/results.ts';
+import { type Plan, read, write } from '../plan.ts';
 import type { RedisSession } from '../session.ts';
+import { type CommandTable, commandFactory } from './command.ts';
+import { chunksOf, readTogether } from './keyspace.ts';
+import { readModifyWrite } from './read-modify-write.ts';
 
 const SET_OPTIONS = { NX: 0, XX: 0, GET: 0, KEEPTTL: 0, EX: 1, PX: 1, EXAT: 1, PXAT: 1 } as const;
 

@@ -1,19 +1,28 @@
 /**
- * MULTI and EXEC, as one log entry. Queued commands are planned at EXEC, and executed with guards on
- * the watched keys. WATCH records the revision of a key, so a key that was absent, and is created and
- * deleted again before EXEC, counts as unchanged.
+ * MULTI and EXEC, as one log entry. Queued commands are planned at EXEC, and executed with guards
+ * on the watched keys. WATCH records the revision of a key, so a key that was absent, and is
+ * created and deleted again before EXEC, counts as unchanged.
  */
 import { describe, type KvGuard, type KvResult, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import { failure } from '../codec/arguments.ts';
-import { type CommandTable, commandFactory } from './command.ts';
-import { answer, type BatchablePlan, deferred, type Plan, read, type ToReply, replyFor, write } from '../plan.ts';
-import { expectResult, type Step } from '../kv/results.ts';
 import { keyOf } from '../codec/redis-key.ts';
 import { bytesOfReply, NULL_ARRAY, OK, type Reply } from '../codec/reply.ts';
 import type { Arguments } from '../codec/request-parser.ts';
-import { replyIn } from '../plan.ts';
+import { expectResult, type Step } from '../kv/results.ts';
 import type { Work } from '../optimistic/transaction.ts';
+import {
+  answer,
+  type BatchablePlan,
+  deferred,
+  type Plan,
+  read,
+  replyFor,
+  replyIn,
+  type ToReply,
+  write,
+} from '../plan.ts';
 import type { RedisSession } from '../session.ts';
+import { type CommandTable, commandFactory } from './command.ts';
 
 const immediate = commandFactory({ group: 'transactions', isImmediate: true });
 
@@ -116,7 +125,8 @@ function planExec(session: RedisSession): Plan {
   }
 
   const steps = plans.flatMap((plan) => (plan.kind === 'answer' ? [] : (plan.commands as Step[])));
-  if (steps.length === 0 && guards.size === 0) return answer(plans.map((plan) => replyFor(plan, [])));
+  if (steps.length === 0 && guards.size === 0)
+    return answer(plans.map((plan) => replyFor(plan, [])));
 
   // Changes of the session (such as SELECT) take effect only if the transaction is executed, and
   // later commands must see them.
@@ -139,8 +149,8 @@ function planExec(session: RedisSession): Plan {
 }
 
 /**
- * Plans the queued commands. Returns null if their immediate replies exceed `maxBytes`: these can be
- * much longer than the commands, and all are kept until the first is sent.
+ * Plans the queued commands. Returns null if their immediate replies exceed `maxBytes`: these can
+ * be much longer than the commands, and all are kept until the first is sent.
  */
 function plansOf(queued: readonly (() => Plan)[], maxBytes: number): Plan[] | null {
   const plans: Plan[] = [];
@@ -158,8 +168,8 @@ const CANNOT_COMBINE =
   'ERR a transaction cannot combine commands on sketches or whole databases with scripts, GETEX or EXPIRE XX LT';
 
 /**
- * Plans a transaction that contains scripts. A script's writes depend on what it reads, so the whole
- * transaction runs optimistically.
+ * Plans a transaction that contains scripts. A script's writes depend on what it reads, so the
+ * whole transaction runs optimistically.
  */
 function withScripts(
   plans: readonly Plan[],
@@ -167,7 +177,9 @@ function withScripts(
   session: RedisSession,
   redo: () => void,
 ): Plan {
-  const works = plans.flatMap((plan) => (plan.kind === 'deferred' ? [plan.nested as Work | null] : []));
+  const works = plans.flatMap((plan) =>
+    plan.kind === 'deferred' ? [plan.nested as Work | null] : [],
+  );
   if (works.includes(null)) {
     throw failure('EXECABORT a transaction may hold only commands on keys and scripts.');
   }

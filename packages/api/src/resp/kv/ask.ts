@@ -1,8 +1,8 @@
 /** Sends one request to the state machine, and throws a Failure if it fails. */
 import type { KvResult } from 'seedraft/kv';
 import type { Gateway, GatewayRequest } from '../../gateway.ts';
-import { failureOf } from './gateway-failure.ts';
 import { Failure } from '../codec/reply.ts';
+import { failureOf } from './gateway-failure.ts';
 
 export async function ask(gateway: Gateway, request: GatewayRequest): Promise<KvResult> {
   const reply = await gateway.ask(request);

@@ -29,4 +29,3 @@ export function expectResult<S extends KvResult['status']>(
   }
   throw new Error(`invariant broken: ${statuses.join(' or ')} was answered by ${result?.status}`);
 }
-

@@ -41,11 +41,15 @@ export class ClusterLocks {
     return hasWaited;
   }
 
-  /** Locks the keys. Returns the command that unlocks them, or null if they were not free in time. */
+  /**
+   * Locks the keys. Returns the command that unlocks them, or null if they were not free in time.
+   */
   async acquire(keys: readonly string[], until: number): Promise<Step | null> {
     const locks = keys.map(lockName);
     const guards = locks.map((lock) => [DIRECTORY_NAMESPACE, lock, ['absent']] as const);
-    const steps = locks.map((lock) => put(DIRECTORY_NAMESPACE, lock, this.#ownerId, { ttl: TTL_MS }));
+    const steps = locks.map((lock) =>
+      put(DIRECTORY_NAMESPACE, lock, this.#ownerId, { ttl: TTL_MS }),
+    );
     while (performance.now() < until) {
       const reply = await this.#gateway.ask({ type: 'Command', command: transact(guards, steps) });
       if (reply.type !== 'Ok') return null;

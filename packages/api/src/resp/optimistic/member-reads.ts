@@ -11,7 +11,7 @@ import {
 import type { Gateway } from '../../gateway.ts';
 import { ask } from '../kv/ask.ts';
 import { expectResult } from '../kv/results.ts';
-import { type ReadKey, keyId, type KeyRef, type ReadData } from './state.ts';
+import { type KeyRef, keyId, type ReadData, type ReadKey } from './state.ts';
 import type { TimeLimit } from './time-limit.ts';
 
 const MAX_KEYS_PER_QUERY = 1000;
@@ -42,7 +42,9 @@ export class MemberReads implements ReadData {
     }
   }
 
-  /** Reads a query. For SCAN, it also prefetches as many pages as were read before, to save runs. */
+  /**
+   * Reads a query. For SCAN, it also prefetches as many pages as were read before, to save runs.
+   */
   async readQuery(first: KvQuery): Promise<void> {
     let query = first;
     for (let ahead = this.answers.size; ; ahead -= 1) {

@@ -2,11 +2,13 @@
  * The private state of an optimistic transaction: a small instance of the state machine that holds
  * the values read from the member. The transaction can read its own writes. Its changes become one
  * `transact` command, which does nothing if any key that was read has changed, including absent
- * keys. Queries without keys (KEYS, SCAN, DBSIZE) return the state at the start, and are not guarded.
+ * keys. Queries without keys (KEYS, SCAN, DBSIZE) return the state at the start, and are not
+ * guarded.
  *
- * A script that needs a key which has not been read must run again. To discover more than one key per
- * run, it first continues with guessed values, for as many commands as it has already executed. The
- * result of such a run is discarded. So a loop over n keys takes about log n runs and O(n) commands.
+ * A script that needs a key which has not been read must run again. To discover more than one key
+ * per run, it first continues with guessed values, for as many commands as it has already executed.
+ * The result of such a run is discarded. So a loop over n keys takes about log n runs and O(n)
+ * commands.
  */
 
 import {
@@ -27,8 +29,8 @@ import {
   removeMany,
   ringSize,
 } from 'seedraft/kv';
-import type { Step } from '../kv/results.ts';
 import type { Reply } from '../codec/reply.ts';
+import type { Step } from '../kv/results.ts';
 
 export interface KeyRef {
   readonly namespace: string;
@@ -112,7 +114,9 @@ export class TransactionState {
     for (const ref of declared) this.#use(ref);
   }
 
-  /** Returns the reply that this call of TIME had in earlier runs, since key names may depend on it. */
+  /**
+   * Returns the reply that this call of TIME had in earlier runs, since key names may depend on it.
+   */
   repeatableTime(now: Reply): Reply {
     const { timeReplies } = this.#options;
     if (this.#timeCalls === timeReplies.length) timeReplies.push(now);
@@ -130,7 +134,14 @@ export class TransactionState {
    * if the run must end because data is missing or time is up.
    */
   execute(commands: readonly KvCommand[]): KvResult[] | null | undefined {
-    if (!commands.every(([name]) => NAMESPACE_QUERIES.has(name) || MULTI_KEY_COMMANDS.has(name) || SINGLE_KEY_COMMANDS.has(name))) {
+    if (
+      !commands.every(
+        ([name]) =>
+          NAMESPACE_QUERIES.has(name) ||
+          MULTI_KEY_COMMANDS.has(name) ||
+          SINGLE_KEY_COMMANDS.has(name),
+      )
+    ) {
       return null;
     }
 
@@ -185,7 +196,9 @@ export class TransactionState {
     return before.status === 'described' && before.revision !== WRITTEN;
   }
 
-  /** Adjusts the result of a query over a namespace by the keys that the script added or deleted. */
+  /**
+   * Adjusts the result of a query over a namespace by the keys that the script added or deleted.
+   */
   #withOwnChanges(namespace: string, result: KvResult): KvResult {
     const exists = (key: string): boolean =>
       this.#machine.query(describe(namespace, key)).status === 'described';

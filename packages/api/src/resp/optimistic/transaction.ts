@@ -7,15 +7,15 @@
 import { count, type KvGuard, MAX_LIST_LENGTH, transact } from 'seedraft/kv';
 import type { ReadMode } from 'seedraft/replica';
 import type { Gateway } from '../../gateway.ts';
+import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
 import { ask } from '../kv/ask.ts';
 import { expectResult, type Step } from '../kv/results.ts';
-import { Failure, NULL_ARRAY, type Reply } from '../codec/reply.ts';
 import { ClusterClock } from './cluster-clock.ts';
-import { MemberReads } from './member-reads.ts';
-import { keyId, type KeyRef, TransactionState } from './state.ts';
 import { ClusterLocks } from './cluster-locks.ts';
-import { TimeLimit } from './time-limit.ts';
 import { LocalLocks } from './local-locks.ts';
+import { MemberReads } from './member-reads.ts';
+import { type KeyRef, keyId, TransactionState } from './state.ts';
+import { TimeLimit } from './time-limit.ts';
 
 export interface Work {
   /** Keys that the work probably reads. Work on the same keys runs one after another. */
@@ -28,8 +28,8 @@ export interface Work {
   /** True if work that writes nothing may return stale values. */
   readonly isStale: boolean;
   /**
-   * Does the work, and may be called repeatedly. Returns undefined if data must be read first. If it
-   * throws a Failure, nothing is changed.
+   * Does the work, and may be called repeatedly. Returns undefined if data must be read first. If
+   * it throws a Failure, nothing is changed.
    */
   run(state: TransactionState): Reply | undefined;
 }
@@ -64,10 +64,16 @@ export class OptimisticTransaction {
     let unlock: Step | null = null;
     try {
       for (let conflicts = 0; performance.now() < until; conflicts += 1) {
-        // The local state is nearly always current. If not, the next attempt reads through the leader.
-        const attempt = await this.#attempt(work, conflicts === 0 ? 'stale' : 'linearizable', limit);
+        // The local state is nearly always current. If not, the next attempt reads through the
+        // leader.
+        const attempt = await this.#attempt(
+          work,
+          conflicts === 0 ? 'stale' : 'linearizable',
+          limit,
+        );
         if ('reply' in attempt) return attempt.reply;
-        if (conflicts >= MAX_CONFLICTS) unlock ??= await this.#clusterLocks.acquire(attempt.changed, until);
+        if (conflicts >= MAX_CONFLICTS)
+          unlock ??= await this.#clusterLocks.acquire(attempt.changed, until);
       }
       return new Failure(
         'TRYAGAIN other clients kept changing the same keys: nothing was changed. Try again.',

@@ -269,7 +269,12 @@ export class Lua {
     if (typeof value === 'string' || !(value instanceof Error)) {
       this.#result ??= { kind: 'returned', value: value as LuaValue };
     } else
-      this.#result ??= { kind: 'failed', text: `ERR ${value.message}`, line: 0, isCompileError: false };
+      this.#result ??= {
+        kind: 'failed',
+        text: `ERR ${value.message}`,
+        line: 0,
+        isCompileError: false,
+      };
     return 0;
   }
 

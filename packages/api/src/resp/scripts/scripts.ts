@@ -4,9 +4,9 @@
  * are replicated.
  */
 import { Failure, type Reply } from '../codec/reply.ts';
+import type { OptimisticTransaction, Work } from '../optimistic/transaction.ts';
 import { Lua, type LuaJob, type LuaResult, sha1Of } from './lua.ts';
 import { replyOf } from './lua-values.ts';
-import type { OptimisticTransaction, Work } from '../optimistic/transaction.ts';
 import { randomWords } from './random-words.ts';
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Opens a connection to a member. If that fails, nothing was sent, so the operation was certainly not
- * applied. Once the first byte is sent, its outcome is unknown until the answer arrives.
+ * Opens a connection to a member. If that fails, nothing was sent, so the operation was certainly
+ * not applied. Once the first byte is sent, its outcome is unknown until the answer arrives.
  */
 import { connect, type Socket } from 'node:net';
 import { OperationError } from '../store.ts';
@@ -33,7 +33,11 @@ export function dial(endpoint: string, timeout: number): Promise<Socket> {
 }
 
 /** Waits for `answer`. After `timeout` ms it rejects and closes the connection. */
-export async function withTimeout<T>(timeout: number, socket: Socket, answer: Promise<T>): Promise<T> {
+export async function withTimeout<T>(
+  timeout: number,
+  socket: Socket,
+  answer: Promise<T>,
+): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {

@@ -2,7 +2,7 @@
  * distraft's HTTP interface: keys as paths, values as forms; followers redirect to the leader. It
  * only supports reading and writing.
  */
-import { randomEndpoint, OperationError, type OpenStore, UnexpectedAnswer } from '../store.ts';
+import { type OpenStore, OperationError, randomEndpoint, UnexpectedAnswer } from '../store.ts';
 import { follow, tryParseJson } from './http.ts';
 
 export const openDistraft: OpenStore = async (endpoints, timeout) => {
@@ -20,10 +20,13 @@ export const openDistraft: OpenStore = async (endpoints, timeout) => {
       timeout,
     );
 
-    const reply = tryParseJson(text) as { ok?: boolean; code?: string; value?: unknown } | undefined;
+    const reply = tryParseJson(text) as
+      | { ok?: boolean; code?: string; value?: unknown }
+      | undefined;
     if (status === 200 && reply?.ok === true) return reply.value;
     const isRefusal = status === 503 && reply?.ok === false;
-    if (isRefusal) throw new OperationError(reply.code === 'UNKNOWN' ? 'unknown' : 'not applied', text);
+    if (isRefusal)
+      throw new OperationError(reply.code === 'UNKNOWN' ? 'unknown' : 'not applied', text);
     throw new UnexpectedAnswer('distraft', path, `${status} ${text}`);
   };
 

@@ -1,6 +1,6 @@
 /**
- * Sends each HTTP request on a new connection. An agent that reuses connections would silently retry
- * a request that may already have been executed.
+ * Sends each HTTP request on a new connection. An agent that reuses connections would silently
+ * retry a request that may already have been executed.
  */
 import { request as begin } from 'node:http';
 import { OperationError } from '../store.ts';

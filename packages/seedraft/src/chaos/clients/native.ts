@@ -3,13 +3,16 @@
  * and repeats requests where that is safe.
  */
 import { type Client, connect, SeedraftError } from 'seedraft/client';
-import { OperationError, type OpenStore } from '../store.ts';
+import { type OpenStore, OperationError } from '../store.ts';
 
 /** The clients of other systems use this namespace too. */
 export const NAMESPACE = 'default';
 
 /** Connects to the cluster. Returns null if no member answers. */
-export async function tryConnect(endpoints: readonly string[], call: number): Promise<Client | null> {
+export async function tryConnect(
+  endpoints: readonly string[],
+  call: number,
+): Promise<Client | null> {
   try {
     return await connect({
       endpoints,

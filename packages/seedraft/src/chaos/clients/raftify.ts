@@ -2,7 +2,7 @@
  * The HTTP store of raftify's examples: keys and values as paths, answers in plain text. It only
  * supports reading and writing.
  */
-import { randomEndpoint, OperationError, type OpenStore, UnexpectedAnswer } from '../store.ts';
+import { type OpenStore, OperationError, randomEndpoint, UnexpectedAnswer } from '../store.ts';
 import { exchange } from './http.ts';
 
 export const openRaftify: OpenStore = async (endpoints, timeout) => {

@@ -1,6 +1,6 @@
 /** raftnode's protocol: one JSON object in each direction, on a new connection. It has no swap. */
 import type { Socket } from 'node:net';
-import { randomEndpoint, OperationError, type OpenStore, UnexpectedAnswer } from '../store.ts';
+import { type OpenStore, OperationError, randomEndpoint, UnexpectedAnswer } from '../store.ts';
 import { dial, withTimeout } from './dial.ts';
 import { tryParseJson } from './http.ts';
 
@@ -18,7 +18,10 @@ export const openRaftnode: OpenStore = async (endpoints, timeout) => {
     // The connection ended without an answer.
     if (reply == null) throw new OperationError('unknown', `the connection ended after ${text}`);
     if (reply.code === undefined) return reply.data;
-    throw new OperationError(reply.code === 'UNKNOWN' ? 'unknown' : 'not applied', String(reply.error));
+    throw new OperationError(
+      reply.code === 'UNKNOWN' ? 'unknown' : 'not applied',
+      String(reply.error),
+    );
   };
   return {
     get: async (key) => ((await ask({ type: 'get', key })) as { value: string | null }).value,

@@ -4,7 +4,13 @@
  * which is not executed if the key was changed meanwhile.
  */
 import type { Socket } from 'node:net';
-import { randomEndpoint, OperationError, type OpenStore, type Store, UnexpectedAnswer } from '../store.ts';
+import {
+  type OpenStore,
+  OperationError,
+  randomEndpoint,
+  type Store,
+  UnexpectedAnswer,
+} from '../store.ts';
 import { dial, withTimeout } from './dial.ts';
 
 /** A reply, with null for Redis's nil. */
@@ -108,9 +114,13 @@ class RedisStore implements Store {
 
   async #anyConnection(): Promise<RedisConnection> {
     this.#options += 1;
-    const isSpent = this.#options % OPERATIONS_PER_CONNECTION === 0 || this.#connection?.socket.destroyed === true;
+    const isSpent =
+      this.#options % OPERATIONS_PER_CONNECTION === 0 ||
+      this.#connection?.socket.destroyed === true;
     if (isSpent) this.#drop();
-    this.#connection ??= new RedisConnection(await dial(randomEndpoint(this.#endpoints), this.#timeout));
+    this.#connection ??= new RedisConnection(
+      await dial(randomEndpoint(this.#endpoints), this.#timeout),
+    );
     return this.#connection;
   }
 
@@ -141,7 +151,9 @@ export class RedisConnection {
     socket.once('close', () => this.#onBytes());
   }
 
-  /** Sends the commands `spacing` ms apart, or by default in one write, and returns their replies. */
+  /**
+   * Sends the commands `spacing` ms apart, or by default in one write, and returns their replies.
+   */
   ask(commands: readonly (readonly string[])[], spacing = 0): Promise<Reply[]> {
     return new Promise((resolve, reject) => {
       const replies: Reply[] = [];

@@ -1,6 +1,6 @@
 /** uring's REST interface: the store, and the ring of vnodes. */
 import type { RingNodes } from 'seedraft/check';
-import { randomEndpoint, OperationError, type OpenStore, UnexpectedAnswer } from '../store.ts';
+import { type OpenStore, OperationError, randomEndpoint, UnexpectedAnswer } from '../store.ts';
 import { exchange, type HttpRequest, tryParseJson } from './http.ts';
 
 interface Reply {

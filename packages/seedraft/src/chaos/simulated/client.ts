@@ -50,7 +50,10 @@ async function get(store: Store, key: string): Promise<void> {
 const open = (api: ChaosApi): Promise<Store | null> =>
   STORES[api](() => MEMBERS.map((name) => `${name}:${PORTS[api]}`), TIMEOUT_MS);
 
-export default async function iterate({ client, visit: iteration }: ClientIteration): Promise<void> {
+export default async function iterate({
+  client,
+  visit: iteration,
+}: ClientIteration): Promise<void> {
   coordinate(client, iteration);
   if (iteration % PROBE_ONE_IN === 0) {
     await probe(pick(MEMBERS), pick(PAGES));

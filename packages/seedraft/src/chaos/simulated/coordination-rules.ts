@@ -142,8 +142,8 @@ export const sometimes: ServiceRules = {
 
 /**
  * Whether the holder could have renewed its lock. Renewals begin after a third of the ttl and are
- * retried every tenth of it. So one was sent and answered if, in the last half of the ttl, all writes
- * of the holder succeeded for longer than a tenth.
+ * retried every tenth of it. So one was sent and answered if, in the last half of the ttl, all
+ * writes of the holder succeeded for longer than a tenth.
  */
 function couldRenew(seen: Seen, { input: { token, ttl }, ended }: Typed<'hold'>): boolean {
   let since: number | null = null;

@@ -1,6 +1,6 @@
 /**
- * Guarantees of a healthy cluster. The first client of `seedraft fuzz members` checks them after all
- * faults have ended, whatever state those left connections, addresses and files in.
+ * Guarantees of a healthy cluster. The first client of `seedraft fuzz members` checks them after
+ * all faults have ended, whatever state those left connections, addresses and files in.
  */
 import { createServer } from 'node:net';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -196,7 +196,11 @@ export async function askRedis(
 ): Promise<void> {
   const socket = await dial(`${member}:${PORTS.redis}`, TIMEOUT);
   try {
-    const replies = await withTimeout(TIMEOUT, socket, new RedisConnection(socket).ask(commands, spacing));
+    const replies = await withTimeout(
+      TIMEOUT,
+      socket,
+      new RedisConnection(socket).ask(commands, spacing),
+    );
     const refusal = replies.find((reply) => reply instanceof RedisError);
     if (refusal !== undefined)
       throw new UnexpectedAnswer('redis', `${commands[0]![0]}`, refusal.message);

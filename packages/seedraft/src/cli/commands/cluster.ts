@@ -18,13 +18,13 @@ import {
   writeClusterFile,
 } from '../../server/local-cluster/cluster-file.ts';
 import { freePorts } from '../../server/local-cluster/free-ports.ts';
-import {
-  type SavedCluster,
-  readSavedCluster,
-  writeSavedCluster,
-} from '../../server/local-cluster/saved-cluster.ts';
 import { LocalCluster, type LocalMember } from '../../server/local-cluster/local-cluster.ts';
 import type { Exit } from '../../server/local-cluster/process-member.ts';
+import {
+  readSavedCluster,
+  type SavedCluster,
+  writeSavedCluster,
+} from '../../server/local-cluster/saved-cluster.ts';
 import { probePort } from '../../server/local-cluster/taken-ports.ts';
 import { needsDisk, restoredClusterId, restoreMember } from '../../server/restore.ts';
 import { type ApiSetting, parseApi } from '../../server/serve/setting-kinds.ts';

@@ -14,6 +14,7 @@ import {
 } from '../../server/serve/converted-settings.ts';
 import { type HttpListener, openHttpListener } from '../../server/serve/http.ts';
 import { createLogger, eventWriter, type Logger } from '../../server/serve/log.ts';
+import { MonitoredMember } from '../../server/serve/monitored-member.ts';
 import { apiPorts, nodeOptions } from '../../server/serve/node-options.ts';
 import { reloadOnSignal } from '../../server/serve/reload.ts';
 import {
@@ -27,7 +28,6 @@ import {
 } from '../../server/serve/settings.ts';
 import { listenForStop, type StopRequest } from '../../server/serve/stop-request.ts';
 import { setV8Flags } from '../../server/serve/v8-flags.ts';
-import { MonitoredMember } from '../../server/serve/monitored-member.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
 import type { CliCommand } from '../command.ts';
@@ -151,7 +151,7 @@ async function apisOf(
     return apis;
   } catch (error) {
     const { code, message } = error as Error & { readonly code?: string };
-logger.error({ code }, `--api, ${message}`);
+    logger.error({ code }, `--api, ${message}`);
     return 'failed';
   }
 }

@@ -9,10 +9,10 @@ import type { MemberStatus } from 'seedraft/wire';
 import {
   advice,
   ask,
-  levelLine,
-  nameOf,
   type ClusterView,
   combineAnswers,
+  levelLine,
+  nameOf,
   title,
 } from '../../server/cluster-view.ts';
 import { readClusterFile } from '../../server/local-cluster/cluster-file.ts';

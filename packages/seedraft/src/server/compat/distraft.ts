@@ -6,8 +6,8 @@ import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { formatAddress } from 'seedraft/node';
 import { UsageError } from '../../support/exit-codes.ts';
-import type { Launch } from './launch.ts';
 import { addressOf, digestOf, logLevelOf } from './flags.ts';
+import type { Launch } from './launch.ts';
 
 interface Listed {
   readonly name: string;

@@ -31,4 +31,3 @@ export function logLevelOf(text: string | undefined): Launch['logLevel'] {
       return 'info';
   }
 }
-

@@ -1,6 +1,6 @@
 /**
- * A placeholder for a member that does not exist yet or is being replaced, so that its ports can answer
- * in the meantime.
+ * A placeholder for a member that does not exist yet or is being replaced, so that its ports can
+ * answer in the meantime.
  */
 import type { Socket } from 'node:net';
 import type { GatewayHost } from 'seedraft/api';

@@ -1,8 +1,8 @@
 /**
  * Runs a member for one of the four imitated command lines, each of which only translates its own
- * arguments into a `Launch`. Like the original systems, members run without authentication, but they
- * warn about it. SEEDRAFT_CLUSTER_SECRET enables authentication, SEEDRAFT_BACKUP schedules backups,
- * and SEEDRAFT_API_ORIGIN lists the web pages that have access.
+ * arguments into a `Launch`. Like the original systems, members run without authentication, but
+ * they warn about it. SEEDRAFT_CLUSTER_SECRET enables authentication, SEEDRAFT_BACKUP schedules
+ * backups, and SEEDRAFT_API_ORIGIN lists the web pages that have access.
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -202,8 +202,8 @@ export async function launch(plan: Launch): Promise<number> {
   };
 
   /**
-   * Starts the member in the directory, even if its id has changed since the first start, or else a new
-   * one. Returns an error message, or null if it runs.
+   * Starts the member in the directory, even if its id has changed since the first start, or else a
+   * new one. Returns an error message, or null if it runs.
    */
   const resumeOrBegin = async (start: Start): Promise<string | null> => {
     const failure = await begin({ how: 'existing' });
@@ -218,8 +218,9 @@ export async function launch(plan: Launch): Promise<number> {
   };
 
   /**
-   * Rejoins after the data directory was lost, and with it the member's votes and log. It must never act
-   * as that member again, so it joins with a new id, and removes the old one once it is a voter.
+   * Rejoins after the data directory was lost, and with it the member's votes and log. It must
+   * never act as that member again, so it joins with a new id, and removes the old one once it is a
+   * voter.
    */
   const rejoin = async (): Promise<void> => {
     logger.warn('the data of this member was lost: it joins again as a new member');

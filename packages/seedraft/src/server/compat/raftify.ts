@@ -4,8 +4,8 @@
  */
 import path from 'node:path';
 import { formatAddress, type Start } from 'seedraft/node';
-import type { Launch } from './launch.ts';
 import { addressOf, digestOf } from './flags.ts';
+import type { Launch } from './launch.ts';
 
 export interface RaftifyFlags {
   readonly raftAddr: string;

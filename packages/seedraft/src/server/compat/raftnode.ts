@@ -2,10 +2,11 @@
  * The command line of raftnode: `--ip`, `--peers` and the data directory. Members have no ids, so
  * they are numbered by the sorted list of all addresses.
  */
-import { addressOf, digestOf, logLevelOf } from './flags.ts';
+
 import path from 'node:path';
 import { formatAddress } from 'seedraft/node';
 import { UsageError } from '../../support/exit-codes.ts';
+import { addressOf, digestOf, logLevelOf } from './flags.ts';
 import type { Launch } from './launch.ts';
 
 export interface RaftnodeFlags {
@@ -53,8 +54,8 @@ export function raftnodeLaunch(flags: RaftnodeFlags, environment: NodeJS.Process
 }
 
 /**
- * The data directory. Whichever store is chosen, the state is in memory and the log on disk: without a
- * durable log, a member could forget its vote and acknowledged entries in a restart.
+ * The data directory. Whichever store is chosen, the state is in memory and the log on disk:
+ * without a durable log, a member could forget its vote and acknowledged entries in a restart.
  */
 function directoryOf({ store, database, volume }: RaftnodeFlags, own: string): string {
   const folder = own.replaceAll(/[^\w.-]/g, '-');

@@ -10,8 +10,8 @@ import { type Address, formatAddress } from 'seedraft/node';
 import { refusalMessage } from 'seedraft/replica';
 import { UsageError } from '../../support/exit-codes.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
-import type { Launch, Launched } from './launch.ts';
 import { addressOf } from './flags.ts';
+import type { Launch, Launched } from './launch.ts';
 
 export interface UringFlags {
   readonly id: string;
@@ -122,7 +122,8 @@ function membershipOf(
     const found = await find(number);
     if (found === null || found.isJoined) {
       if (before.length > 0) return null;
-      if (found !== null) return reason('IN_ANOTHER_CLUSTER', inAnotherCluster(number, found.address));
+      if (found !== null)
+        return reason('IN_ANOTHER_CLUSTER', inAnotherCluster(number, found.address));
       const asked = peers.join(', ') || 'nobody: there is no -p';
       return reason('UNKNOWN_MEMBER', `No peer says that it is ${number} (asked: ${asked}).`);
     }
@@ -131,8 +132,8 @@ function membershipOf(
     const answer = await orderToJoin(number, found.address);
     if (answer !== null) return answer;
 
-    // If the member was in the cluster before its disk was wiped, its old ids are removed once it is a
-    // voter again.
+    // If the member was in the cluster before its disk was wiped, its old ids are removed once it
+    // is a voter again.
     const old = before.map(({ id }) => id);
     while (performance.now() < until) {
       const now = named(name);

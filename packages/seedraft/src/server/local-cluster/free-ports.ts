@@ -1,7 +1,7 @@
 /**
  * Finds free ports. Another process may take one before it is used; the member then reports that.
- * The ports are below the range that systems use for outgoing connections (from 32,768 on Linux, 49,152
- * elsewhere), so that a member that is stopped for a while finds its port free later.
+ * The ports are below the range that systems use for outgoing connections (from 32,768 on Linux,
+ * 49,152 elsewhere), so that a member that is stopped for a while finds its port free later.
  */
 import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';

@@ -2,13 +2,14 @@
  * A cluster of processes on this machine, for `cluster up` and `chaos`. It chooses addresses, data
  * directories and the flags of each start for `serve`.
  */
-import type { LogRecord } from './log-record.ts';
+
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { formatAddress } from 'seedraft/node';
 import type { ApiSetting } from '../serve/setting-kinds.ts';
 import type { ClusterMember } from './cluster-file.ts';
 import { freePorts } from './free-ports.ts';
+import type { LogRecord } from './log-record.ts';
 import { type Exit, ProcessMember } from './process-member.ts';
 
 /** One second more than a member needs at most for a graceful stop. */
@@ -21,8 +22,8 @@ export interface LocalClusterOptions {
   /** Three ports per member: peer, client and HTTP. By default, free ones. */
   readonly ports?: readonly number[];
   /**
-   * Other protocols, each with the first member's port. The other members use the following ports. Port
-   * 0 chooses free ones.
+   * Other protocols, each with the first member's port. The other members use the following ports.
+   * Port 0 chooses free ones.
    */
   readonly apis?: readonly ApiSetting[];
   /** Additional flags of `serve`, besides identity and addresses. */
@@ -61,8 +62,8 @@ export class LocalCluster {
   }
 
   /**
-   * Plans the cluster without starting it. `advertise` maps a member's real peer address to the one that
-   * it announces.
+   * Plans the cluster without starting it. `advertise` maps a member's real peer address to the one
+   * that it announces.
    */
   static async plan(
     options: LocalClusterOptions,
@@ -94,8 +95,8 @@ export class LocalCluster {
   }
 
   /**
-   * Plans one more member, which joins when it starts and gets its id from the cluster. `flags` are added
-   * to its first start.
+   * Plans one more member, which joins when it starts and gets its id from the cluster. `flags` are
+   * added to its first start.
    */
   async planJoin(
     endpoints: readonly string[],
@@ -123,7 +124,7 @@ export class LocalCluster {
       flags: [...this.#commonFlags(member), ...member.firstFlags],
       program: this.#options.program?.(member),
       hasRecords: this.#options.hasRecords,
-onLine: (line, record) => this.#options.onLine(member, line, record),
+      onLine: (line, record) => this.#options.onLine(member, line, record),
       onExit: (exit) => this.#options.onExit(member, exit),
     });
     this.#processes.set(member, started);

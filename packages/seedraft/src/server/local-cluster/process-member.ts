@@ -2,10 +2,11 @@
  * A member as a child process that runs `seedraft serve`. It is controlled by signals, and observed
  * through its output and one message when it is ready. Every exit is reported, whatever the cause.
  */
-import { formatLogRecord, type LogRecord, parseLogRecord } from './log-record.ts';
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { formatLogRecord, type LogRecord, parseLogRecord } from './log-record.ts';
 
 const BIN = fileURLToPath(new URL('../../../bin/seedraft.js', import.meta.url));
 
@@ -48,19 +49,30 @@ export class ProcessMember {
   readonly exited: Promise<Exit>;
   readonly #lastLines: string[] = [];
 
-  constructor({ flags, program = BIN, environment, hasRecords, onLine, onExit }: ProcessMemberOptions) {
- const format = hasRecords ? ['--log-format', 'json'] : [];
+  constructor({
+    flags,
+    program = BIN,
+    environment,
+    hasRecords,
+    onLine,
+    onExit,
+  }: ProcessMemberOptions) {
+    const format = hasRecords ? ['--log-format', 'json'] : [];
     // In a separate process group, so that Ctrl-C in a terminal reaches only the parent, which then
     // stops the members in order.
-    this.#child = spawn(process.execPath, [SMALL_YOUNG_GENERATION, program, 'serve', ...flags, ...format], {
-      detached: true,
-      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      env: { ...process.env, ...environment },
-    });
+    this.#child = spawn(
+      process.execPath,
+      [SMALL_YOUNG_GENERATION, program, 'serve', ...flags, ...format],
+      {
+        detached: true,
+        stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+        env: { ...process.env, ...environment },
+      },
+    );
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       createInterface({ input: stream! }).on('line', (raw) => {
-const record = hasRecords ? parseLogRecord(raw) : null;
-const line = record === null ? raw : formatLogRecord(record);
+        const record = hasRecords ? parseLogRecord(raw) : null;
+        const line = record === null ? raw : formatLogRecord(record);
         if (this.#lastLines.push(line) > 20) this.#lastLines.shift();
         onLine(line, record);
       });

@@ -1,7 +1,7 @@
 /**
  * What a local cluster with saved data needs for its next start: its name, which is in every data
- * directory, and its ports. The members' logs contain these ports, so with new ones the members would
- * not find each other.
+ * directory, and its ports. The members' logs contain these ports, so with new ones the members
+ * would not find each other.
  */
 import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -2,9 +2,9 @@
  * Backups in an object store. Each object is read back and verified completely before it counts,
  * because stores differ in the checksums of multipart uploads.
  *
- * Only backups of this cluster are deleted: they are in the cluster's folder, have a valid name, and
- * were made by members of this cluster, or by members that share a backup with them. The cluster's
- * name alone proves nothing, since two clusters may have the same one.
+ * Only backups of this cluster are deleted: they are in the cluster's folder, have a valid name,
+ * and were made by members of this cluster, or by members that share a backup with them. The
+ * cluster's name alone proves nothing, since two clusters may have the same one.
  */
 import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
@@ -24,7 +24,9 @@ export interface StoredBackup extends ListedObject {
 export interface Retention {
   readonly clusterId: string;
   readonly lineage: readonly string[];
-  /** How many to keep, at least 1. A limit by age would delete everything once uploads stop working. */
+  /**
+   * How many to keep, at least 1. A limit by age would delete everything once uploads stop working.
+   */
   readonly keep: number;
 }
 
@@ -79,9 +81,9 @@ export class S3Backups {
   }
 
   /**
-   * Writes a backup and reads it back. If `key` is null, it goes to the cluster's folder, named by time
-   * and log index. A damaged object is deleted. One that cannot be read back stays, and is verified at
-   * the next search for the newest backup.
+   * Writes a backup and reads it back. If `key` is null, it goes to the cluster's folder, named by
+   * time and log index. A damaged object is deleted. One that cannot be read back stays, and is
+   * verified at the next search for the newest backup.
    */
   async write(
     about: BackupAbout,
@@ -143,10 +145,10 @@ export class S3Backups {
   }
 
   /**
-   * Deletes all backups of this cluster except the `keep` newest complete ones. `latest` has just been
-   * verified, and is kept whatever its time says. The others are verified before anything is deleted in
-   * their favour, and nothing is deleted while fewer than `keep` are complete. Backups of another cluster
-   * with the same name stay, and are returned as `foreign`.
+   * Deletes all backups of this cluster except the `keep` newest complete ones. `latest` has just
+   * been verified, and is kept whatever its time says. The others are verified before anything is
+   * deleted in their favour, and nothing is deleted while fewer than `keep` are complete. Backups
+   * of another cluster with the same name stay, and are returned as `foreign`.
    */
   async retain(
     { clusterId, lineage, keep }: Retention,

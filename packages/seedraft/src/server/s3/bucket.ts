@@ -52,8 +52,8 @@ export class Bucket {
   }
 
   /**
-   * Creates a client without sending a request. An empty `endpoint` means the one in the AWS settings.
-   * Throws UsageError if the endpoint is invalid or the SDK is not installed.
+   * Creates a client without sending a request. An empty `endpoint` means the one in the AWS
+   * settings. Throws UsageError if the endpoint is invalid or the SDK is not installed.
    */
   static async open(name: string, endpoint: string, encryption: Encryption = {}): Promise<Bucket> {
     const sdk = await loadSdk();
@@ -71,8 +71,9 @@ export class Bucket {
     for (let token = ''; ; ) {
       const page = { ...what, ...(token !== '' && { ContinuationToken: token }) };
       const command = new this.#sdk.ListObjectsV2Command(page);
-      const { Contents, IsTruncated, NextContinuationToken } = await this.#explainErrors(prefix, () =>
-        this.#client.send(command, abortedBy(signal)),
+      const { Contents, IsTruncated, NextContinuationToken } = await this.#explainErrors(
+        prefix,
+        () => this.#client.send(command, abortedBy(signal)),
       );
       for (const { Key, Size, LastModified, ETag } of Contents ?? []) {
         if (Key === undefined) continue;
@@ -92,10 +93,15 @@ export class Bucket {
   }
 
   /** The object's metadata, or null if it does not exist. */
-  async metadata(key: string, signal?: AbortSignal): Promise<Readonly<Record<string, string>> | null> {
+  async metadata(
+    key: string,
+    signal?: AbortSignal,
+  ): Promise<Readonly<Record<string, string>> | null> {
     const command = new this.#sdk.HeadObjectCommand({ Bucket: this.name, Key: key });
     try {
-      const head = await this.#explainErrors(key, () => this.#client.send(command, abortedBy(signal)));
+      const head = await this.#explainErrors(key, () =>
+        this.#client.send(command, abortedBy(signal)),
+      );
       return head.Metadata ?? {};
     } catch (error) {
       if (error instanceof S3Failure && error.code === 'S3_NO_OBJECT') return null;
@@ -106,7 +112,9 @@ export class Bucket {
   /** The bytes of the object in order; throws if the transfer stops. */
   async *read(key: string, signal?: AbortSignal): AsyncGenerator<Uint8Array, void> {
     const command = new this.#sdk.GetObjectCommand({ Bucket: this.name, Key: key });
-    const { Body } = await this.#explainErrors(key, () => this.#client.send(command, abortedBy(signal)));
+    const { Body } = await this.#explainErrors(key, () =>
+      this.#client.send(command, abortedBy(signal)),
+    );
     const body = Body as Readable;
     if (signal !== undefined) addAbortSignal(signal, body);
     try {
@@ -178,10 +186,7 @@ export class Bucket {
         const PartNumber = done.length + 1;
         if (PartNumber > MAX_PARTS) {
           const max = `${(MAX_PARTS * PART_BYTES) / 2 ** 30} GiB`;
-          throw new S3Failure(
-            'S3_FAILED',
-            `a backup of more than ${max} does not fit: use a file`,
-          );
+          throw new S3Failure('S3_FAILED', `a backup of more than ${max} does not fit: use a file`);
         }
         const send = new sdk.UploadPartCommand({ ...upload, PartNumber, ...body(part) });
         const sending = this.#explainErrors(key, () => this.#client.send(send, options));

@@ -69,8 +69,8 @@ export async function openClient(sdk: Sdk, given: string): Promise<S3Connection>
 const ANY_REGION = 'us-east-1';
 
 /**
- * The configured region, if any. The SDK reads all the usual sources except AWS_DEFAULT_REGION, which
- * the AWS CLI reads.
+ * The configured region, if any. The SDK reads all the usual sources except AWS_DEFAULT_REGION,
+ * which the AWS CLI reads.
  */
 async function regionOf(sdk: Sdk): Promise<string | undefined> {
   const { AWS_REGION, AWS_DEFAULT_REGION } = process.env;

@@ -1,9 +1,9 @@
 /**
  * Scheduled backups: the leader makes one when it is due. The bucket is the only record of past
- * backups. A new leader lists it, so none is missed, manual backups count too, and an emptied bucket is
- * refilled at once. A member that loses leadership aborts its upload; until it notices, two members may
- * each write a complete backup. A backup counts only after every byte was read back, and older ones are
- * deleted only after that.
+ * backups. A new leader lists it, so none is missed, manual backups count too, and an emptied
+ * bucket is refilled at once. A member that loses leadership aborts its upload; until it notices,
+ * two members may each write a complete backup. A backup counts only after every byte was read
+ * back, and older ones are deleted only after that.
  */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import type { NodeEvent, RunningNode } from 'seedraft/node';
@@ -18,8 +18,8 @@ import { S3Failure } from '../s3/failure.ts';
 import type { Logger } from './log.ts';
 
 /**
- * This member's backup metrics. On the leader, `lastSuccess` and `bytes` also cover backups that others
- * made.
+ * This member's backup metrics. On the leader, `lastSuccess` and `bytes` also cover backups that
+ * others made.
  */
 export interface BackupMetrics {
   /** In ms since 1970, by the clock of the store or of this member. It is 0 if none is known. */

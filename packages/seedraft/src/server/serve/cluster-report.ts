@@ -6,7 +6,15 @@ import { type Client, connect } from 'seedraft/client';
 import type { Credentials, RunningNode } from 'seedraft/node';
 import { formatAddress, isLoopback, isWildcard, parseAddress } from 'seedraft/node/address';
 import type { ClusterReport, ReportedMember } from '#viewer';
-import { advice, ask, nameOf, type MemberRow, type ClusterView, combineAnswers, title } from '../cluster-view.ts';
+import {
+  advice,
+  ask,
+  type ClusterView,
+  combineAnswers,
+  type MemberRow,
+  nameOf,
+  title,
+} from '../cluster-view.ts';
 import { asClient } from './ask-leader.ts';
 
 /** A member that takes longer than this is shown as silent. */

@@ -25,7 +25,9 @@ export function withConvertedPaths(
   return { ...settings, ...paths };
 }
 
-/** Starts the member, and retries with the converted cluster name if the written one does not match. */
+/**
+ * Starts the member, and retries with the converted cluster name if the written one does not match.
+ */
 export async function startWithConvertedCluster(
   options: NodeOptions,
   clusterId: string | undefined,

@@ -89,8 +89,8 @@ function pathOf(url: string): string {
 }
 
 /**
- * The status page, which is served however busy the member is. Returns null if the client does not ask
- * for HTML, or the page was not built.
+ * The status page, which is served however busy the member is. Returns null if the client does not
+ * ask for HTML, or the page was not built.
  */
 function pageFor({ headers }: IncomingMessage): Answer | null {
   if (!/\btext\/html\b/.test(headers.accept ?? '')) return null;

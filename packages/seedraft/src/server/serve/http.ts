@@ -116,8 +116,8 @@ function statusOf(node: RunningNode, backups: BackupMetrics | null) {
 }
 
 /**
- * Returns why the member cannot serve clients, or null if it can. Without a leader, or with committed
- * entries that are not applied yet, it would refuse them or keep them waiting.
+ * Returns why the member cannot serve clients, or null if it can. Without a leader, or with
+ * committed entries that are not applied yet, it would refuse them or keep them waiting.
  */
 export function whyNotReady(node: RunningNode): string | null {
   const { leader, commitIndex, appliedIndex, configuration, id, damaged, founding } = node.status();

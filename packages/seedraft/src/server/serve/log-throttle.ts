@@ -16,8 +16,8 @@ export class LogThrottle {
   readonly #windows = new Map<string, Window>();
 
   /**
-   * Returns null if the line must be suppressed, and otherwise the number of lines of this kind that
-   * were suppressed before it. `kind` must come from a small set, and `now` is in ms.
+   * Returns null if the line must be suppressed, and otherwise the number of lines of this kind
+   * that were suppressed before it. `kind` must come from a small set, and `now` is in ms.
    */
   admit(kind: string, now: number): number | null {
     const window = this.#windows.get(kind);

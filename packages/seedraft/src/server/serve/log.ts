@@ -79,8 +79,7 @@ export function eventWriter(logger: Logger): (event: NodeEvent) => void {
     if (withheld === null) return;
     const message = describeEvent(event);
     if (withheld === 0) logger[level](fields, message);
-    else
-      logger[level]({ ...fields, withheld }, `${message} (and ${withheld} similar ones before)`);
+    else logger[level]({ ...fields, withheld }, `${message} (and ${withheld} similar ones before)`);
   };
 }
 

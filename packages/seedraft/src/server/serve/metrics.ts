@@ -55,7 +55,9 @@ type Labels = Readonly<Record<string, string>>;
 class Page {
   readonly #registry = new Registry();
 
-  /** Adds metrics by name, each with its help and value. Names that end in `_total` are counters. */
+  /**
+   * Adds metrics by name, each with its help and value. Names that end in `_total` are counters.
+   */
   add(all: Readonly<Record<string, readonly [help: string, value: number | boolean]>>): void {
     for (const [name, [help, value]] of Object.entries(all)) {
       const options = { name: `seedraft_${name}`, help, registers: [this.#registry] };

@@ -39,7 +39,8 @@ export class MonitoredMember {
     if (event.type === 'Started') this.#id = event.id;
     const { level, type } = event;
     // Unauthenticated clients must not be able to evict other events, or to put text on the page.
-    if (level === 'debug' || UNAUTHENTICATED_EVENTS.has(type) || isOwnLeadership(event, this.#id)) return;
+    if (level === 'debug' || UNAUTHENTICATED_EVENTS.has(type) || isOwnLeadership(event, this.#id))
+      return;
     this.#events.push({ at: Date.now(), level, message: withLocalCommands(describeEvent(event)) });
     if (this.#events.length > MAX_EVENTS) this.#events.shift();
   }
@@ -69,7 +70,8 @@ export class MonitoredMember {
       };
     }
     if (this.#reporter === null) {
-      // Loaded on demand, because it needs the client library and most members never serve the page.
+      // Loaded on demand, because it needs the client library and most members never serve the
+      // page.
       const { ClusterReporter } = await import('./cluster-report.ts');
       this.#reporter = new ClusterReporter(this.node, this.#credentials);
     }

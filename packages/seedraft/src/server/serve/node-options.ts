@@ -23,8 +23,8 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { readInput } from '../../support/read-input.ts';
 import { readText } from '../../support/read-text.ts';
 import type { ApiPorts } from './apis.ts';
-import { type ServeSettings, type SettingName } from './settings.ts';
 import { parseApi, parseFirstMember, parsePeer } from './setting-kinds.ts';
+import type { ServeSettings, SettingName } from './settings.ts';
 
 type Given = ReadonlySet<SettingName>;
 
@@ -206,8 +206,8 @@ function peerSecurity(settings: ServeSettings): PeerSecurity {
 
   const file = settings['secret-file'];
   if (file === '') return { kind: 'open' };
-  // The bytes are not decoded by their byte-order mark, because members of every version must get the
-  // same secret from the same file.
+  // The bytes are not decoded by their byte-order mark, because members of every version must get
+  // the same secret from the same file.
   const bytes = readInput(file, MAX_SECRET_MEBIBYTES, `--secret-file ${file}`);
   return { kind: 'secret', secret: bytes.toString('utf8').trim() };
 }

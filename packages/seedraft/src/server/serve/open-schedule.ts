@@ -16,8 +16,8 @@ import {
 } from './settings.ts';
 
 /**
- * Returns null without `--backup`. Throws UsageError if other backup settings are given without it, or
- * if the SDK is not installed, since either would go unnoticed later.
+ * Returns null without `--backup`. Throws UsageError if other backup settings are given without it,
+ * or if the SDK is not installed, since either would go unnoticed later.
  */
 export async function openSchedule(
   settings: ServeSettings,

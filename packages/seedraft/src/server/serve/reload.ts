@@ -16,7 +16,8 @@ export function reloadOnSignal(
       credentials.replace(renewalOf(settings));
     } catch (error) {
       const { message } = error as Error;
-      const text = `SIGHUP changed nothing: ${message} ${describeOldCertificates(credentials)}`.trim();
+      const text =
+        `SIGHUP changed nothing: ${message} ${describeOldCertificates(credentials)}`.trim();
       credentials.refuse(text);
       logger.error(text);
       return;

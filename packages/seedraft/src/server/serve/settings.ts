@@ -1,12 +1,34 @@
 /**
- * The settings of `serve`, as one table. Each is a flag, an environment variable and a key of the YAML
- * file (`--peer-listen`, SEEDRAFT_PEER_LISTEN, `peer-listen:`), in that order of precedence. An unknown
- * name is an error with a suggestion, so that a misspelt setting never silently leaves the default.
+ * The settings of `serve`, as one table. Each is a flag, an environment variable and a key of the
+ * YAML file (`--peer-listen`, SEEDRAFT_PEER_LISTEN, `peer-listen:`), in that order of precedence.
+ * An unknown name is an error with a suggestion, so that a misspelt setting never silently leaves
+ * the default.
  */
 import { UsageError } from '../../support/exit-codes.ts';
 import { didYouMean } from '../../support/nearest-names.ts';
 import { ENCRYPTION_FORM } from '../s3/encryption.ts';
-import { text, path, address, addressOrOff, addresses, members, peers, apis, origins, wholeOrZero, bucket, endpoint, encryption, toggle, whole, duration, size, oneOf, type Kind, type SettingValue } from './setting-kinds.ts';
+import {
+  address,
+  addresses,
+  addressOrOff,
+  apis,
+  bucket,
+  duration,
+  encryption,
+  endpoint,
+  type Kind,
+  members,
+  oneOf,
+  origins,
+  path,
+  peers,
+  type SettingValue,
+  size,
+  text,
+  toggle,
+  whole,
+  wholeOrZero,
+} from './setting-kinds.ts';
 
 export interface Setting<T extends SettingValue = SettingValue> {
   readonly name: string;
@@ -229,8 +251,8 @@ export interface MergedSettings {
 }
 
 /**
- * Returns the value of every setting, and which ones were given. Throws UsageError with the source of
- * an invalid value.
+ * Returns the value of every setting, and which ones were given. Throws UsageError with the source
+ * of an invalid value.
  */
 export function mergeSettings(sources: Sources): MergedSettings {
   refuseUnknownVariables(sources.environment);
@@ -287,4 +309,3 @@ function refuseUnknownVariables(environment: Sources['environment']): void {
     );
   }
 }
-

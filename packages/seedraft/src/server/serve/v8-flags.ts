@@ -9,8 +9,9 @@ import { setFlagsFromString } from 'node:v8';
  * cannot be queried, so untested versions get none.
  */
 const FLAGS: readonly (readonly [flag: string, majors: readonly number[]])[] = [
-  // Limits the growth of the heap between full collections to 2.5 times. V8's default heuristic leaves
-  // much garbage on a busy machine, and a lower limit spends too much CPU time on full collections.
+  // Limits the growth of the heap between full collections to 2.5 times. V8's default heuristic
+  // leaves much garbage on a busy machine, and a lower limit spends too much CPU time on full
+  // collections.
   ['--heap-growing-percent=150', [20, 22, 24]],
   // For a young generation of a few megabytes, waking other threads costs more than it saves.
   ['--no-parallel-scavenge', [20, 22, 24]],
