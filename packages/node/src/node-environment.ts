@@ -5,7 +5,8 @@
 import type { Socket } from 'node:net';
 import type { StateMachine } from 'seedraft/replica';
 import { encodeClient, encodeRefusal } from 'seedraft/wire';
-import { type ReplicaDriver, StoreInbox } from './driver/driver.ts';
+import type { ReplicaDriver } from './driver/driver.ts';
+import { StoreInbox } from './driver/store-inbox.ts';
 import { askMember } from './join/ask-member.ts';
 import type { Joining } from './join/join.ts';
 import { formatAddress } from './net/address.ts';

@@ -39,7 +39,8 @@ export type {
 } from './membership/bootstrap.ts';
 export { MIN_JUMP } from './membership/index-jump.ts';
 export { aboutOldMember, type KnownPeers } from './membership/known-peers.ts';
-export { Replica, type ReplicaOptions } from './replica.ts';
+export { Replica } from './replica.ts';
+export type { ReplicaOptions } from './components.ts';
 export { snapshotFits } from './rows/capacity.ts';
 export { ClusterTime } from './sessions/cluster-time.ts';
 export { MAX_REMEMBERED } from './sessions/sessions.ts';

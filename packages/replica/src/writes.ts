@@ -1,7 +1,7 @@
 /**
  * Writes to the disk. If the disk is full, neither the failed write nor any later one has been
  * written. The core keeps waiting for them, so they are issued again, in order and at intervals,
- * until there is free space. Any other failure stops the member (replica.ts), because only NO_SPACE
+ * until there is free space. Any other failure stops the member (loop.ts), because only NO_SPACE
  * guarantees that nothing was written.
  */
 import type { Persist } from 'seedraft/core';

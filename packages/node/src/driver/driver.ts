@@ -1,29 +1,27 @@
 /**
- * Drives one Replica: in each turn it passes on all inputs that have arrived, and carries out the
- * results on sockets and disk. The simulator does the same with virtual time. This class has no
- * rules of Raft. The clock is read immediately before each step; completions of the store arrive on
- * separate turns; after an error nothing enters or leaves any more.
+ * Drives one Replica in real time, as the simulator does in virtual time. Each turn passes on all inputs that have arrived, and carries out the results on sockets and disk.
+ *
+ * The clock is read immediately before each step. The store's completions arrive on later turns. After an error, nothing enters or leaves any more.
  */
-import type { Effects, Entry, Index, MemberId, Message } from 'seedraft/core';
+import type { Effects, MemberId, Message } from 'seedraft/core';
 import {
   type AskedRequest,
   type ClientReply,
   type MemberMessage,
   Replica,
   type ReplicaOptions,
-  type Row,
   type Tracer,
   type Transport,
 } from 'seedraft/replica';
-import type { StoreEvents } from 'seedraft/store';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import { Histogram } from '../runtime/histogram.ts';
 import { describeBootstrap } from './bootstrap-progress.ts';
 import { FlightRecorder } from './flight-recorder.ts';
+import type { Input, StoreInbox } from './store-inbox.ts';
 import { StoreOutbox } from './store-outbox.ts';
 
-/** The sender of a request, and its own id for it. */
+/** The sender of a request. `tag` is its own id for the request. */
 export interface Asker {
   answered(tag: number, reply: ClientReply): void;
 }
@@ -45,9 +43,6 @@ export interface ReplicaDriverHost {
   onDeath(thrown: unknown): void;
 }
 
-/** A call of the replica that waits for the next turn. */
-type Input = (replica: Replica, at: number) => void;
-
 interface Pending {
   readonly asker: Asker;
   readonly tag: number;
@@ -59,69 +54,6 @@ export interface DriverMetrics {
   requests: number;
   commits: number;
   elections: number;
-}
-
-/** Collects completions of the store until the driver exists. */
-export class StoreInbox implements StoreEvents {
-  #inputs: Input[] = [];
-  #wake: () => void = () => {};
-  /** The last write that is done. */
-  persistedSeq = 0;
-
-  onInput(wake: () => void): void {
-    this.#wake = wake;
-    if (this.#inputs.length > 0) wake();
-  }
-
-  take(): readonly Input[] {
-    const taken = this.#inputs;
-    if (taken.length > 0) this.#inputs = [];
-    return taken;
-  }
-
-  durable(): void {}
-  persisted(seq: number): void {
-    this.persistedSeq = seq;
-    this.#put((replica, at) => replica.persisted(at, seq));
-  }
-  persistFailed(seq: number, code: string): void {
-    this.#put((replica, at) => replica.persistFailed(at, seq, code));
-  }
-  snapshotWritten(id: string, offset: number): void {
-    this.#put((replica, at) => replica.snapshotWritten(at, id, offset));
-  }
-  snapshotSealed(id: string): void {
-    this.#put((replica, at) => replica.snapshotSealed(at, id));
-  }
-  snapshotRead(id: string, offset: number, bytes: Uint8Array): void {
-    this.#put((replica, at) => replica.snapshotRead(at, id, offset, bytes));
-  }
-  snapshotFailed(id: string, code: string): void {
-    this.#put((replica, at) => replica.snapshotFailed(at, id, code));
-  }
-  entriesRead(from: Index, entries: readonly Entry[]): void {
-    this.#put((replica, at) => replica.entriesRead(at, from, entries));
-  }
-  rowsRead(token: number, rows: readonly Row[], isLast: boolean): void {
-    this.#put((replica, at) => replica.rowsRead(at, token, rows, isLast));
-  }
-  rowsWritten(token: number): void {
-    this.#put((replica, at) => replica.rowsWritten(at, token));
-  }
-  rowsFailed(token: number, code: string): void {
-    this.#put((replica, at) => replica.rowsFailed(at, token, code));
-  }
-  bootstrapWritten(): void {
-    this.#put((replica, at) => replica.bootstrapWritten(at));
-  }
-  bootstrapFailed(code: string): void {
-    this.#put((replica, at) => replica.bootstrapFailed(at, code));
-  }
-
-  #put(input: Input): void {
-    this.#inputs.push(input);
-    this.#wake();
-  }
 }
 
 export type ReplicaDriverOptions = Omit<ReplicaOptions, 'at' | 'transport' | 'tracer'> & {
@@ -159,7 +91,7 @@ export class ReplicaDriver implements Transport, Tracer {
   #lastRequest = 0;
   #leader: MemberId = 0;
   #isFollowing = false;
-  /** The last reported sentence; null: the founding is over, or there was none. */
+  /** The last logged progress of the bootstrap, or null if none is in progress. */
   #founding: string | null = null;
   #isConfigurationNew = true;
   #isConfigurationCommitted = false;
@@ -173,6 +105,7 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#host = host;
     this.#log = log;
     this.#wake = wake;
+
     this.#disk = new StoreOutbox(options.store, () => !this.#isFollowing);
     this.replica = new Replica({
       ...options,
@@ -196,13 +129,13 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#wake();
   }
 
-  /** The process of a peer has ended, as far as its socket shows. */
+  /** Reports that a peer's process has ended, as far as its socket shows. */
   peerDown(id: MemberId): void {
     this.#messages.push((replica, at) => replica.peerDown(at, id));
     this.#wake();
   }
 
-  /** Ends with one `asker.answered(tag, …)`, unless the member stops before. */
+  /** Queues a request. It ends with one `asker.answered(tag, …)`, unless the member stops first. */
   request(request: AskedRequest['request'], asker: Asker, tag: number): void {
     const requestId = ++this.#lastRequest;
     this.#pending.set(requestId, { asker, tag });
@@ -210,10 +143,7 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#wake();
   }
 
-  /**
-   * Handles everything that arrived, then all requests together, then the tick if it is due. The
-   * results are sent and written afterwards.
-   */
+  /** Handles completions and messages, then all requests together, then the tick if it is due. The tick comes last because, after a pause of the process, the heartbeats waiting in the sockets must be read first. */
   turn(): void {
     if (this.#isStopped) return;
     this.#turnBegan = performance.now();
@@ -226,6 +156,7 @@ export class ReplicaDriver implements Transport, Tracer {
       this.#carryOut(messages);
       this.#ask();
       if (this.replica.deadline <= this.#clock.now()) this.replica.tick(this.#clock.now());
+
       this.#noteBootstrap();
       this.#noteConfiguration();
       this.#noteLeader();
@@ -251,7 +182,7 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#host.onDeath(thrown);
   }
 
-  /** Further inputs are ignored. */
+  /** Stops the driver. Further inputs are ignored. */
   stop(): void {
     this.#isStopped = true;
     this.#clock.stop();
@@ -270,11 +201,11 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#host.onConfiguration();
   }
 
-  /** Reports progress of the founding, and its end. */
+  /** Logs the progress of the bootstrap, and its end. */
   #noteBootstrap(): void {
-    const { founding, raft } = this.replica;
-    if (founding === null && this.#founding === null) return;
-    const sentence = describeBootstrap(founding, raft.configuration);
+    const { bootstrap, raft } = this.replica;
+    if (bootstrap === null && this.#founding === null) return;
+    const sentence = describeBootstrap(bootstrap, raft.configuration);
     if (sentence === this.#founding) return;
     this.#founding = sentence;
     this.#log(sentence === null ? { type: 'Founded' } : { type: 'Founding', sentence });
@@ -329,6 +260,7 @@ export class ReplicaDriver implements Transport, Tracer {
     if (effects.persist !== null) {
       this.#issued.push({ seq: effects.persist.seq, at: performance.now() });
     }
+
     for (const event of effects.events) {
       if (event.type === 'BecameRole') {
         if (event.role === 'candidate') this.figures.elections += 1;
@@ -349,7 +281,7 @@ export class ReplicaDriver implements Transport, Tracer {
     return members.map(({ clientAddress }) => clientAddress).filter((address) => address !== '');
   }
 
-  /** A member's address for clients; '': unknown. */
+  /** Returns a member's client address, or '' if it is unknown. */
   clientAddressOf(id: MemberId): string {
     if (id === 0) return '';
     const { members } = this.replica.raft.configuration;

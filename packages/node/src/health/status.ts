@@ -51,7 +51,7 @@ export function statusOf(
     stateDigest: hexOf(hi) + hexOf(lo),
     stateBytes: machine.size?.() ?? 0,
     damaged,
-    founding: describeBootstrap(replica.founding, replica.raft.configuration),
+    founding: describeBootstrap(replica.bootstrap, replica.raft.configuration),
     configuration: raft.configuration,
     configurationIndex: raft.configurationIndex,
     progress: raft.followers.map(({ id, matchIndex, nextIndex, state }) => ({

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { firstConfiguration } from 'seedraft/core';
-import type { StoreInbox } from '../driver/driver.ts';
+import type { StoreInbox } from '../driver/store-inbox.ts';
 import { joinRequestOf, type Start } from '../settings/options.ts';
 import type {
   OpenedStorage,

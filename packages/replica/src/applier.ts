@@ -1,0 +1,135 @@
+/**
+ * Applies committed entries to the state. Entries wait in the backlog while a snapshot is loaded or rows are read or written, and the store's completions resume them.
+ */
+
+import { type Entry, type Index, InvariantError } from 'seedraft/core';
+import { Backlog } from './backlog.ts';
+import type { Clients } from './clients/clients.ts';
+import type { Components } from './components.ts';
+import type { Row } from './contract/rows.ts';
+import { rowsUnreadable } from './contract/stopped.ts';
+import type { Member } from './member.ts';
+import type { Snapshots } from './snapshots/snapshots.ts';
+
+export class Applier {
+  readonly #components: Components;
+  readonly #member: Member;
+  readonly #snapshots: Snapshots;
+  readonly #clients: Clients;
+  readonly #backlog: Backlog;
+
+  constructor(components: Components) {
+    this.#components = components;
+    this.#member = components.member;
+    this.#snapshots = components.snapshots;
+    this.#clients = components.clients;
+    this.#backlog = new Backlog(components.member);
+  }
+
+  /** Applies newly committed entries, or leaves them in the backlog. */
+  commit(entries: readonly Entry[]): void {
+    const mustWait = !this.#backlog.isEmpty || !this.#isReady;
+    this.#backlog.add(entries);
+    this.#snapshots.committed();
+    if (!mustWait) this.#apply(entries);
+  }
+
+  /** Notifies everything that depends on the state, including the core. */
+  onStateChanged(): void {
+    const { member, tasks, timestamps, limits } = this.#components;
+    tasks.onStateChanged();
+    timestamps.onStateChanged();
+    this.#clients.serveReads();
+    limits.onStateChanged();
+
+    const index = member.isAheadOfLog ? member.raft.deliveredIndex : member.state.index;
+    member.put({ type: 'Applied', at: member.now, index });
+    this.#snapshots.takeIfDue();
+  }
+
+  /** Called when a snapshot has replaced the state. */
+  onRestored(): void {
+    this.#clients.onRestored();
+    this.onStateChanged();
+    if (this.#isReady) this.#apply(this.#backlog);
+  }
+
+  onEntriesRead(from: Index, entries: readonly Entry[]): void {
+    if (this.#backlog.arrived(from, entries)) this.#resume();
+    else this.#snapshots.entriesRead(from, entries);
+  }
+
+  onRowsRead(token: number, rows: readonly Row[], isLast: boolean): void {
+    if (this.#snapshots.rowsRead(token, rows, isLast)) {
+      this.onRestored();
+      return;
+    }
+
+    const { disk } = this.#member.state;
+    if (disk === null) return;
+    disk.read(token, rows, isLast);
+    this.#resume();
+  }
+
+  onRowsWritten(token: number): void {
+    const { disk } = this.#member.state;
+    if (disk === null || !disk.written(token)) return;
+
+    this.#snapshots.saved();
+    if (disk.saved !== null) this.#clients.serveCaptures(disk.saved.snapshot.lastIncludedIndex);
+    this.#resume();
+  }
+
+  onRowsFailed(at: number, token: number, code: string): void {
+    const { id, state } = this.#member;
+    const { disk } = state;
+    if (disk === null) {
+      if (!this.#snapshots.isReady) throw rowsUnreadable(id, code);
+      return;
+    }
+
+    disk.failed(id, token, code, at);
+    if (!disk.isRefused) return;
+    this.#clients.onRowsRefused();
+    this.#clients.onSnapshotFailed('NO_SPACE');
+  }
+
+  /** Whether entries can be applied: no snapshot is pending, and no rows must be read or written first. */
+  get #isReady(): boolean {
+    const { disk, isFull } = this.#member.state;
+    return this.#snapshots.isReady && (disk === null || !(isFull || disk.rows.isHeld));
+  }
+
+  /** Figure 2, All Servers: if commitIndex > lastApplied, apply. Entries are applied once each, in log order, and the requests that wait for them are answered. */
+  #apply(entries: Iterable<Entry>): void {
+    const { member, jump } = this.#components;
+    const { state, tracer } = member;
+    for (const entry of entries) {
+      // A snapshot that arrived since the commit already contains this entry.
+      if (entry.index <= state.index) continue;
+      if (entry.index !== state.index + 1) throw gap(state.index, entry.index);
+
+      const outcome = state.isFull ? null : state.apply(entry, member.now);
+      if (outcome === null) break;
+
+      const traced = outcome.refused === null ? outcome.value : outcome;
+      tracer?.onApply?.(entry, traced, state.digest());
+      this.#snapshots.noteApplied(entry);
+      jump.noteApplied(entry);
+      this.#clients.onApplied(entry, outcome);
+    }
+    this.onStateChanged();
+  }
+
+  /** Continues with the read or the entries that waited for the disk. */
+  #resume(): void {
+    this.#clients.serveHeld();
+    const isLoading = this.#member.state.disk?.rows.isLoading === true;
+    if (this.#backlog.isEmpty || isLoading || !this.#snapshots.isReady) this.#clients.serveReads();
+    else this.#apply(this.#backlog);
+  }
+}
+
+function gap(applied: number, index: number): InvariantError {
+  return new InvariantError('S5', `entry ${index} was handed over to apply after entry ${applied}`);
+}

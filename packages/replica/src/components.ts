@@ -1,0 +1,124 @@
+/** Builds the components of a replica from its options. */
+
+import { type Configuration, type MemberId, Raft, type RaftConfig } from 'seedraft/core';
+import { type ClientLimits, Clients } from './clients/clients.ts';
+import { StateLimits } from './clients/state-limits.ts';
+import { Timestamps } from './clients/timestamps.ts';
+import { HIGHEST_LEVEL } from './contract/levels.ts';
+import type { ProcessFacts } from './contract/messages.ts';
+import type { RecoveredMember, RowStore, StateMachine, Store, Tracer, Transport } from './contract/ports.ts';
+import { Member } from './member.ts';
+import { Bootstrap } from './membership/bootstrap.ts';
+import { IndexJump } from './membership/index-jump.ts';
+import { KnownPeers } from './membership/known-peers.ts';
+import { RaiseLevel } from './membership/raise-level.ts';
+import { PeriodicTasks } from './periodic-tasks.ts';
+import type { Capacity } from './rows/capacity.ts';
+import { type RowsPolicy, StateOnDisk } from './rows/state-on-disk.ts';
+import { ClusterTime } from './sessions/cluster-time.ts';
+import type { SnapshotPolicy } from './snapshots/own-snapshots.ts';
+import { Snapshots } from './snapshots/snapshots.ts';
+import { ReplicatedState } from './state/state.ts';
+
+export interface RowsOptions extends Partial<RowsPolicy> {
+  readonly store: RowStore;
+  readonly isUsed: boolean;
+}
+
+export interface ReplicaOptions extends ClientLimits {
+  readonly id: MemberId;
+  readonly raft: RaftConfig;
+  readonly snapshot: SnapshotPolicy;
+  readonly recovered: RecoveredMember;
+  /**
+   * Four 32-bit words, new at each boot. The core draws random numbers from them, and snapshots are
+   * named after them.
+   */
+  readonly seed: readonly [number, number, number, number];
+  readonly at: number;
+  readonly machine: StateMachine;
+  readonly transport: Transport;
+  readonly store: Store;
+  /** The rows of a state on disk. With `isUsed`, the state is kept there, which needs `machine.disk`. Otherwise it moves into memory, and the rows are deleted once a snapshot has replaced them. Default: the state is and was in memory. */
+  readonly rows?: RowsOptions;
+  readonly tracer?: Tracer;
+  /** The member stops (STATE_TOO_LARGE) instead of loading a larger state. Default: no limit. */
+  readonly capacity?: Capacity;
+  /**
+   * Returns the facts that this member announces to its peers, given the configuration in the log
+   * at the start.
+   */
+  readonly facts?: (logged: Configuration) => ProcessFacts;
+  /**
+   * Raises the feature level by itself when every member has supported it for this many ms.
+   * Default: only on request.
+   */
+  readonly raiseLevelAfter?: number;
+  /** The highest feature level of this build; lower values simulate an older one. */
+  readonly highestLevel?: number;
+}
+
+export interface Components {
+  readonly member: Member;
+  readonly peers: KnownPeers;
+  readonly jump: IndexJump;
+  readonly snapshots: Snapshots;
+  readonly raiseLevel: RaiseLevel;
+  readonly timestamps: Timestamps;
+  readonly limits: StateLimits;
+  readonly clients: Clients;
+  readonly bootstrap: Bootstrap;
+  readonly tasks: PeriodicTasks;
+}
+
+export function createComponents(options: ReplicaOptions): Components {
+  const { id, raft: config, recovered, seed, at } = options;
+  const { highestLevel = HIGHEST_LEVEL, raiseLevelAfter = Infinity } = options;
+
+  const raft = new Raft({ id, config, recovered: recovered.core, seed, at });
+  const facts = options.facts?.(raft.configuration);
+  const peers = new KnownPeers(id, highestLevel, facts, () => raft.configuration);
+  const member = createMember(options, raft, highestLevel);
+
+  const jump = new IndexJump(member, recovered);
+  const snapshots = createSnapshots(options, member, jump);
+
+  const raiseLevel = new RaiseLevel(member, peers, raiseLevelAfter);
+  raiseLevel.reconsider(at);
+  const timestamps = new Timestamps(member, peers);
+  const limit = { bytes: options.maxStateBytes, heapBytes: options.maxHeapBytes ?? Infinity };
+  const limits = new StateLimits(member, peers, limit);
+  const clients = new Clients(member, snapshots, options, raiseLevel, timestamps, limits, jump);
+
+  const bootstrap = new Bootstrap(id, recovered, config.heartbeatInterval, at, member);
+  const { incarnation } = recovered;
+  const tasks = new PeriodicTasks(member, snapshots, bootstrap, incarnation, raiseLevel, jump);
+
+  return { member, peers, jump, snapshots, raiseLevel, timestamps, limits, clients, bootstrap, tasks };
+}
+
+function createMember(options: ReplicaOptions, raft: Raft, highestLevel: number): Member {
+  const { raft: config, recovered, at, machine, transport, store, tracer, rows } = options;
+  const { configuration, snapshot } = recovered.core;
+
+  const saved = recovered.rows?.saved ?? null;
+  const disk = rows?.isUsed ? new StateOnDisk(rows.store, machine.disk!, saved, rows) : null;
+  const time = new ClusterTime(at);
+  const state = new ReplicatedState(machine, time, configuration, tracer, highestLevel, disk);
+  const member = new Member(raft, config, state, transport, store, tracer, at);
+
+  if (options.capacity !== undefined) state.capacity = options.capacity;
+  state.isBootstrapDoubted = snapshot === null && !member.hasInitialConfiguration;
+  if (disk !== null && saved !== null) state.resume(recovered.rows!, at);
+  return member;
+}
+
+function createSnapshots(options: ReplicaOptions, member: Member, jump: IndexJump): Snapshots {
+  const { id, seed, recovered, rows, machine } = options;
+  const boot = `${id}-${seed.map((word) => (word >>> 0).toString(16)).join('-')}`;
+  const snapshots = new Snapshots(member, options.snapshot, boot, recovered.core.snapshot, jump);
+
+  const saved = recovered.rows?.saved ?? null;
+  if (rows?.isUsed === false && saved !== null) snapshots.turn(rows.store, machine.disk!, saved);
+  return snapshots;
+}

@@ -1,0 +1,180 @@
+/**
+ * The replica's single loop: it handles one input at a time, steps the core, and carries out each step's effects (persist, send, answer, apply).
+ *
+ * An input that arrives while another is being handled (from a port that answers at once, or a client that sends again from within its reply) is queued, so nothing is re-entered.
+ */
+
+import type { Effects, Message, PeerMessage, Persist, Receive, Reply, Tick } from 'seedraft/core';
+import type { Applier } from './applier.ts';
+import type { Components } from './components.ts';
+import { stoppedBefore, writeFailed } from './contract/stopped.ts';
+import type { Input, Member } from './member.ts';
+import type { StateOnDisk } from './rows/state-on-disk.ts';
+
+export class Loop {
+  readonly #components: Components;
+  readonly #member: Member;
+  readonly #applier: Applier;
+  #isBusy = false;
+  /** The error that ended the loop, which then stays busy for ever. */
+  #fatalError: unknown = null;
+
+  constructor(components: Components, applier: Applier) {
+    this.#components = components;
+    this.#member = components.member;
+    this.#applier = applier;
+  }
+
+  /** Handles an input and all that follow from it, or queues it if the loop is running. */
+  enter(input: Input): void {
+    const { id, inbox, state } = this.#member;
+    if (this.#isBusy) {
+      if (this.#fatalError !== null) throw stoppedBefore(id, this.#fatalError);
+      inbox.push(input);
+      return;
+    }
+
+    this.#isBusy = true;
+    try {
+      this.#handle(input);
+      if (inbox.length > 0) {
+        for (let i = 0; i < inbox.length; i += 1) this.#handle(inbox[i]!);
+        // Faster than setting the length, which calls into V8's runtime on this hot path.
+        while (inbox.length > 0) inbox.pop();
+      }
+      if (state.disk !== null) this.#saveAndPrefetch(state.disk);
+    } catch (thrown) {
+      this.#fatalError = thrown;
+      throw thrown;
+    }
+    this.#isBusy = false;
+  }
+
+  /** Runs `action` as an input, so never in the middle of another one. */
+  run(at: number, action: () => void): void {
+    this.enter({ type: 'Action', at, action });
+  }
+
+  #handle(input: Input): void {
+    const { member, clients, snapshots, timestamps, tasks } = this.#components;
+    if (input.at > member.now) member.now = input.at;
+
+    switch (input.type) {
+      case 'Receive':
+        this.#step(this.#markRefusal(timestamps.onReceive(input)));
+        break;
+      case 'Request':
+        clients.ask(input.at, input.asked);
+        break;
+      case 'Action':
+        input.action();
+        break;
+      case 'PersistFailed':
+        if (input.code !== 'NO_SPACE') throw writeFailed(member.id, input.code);
+        tasks.writes.failed(input.at);
+        this.#step(input);
+        clients.onFullDisk();
+        break;
+      case 'Persisted':
+        tasks.writes.done(input.seq);
+        this.#step(input);
+        if (snapshots.persisted(input.seq)) this.#applier.onRestored();
+        break;
+      case 'SnapshotWritten':
+        snapshots.written(input.id, input.offset);
+        break;
+      case 'SnapshotStored':
+        this.#step(input);
+        if (input.complete) snapshots.received();
+        break;
+      case 'Tick':
+        this.#tick(input);
+        break;
+      default:
+        this.#step(input);
+    }
+  }
+
+  /** Marks a forwarded proposal that the core must reject. Only the core knows if it is a duplicate. */
+  #markRefusal(input: Receive): Receive {
+    const { rpc } = input;
+    if (rpc.type !== 'ForwardProposal') return input;
+    const { jump, limits } = this.#components;
+    if (jump.isPending) return { ...input, rpc: { ...rpc, refusal: 'NOT_READY' } };
+    return limits.refuses(rpc) ? { ...input, rpc: { ...rpc, refusal: 'LOG_LIMIT' } } : input;
+  }
+
+  #saveAndPrefetch({ lookahead }: StateOnDisk): void {
+    const { state, raft, now } = this.#member;
+    state.save(now);
+    if (this.#components.snapshots.isReady) lookahead.advance(raft.log, state.index);
+  }
+
+  #tick(input: Tick): void {
+    const { bootstrap, tasks } = this.#components;
+    if (bootstrap.isUnderWay) {
+      if (bootstrap.dueAt <= input.at) bootstrap.introduce(input.at);
+      return;
+    }
+    this.#step(input);
+    tasks.doDue(input.at);
+  }
+
+  /** Carries out one step of the core. Replies come before commits, because a reply names the index whose result it waits for. */
+  #step(message: Message): void {
+    const { member, snapshots, clients } = this.#components;
+    const effects = member.raft.step(message);
+    member.tracer?.onStep?.(message, effects);
+
+    const { persist, messages, snapshotChunk, replies, commits, events } = effects;
+    if (persist !== null) this.#persist(persist, message.at);
+    for (let i = 0; i < messages.length; i += 1) this.#send(messages[i]!);
+    if (snapshotChunk !== null) snapshots.store(snapshotChunk);
+    for (let i = 0; i < replies.length; i += 1) this.#onReply(replies[i]!);
+    if (commits.length > 0) this.#applier.commit(commits);
+    if (events.length > 0) this.#onEvents(events);
+
+    if (member.raft.leader === 0) clients.failUncommittedRequests();
+    if (member.state.isBootstrapDoubted && member.hasInitialConfiguration) this.#trustBootstrap();
+  }
+
+  #trustBootstrap(): void {
+    const { state } = this.#member;
+    state.isBootstrapDoubted = false;
+    if (state.isComplete && this.#components.snapshots.isReady) this.#applier.onStateChanged();
+  }
+
+  #persist(write: Persist, at: number): void {
+    const { member, timestamps, snapshots, clients, tasks } = this.#components;
+    if (!member.isLeader) timestamps.onReplicated(write, at);
+    if (write.snapshot !== null && snapshots.install(write.seq, write.snapshot)) {
+      clients.onSnapshotFailed('NOT_READY');
+    }
+    tasks.writes.issue(write);
+  }
+
+  #send(message: PeerMessage): void {
+    const { member, snapshots } = this.#components;
+    if (message.type === 'InstallSnapshot') snapshots.send(message);
+    else if (message.type === 'AppendEntries' && message.stored) snapshots.sendStored(message);
+    else member.transport.send(message);
+  }
+
+  #onReply(reply: Reply): void {
+    const { tasks, timestamps, clients } = this.#components;
+    if (tasks.ended(reply.id) || timestamps.onReply(reply)) return;
+    clients.onReply(reply);
+  }
+
+  #onEvents(events: Effects['events']): void {
+    const { member, snapshots, tasks, jump, raiseLevel } = this.#components;
+    for (const event of events) {
+      if (event.type === 'SnapshotNeeded') snapshots.want(event.reason);
+      else if (event.type === 'BecameRole' || event.type === 'ConfigurationInForce') {
+        tasks.incarnations.reconsider();
+        jump.reconsider();
+        raiseLevel.reconsider(member.now);
+      }
+    }
+  }
+}
