@@ -159,11 +159,13 @@ test('nobody to join, or a token that does not cover it: refused with the reason
     ok: false,
     code: 'JOIN_FAILED',
     sentence: expect.stringContaining('nothing listens there'),
+    cause: { code: 'CONNECTION_LOST', address: '127.0.0.1:1' },
   });
   cluster.events.length = 0;
   expect(await attempt(leader.peerAddress, 'operator')).toMatchObject({
     ok: false,
     sentence: expect.stringMatching(/port for members; give the address of a member for clients/),
+    cause: { code: 'WRONG_PORT', address: leader.peerAddress },
   });
   // However often it asked.
   expect(cluster.events.filter(({ type }) => type === 'Joining')).toHaveLength(1);
@@ -171,6 +173,7 @@ test('nobody to join, or a token that does not cover it: refused with the reason
     ok: false,
     code: 'JOIN_FAILED',
     sentence: expect.stringMatching(/UNAUTHORIZED.*SEEDRAFT_TOKEN/),
+    cause: { code: 'UNAUTHORIZED', address: leader.clientAddress },
   });
   const joined = await attempt(leader.clientAddress, 'operator', 60_000);
   expect(joined).toMatchObject({ ok: true });

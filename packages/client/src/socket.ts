@@ -67,7 +67,7 @@ export class Sockets implements DrivenPort {
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
 
-    let reason = SILENT_END;
+    let reason: string | null = null;
     let rejection: Rejection | null = null;
     socket.on('error', (error: NodeJS.ErrnoException) => {
       reason = error.message === '' ? (error.code ?? 'the connection failed') : error.message;
@@ -78,14 +78,14 @@ export class Sockets implements DrivenPort {
       if (this.#links.has(connection)) this.#events.opened(connection);
     });
     socket.once('data', () => {
-      if (reason === SILENT_END) reason = 'the member closed the connection';
+      reason ??= 'the member closed the connection';
     });
     socket.on('data', (bytes: Uint8Array) => {
       if (this.#links.has(connection)) this.#received(connection, link, bytes);
     });
     socket.on('end', () => socket.end());
     socket.on('close', () => {
-      if (this.#links.delete(connection)) this.#events.closed(connection, reason, rejection);
+      if (this.#links.delete(connection)) this.#events.closed(connection, reason ?? SILENT_END, rejection);
     });
   }
 

@@ -4,7 +4,7 @@
  */
 
 import { validateNewMember } from './join/advertised-addresses.ts';
-import { clusterThere, type Joining } from './join/join.ts';
+import { findCluster, type Joining } from './join/join.ts';
 import { openMember } from './join/open-member.ts';
 import { Member } from './node.ts';
 import { joiningOf, NodeEnvironment } from './node-environment.ts';
@@ -15,7 +15,7 @@ import type { OpenedStorage, StartCode, StorageRefusal } from './storage/storage
 
 export type Starting =
   | { readonly ok: true; readonly node: RunningNode }
-  | { readonly ok: false; readonly code: StartCode; readonly sentence: string };
+  | ({ readonly ok: false } & Omit<StorageRefusal, 'outcome'>);
 
 export async function startNode(options: NodeOptions): Promise<Starting> {
   const settings = settle(options);
@@ -26,9 +26,9 @@ export async function startNode(options: NodeOptions): Promise<Starting> {
   try {
     const starting = new StartingNode(options, settings as Settings);
     const failure = await starting.run();
-    return failure === null
-      ? { ok: true, node: starting.node as RunningNode }
-      : { ok: false, code: failure.code, sentence: failure.sentence };
+    if (failure === null) return { ok: true, node: starting.node as RunningNode };
+    const { code, sentence, cause } = failure;
+    return { ok: false, code, sentence, ...(cause && { cause }) };
   } catch (thrown) {
     const { code, sentence } = stopReasonOf(thrown);
     // Codes of failed writes cannot occur, because nothing is written before the member runs.
@@ -73,8 +73,9 @@ class StartingNode {
 
     const isUnreadable =
       opened.recovered.rows !== undefined && environment.machine.disk === undefined;
-    const known = isUnreadable ? IS_ON_DISK : signal?.aborted ? INTERRUPTED : null;
-    const refusal = known ?? (await environment.listen());
+    if (isUnreadable) return IS_ON_DISK;
+    if (signal?.aborted) return INTERRUPTED;
+    const refusal = await environment.listen();
     if (refusal !== null) return refusal;
     if (this.#failed !== null) return storeFailed(this.#failed);
 
@@ -102,7 +103,7 @@ class StartingNode {
         this.node?.fail({ code, sentence }, null);
       },
       joining: () => this.#joining(),
-      clusterThere: () => clusterThere(joiningOf(this.#environment)),
+      findCluster: () => findCluster(joiningOf(this.#environment)),
     });
   }
 

@@ -1,9 +1,12 @@
 /**
- * Sends one request to one member over the native client protocol, on a separate connection. A
- * joiner needs this before it is a member itself.
+ * Sends one request to one member over the client protocol, on a connection of its own. A joining node needs this before it is a member.
+ *
+ * The client's engine would not replace the callers' loops: it cannot ask for the leader's status, and does not repeat a membership change, which must be computed again from a fresh status.
  */
+
 import type { ClientReply } from 'seedraft/replica';
 import {
+  type ClientFrame,
   encodeClient,
   FRAME_KIND,
   type Frame,
@@ -14,14 +17,13 @@ import {
 } from 'seedraft/wire';
 import { parseAddress } from '../net/address.ts';
 import { describeFailure } from '../net/dial-failure.ts';
-import { dial, FrameSocket, type SocketContext, type SocketOwner } from '../net/frame-socket.ts';
+import { dial, FrameSocket, type SocketContext } from '../net/frame-socket.ts';
 import type { TlsMaterial } from '../net/secure-context.ts';
-import type { Cancel } from '../runtime/clock.ts';
 
 export type Answer =
-  | { readonly ok: true; readonly reply: ClientReply; readonly leaderAddress: string }
-  /** No answer: the request may or may not have been carried out. `code`: of a goodbye. */
-  | { readonly ok: false; readonly reason: string; readonly code?: string };
+  | { readonly ok: true; readonly reply: ClientReply }
+  /** There was no reply, so the request may or may not have been carried out. `code` is that of the member's goodbye, or BAD_ADDRESS, TIMEOUT, CONNECTION_LOST, WRONG_PORT or BAD_REPLY. */
+  | { readonly ok: false; readonly code: string; readonly reason: string };
 
 export interface AskOptions {
   readonly address: string;
@@ -32,91 +34,57 @@ export interface AskOptions {
   readonly within: number;
 }
 
-const CLIENT_PORT = 'give the address of a member for clients (--client-listen)';
 const MAX_FRAME = 8 * 1024 * 1024;
 
 export function askMember(options: AskOptions, request: RequestFrame['request']): Promise<Answer> {
+  const { clusterId, token, tls, socketContext, within } = options;
   const address = parseAddress(options.address);
   if (address === null) {
-    return Promise.resolve({
-      ok: false,
-      reason: `${options.address} is not an address (host:port)`,
-    });
+    const reason = `${options.address} is not an address (host:port)`;
+    return Promise.resolve({ ok: false, code: 'BAD_ADDRESS', reason });
   }
+
   return new Promise((resolve) => {
-    const asking = new Asking(address.host, request, resolve);
-    const stream = dial(address, options.tls, () => {
-      const { clusterId, token } = options;
+    // Only the first call counts, since a promise settles once.
+    const finish = (answer: Answer): void => {
+      cancelTimeout();
+      resolve(answer);
+      socket.destroy();
+    };
+    const fail = (code: string, reason: string): void => finish({ ok: false, code, reason });
+
+    const onFrameError = ({ reason, protocol }: FrameError): void => {
+      if (protocol === undefined) fail('BAD_REPLY', reason);
+      else fail('WRONG_PORT', wrongPort(protocol));
+    };
+    const onMessage = (message: ClientFrame): void => {
+      if (message.type === 'welcome') {
+        socket.trust(MAX_FRAME);
+        socket.send(encodeClient({ type: 'request', requestId: 1, request }));
+      } else if (message.type === 'reply') finish({ ok: true, reply: message.reply });
+      else if (message.type === 'goodbye') fail(message.code, `${message.code}: ${message.reason}`);
+    };
+    const onFrame = (frame: Frame): void => {
+      const read = readClientFrame(frame);
+      if (frame.kind < FRAME_KIND.hello) fail('WRONG_PORT', wrongPort('members'));
+      else if (read.ok) onMessage(read.message);
+      else onFrameError(read);
+    };
+    const onClosed = (error: string): void => {
+      const reason = error === '' ? 'the connection was closed' : describeFailure(error, address.host);
+      fail('CONNECTION_LOST', reason);
+    };
+
+    const stream = dial(address, tls, () => {
       const version = WIRE_VERSION;
       socket.send(encodeClient({ type: 'hello', version, clusterId, client: 'joiner', token }));
     });
-    const socket = new FrameSocket(stream, asking, options.socketContext);
-    asking.begin(
-      socket,
-      options.socketContext.clock.after(options.within, () => asking.end('no answer in time')),
-    );
+    const owner = { onFrame, onFrameError, onClosed, onDrained: () => {} };
+    const socket = new FrameSocket(stream, owner, socketContext);
+    const cancelTimeout = socketContext.clock.after(within, () => fail('TIMEOUT', 'no answer in time'));
   });
 }
 
-class Asking implements SocketOwner {
-  readonly #host: string;
-  readonly #request: RequestFrame['request'];
-  readonly #resolve: (answer: Answer) => void;
-  #socket: FrameSocket | null = null;
-  #cancel: Cancel = () => {};
-
-  constructor(host: string, request: RequestFrame['request'], resolve: (answer: Answer) => void) {
-    this.#host = host;
-    this.#request = request;
-    this.#resolve = resolve;
-  }
-
-  begin(socket: FrameSocket, cancel: Cancel): void {
-    this.#socket = socket;
-    this.#cancel = cancel;
-  }
-
-  end(reason: string): void {
-    this.#answer({ ok: false, reason });
-  }
-
-  onFrame(frame: Frame): void {
-    if (frame.kind < FRAME_KIND.hello) {
-      this.end(`this is the port for members; ${CLIENT_PORT}`);
-      return;
-    }
-    const read = readClientFrame(frame);
-    if (!read.ok) {
-      this.onFrameError(read);
-      return;
-    }
-    const { message } = read;
-    if (message.type === 'welcome') {
-      this.#socket?.trust(MAX_FRAME);
-      const request = this.#request;
-      this.#socket?.send(encodeClient({ type: 'request', requestId: 1, request }));
-    } else if (message.type === 'reply') {
-      const { reply, leaderAddress } = message;
-      this.#answer({ ok: true, reply, leaderAddress });
-    } else if (message.type === 'goodbye') {
-      this.#answer({ ok: false, reason: `${message.code}: ${message.reason}`, code: message.code });
-    }
-  }
-
-  onFrameError({ reason, protocol }: FrameError): void {
-    this.end(protocol === undefined ? reason : `this is the port for ${protocol}; ${CLIENT_PORT}`);
-  }
-
-  onDrained(): void {}
-
-  onClosed(error: string): void {
-    this.end(error === '' ? 'the connection was closed' : describeFailure(error, this.#host));
-  }
-
-  /** Only the first call has an effect, since a promise settles once. */
-  #answer(answer: Answer): void {
-    this.#cancel();
-    this.#resolve(answer);
-    this.#socket?.destroy();
-  }
+function wrongPort(protocol: string): string {
+  return `this is the port for ${protocol}; give the address of a member for clients (--client-listen)`;
 }

@@ -13,7 +13,7 @@ import type {
   Storage,
   StorageRefusal,
 } from '../storage/storage.ts';
-import { type ClusterThere, type Joining, join } from './join.ts';
+import { type FoundCluster, type Joining, type PendingIdentity, join } from './join.ts';
 
 export interface OpeningContext {
   readonly directory: string;
@@ -26,7 +26,7 @@ export interface OpeningContext {
   /** Listens first, since a joiner must announce its address. */
   joining(): Promise<Joining | StorageRefusal>;
   /** Looks for the cluster to join. Resolves to null if no endpoint answers. */
-  clusterThere(): Promise<ClusterThere | null>;
+  findCluster(): Promise<FoundCluster | null>;
 }
 
 export async function openMember(context: OpeningContext): Promise<OpenedStorage | StorageRefusal> {
@@ -75,7 +75,7 @@ async function isMeant(
     );
   }
 
-  const asking = mayJoin ? context.clusterThere() : Promise.resolve(null);
+  const asking = mayJoin ? context.findCluster() : Promise.resolve(null);
   const there = await asking.catch(async (thrown: unknown) => {
     await opened.close();
     throw thrown;
@@ -111,11 +111,7 @@ function needsBootstrap({ identity, recovered }: OpenedStorage): boolean {
 /** Joins the cluster and opens the new member. See `join` for the parameters. */
 async function joinAndOpen(
   context: OpeningContext,
-  request: {
-    readonly clusterId: string;
-    readonly incarnation: string;
-    readonly name: string;
-  } | null,
+  recorded: PendingIdentity | null,
   over = '',
 ): Promise<OpenedStorage | StorageRefusal> {
   if (joinRequestOf(context.start) === null) {
@@ -127,7 +123,7 @@ async function joinAndOpen(
 
   const joining = await context.joining();
   if ('outcome' in joining) return joining;
-  const joined = await join(joining, request, over);
+  const joined = await join(joining, recorded, over);
   return joined.outcome === 'refused' ? joined : reopen(context);
 }
 
@@ -140,7 +136,7 @@ async function makeAndOpen(context: OpeningContext): Promise<OpenedStorage | Sto
       `${directory} holds no member. Use --bootstrap to create a new cluster, or --join to enter an existing one. If data was here before, it is lost: remove the old member from its cluster, then join as a new one.`,
     );
   }
-  if (joinRequestOf(start) !== null && (await context.clusterThere())?.hasBegun) {
+  if (joinRequestOf(start) !== null && (await context.findCluster())?.hasBegun) {
     return joinAndOpen(context, null);
   }
 

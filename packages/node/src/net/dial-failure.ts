@@ -1,20 +1,15 @@
 /** Describes a failed connection between members: maps an error code to its cause and remedy. */
-/** Failures for which the system has no error code. */
-export const NO_ANSWER = 'no answer in time';
-export const CLOSED = 'it closed the connection';
 
 /** `code` is an error code of Node or OpenSSL. Any other text is returned unchanged. */
 export function describeFailure(code: string, host: string): string {
   switch (code) {
     case 'ECONNREFUSED':
       return 'nothing listens there: check that the member runs, and its address';
-    case NO_ANSWER:
     case 'ETIMEDOUT':
     case 'EHOSTUNREACH':
     case 'EHOSTDOWN':
     case 'ENETUNREACH':
       return 'no answer: check that its host is up, and that all firewalls allow this port';
-    case CLOSED:
     case 'ECONNRESET':
       return 'it closes the connection at once: it is starting or stopping, or is not a member. See its log';
     case 'ENOTFOUND':

@@ -82,8 +82,12 @@ export class FrameSocket implements Flushable {
     });
   }
 
+  get remoteHost(): string {
+    return this.#socket.remoteAddress ?? '?';
+  }
+
   get remoteAddress(): string {
-    return `${this.#socket.remoteAddress ?? '?'}:${this.#socket.remotePort ?? 0}`;
+    return `${this.remoteHost}:${this.#socket.remotePort ?? 0}`;
   }
 
   /** Bytes that the kernel has not taken yet. */

@@ -47,7 +47,7 @@ export class IncomingPeer implements SocketOwner {
 
   /** The remote host. */
   get from(): string {
-    return this.#socket.remoteAddress.replace(/:\d+$/, '');
+    return this.#socket.remoteHost;
   }
 
   get isClosed(): boolean {

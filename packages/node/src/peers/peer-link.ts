@@ -22,7 +22,7 @@ import {
   readRefusalFrame,
 } from 'seedraft/wire';
 import { parseAddress } from '../net/address.ts';
-import { CLOSED, describeFailure, NO_ANSWER } from '../net/dial-failure.ts';
+import { describeFailure } from '../net/dial-failure.ts';
 import { dial, FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
 import type { Cancel } from '../runtime/clock.ts';
 import type { Flushable } from '../runtime/turn.ts';
@@ -41,9 +41,6 @@ const AT_ONCE_MS = 1;
  * close each other's connections would do so a hundred times a second.
  */
 const SHORTEST_MS = 1000;
-const NOBODY_LISTENS = 'ECONNREFUSED';
-const SUPERSEDED = 'it has connected again, so this connection may be dead';
-const UPGRADED = 'it now speaks a newer version of the peer protocol';
 const LONGEST_PAUSE_MS = 1000;
 /** How many messages may be queued while the connection opens. */
 const WAITING_MESSAGES = 64;
@@ -51,6 +48,20 @@ const WAITING_MESSAGES = 64;
  * Beyond this socket backlog, messages stay in the queue, where urgent ones can overtake others.
  */
 const SOCKET_BYTES = 1024 * 1024;
+
+/** Why a connection was closed. */
+interface CloseCause {
+  readonly reason: string;
+  /** The system's error code, or the closest one. It selects the remedy to show. */
+  readonly code?: string;
+  /** True if this side closed it only to dial again, which does not count as a failure. */
+  readonly isRedial?: true;
+}
+
+const NO_ANSWER: CloseCause = { reason: 'no answer in time', code: 'ETIMEDOUT' };
+const CLOSED: CloseCause = { reason: 'it closed the connection', code: 'ECONNRESET' };
+const SUPERSEDED: CloseCause = { reason: 'it has connected again, so this connection may be dead', isRedial: true };
+const UPGRADED: CloseCause = { reason: 'it now speaks a newer version of the peer protocol', isRedial: true };
 
 export class PeerLink implements SocketOwner, Flushable {
   readonly id: MemberId;
@@ -80,7 +91,8 @@ export class PeerLink implements SocketOwner, Flushable {
    */
   #isSuspect = false;
   #cancel: Cancel | null = null;
-  #reason = '';
+  /** Why this side is closing the connection, if it is. */
+  #cause: CloseCause | null = null;
   /** The last refusal, until a connection succeeds. */
   refusal: PeerRefusal | null = null;
 
@@ -90,7 +102,7 @@ export class PeerLink implements SocketOwner, Flushable {
     const { peerQueueBytes, peerQueueMessages } = context.limits;
     this.#queue = new PeerQueue(peerQueueBytes, peerQueueMessages);
     this.#silence = new Silence(context.clock, () => {
-      this.#fail('it sent nothing for too long');
+      this.#fail({ reason: 'it sent nothing for too long' });
     });
   }
 
@@ -208,7 +220,7 @@ export class PeerLink implements SocketOwner, Flushable {
     if (!this.#queue.push(message) || this.#isStalled()) {
       this.#context.figures.slowPeers += 1;
       this.#context.log({ type: 'PeerSlow', id: this.id, waitingBytes: this.waitingBytes });
-      this.#fail('it does not read the messages sent to it');
+      this.#fail({ reason: 'it does not read the messages sent to it' });
       return;
     }
     this.#flushLater();
@@ -287,7 +299,7 @@ export class PeerLink implements SocketOwner, Flushable {
   }
 
   onFrameError(flaw: FrameError): void {
-    this.#reason = `it sent bytes that are not a frame (${flaw.code})`;
+    this.#cause = { reason: `it sent bytes that are not a frame (${flaw.code})` };
     const { code, reason } = flaw;
     this.#context.figures.badFrames += 1;
     this.#context.log({ type: 'BadFrame', from: 'peer', address: this.#address, code, reason });
@@ -314,25 +326,25 @@ export class PeerLink implements SocketOwner, Flushable {
     }
 
     this.#queue.clear();
-    const reason = this.#reason || error || CLOSED;
-    this.#reason = '';
+    const cause = this.#cause ?? (error === '' ? CLOSED : { reason: error, code: error });
+    this.#cause = null;
     if (this.#isStopped) return;
 
     // A refused reconnection means that the process has ended, so an election can start early. A
     // host that vanishes refuses nothing, and the election timeout applies.
-    if (this.#isSuspect && error === NOBODY_LISTENS) this.#context.down(this.id);
+    if (this.#isSuspect && error === 'ECONNREFUSED') this.#context.down(this.id);
     this.#isSuspect = wasOpen;
     if (wasOpen) {
       const address = this.#address;
-      this.#context.log({ type: 'PeerDisconnected', id: this.id, address, reason });
+      this.#context.log({ type: 'PeerDisconnected', id: this.id, address, reason: cause.reason });
       if (this.#age >= SHORTEST_MS) this.#pause = AT_ONCE_MS;
       this.#retryLater();
-    } else if (reason !== SUPERSEDED && reason !== UPGRADED) this.#onFailed(reason);
-    else this.#retryLater();
+    } else if (cause.isRedial) this.#retryLater();
+    else this.#onFailed(cause);
   }
 
   /** Tries the next address at once. When all have failed, reports the problem and backs off. */
-  #onFailed(reason: string): void {
+  #onFailed({ reason, code }: CloseCause): void {
     this.#failed.add(this.#address);
     const known = this.#known;
     if (known.some((one) => !this.#failed.has(one))) {
@@ -340,7 +352,7 @@ export class PeerLink implements SocketOwner, Flushable {
       return;
     }
     const host = parseAddress(this.#address)?.host ?? '';
-    const why = this.refusal === null ? describeFailure(reason, host) : reason;
+    const why = this.refusal === null && code !== undefined ? describeFailure(code, host) : reason;
     this.#complain(`member ${this.id} cannot be reached at ${known.join(' or ')}: ${why}`);
     if (this.refusal !== null) this.#pause = LONGEST_PAUSE_MS;
     this.#retryLater();
@@ -397,7 +409,7 @@ export class PeerLink implements SocketOwner, Flushable {
 
   #refuse(socket: FrameSocket, refusal: PeerRefusal): void {
     this.refusal = refusal;
-    this.#reason = refusal.sentence;
+    this.#cause = { reason: refusal.sentence };
     this.#context.refused(this.id, this.#address, 'us', refusal, false);
     socket.close(encodeRefusal(refusal));
   }
@@ -405,7 +417,7 @@ export class PeerLink implements SocketOwner, Flushable {
   /** `proven` is true if the sender is authenticated as this peer. */
   #onRefused(refusal: PeerRefusal, proven: boolean): void {
     this.refusal = refusal;
-    this.#reason = refusal.sentence;
+    this.#cause = { reason: refusal.sentence };
     this.#context.refused(this.id, this.#address, 'them', refusal, proven);
   }
 
@@ -413,8 +425,8 @@ export class PeerLink implements SocketOwner, Flushable {
     return (this.#socket?.stalledFor ?? 0) > this.#context.limits.stall;
   }
 
-  #fail(reason: string): void {
-    this.#reason = reason;
+  #fail(cause: CloseCause): void {
+    this.#cause = cause;
     this.#queue.clear();
     this.#socket?.destroy();
   }

@@ -43,6 +43,18 @@ export class HostClock {
     return () => clearTimeout(timer);
   }
 
+  /** Resolves when `work` has settled, or after `timeout` ms. Never rejects. */
+  waitFor(work: Promise<unknown>, timeout: number): Promise<void> {
+    return new Promise((resolve) => {
+      const done = (): void => {
+        cancel();
+        resolve();
+      };
+      const cancel = this.after(timeout, done);
+      work.then(done, done);
+    });
+  }
+
   stop(): void {
     clearTimeout(this.#timer);
     this.#armedFor = -Infinity;

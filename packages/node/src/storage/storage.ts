@@ -42,10 +42,22 @@ export type StartCode =
   | 'INVARIANT_BROKEN'
   | 'INTERNAL_ERROR';
 
+/** Why an attempt to join a cluster failed. */
+export interface JoinFailure {
+  /** The member's refusal code, or one of NO_LEADER, NO_TICKET, TICKET_TAKEN, NEWER_FORMAT, BAD_ADDRESS, WRONG_PORT, TIMEOUT, CONNECTION_LOST, BAD_REPLY and UNKNOWN_OUTCOME. */
+  readonly code: string;
+  /** The client address of the member that was asked. */
+  readonly address: string;
+  /** The same as a message. */
+  readonly reason: string;
+}
+
 export interface StorageRefusal {
   readonly outcome: 'refused';
   readonly code: StartCode;
   readonly sentence: string;
+  /** With JOIN_FAILED, why the last attempt failed. */
+  readonly cause?: JoinFailure;
 }
 
 export type Opening =

@@ -1,0 +1,16 @@
+import type { Raft } from 'seedraft/core';
+import type { OpenedStorage } from '../storage/storage.ts';
+
+/** Describes entries that were durable here and are missing until the cluster sends them again. Returns null if none are missing. */
+export function describeDamage(
+  { warning, recovered }: OpenedStorage,
+  { repairUntil, commitIndex }: Raft,
+): string | null {
+  const foundAtStart = recovered.core.repairUntil;
+  if (commitIndex < foundAtStart) return warning;
+  if (repairUntil <= foundAtStart) return null;
+  return (
+    `lacks entries up to ${repairUntil}, which it had acknowledged, and does not vote until the leader has sent them: was the data directory restored from a ` +
+    "copy, or the machine from a snapshot? See 'Never restore a member's directory from a copy' in docs/disaster-recovery.md"
+  );
+}

@@ -1,0 +1,54 @@
+/** The last step of a join: a learner asks to be promoted, which succeeds once it has caught up. */
+
+import type { Member, MemberId } from 'seedraft/core';
+import type { RequestFrame } from 'seedraft/wire';
+import { type Joining, pause } from './join.ts';
+
+export interface Promotable {
+  readonly id: MemberId;
+  readonly clusterId: string;
+  /** This member's role in its own configuration, or null if it is not in it yet. */
+  role(): Member['role'] | null;
+  /** The voter that this member replaces, because it joined at the same address, or null. */
+  predecessor(): MemberId | null;
+  /** The leader's client address, or '' if it is unknown. */
+  leaderAddress(): string;
+  isStopped(): boolean;
+}
+
+/** Repeats the request until this member is a voter or has stopped. */
+export async function becomeVoter(
+  { clock, log, endpoints, ask }: Joining,
+  member: Promotable,
+): Promise<void> {
+  if (member.role() === 'voter') return;
+
+  let logged = '';
+  let position = 0;
+  while (!member.isStopped() && member.role() !== 'voter') {
+    if (member.role() === 'learner') {
+      // The leader's address may work only from the clients' network, so endpoints are tried too.
+      const addresses = [member.leaderAddress(), ...endpoints].filter((address) => address !== '');
+      const address = addresses[position % addresses.length]!;
+      const answer = await ask(address, member.clusterId, promotionOf(member));
+
+      const refusal = answer.ok && answer.reply.type === 'Refused' ? answer.reply.code : '';
+      if (!answer.ok || refusal === 'NOT_LEADER') position += 1;
+      const reason = answer.ok ? refusal : answer.reason;
+      if (reason !== '' && reason !== logged) log({ type: 'Joining', step: `not a voter yet: ${reason}` });
+      logged = reason;
+    }
+    await pause(clock);
+  }
+
+  if (!member.isStopped()) log({ type: 'Joining', step: 'this member is a voter' });
+}
+
+/** The request that promotes the member, and removes its predecessor in the same joint change. */
+function promotionOf(member: Promotable): RequestFrame['request'] {
+  const promote = { type: 'promote', id: member.id } as const;
+  const old = member.predecessor();
+  return old === null
+    ? { type: 'ChangeMembership', changes: [promote], mode: 'single' }
+    : { type: 'ChangeMembership', changes: [promote, { type: 'remove', id: old }], mode: 'joint' };
+}

@@ -1,0 +1,175 @@
+/** Builds a member's peer connections, client connections and driver, and connects them. */
+
+import { randomBytes } from 'node:crypto';
+import { type Event, type MemberId, memberOf } from 'seedraft/core';
+import type { ReplicaOptions } from 'seedraft/replica';
+import type { MemberStatus, PeerRefusal } from 'seedraft/wire';
+import { ClientConnections } from './clients/clients.ts';
+import { ReplicaDriver } from './driver/driver.ts';
+import { entriesOf } from './health/status.ts';
+import { addressesOf, factsOf } from './join/advertised-addresses.ts';
+import type { NodeEnvironment } from './node-environment.ts';
+import { Prover } from './peers/peer-handshake.ts';
+import { Peers } from './peers/peers.ts';
+import { VERSION } from './runtime/version.ts';
+import { stateCapacity } from './settings/memory-limits.ts';
+import type { LeasePromise } from './storage/lease-promise.ts';
+import type { OpenedStorage } from './storage/storage.ts';
+
+/** What the parts need from their member. None of the functions is called during construction. */
+export interface WiringContext {
+  readonly environment: NodeEnvironment;
+  readonly storage: OpenedStorage;
+  readonly leasePromise: LeasePromise;
+  readonly seed: ReplicaOptions['seed'];
+  status(): MemberStatus;
+  whyNoLeader(): string | null;
+  onPeerDown(): void;
+  onRefused(by: MemberId, refusal: PeerRefusal): void;
+  onRaftEvent(event: Event): void;
+  /** Called with each new role, and with the current one when the members change. */
+  onChange(role: MemberStatus['role']): void;
+  onRestored(): void;
+  onFatalError(thrown: unknown): void;
+}
+
+export class Wiring {
+  readonly peers: Peers;
+  readonly clients: ClientConnections;
+  readonly driver: ReplicaDriver;
+  /** While true, nothing passes between the replica and its peers. */
+  isIsolated = false;
+
+  constructor(context: WiringContext) {
+    this.peers = this.#createPeers(context);
+    this.clients = this.#createClients(context);
+    this.driver = this.#createDriver(context);
+
+    const { environment } = context;
+    environment.driver = this.driver;
+    environment.onPeer = (socket) => this.peers.accept(socket);
+    environment.onClient = (socket) => this.clients.accept(socket);
+  }
+
+  #createPeers({ environment, storage, onPeerDown, onRefused }: WiringContext): Peers {
+    const { options, settings, clock, log, problems, peerSockets } = environment;
+    const { clusterId, id, incarnation } = storage.identity;
+    const parts = {
+      own: { clusterId, id, incarnation, address: environment.peerAddress },
+      prover: new Prover(settings.credentials.peers, clusterId),
+      limits: settings.limits,
+      clock,
+      socketContext: environment.socketContext(peerSockets),
+      log,
+      problems,
+      tls: () => settings.credentials.peerTls,
+      addresses: addressesOf(options),
+    };
+
+    return new Peers(parts, {
+      configuration: () => {
+        const { raft } = this.driver.replica;
+        const committed = raft.configurationAt(raft.commitIndex).configuration;
+        return { latest: raft.configuration, committed };
+      },
+      receive: (from, message) => {
+        if (!this.isIsolated) this.driver.receive(from, message);
+      },
+      about: (to) => this.driver.replica.peers.introduction(to),
+      onDown: (peer) => {
+        if (!this.isIsolated) this.driver.peerDown(peer);
+        onPeerDown();
+      },
+      onRefused,
+    });
+  }
+
+  #createClients({ environment, storage, status, whyNoLeader }: WiringContext): ClientConnections {
+    const { settings, clock, log, clientSockets } = environment;
+    const { clusterId, id } = storage.identity;
+    return new ClientConnections({
+      clusterId,
+      id,
+      limits: settings.limits,
+      credentials: settings.credentials,
+      clock,
+      socketContext: environment.socketContext(clientSockets),
+      log,
+      leader: () => this.driver.replica.raft.leader,
+      hearsLeader: () =>
+        this.driver.replica.raft.status().electionElapsed < 2 * settings.raft.heartbeatInterval,
+      clientAddressOf: (member) => this.driver.clientAddressOf(member),
+      clientAddresses: () => this.driver.clientAddresses(),
+      replica: () => this.driver.replica,
+      status,
+      whyNoLeader,
+      entries: (range) => entriesOf(this.driver.replica.raft.log, range),
+      ask: (request, asker, tag) => this.driver.request(request, asker, tag),
+    });
+  }
+
+  #createDriver(context: WiringContext): ReplicaDriver {
+    const { clock, inbox, log, turn } = context.environment;
+    return new ReplicaDriver({
+      ...replicaOptions(context),
+      clock,
+      inbox,
+      log: (event) => {
+        log(event);
+        if (event.type === 'Raft') context.onRaftEvent(event.event);
+      },
+      wake: () => turn.request(),
+      host: {
+        send: (message) => {
+          if (!this.isIsolated) this.peers.send(message);
+        },
+        onConfiguration: () => {
+          this.peers.reconfigure();
+          this.clients.tellNews();
+          context.onChange(this.driver.replica.raft.role);
+        },
+        onRole: context.onChange,
+        onLeader: () => this.clients.tellNews(),
+        onRestored: context.onRestored,
+        onDeath: context.onFatalError,
+      },
+    });
+  }
+}
+
+function replicaOptions(context: WiringContext): Omit<ReplicaOptions, 'at' | 'transport'> {
+  const { environment, leasePromise, seed } = context;
+  const { options, settings, machine } = environment;
+  const { identity, recovered, store, rows } = context.storage;
+  const isOnDisk = options.state === 'disk';
+
+  return {
+    id: identity.id,
+    raft: leasePromise.raft,
+    recovered: leasePromise.recall(recovered),
+    seed,
+    machine,
+    store,
+    ...(rows && { rows: { store: rows, isUsed: isOnDisk, cacheBytes: settings.stateCacheBytes } }),
+    snapshot: settings.snapshot,
+    maxStateBytes: settings.maxStateBytes,
+    maxHeapBytes: settings.maxHeapBytes,
+    capacity: stateCapacity(),
+    maxOpenRequests: settings.maxOpenRequests,
+    raiseLevelAfter: settings.raiseLevelAfter,
+    facts: (configuration) => ({
+      process: randomBytes(16).toString('hex'),
+      version: VERSION,
+      limit: {
+        bytes: encodableLimit(settings.maxStateBytes),
+        heapBytes: encodableLimit(isOnDisk ? Infinity : settings.maxHeapBytes),
+      },
+      ...factsOf(options, environment, memberOf(configuration, identity.id)),
+    }),
+  };
+}
+
+/** Rounds a limit to a safe integer for the wire. NaN, like Infinity, means no limit. */
+function encodableLimit(limit: number): number {
+  return limit < Number.MAX_SAFE_INTEGER ? Math.max(0, Math.floor(limit)) : Number.MAX_SAFE_INTEGER;
+}
