@@ -23,7 +23,9 @@ async function attempts(host, answer) {
 }
 
 test.each(['db1', 'TICKETS-1', 'VERSION-2', 'UNAUTHORIZED'])('%s is tried again', async (host) => {
-  expect(await attempts(host, { ok: false, code: 'CONNECTION_LOST', reason: `${host} is unknown` })).toBeGreaterThan(5);
+  expect(
+    await attempts(host, { ok: false, code: 'CONNECTION_LOST', reason: `${host} is unknown` }),
+  ).toBeGreaterThan(5);
 });
 
 test.each([

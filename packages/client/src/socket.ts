@@ -85,7 +85,8 @@ export class Sockets implements DrivenPort {
     });
     socket.on('end', () => socket.end());
     socket.on('close', () => {
-      if (this.#links.delete(connection)) this.#events.closed(connection, reason ?? SILENT_END, rejection);
+      if (this.#links.delete(connection))
+        this.#events.closed(connection, reason ?? SILENT_END, rejection);
     });
   }
 

@@ -1,11 +1,20 @@
 /**
- * A running member: its public methods and its life cycle. A member that cannot continue stops with a report and leaves its data unchanged. A graceful stop takes at most `limits.stop`, even if something hangs.
+ * A running member: its public methods and its life cycle. A member that cannot continue stops with
+ * a report and leaves its data unchanged. A graceful stop takes at most `limits.stop`, even if
+ * something hangs.
  */
 
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { type MemberId, memberOf } from 'seedraft/core';
-import { type Capture, type ClientRefusalCode, type ClientReply, type ClientRequest, type Replica, refusalMessage } from 'seedraft/replica';
+import {
+  type Capture,
+  type ClientRefusalCode,
+  type ClientReply,
+  type ClientRequest,
+  type Replica,
+  refusalMessage,
+} from 'seedraft/replica';
 import type { MemberStatus } from 'seedraft/wire';
 import type { Notify } from './clients/clients.ts';
 import { LocalRequests } from './clients/local-requests.ts';
@@ -92,7 +101,9 @@ export class Member implements RunningNode {
       const { peerAddress, clientAddress } = this;
       const seed = this.#seed;
       log({ type: 'Started', id, clusterId, incarnation, peerAddress, clientAddress, seed });
-      this.#move = new StateMove(environment, storage, replica, () => request({ type: 'Snapshot' }));
+      this.#move = new StateMove(environment, storage, replica, () =>
+        request({ type: 'Snapshot' }),
+      );
       environment.turn.request();
       this.#becomeVoter();
     } catch (thrown) {
@@ -293,7 +304,10 @@ export class Member implements RunningNode {
     this.#resolveStopped(reason);
   }
 
-  /** Hands leadership to the best successor, so that the cluster need not wait for an election timeout. Gives up once all other voters have died, as they do when all members stop together. */
+  /**
+   * Hands leadership to the best successor, so that the cluster need not wait for an election
+   * timeout. Gives up once all other voters have died, as they do when all members stop together.
+   */
   async #transferLeadership(timeout: number): Promise<void> {
     const { raft } = this.#replica;
     if (raft.role !== 'leader' || otherVoters(raft).length === 0) return;
@@ -325,7 +339,9 @@ export class Member implements RunningNode {
     this.#replica.watches.loseAll();
   }
 
-  /** Stops the parts that a failed constructor has made. The caller closes listeners and storage. */
+  /**
+   * Stops the parts that a failed constructor has made. The caller closes listeners and storage.
+   */
   #abandon(): void {
     this.#isStopped = true;
     this.#wiring?.driver.stop();

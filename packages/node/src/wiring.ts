@@ -76,6 +76,9 @@ export class Wiring {
         if (!this.isIsolated) this.driver.receive(from, message);
       },
       about: (to) => this.driver.replica.peers.introduction(to),
+      onLeft: (peer) => {
+        if (!this.isIsolated) this.driver.peerLeft(peer);
+      },
       onDown: (peer) => {
         if (!this.isIsolated) this.driver.peerDown(peer);
         onPeerDown();

@@ -1,5 +1,6 @@
 /**
- * Applies committed entries to the state. Entries wait in the backlog while a snapshot is loaded or rows are read or written, and the store's completions resume them.
+ * Applies committed entries to the state. Entries wait in the backlog while a snapshot is loaded or
+ * rows are read or written, and the store's completions resume them.
  */
 
 import { type Entry, type Index, InvariantError } from 'seedraft/core';
@@ -94,13 +95,19 @@ export class Applier {
     this.#clients.onSnapshotFailed('NO_SPACE');
   }
 
-  /** Whether entries can be applied: no snapshot is pending, and no rows must be read or written first. */
+  /**
+   * Whether entries can be applied: no snapshot is pending, and no rows must be read or written
+   * first.
+   */
   get #isReady(): boolean {
     const { disk, isFull } = this.#member.state;
     return this.#snapshots.isReady && (disk === null || !(isFull || disk.rows.isHeld));
   }
 
-  /** Figure 2, All Servers: if commitIndex > lastApplied, apply. Entries are applied once each, in log order, and the requests that wait for them are answered. */
+  /**
+   * Figure 2, All Servers: if commitIndex > lastApplied, apply. Entries are applied once each, in
+   * log order, and the requests that wait for them are answered.
+   */
   #apply(entries: Iterable<Entry>): void {
     const { member, jump } = this.#components;
     const { state, tracer } = member;

@@ -6,7 +6,14 @@ import { StateLimits } from './clients/state-limits.ts';
 import { Timestamps } from './clients/timestamps.ts';
 import { HIGHEST_LEVEL } from './contract/levels.ts';
 import type { ProcessFacts } from './contract/messages.ts';
-import type { RecoveredMember, RowStore, StateMachine, Store, Tracer, Transport } from './contract/ports.ts';
+import type {
+  RecoveredMember,
+  RowStore,
+  StateMachine,
+  Store,
+  Tracer,
+  Transport,
+} from './contract/ports.ts';
 import { Member } from './member.ts';
 import { Bootstrap } from './membership/bootstrap.ts';
 import { IndexJump } from './membership/index-jump.ts';
@@ -39,7 +46,11 @@ export interface ReplicaOptions extends ClientLimits {
   readonly machine: StateMachine;
   readonly transport: Transport;
   readonly store: Store;
-  /** The rows of a state on disk. With `isUsed`, the state is kept there, which needs `machine.disk`. Otherwise it moves into memory, and the rows are deleted once a snapshot has replaced them. Default: the state is and was in memory. */
+  /**
+   * The rows of a state on disk. With `isUsed`, the state is kept there, which needs
+   * `machine.disk`. Otherwise it moves into memory, and the rows are deleted once a snapshot has
+   * replaced them. Default: the state is and was in memory.
+   */
   readonly rows?: RowsOptions;
   readonly tracer?: Tracer;
   /** The member stops (STATE_TOO_LARGE) instead of loading a larger state. Default: no limit. */
@@ -94,7 +105,18 @@ export function createComponents(options: ReplicaOptions): Components {
   const { incarnation } = recovered;
   const tasks = new PeriodicTasks(member, snapshots, bootstrap, incarnation, raiseLevel, jump);
 
-  return { member, peers, jump, snapshots, raiseLevel, timestamps, limits, clients, bootstrap, tasks };
+  return {
+    member,
+    peers,
+    jump,
+    snapshots,
+    raiseLevel,
+    timestamps,
+    limits,
+    clients,
+    bootstrap,
+    tasks,
+  };
 }
 
 function createMember(options: ReplicaOptions, raft: Raft, highestLevel: number): Member {

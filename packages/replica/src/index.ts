@@ -6,6 +6,7 @@
  */
 
 export { ClientWatches } from './client-watches.ts';
+export type { ReplicaOptions } from './components.ts';
 export {
   BATCH,
   CLOSE_SESSION,
@@ -40,7 +41,6 @@ export type {
 export { MIN_JUMP } from './membership/index-jump.ts';
 export { aboutOldMember, type KnownPeers } from './membership/known-peers.ts';
 export { Replica } from './replica.ts';
-export type { ReplicaOptions } from './components.ts';
 export { snapshotFits } from './rows/capacity.ts';
 export { ClusterTime } from './sessions/cluster-time.ts';
 export { MAX_REMEMBERED } from './sessions/sessions.ts';

@@ -1,7 +1,9 @@
 /**
- * The replica's single loop: it handles one input at a time, steps the core, and carries out each step's effects (persist, send, answer, apply).
+ * The replica's single loop: it handles one input at a time, steps the core, and carries out each
+ * step's effects (persist, send, answer, apply).
  *
- * An input that arrives while another is being handled (from a port that answers at once, or a client that sends again from within its reply) is queued, so nothing is re-entered.
+ * An input that arrives while another is being handled (from a port that answers at once, or a
+ * client that sends again from within its reply) is queued, so nothing is re-entered.
  */
 
 import type { Effects, Message, PeerMessage, Persist, Receive, Reply, Tick } from 'seedraft/core';
@@ -95,7 +97,9 @@ export class Loop {
     }
   }
 
-  /** Marks a forwarded proposal that the core must reject. Only the core knows if it is a duplicate. */
+  /**
+   * Marks a forwarded proposal that the core must reject. Only the core knows if it is a duplicate.
+   */
   #markRefusal(input: Receive): Receive {
     const { rpc } = input;
     if (rpc.type !== 'ForwardProposal') return input;
@@ -120,7 +124,10 @@ export class Loop {
     tasks.doDue(input.at);
   }
 
-  /** Carries out one step of the core. Replies come before commits, because a reply names the index whose result it waits for. */
+  /**
+   * Carries out one step of the core. Replies come before commits, because a reply names the index
+   * whose result it waits for.
+   */
   #step(message: Message): void {
     const { member, snapshots, clients } = this.#components;
     const effects = member.raft.step(message);

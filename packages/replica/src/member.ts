@@ -12,7 +12,12 @@ import type { ReplicatedState } from './state/state.ts';
 export type Input =
   | Message
   | { readonly type: 'Request'; readonly at: number; readonly asked: readonly AskedRequest[] }
-  | { readonly type: 'SnapshotWritten'; readonly at: number; readonly id: string; readonly offset: number }
+  | {
+      readonly type: 'SnapshotWritten';
+      readonly at: number;
+      readonly id: string;
+      readonly offset: number;
+    }
   /** Work that does not involve the core, such as most completions of the store. */
   | { readonly type: 'Action'; readonly at: number; readonly action: () => void };
 

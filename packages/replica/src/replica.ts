@@ -1,7 +1,9 @@
 /**
- * One member without I/O. The simulator and the production node run this same class, and differ only in the four ports.
+ * One member without I/O. The simulator and the production node run this same class, and differ
+ * only in the four ports.
  *
- * Its methods pass their inputs to one loop (loop.ts), which handles them one at a time. After a method has thrown, the replica must not be used any more.
+ * Its methods pass their inputs to one loop (loop.ts), which handles them one at a time. After a
+ * method has thrown, the replica must not be used any more.
  */
 
 import type { Entry, MemberId, Raft } from 'seedraft/core';
@@ -28,7 +30,10 @@ export class Replica {
   readonly #applier: Applier;
   readonly #loop: Loop;
 
-  /** Starts at once: if there is a snapshot, its first bytes are requested. No port may call a method before the constructor returns. */
+  /**
+   * Starts at once: if there is a snapshot, its first bytes are requested. No port may call a
+   * method before the constructor returns.
+   */
   constructor(options: ReplicaOptions) {
     const components = createComponents(options);
     this.raft = components.member.raft;
@@ -50,12 +55,18 @@ export class Replica {
     return this.#state.watches;
   }
 
-  /** The cluster's feature level at appliedIndex. A feature of level N may be used only while this is at least N (contract/levels.ts). */
+  /**
+   * The cluster's feature level at appliedIndex. A feature of level N may be used only while this
+   * is at least N (contract/levels.ts).
+   */
   get level(): number {
     return this.#state.level;
   }
 
-  /** The members that keep the level from rising, because they are disconnected or run an older build. */
+  /**
+   * The members that keep the level from rising, because they are disconnected or run an older
+   * build.
+   */
   get levelHeldBackBy(): readonly MemberId[] {
     return this.#components.raiseLevel.heldBackBy;
   }
@@ -65,12 +76,17 @@ export class Replica {
     return this.#state.time.now;
   }
 
-  /** The number of peer messages refused because their sender's id is bound to another incarnation (MEMBER_WIPED). */
+  /**
+   * The number of peer messages refused because their sender's id is bound to another incarnation
+   * (MEMBER_WIPED).
+   */
   get refusedMessages(): number {
     return this.#components.tasks.incarnations.refused;
   }
 
-  /** The progress of the bootstrap while this initial member may not vote yet, and null otherwise. */
+  /**
+   * The progress of the bootstrap while this initial member may not vote yet, and null otherwise.
+   */
   get bootstrap(): BootstrapStatus | null {
     return this.#components.bootstrap.status;
   }
@@ -93,7 +109,10 @@ export class Replica {
 
   // --- peers, clock and clients
 
-  /** Receives a peer's message, with the incarnation that its connection proved. It is refused and counted if that is not the one bound to the sender's id. */
+  /**
+   * Receives a peer's message, with the incarnation that its connection proved. It is refused and
+   * counted if that is not the one bound to the sender's id.
+   */
   receive(at: number, incarnation: string, message: MemberMessage): void {
     const { bootstrap, limits, raiseLevel, tasks } = this.#components;
     if (message.type === 'About') {
@@ -119,13 +138,19 @@ export class Replica {
     this.#loop.run(at, () => this.#components.bootstrap.receive(incarnation, meet));
   }
 
-  /** Reports that the connection from a peer has ended. It holds back the feature level until it returns. */
+  /**
+   * Reports that the connection from a peer has ended. It holds back the feature level until it
+   * returns.
+   */
   peerLeft(at: number, id: MemberId): void {
     this.peers.left(id);
     this.#components.raiseLevel.reconsider(at);
   }
 
-  /** Reports that a peer's process seems to have ended. See `PeerDown` in the core for the evidence needed. */
+  /**
+   * Reports that a peer's process seems to have ended. See `PeerDown` in the core for the evidence
+   * needed.
+   */
   peerDown(at: number, id: MemberId): void {
     if (this.#components.bootstrap.isUnderWay) return;
     this.#loop.enter({ type: 'PeerDown', at, id });
@@ -146,7 +171,10 @@ export class Replica {
     this.#loop.enter({ type: 'Request', at, asked: [{ requestId, request }] });
   }
 
-  /** Handles requests that arrived together, in order. Their commands share one step, and so one write and one message to each follower. */
+  /**
+   * Handles requests that arrived together, in order. Their commands share one step, and so one
+   * write and one message to each follower.
+   */
   requestAll(at: number, asked: readonly AskedRequest[]): void {
     this.#loop.enter({ type: 'Request', at, asked });
   }
@@ -157,7 +185,10 @@ export class Replica {
     this.#loop.enter({ type: 'Persisted', at, seq });
   }
 
-  /** After NO_SPACE, writes are refused until there is free space. Any other code throws MemberStopped. */
+  /**
+   * After NO_SPACE, writes are refused until there is free space. Any other code throws
+   * MemberStopped.
+   */
   persistFailed(at: number, seq: number, code: string): void {
     this.#loop.enter({ type: 'PersistFailed', at, seq, code });
   }
@@ -180,7 +211,10 @@ export class Replica {
     });
   }
 
-  /** Throws MemberStopped if the failure concerns more than this snapshot (see `Store.writeSnapshot`). */
+  /**
+   * Throws MemberStopped if the failure concerns more than this snapshot (see
+   * `Store.writeSnapshot`).
+   */
   snapshotFailed(at: number, id: string, code: string): void {
     const { snapshots, clients } = this.#components;
     this.#loop.run(at, () => {

@@ -1,7 +1,9 @@
 /**
- * Drives one Replica in real time, as the simulator does in virtual time. Each turn passes on all inputs that have arrived, and carries out the results on sockets and disk.
+ * Drives one Replica in real time, as the simulator does in virtual time. Each turn passes on all
+ * inputs that have arrived, and carries out the results on sockets and disk.
  *
- * The clock is read immediately before each step. The store's completions arrive on later turns. After an error, nothing enters or leaves any more.
+ * The clock is read immediately before each step. The store's completions arrive on later turns.
+ * After an error, nothing enters or leaves any more.
  */
 import type { Effects, MemberId, Message } from 'seedraft/core';
 import {
@@ -129,6 +131,12 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#wake();
   }
 
+  /** Reports that a peer has disconnected. It is queued behind the peer's last messages. */
+  peerLeft(id: MemberId): void {
+    this.#messages.push((replica, at) => replica.peerLeft(at, id));
+    this.#wake();
+  }
+
   /** Reports that a peer's process has ended, as far as its socket shows. */
   peerDown(id: MemberId): void {
     this.#messages.push((replica, at) => replica.peerDown(at, id));
@@ -143,7 +151,11 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#wake();
   }
 
-  /** Handles completions and messages, then all requests together, then the tick if it is due. The tick comes last because, after a pause of the process, the heartbeats waiting in the sockets must be read first. */
+  /**
+   * Handles completions and messages, then all requests together, then the tick if it is due. The
+   * tick comes last because, after a pause of the process, the heartbeats waiting in the sockets
+   * must be read first.
+   */
   turn(): void {
     if (this.#isStopped) return;
     this.#turnBegan = performance.now();

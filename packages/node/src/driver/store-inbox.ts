@@ -1,4 +1,6 @@
-/** Queues the store's completions until the driver's next turn. It exists before the driver does. */
+/**
+ * Queues the store's completions until the driver's next turn. It exists before the driver does.
+ */
 
 import type { Replica } from 'seedraft/replica';
 import type { StoreEvents } from 'seedraft/store';

@@ -1,7 +1,10 @@
 import type { Raft } from 'seedraft/core';
 import type { OpenedStorage } from '../storage/storage.ts';
 
-/** Describes entries that were durable here and are missing until the cluster sends them again. Returns null if none are missing. */
+/**
+ * Describes entries that were durable here and are missing until the cluster sends them again.
+ * Returns null if none are missing.
+ */
 export function describeDamage(
   { warning, recovered }: OpenedStorage,
   { repairUntil, commitIndex }: Raft,

@@ -1,4 +1,7 @@
-/** A member's periodic work: polling for problems, saving the commit index, and correcting addresses. */
+/**
+ * A member's periodic work: polling for problems, saving the commit index, and correcting
+ * addresses.
+ */
 
 import type { Event, MemberId } from 'seedraft/core';
 import type { ClientReply, ClientRequest, Replica } from 'seedraft/replica';
@@ -81,7 +84,9 @@ export class Monitor {
     });
   }
 
-  /** Saves the commit index, and forgets the announcements that the committed configuration holds. */
+  /**
+   * Saves the commit index, and forgets the announcements that the committed configuration holds.
+   */
   #checkpoint(): void {
     const { raft, peers } = this.#context.replica;
     this.#commits.note(raft.commitIndex);

@@ -1,7 +1,9 @@
 /**
- * Sends one request to one member over the client protocol, on a connection of its own. A joining node needs this before it is a member.
+ * Sends one request to one member over the client protocol, on a connection of its own. A joining
+ * node needs this before it is a member.
  *
- * The client's engine would not replace the callers' loops: it cannot ask for the leader's status, and does not repeat a membership change, which must be computed again from a fresh status.
+ * The client's engine would not replace the callers' loops: it cannot ask for the leader's status,
+ * and does not repeat a membership change, which must be computed again from a fresh status.
  */
 
 import type { ClientReply } from 'seedraft/replica';
@@ -22,7 +24,10 @@ import type { TlsMaterial } from '../net/secure-context.ts';
 
 export type Answer =
   | { readonly ok: true; readonly reply: ClientReply }
-  /** There was no reply, so the request may or may not have been carried out. `code` is that of the member's goodbye, or BAD_ADDRESS, TIMEOUT, CONNECTION_LOST, WRONG_PORT or BAD_REPLY. */
+  /**
+   * There was no reply, so the request may or may not have been carried out. `code` is that of the
+   * member's goodbye, or BAD_ADDRESS, TIMEOUT, CONNECTION_LOST, WRONG_PORT or BAD_REPLY.
+   */
   | { readonly ok: false; readonly code: string; readonly reason: string };
 
 export interface AskOptions {
@@ -71,7 +76,8 @@ export function askMember(options: AskOptions, request: RequestFrame['request'])
       else onFrameError(read);
     };
     const onClosed = (error: string): void => {
-      const reason = error === '' ? 'the connection was closed' : describeFailure(error, address.host);
+      const reason =
+        error === '' ? 'the connection was closed' : describeFailure(error, address.host);
       fail('CONNECTION_LOST', reason);
     };
 
@@ -81,7 +87,9 @@ export function askMember(options: AskOptions, request: RequestFrame['request'])
     });
     const owner = { onFrame, onFrameError, onClosed, onDrained: () => {} };
     const socket = new FrameSocket(stream, owner, socketContext);
-    const cancelTimeout = socketContext.clock.after(within, () => fail('TIMEOUT', 'no answer in time'));
+    const cancelTimeout = socketContext.clock.after(within, () =>
+      fail('TIMEOUT', 'no answer in time'),
+    );
   });
 }
 

@@ -35,7 +35,8 @@ export async function becomeVoter(
       const refusal = answer.ok && answer.reply.type === 'Refused' ? answer.reply.code : '';
       if (!answer.ok || refusal === 'NOT_LEADER') position += 1;
       const reason = answer.ok ? refusal : answer.reason;
-      if (reason !== '' && reason !== logged) log({ type: 'Joining', step: `not a voter yet: ${reason}` });
+      if (reason !== '' && reason !== logged)
+        log({ type: 'Joining', step: `not a voter yet: ${reason}` });
       logged = reason;
     }
     await pause(clock);

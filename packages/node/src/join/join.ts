@@ -1,9 +1,17 @@
 /**
- * Joins a cluster: records the join request, gets an id through the cluster's log (so that no id is given out twice), and creates the data directory with it. Every step can be repeated after a crash: the cluster recognises the same joiner by its incarnation, which is chosen first.
+ * Joins a cluster: records the join request, gets an id through the cluster's log (so that no id is
+ * given out twice), and creates the data directory with it. Every step can be repeated after a
+ * crash: the cluster recognises the same joiner by its incarnation, which is chosen first.
  */
 
 import { randomBytes } from 'node:crypto';
-import { type Configuration, EMPTY_CONFIGURATION, type Member, type MemberChange, type MemberId } from 'seedraft/core';
+import {
+  type Configuration,
+  EMPTY_CONFIGURATION,
+  type Member,
+  type MemberChange,
+  type MemberId,
+} from 'seedraft/core';
 import { HIGHEST_LEVEL, refusalMessage } from 'seedraft/replica';
 import { isConfigurationCommitted, type MemberStatus, type RequestFrame } from 'seedraft/wire';
 import type { HostClock } from '../runtime/clock.ts';
@@ -38,7 +46,10 @@ interface Leader {
 
 const FIRST_DELAY_MS = 200;
 const MAX_DELAY_MS = 1000;
-/** How long to look for a cluster that may not exist yet. Hosts that are down delay a start this much. */
+/**
+ * How long to look for a cluster that may not exist yet. Hosts that are down delay a start this
+ * much.
+ */
 const DISCOVERY_TIMEOUT_MS = 1000;
 /** How many members are asked on the way from one endpoint to the leader. */
 const MAX_HOPS = 3;
@@ -47,7 +58,9 @@ const MAX_HOPS = 3;
 const FINAL_CODES = ['UNAUTHORIZED', 'WRONG_CLUSTER', 'VERSION', 'NO_TICKET', 'TICKET_TAKEN'];
 
 /**
- * Joins the cluster, after which the directory holds a member. `recorded` is the identity that an earlier start has recorded, if any. `over` is the incarnation of a member that is discarded for the new one, or ''.
+ * Joins the cluster, after which the directory holds a member. `recorded` is the identity that an
+ * earlier start has recorded, if any. `over` is the incarnation of a member that is discarded for
+ * the new one, or ''.
  */
 export async function join(
   joining: Joining,
@@ -82,7 +95,8 @@ export async function join(
       failure = id;
     }
 
-    if (failure.reason !== logged?.reason) log({ type: 'Joining', step: `not yet: ${failure.reason}` });
+    if (failure.reason !== logged?.reason)
+      log({ type: 'Joining', step: `not yet: ${failure.reason}` });
     logged = failure;
     const isOver = signal?.aborted || clock.now() >= deadline;
     if (isOver || FINAL_CODES.includes(failure.code)) return joinFailed(failure);
@@ -99,8 +113,15 @@ export interface FoundCluster {
   readonly members: readonly Member[];
 }
 
-/** Asks all endpoints at once, and prefers a cluster that has bootstrapped. Resolves to null if none answers in time. */
-export async function findCluster({ endpoints, clock, ask }: Joining): Promise<FoundCluster | null> {
+/**
+ * Asks all endpoints at once, and prefers a cluster that has bootstrapped. Resolves to null if none
+ * answers in time.
+ */
+export async function findCluster({
+  endpoints,
+  clock,
+  ask,
+}: Joining): Promise<FoundCluster | null> {
   let bootstrapping: FoundCluster | null = null;
   const attempts = endpoints.map(async (address) => {
     const answer = await ask(address, '', { type: 'Status' });
@@ -114,7 +135,9 @@ export async function findCluster({ endpoints, clock, ask }: Joining): Promise<F
     throw new Error(address);
   });
 
-  const timeout = new Promise<null>((resolve) => clock.after(DISCOVERY_TIMEOUT_MS, () => resolve(null)));
+  const timeout = new Promise<null>((resolve) =>
+    clock.after(DISCOVERY_TIMEOUT_MS, () => resolve(null)),
+  );
   return (await Promise.race([Promise.any(attempts).catch(() => null), timeout])) ?? bootstrapping;
 }
 
@@ -127,7 +150,9 @@ function joinFailed(cause: JoinFailure): StorageRefusal {
   };
 }
 
-/** Refuses a cluster at a higher feature level. The member would stop at its first unreadable entry. */
+/**
+ * Refuses a cluster at a higher feature level. The member would stop at its first unreadable entry.
+ */
 function refusalIfTooOld({ address, status }: Leader): StorageRefusal | null {
   const { level = 1, version } = status;
   if (level <= HIGHEST_LEVEL) return null;
@@ -164,7 +189,9 @@ async function findLeader(joining: Joining, clusterId: string): Promise<Leader |
 }
 
 /**
- * Asks the leader for an id. The id is valid only once its entry is committed; until then the entry may be overwritten. If the cluster already has this joiner (it asked before, and crashed before the reply), the entry is written again, since the second commits only after the first.
+ * Asks the leader for an id. The id is valid only once its entry is committed; until then the entry
+ * may be overwritten. If the cluster already has this joiner (it asked before, and crashed before
+ * the reply), the entry is written again, since the second commits only after the first.
  */
 async function requestId(
   joining: Joining,
@@ -201,7 +228,9 @@ function checkTicket(ticket: MemberId, incarnation: string, leader: Leader): Joi
   return refused(leader.address, 'TICKET_TAKEN', reason);
 }
 
-/** The change that updates this joiner's existing or reserved entry, or else adds it as a learner. */
+/**
+ * The change that updates this joiner's existing or reserved entry, or else adds it as a learner.
+ */
 function changeFor(
   { ticket, peerAddress, clientAddress, name }: Joining,
   incarnation: string,
@@ -214,7 +243,10 @@ function changeFor(
   if (known !== undefined) return { type: 'update', member: { ...known, ...own } };
 
   const id = highestId + 1;
-  return { type: 'add', member: { id, name: name || `n${id}`, role: 'learner', priority: 0, ...own } };
+  return {
+    type: 'add',
+    member: { id, name: name || `n${id}`, role: 'learner', priority: 0, ...own },
+  };
 }
 
 /** Describes an answer that is not an Ok. */

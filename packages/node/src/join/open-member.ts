@@ -13,7 +13,7 @@ import type {
   Storage,
   StorageRefusal,
 } from '../storage/storage.ts';
-import { type FoundCluster, type Joining, type PendingIdentity, join } from './join.ts';
+import { type FoundCluster, type Joining, join, type PendingIdentity } from './join.ts';
 
 export interface OpeningContext {
   readonly directory: string;

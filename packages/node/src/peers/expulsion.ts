@@ -1,7 +1,10 @@
 /**
  * Decides whether its peers' refusals mean that a member must stop.
  *
- * One peer is enough to report a second process with the same identity. One is also enough to tell a member without entries that its id was removed or belongs to another directory: it has lost its disk, or was removed before it started. A member with entries believes that only from a majority of the other voters, so that one peer with an old or restored disk cannot stop the rest.
+ * One peer is enough to report a second process with the same identity. One is also enough to tell
+ * a member without entries that its id was removed or belongs to another directory: it has lost its
+ * disk, or was removed before it started. A member with entries believes that only from a majority
+ * of the other voters, so that one peer with an old or restored disk cannot stop the rest.
  */
 
 import type { Member, MemberId, Raft } from 'seedraft/core';

@@ -60,8 +60,14 @@ interface CloseCause {
 
 const NO_ANSWER: CloseCause = { reason: 'no answer in time', code: 'ETIMEDOUT' };
 const CLOSED: CloseCause = { reason: 'it closed the connection', code: 'ECONNRESET' };
-const SUPERSEDED: CloseCause = { reason: 'it has connected again, so this connection may be dead', isRedial: true };
-const UPGRADED: CloseCause = { reason: 'it now speaks a newer version of the peer protocol', isRedial: true };
+const SUPERSEDED: CloseCause = {
+  reason: 'it has connected again, so this connection may be dead',
+  isRedial: true,
+};
+const UPGRADED: CloseCause = {
+  reason: 'it now speaks a newer version of the peer protocol',
+  isRedial: true,
+};
 
 export class PeerLink implements SocketOwner, Flushable {
   readonly id: MemberId;

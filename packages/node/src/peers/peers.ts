@@ -69,6 +69,8 @@ export interface PeerHost {
   receive(incarnation: string, message: MemberMessage): void;
   /** What this member announces to another one. */
   about(to: MemberId): About;
+  /** A peer's current incoming connection has closed. */
+  onLeft(id: MemberId): void;
   /** The connection to a peer broke, and nothing listens at its address any more. */
   onDown(id: MemberId): void;
   /** An authenticated peer refused this member permanently. */
@@ -324,6 +326,7 @@ export class Peers {
     const { peer } = incoming;
     if (peer === null || this.#incoming.get(peer.id) !== incoming) return;
     this.#incoming.delete(peer.id);
+    this.#host.onLeft(peer.id);
     this.#forgetStranger(peer.id);
   }
 

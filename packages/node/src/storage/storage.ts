@@ -44,7 +44,10 @@ export type StartCode =
 
 /** Why an attempt to join a cluster failed. */
 export interface JoinFailure {
-  /** The member's refusal code, or one of NO_LEADER, NO_TICKET, TICKET_TAKEN, NEWER_FORMAT, BAD_ADDRESS, WRONG_PORT, TIMEOUT, CONNECTION_LOST, BAD_REPLY and UNKNOWN_OUTCOME. */
+  /**
+   * The member's refusal code, or one of NO_LEADER, NO_TICKET, TICKET_TAKEN, NEWER_FORMAT,
+   * BAD_ADDRESS, WRONG_PORT, TIMEOUT, CONNECTION_LOST, BAD_REPLY and UNKNOWN_OUTCOME.
+   */
   readonly code: string;
   /** The client address of the member that was asked. */
   readonly address: string;
