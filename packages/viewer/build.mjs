@@ -1,8 +1,7 @@
 #!/usr/bin/env node
-// Builds each page into one file of packages/seedraft/dist: that of a run, which the command fills,
-// and that of a member. Passes over the work when nothing that they are made of has changed. A page
-// may run its own script and nothing else, whatever stands in it, and asks nobody but, if it is a
-// member's, that member.
+// Builds the report page and the member page, each into one file in packages/seedraft/dist. Skips a
+// page whose sources have not changed. A page's Content-Security-Policy allows only its own script,
+// whatever data it shows, and no requests, except from the member page to its member.
 import { createHash } from 'node:crypto';
 import {
   existsSync,
@@ -27,7 +26,7 @@ const PAGES = [
   },
 ];
 
-/** A hash over everything that the page is made of. */
+/** Hashes all sources of the pages. */
 function sources() {
   const hash = createHash('sha256');
   const files = [fileURLToPath(import.meta.url)];
@@ -49,7 +48,7 @@ for (const page of PAGES) {
 }
 
 async function build({ source, target, allows }) {
-  // Whoever asks, a test or a person: the same page.
+// Build the same page under a test runner, which sets NODE_ENV.
   process.env.NODE_ENV = 'production';
   const { build: bundle } = await import('vite');
   const { viteSingleFile } = await import('vite-plugin-singlefile');
@@ -66,6 +65,7 @@ async function build({ source, target, allows }) {
       rollupOptions: { input: path.join(here, source) },
     },
   });
+
   const page = result.output.find(({ fileName }) => fileName === source).source;
   const scripts = [...page.matchAll(/<script[^>]*>([\s\S]*?)<\/script>/g)];
   if (scripts.length !== 1)
@@ -76,9 +76,10 @@ async function build({ source, target, allows }) {
     '<meta charset="utf-8" />',
     `$&\n    <meta http-equiv="Content-Security-Policy" content="${policy}" />`,
   );
-  if (guarded === page) throw new Error('the page has no place for its policy');
+  if (guarded === page) throw new Error('the page has no charset tag to put its policy after');
+
   mkdirSync(path.dirname(target), { recursive: true });
-  // Others may read while this is written.
+// Replace the file atomically, since other processes may be reading it.
   writeFileSync(`${target}.${process.pid}`, `${guarded.trimEnd()}\n${mark}\n`);
   renameSync(`${target}.${process.pid}`, target);
   console.log(`${path.relative(top, target)} (${Math.round(guarded.length / 1024)} kB)`);

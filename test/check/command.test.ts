@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { judge } from '../../packages/seedraft/src/testbed/histories/check.ts';
+import { checkHistory } from '../../packages/seedraft/src/testbed/histories/check.ts';
 import { findHistory } from '../../packages/seedraft/src/testbed/histories/find.ts';
 import { chooseModel } from '../../packages/seedraft/src/testbed/histories/models.ts';
 import { readHistory } from '../../packages/seedraft/src/testbed/histories/read.ts';
@@ -25,7 +25,7 @@ function fileOf(text) {
 
 async function check(text, model, assumed = {}) {
   const parsed = readHistory(fileOf(text));
-  const { verdict, notes } = judge(parsed, await chooseModel(model), assumed);
+  const { verdict, notes } = checkHistory(parsed, await chooseModel(model), assumed);
   const said = verdict.verdict === 'unknown' ? [verdict.reason, ...notes] : notes;
   return { verdict: verdict.verdict, said: said.join('\n'), leftOut: parsed.leftOut };
 }
@@ -79,7 +79,7 @@ describe('order', () => {
     const lines = operations(a, b).split('\n').reverse().join('\n');
     expect(await check(lines, 'register')).toMatchObject({
       verdict: 'ok',
-      said: expect.stringContaining('order of the times was taken'),
+      said: expect.stringContaining('order of the times was used'),
     });
   });
 
@@ -213,7 +213,7 @@ describe('keys', () => {
   test('in [key value] are seen by the reads', async () => {
     expect(await check(`${pairs}\n${read}`, 'cas-register')).toMatchObject({
       verdict: 'ok',
-      said: expect.stringContaining('judged by key (2)'),
+      said: expect.stringContaining('checked by key (2)'),
     });
   });
 
@@ -318,7 +318,7 @@ export default defineModel<boolean>({
     const text = operations([0, 'take', null, null], [1, 'take', null, null]);
     expect(await check(text, file)).toMatchObject({ verdict: 'illegal' });
     writeFileSync(file, 'export default { name: 1 };');
-    await expect(check(text, file)).rejects.toThrow(/no model.*defineModel/);
+    await expect(check(text, file)).rejects.toThrow(/not a model.*defineModel/);
   });
 
   test('operations of another model: names the models that fit', async () => {
@@ -333,7 +333,7 @@ describe('files', () => {
     ['', /holds no operations/],
     [
       edn(['0', 'invoke', 'write', '1'], ['0', 'fail', 'write', '1']),
-      /1 operation, and it failed: .*nothing to judge/,
+      /1 operation, and it failed: .*nothing to check/,
     ],
     [edn([':nemesis', 'info', 'start', 'nil']), /nothing but events of nemesis \(1\)/],
     ['0\t:invoke\t:read\tnil\n', /history\.txt; give history\.edn/],

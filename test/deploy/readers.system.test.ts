@@ -13,7 +13,7 @@ import { validateAction, validateWorkflow } from '@action-validator/core';
 import { Ajv2019 } from 'ajv/dist/2019.js';
 import { afterAll, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { layoutHere } from '../../packages/seedraft/src/testbed/init/layout.ts';
+import { detectLayout } from '../../packages/seedraft/src/testbed/init/layout.ts';
 import { githubWorkflow } from '../../packages/seedraft/src/testbed/init/pipelines.ts';
 import { hasProgram } from './required.ts';
 
@@ -57,7 +57,7 @@ test.skipIf(!hasProgram('promtool', 'prometheus'))(
 
 test("GitHub's schemas: the Action, and the workflow that `seedraft init` writes", () => {
   expect(validateAction(text('deploy/github-action/action.yml')).errors).toEqual([]);
-  const here = layoutHere();
+  const here = detectLayout();
   const manager = { ...here.manager, name: 'pnpm', folder: '/' } as const;
   const nested = { ...here, folder: 'apps/shop', lockfileFolder: '.', manager };
   for (const layout of [here, nested]) {

@@ -129,7 +129,7 @@ test('a program that takes all memory ends its run, which names the cause', asyn
     ['run', 'swarm', '--seed', '1', '--config', 'hungry.config.ts'],
     { NODE_OPTIONS: '--max-old-space-size=128' },
   );
-  expect(said).toContain('the programs cannot run on: Worker terminated due to reaching memory');
+  expect(said).toContain('the programs cannot continue: Worker terminated due to reaching memory');
   expect(code).toBe(70);
 });
 

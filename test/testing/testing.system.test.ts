@@ -71,7 +71,7 @@ test('a bug in a machine fails the test of its seed, with the lines to paste', a
   expect(told.text).toMatch(/short\.yaml, seed 1: violation at t=/);
   expect(told.text).toMatch(/LIN Linearizability: /);
   expect(told.text).toMatch(/Run it again: .*seedraft.* run short\.yaml --seed 1/);
-  expect(told.text).toMatch(/Make it small: .*seedraft.* shrink short\.yaml --seed 1/);
+  expect(told.text).toMatch(/Shrink it: .*seedraft.* shrink short\.yaml --seed 1/);
   expect(told.text).toMatch(/seed 1, hash [0-9a-f]{16}/);
 });
 
@@ -257,14 +257,14 @@ describe('arbitraries', () => {
     );
   });
 
-  test('an answer that cannot be carried is found', () => {
+  test('an answer that cannot be encoded is found', () => {
     class Strange extends Counter {
       override apply(): number {
         return Number.NaN;
       }
     }
     expect(shrunk({ ...counter, machine: () => new Strange() })).toMatch(
-      /the answer to add cannot be carried: /,
+      /the answer to add cannot be encoded: /,
     );
   });
 });

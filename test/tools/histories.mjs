@@ -7,7 +7,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { parseOperations } from 'seedraft/check';
-import { judge } from '../../packages/seedraft/dist/testbed/histories/check.js';
+import { checkHistory } from '../../packages/seedraft/dist/testbed/histories/check.js';
 import { MODELS } from '../../packages/seedraft/dist/testbed/histories/models.js';
 
 const KNOSSOS = /(cas-register|multi-register|mutex)\/(good|bad)\/[^/]+\.edn$/;
@@ -65,7 +65,7 @@ for (const file of files.sort()) {
   // For Knossos a read of nil may have seen anything.
   const isKnown = ({ f, output }) => f !== 'read' || output !== null || !KNOSSOS.test(file);
   const operations = parsed.operations.filter(isKnown);
-  const { verdict, notes } = judge({ ...parsed, operations }, MODELS[history.model], {
+  const { verdict, notes } = checkHistory({ ...parsed, operations }, MODELS[history.model], {
     initial: history.initial,
   });
   times.push(process.cpuUsage(begun).user / 1000);

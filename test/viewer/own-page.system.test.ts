@@ -18,7 +18,7 @@ import {
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ReportedRun } from '#viewer';
 import {
-  LARGEST_PAGE,
+  MAX_PAGE_BYTES,
   pageOf,
   readTemplate,
 } from '../../packages/seedraft/src/testbed/report/page.ts';
@@ -85,7 +85,7 @@ test('a page holds nothing of a protocol that a parser of HTML could see', () =>
   const { html } = pageFor(shown);
   expect(html).not.toContain('onerror=');
   expect(html.match(/<script/g)?.length).toBe(2);
-  expect(html.length).toBeLessThan(LARGEST_PAGE);
+  expect(html.length).toBeLessThan(MAX_PAGE_BYTES);
 });
 
 describe.skipIf(executablePath === null)('the page of a protocol', () => {

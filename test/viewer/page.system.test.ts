@@ -13,7 +13,7 @@ import type { RecordedOperation } from 'seedraft/sim';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ReportedRun } from '#viewer';
 import {
-  LARGEST_PAGE,
+  MAX_PAGE_BYTES,
   pageOf,
   readTemplate,
 } from '../../packages/seedraft/src/testbed/report/page.ts';
@@ -230,7 +230,7 @@ describe('a page', () => {
     const { html } = pageOf({ format: 1, version: '0.0.0', runs: [poisoned(shrunk!)] }, template);
     expect(html).not.toContain('onerror=');
     expect(html.match(/<script/g)?.length).toBe(2);
-    expect(html.length).toBeLessThan(LARGEST_PAGE);
+    expect(html.length).toBeLessThan(MAX_PAGE_BYTES);
   });
 
   test('too large is cut, and says so', async () => {

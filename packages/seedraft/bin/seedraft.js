@@ -1,12 +1,12 @@
 #!/usr/bin/env node
-// Only finds the compiled command. Whatever goes wrong on the way is our own failure (70), never a
-// finding.
+// Loads the compiled CLI. Any failure here exits with 70 (internal error), so that it cannot be
+// taken for a test result.
 import { existsSync } from 'node:fs';
 
 const main = new URL('../dist/main.js', import.meta.url);
 
-function fail(sentence) {
-  console.error(sentence);
+function fail(message) {
+  console.error(message);
   process.exit(70);
 }
 
@@ -18,6 +18,7 @@ if (!existsSync(main)) {
       : 'seedraft was packed before it was built. In its clone, run: npm run build && npm pack\nThen install the new tarball.',
   );
 }
+
 try {
   await import(main.href);
 } catch (error) {

@@ -1,7 +1,7 @@
 /**
- * Members of a cluster (`createNode`), tests in the simulator (`defineConfig`, `defineProtocol`,
- * `simulate`, `scenarioTests`), and the parts of the command that programs can use: scenario files,
- * run folders, campaigns.
+ * The main entry point: cluster members (`createNode`), simulation tests (`defineConfig`,
+ * `defineProtocol`, `simulate`, `scenarioTests`), and the building blocks of the CLI: scenario
+ * files, run folders and campaigns.
  *
  * @module seedraft
  */

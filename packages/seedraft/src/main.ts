@@ -1,7 +1,4 @@
-/**
- * The command `seedraft`: reads the arguments, runs one subcommand, and ends with its exit code. No
- * other file reads argv.
- */
+/** The entry point of the CLI: runs one command, and exits with its code. */
 import { CommanderError } from 'commander';
 import pc from 'picocolors';
 import { guardOutput, note, outObject } from './cli/output.ts';
@@ -14,27 +11,29 @@ import { withLocalCommands } from './support/shell.ts';
 
 /** Describes the error on stderr, and as an object on stdout if --json was given. */
 function reportError(error: unknown): number {
-  const { code, message, isOurs } = judge(error);
+  const { code, message, isInternal } = classify(error);
   const shown = sanitize(withLocalCommands(message));
-  if (isOurs) {
+  if (isInternal) {
     note(error instanceof Error ? sanitize(error.stack ?? message) : shown);
     note(
       'seedraft itself failed; this is not a finding about your cluster. Please report it with the command line and the lines above.',
     );
   } else if (!(error instanceof CommanderError)) note(`${pc.red('error:')} ${shown}`);
+
   if (process.argv.includes('--json')) outObject({ error: message, exitCode: code });
   return code;
 }
 
-function judge(error: unknown): { code: number; message: string; isOurs: boolean } {
+function classify(error: unknown): { code: number; message: string; isInternal: boolean } {
   const environment = environmentFailure(error);
-  if (environment !== null) return { ...environment, isOurs: false };
+  if (environment !== null) return { ...environment, isInternal: false };
+
   const message = (error instanceof Error ? error.message : String(error)).replace(/^error: /, '');
   if (error instanceof S3Failure) {
-    return { code: EXIT.refused, message: `${error.code}: ${message}.`, isOurs: false };
+    return { code: EXIT.refused, message: `${error.code}: ${message}.`, isInternal: false };
   }
   const isUsage = error instanceof UsageError || error instanceof CommanderError;
-  return { code: isUsage ? EXIT.usage : EXIT.internal, message, isOurs: !isUsage };
+  return { code: isUsage ? EXIT.usage : EXIT.internal, message, isInternal: !isUsage };
 }
 
 guardOutput();

@@ -10,11 +10,12 @@ import { App } from './view/app.tsx';
 async function readReport(): Promise<Report> {
   const text = document.getElementById(DATA_ELEMENT)?.textContent?.trim() ?? '';
   if (text === '')
-    throw new Error('This page carries no run. `npx seedraft report RUN` writes one that does.');
+    throw new Error('This page contains no run. `npx seedraft report RUN` writes one that does.');
+
   const bytes = Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
   const inflated = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('deflate-raw'));
   const packed = JSON.parse(await new Response(inflated).text()) as PackedReport;
-  if (packed.format !== REPORT_FORMAT) throw new Error(`A report of format ${packed.format}.`);
+  if (packed.format !== REPORT_FORMAT) throw new Error(`Unsupported report format ${packed.format}.`);
   const runs = packed.runs.map((run) => ({ ...run, recording: unpackRecording(run.recording) }));
   return { ...packed, runs };
 }

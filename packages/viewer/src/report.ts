@@ -1,6 +1,7 @@
 /**
  * The data of a report page: the runs of a folder (raw, and shrunk if there is one) as recordings.
- * The page needs nothing else.
+ * The page draws recordings and does not run the core: they are exact, show lost messages and disk
+ * contents, and need none of the user's code.
  */
 import type { EventNumber, PackedRecording, Recording } from 'seedraft/sim';
 
@@ -12,7 +13,7 @@ export const DATA_ELEMENT = 'seedraft-report';
 
 export interface Report<Form = Recording> {
   readonly format: typeof REPORT_FORMAT;
-  /** Of seedraft. */
+/** The version of seedraft. */
   readonly version: string;
   /** Shown in this order; the first one is shown first. */
   readonly runs: readonly ReportedRun<Form>[];
@@ -24,7 +25,7 @@ export interface ReportedRun<Form = Recording> {
   /** The name of its tab, also used in the address. */
   readonly name: 'shrunk' | 'raw';
   readonly recording: Form;
-  /** The broken rule; null: none. */
+/** The broken rule, or null. */
   readonly rule: {
     readonly id: string;
     readonly name: string;

@@ -10,7 +10,7 @@ import type { Configuration } from 'seedraft/core';
 import type { BackupAbout } from 'seedraft/store';
 import { readBackup } from 'seedraft/store/level';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { oneBackup, openLocation } from '../../../packages/seedraft/src/cli/shared/s3-flags.ts';
+import { selectBackup, openLocation } from '../../../packages/seedraft/src/cli/shared/s3-flags.ts';
 import { lineageOf, S3Backups } from '../../../packages/seedraft/src/server/s3/backups.ts';
 import { Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
 import {
@@ -258,7 +258,7 @@ test('which backup is meant: the one that is named, or the newest of one cluster
   server.objects.set(`backups/${old}`, server.objects.get(`backups/${keys[0]}`)!);
   const meant = async (text: string, latest: boolean) => {
     const location = await openLocation(text, {});
-    return oneBackup(location, { latest }).finally(() => location.backups.bucket.close());
+    return selectBackup(location, { latest }).finally(() => location.backups.bucket.close());
   };
   expect(await meant('s3://backups/', true)).toBe(keys[1]);
   expect(await meant('s3://backups/team/blue', true)).toBe(keys[1]);

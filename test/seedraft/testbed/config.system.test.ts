@@ -110,7 +110,7 @@ describe('a machine that never returns', () => {
       seedraft(folder, 'fuzz', 'counted.yaml', '--workers', '1', ...flags);
     const failed = await fuzz('--seeds', '12', '--unit-timeout', '3s', '--results', 'all.ndjson');
     expect(failed.code, failed.stdout + failed.stderr).toBe(15);
-    expect(failed.stdout).toMatch(/had not ended after [3-9] s of wall time, and was given up/);
+    expect(failed.stdout).toMatch(/had not ended after [3-9] s of real time, and was aborted/);
     const seed = Number(/^Replay it: .* run counted\.yaml --seed (\d+)$/m.exec(failed.stdout)?.[1]);
     // No count gets that high under the first seeds.
     expect(seed).toBeGreaterThan(1);
@@ -351,7 +351,7 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
     const refused = await seedraft(below, 'run', 'calm', '--seed', '1');
     expect([refused.code, refused.stderr]).toEqual([
       64,
-      expect.stringContaining('seedraft.config.json is no config: it ends in none of .ts, .mts'),
+      expect.stringContaining('seedraft.config.json is not a config: its extension must be one of .ts, .mts'),
     ]);
     const builtIn = await seedraft(below, 'run', 'calm', '--seed', '1', '--no-config');
     expect([builtIn.code, builtIn.stdout]).toEqual([
@@ -425,7 +425,7 @@ describe('a mistake in a config is exit 64 and has a place', () => {
     );
     expect([code, stderr]).toEqual([
       64,
-      expect.stringContaining('own.yaml: its workload is that of a machine of your own'),
+      expect.stringContaining('own.yaml: its workload needs a machine of your own'),
     ]);
   });
 });

@@ -60,7 +60,7 @@ function recorded(name: string, first: number, last: number): SeedsLine[] {
 
 function merged(lines: readonly SeedsLine[]) {
   const merging = merge([campaign], lines);
-  if (!merging.ok) throw new Error(merging.sentence);
+  if (!merging.ok) throw new Error(merging.message);
   return merging.merged;
 }
 
@@ -139,11 +139,11 @@ describe('merging', () => {
     const lines = [...recorded('a', 1, 20), ...recorded('b', 15, 30)];
     expect(merge([campaign], lines)).toMatchObject({
       ok: false,
-      sentence: expect.stringContaining('1..20 and 15..30 overlap in part'),
+      message: expect.stringContaining('1..20 and 15..30 overlap in part'),
     });
     expect(merge([campaign, campaignOf('night')], [])).toMatchObject({
       ok: false,
-      sentence: expect.stringContaining('other roots: (default) and night'),
+      message: expect.stringContaining('other roots: (default) and night'),
     });
     expect(merge([], [])).toMatchObject({ ok: false });
     const stray = { ...lines[0]!, id: '00000000000000aa' };
@@ -192,7 +192,7 @@ test('a block that cannot be written is lost alone, and that is told', () => {
   expect(lines).toHaveLength(4);
   expect([first, torn, last]).toMatchObject([
     { first: 1, last: BLOCK - 1 },
-    { wrong: expect.any(String) },
+    { error: expect.any(String) },
     { first: 3 * BLOCK },
   ]);
 });
@@ -233,8 +233,8 @@ describe('a line', () => {
 
   test.each<[string, unknown, string]>([
     ['no JSON', '{', 'is not JSON'],
-    ['something else', { results: 1 }, 'is no line of a file that `fuzz --results` wrote'],
-    ['null', null, 'is no line'],
+    ['something else', { results: 1 }, 'is not a line of a file that `fuzz --results` wrote'],
+    ['null', null, 'is not a line'],
     ['a later format', { ...line, corpus: 3 }, 'has format 3; this seedraft reads 2'],
     [
       'a format that does not say what is expected',
@@ -242,7 +242,7 @@ describe('a line', () => {
       'merge these files with the version that wrote them, or run their seeds again',
     ],
     ['a missing count', { ...line, tally: {} }, 'tally.hash'],
-    ['an unknown key', { ...line, more: 1 }, 'does not say what it must'],
+    ['an unknown key', { ...line, more: 1 }, 'is invalid'],
     [
       'a count that was changed',
       { ...line, tally: { ...line.tally, passed: 9 } },
@@ -252,10 +252,10 @@ describe('a line', () => {
     [
       'a campaign under another id',
       { ...campaign, root: 'x' },
-      'an id that is not of its campaign',
+      'an id that does not match its campaign',
     ],
   ])('%s is refused', (_, value, sentence) => {
     const text = typeof value === 'string' ? value : JSON.stringify(value);
-    expect(parseLine(text)).toEqual({ wrong: expect.stringContaining(sentence) });
+    expect(parseLine(text)).toEqual({ error: expect.stringContaining(sentence) });
   });
 });

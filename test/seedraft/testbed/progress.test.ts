@@ -24,7 +24,7 @@ function shown(isTTY: boolean, isQuiet: boolean): string {
       vi.advanceTimersByTime(1000 * seconds);
       status.update(() => `update ${seconds}`);
     }
-    status.say('found');
+    status.print('found');
     status.stop();
   } finally {
     process.stderr.isTTY = before;

@@ -31,7 +31,7 @@ function reportOf(units: readonly UnitResult[], gaps: readonly string[] = []): C
   const tally = new CampaignTally();
   for (const unit of units) tally.take(unit);
   const result = { tally, interrupted: false, wallSeconds: 2, workers: 1 };
-  const vacuity = { runs: 99, judged: true, gaps };
+  const vacuity = { runs: 99, isEnforced: true, gaps };
   return {
     result,
     failures: tally.failures.map(

@@ -6,7 +6,7 @@ import { type Plan, type RunOptions, type RunResult, run } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import {
   isRunTwice,
-  placeOf,
+  splitUnit,
   UnitRunner,
 } from '../../../packages/seedraft/src/testbed/campaign/runner.ts';
 
@@ -22,7 +22,7 @@ const work = {
 
 describe('a unit', () => {
   test('is a scenario under a seed, by its number', () => {
-    expect([2, 3, 4, 7].map((unit) => placeOf(work, unit))).toEqual([
+    expect([2, 3, 4, 7].map((unit) => splitUnit(work, unit))).toEqual([
       { seed: 1, scenario: 0 },
       { seed: 1, scenario: 1 },
       { seed: 2, scenario: 0 },
@@ -98,7 +98,7 @@ describe('running twice', () => {
     const result = new UnitRunner(work, broken).runAll(2, 3)[0];
     expect(result).toMatchObject({ verdict: 'violation', rule: 'S20', twice: true });
     expect(result?.sentence).toMatch(
-      /^n1 is not n2\. Besides, the same plan gave 1 and then, after other runs, 2.*counter of the module/,
+      /^n1 is not n2\. Besides, the same plan gave 1 and then, after other runs, 2.*module-level counter/,
     );
   });
 

@@ -103,7 +103,7 @@ describe('the command', () => {
     write('notes.json', '{ "mine": true }');
     write('other.json', fileOf('other', ['1']));
     const refusals = [
-      [['--learn', 'notes.json'], /is no file of learned seeds/],
+      [['--learn', 'notes.json'], /is not a file of learned seeds/],
       [['--learn', 'missing/seeds.json'], /its folder does not exist/],
       [['--learn', 'a.json', '--results', 'r'], /Leave out --results/],
       [['--steer', 'a.json'], /does not exist\. Learn seeds first/],

@@ -14,7 +14,7 @@ import type { UnitVerdict } from '../../../packages/seedraft/src/testbed/campaig
 import {
   checkVacuity,
   expectedFrom,
-  leavesAllToTheSeed,
+  isFullyRandom,
   RARE_RUNS,
 } from '../../../packages/seedraft/src/testbed/campaign/vacuity.ts';
 import { campaignVerdict } from '../../../packages/seedraft/src/testbed/campaign/verdict.ts';
@@ -24,7 +24,7 @@ interface Case {
   readonly verdicts: readonly UnitVerdict[];
   readonly interrupted?: boolean;
   readonly gaps?: readonly string[];
-  readonly judged?: boolean;
+  readonly isEnforced?: boolean;
 }
 
 function resultOf({ verdicts, interrupted = false }: Case): CampaignResult {
@@ -39,7 +39,7 @@ function resultOf({ verdicts, interrupted = false }: Case): CampaignResult {
 
 function exitOf(of: Case): number {
   const result = resultOf(of);
-  const vacuity = { runs: 64, judged: of.judged ?? true, gaps: of.gaps ?? [] };
+  const vacuity = { runs: 64, isEnforced: of.isEnforced ?? true, gaps: of.gaps ?? [] };
   return campaignVerdict(result, result.tally.failures, vacuity).exit;
 }
 
@@ -56,7 +56,7 @@ describe('exit codes', () => {
     ['more undecided', 13, { verdicts: ['inconclusive', ...many(18, 'pass')] }],
     ['nothing finished', 13, { verdicts: [] }],
     ['something never exercised', 14, { verdicts: ['pass'], gaps: ['x'] }],
-    ['not exercised, but not judged', 0, { verdicts: ['pass'], gaps: ['x'], judged: false }],
+    ['not exercised, but not judged', 0, { verdicts: ['pass'], gaps: ['x'], isEnforced: false }],
     ['a crash of the tool, whatever else', 70, { verdicts: ['violation', 'error'] }],
     ['a run that did not end', 15, { verdicts: ['unfinished'], gaps: ['x'], interrupted: true }],
     [
@@ -74,8 +74,8 @@ describe('exit codes', () => {
   test('a failure beyond the counted range counts', () => {
     const result = resultOf({ verdicts: ['pass'] });
     const beyond = [unitResult(9, { verdict: 'violation', rule: 'S5' })];
-    const verdict = campaignVerdict(result, beyond, { runs: 0, judged: false, gaps: [] });
-    expect(verdict).toEqual({ exit: 10, sentence: 'safety was violated in 1 run (S5)' });
+    const verdict = campaignVerdict(result, beyond, { runs: 0, isEnforced: false, gaps: [] });
+    expect(verdict).toEqual({ exit: 10, message: 'safety was violated in 1 run (S5)' });
   });
 });
 
@@ -85,14 +85,14 @@ describe('vacuity', () => {
   const enough = resultOf({ verdicts: many(VACUITY_RUNS, 'pass') });
 
   test('is judged only where something leaves everything to the seed', () => {
-    expect(leavesAllToTheSeed(swarm)).toBe(true);
-    expect(leavesAllToTheSeed(defineScenario({ name: 'disks', swarm: ['disk'] }))).toBe(false);
+    expect(isFullyRandom(swarm)).toBe(true);
+    expect(isFullyRandom(defineScenario({ name: 'disks', swarm: ['disk'] }))).toBe(false);
     const pinned = defineScenario({ name: 'p', swarm: 'all', workload: { clients: 2 } });
-    expect(leavesAllToTheSeed(pinned)).toBe(false);
-    expect(leavesAllToTheSeed(story)).toBe(false);
+    expect(isFullyRandom(pinned)).toBe(false);
+    expect(isFullyRandom(story)).toBe(false);
     expect(checkVacuity(0, 1, enough.tally, EVERYTHING)).toEqual({
       runs: 0,
-      judged: false,
+      isEnforced: false,
       gaps: [],
     });
   });
@@ -100,9 +100,9 @@ describe('vacuity', () => {
   test('is judged after enough runs, and says each gap', () => {
     const few = resultOf({ verdicts: many(2 * VACUITY_RUNS - 2, 'pass') });
     const half = checkVacuity(1, 2, few.tally, EVERYTHING);
-    expect(half).toMatchObject({ runs: VACUITY_RUNS - 1, judged: false });
-    const { judged, gaps } = checkVacuity(1, 1, enough.tally, EVERYTHING);
-    expect(judged).toBe(true);
+    expect(half).toMatchObject({ runs: VACUITY_RUNS - 1, isEnforced: false });
+    const { isEnforced, gaps } = checkVacuity(1, 1, enough.tally, EVERYTHING);
+    expect(isEnforced).toBe(true);
     expect(gaps).toContain('no member ever handled a message of type TimeoutNow');
   });
 

@@ -4,7 +4,7 @@
  */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import {
-  markIn,
+  progressMarker,
   UnitWatch,
   type WatchedTask,
 } from '../../../packages/seedraft/src/testbed/campaign/watch.ts';
@@ -19,7 +19,7 @@ function watched(unitMilliseconds: number, isOver = () => false) {
   const onLong = (unit: number, seconds: number): void => void named.push([unit, seconds]);
   const watch = new UnitWatch({ unitMilliseconds, isOver, onLong });
   const under: WatchedTask = watch.begin(task);
-  return { watch, under, named, mark: markIn(under.pulse, task) };
+  return { watch, under, named, mark: progressMarker(under.pulse, task) };
 }
 
 const pass = (seconds: number): unknown => vi.advanceTimersByTime(1000 * seconds);

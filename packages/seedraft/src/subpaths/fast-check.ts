@@ -3,11 +3,10 @@
  *
  * @module seedraft/fast-check
  */
+export { type ScenarioConstraints, scenarios } from '../testbed/testing/arbitraries.ts';
 export {
   type CommandConstraints,
   type MachineCommand,
   machineCommands,
   runCommands,
-  type ScenarioConstraints,
-  scenarios,
-} from '../testbed/testing/arbitraries.ts';
+} from '../testbed/testing/machine-commands.ts';

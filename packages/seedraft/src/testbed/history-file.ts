@@ -10,14 +10,14 @@ interface Placed {
 }
 
 /**
- * Processes whose numbers differ by this much belong to one client: a batch counts as several
- * simultaneous operations, and a process has only one open operation.
+ * A process may have only one open operation, so each operation of a batch gets its own process,
+ * with numbers this far apart.
  */
 const LANE = 10_000;
 
 /**
- * `time` is the position in the order of invocations and completions, which is sufficient for
- * linearizability.
+ * Converts operations to events. `time` is the position in the order of invocations and completions,
+ * which is sufficient for linearizability.
  */
 export function historyEvents(operations: readonly Operation[]): HistoryEvent[] {
   const lanes = new Map<string, number>();
@@ -27,6 +27,7 @@ export function historyEvents(operations: readonly Operation[]): HistoryEvent[] 
     const lane = lanes.get(key) ?? 0;
     lanes.set(key, lane + 1);
     const process = operation.process + lane * LANE;
+
     const { f, input, output, invoked, returned, witness } = operation;
     const at = (position: number, event: Omit<HistoryEvent, 'process' | 'f' | 'time'>): void => {
       placed.push({ position, event: { process, f, time: position, ...event } });

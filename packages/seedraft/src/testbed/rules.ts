@@ -64,7 +64,7 @@ export function brokenRule({
   return ruleDefinition(rule) ?? own;
 }
 
-/** The same for a recorded run. */
+/** Like `brokenRule`, for a recorded run. */
 export function recordedRule({ rule, check, protocol }: RecordingHeader): Definition | undefined {
   const definition = protocol?.definition ?? undefined;
   return brokenRule({
@@ -83,9 +83,9 @@ export function checkJson({
   return { check: check ?? null, checkKind: CHECKS.find(({ id }) => id === check)?.kind ?? null };
 }
 
-const PLACE = new Map(RULE_DEFINITIONS.map(({ id }, place) => [id, place]));
+const RULE_ORDER = new Map(RULE_DEFINITIONS.map(({ id }, index) => [id, index]));
 
 /** Sorts ids in the order of the definitions, with unknown ones last. */
 export function compareRules(a: string, b: string): number {
-  return (PLACE.get(a) ?? PLACE.size) - (PLACE.get(b) ?? PLACE.size);
+  return (RULE_ORDER.get(a) ?? RULE_ORDER.size) - (RULE_ORDER.get(b) ?? RULE_ORDER.size);
 }

@@ -22,7 +22,7 @@ export interface FileProblem {
   readonly line: number;
   /** 1-based. */
   readonly column: number;
-  /** `faults[0].crash`; '' for an error of the syntax. */
+/** The path in the scenario, such as `faults[0].crash`. Empty for a syntax error. */
   readonly path: string;
   readonly message: string;
   /** The word that was probably meant. */
@@ -35,10 +35,11 @@ export type ScenarioFile =
 
 /**
  * Parses the text of a scenario file. Returns the scenario, or all problems in the order of the
- * file. `members`: see readScenario.
+ * file. `members` lists the member names that it may use, as for `readScenario`.
  */
 export function parseScenario(text: string, members?: readonly string[]): ScenarioFile {
   if (text.trim() === '') return { ok: false, problems: [atStart('the file is empty')] };
+
   const lines = new LineCounter();
   let document: Document;
   let value: unknown;
@@ -52,6 +53,7 @@ export function parseScenario(text: string, members?: readonly string[]): Scenar
     const message = error instanceof Error ? error.message : String(error);
     return { ok: false, problems: [atStart(yamlProblem(message))] };
   }
+
   const result = readScenario(value, members);
   if (result.ok) return result;
   if (readPlan(value).ok) {
@@ -60,14 +62,14 @@ export function parseScenario(text: string, members?: readonly string[]): Scenar
     return { ok: false, problems: [atStart(message)] };
   }
   const problems = result.problems.map((problem) => locate(document.contents, lines, problem));
-  return { ok: false, problems: problems.sort(byPlace) };
+  return { ok: false, problems: problems.sort(byPosition) };
 }
 
 function atStart(message: string): FileProblem {
   return { line: 1, column: 1, path: '', message, suggestion: null };
 }
 
-const byPlace = (left: FileProblem, right: FileProblem): number =>
+const byPosition = (left: FileProblem, right: FileProblem): number =>
   left.line - right.line || left.column - right.column;
 
 /**
@@ -80,14 +82,14 @@ function syntaxProblems(
   text: readonly string[],
 ): FileProblem[] {
   const problems: FileProblem[] = [];
-  for (const { pos, message: said } of [...document.errors, ...document.warnings]) {
+  for (const { pos, message: raw } of [...document.errors, ...document.warnings]) {
     const { line, col } = lines.linePos(pos[0]);
-    const message = yamlProblem(said, text[line - 1]);
+    const message = yamlProblem(raw, text[line - 1]);
     const last = problems.at(-1);
     if (last?.line === line && (last.column === col || last.message === message)) continue;
     problems.push({ ...atStart(message), line: Math.max(1, line), column: Math.max(1, col) });
   }
-  return problems.sort(byPlace);
+  return problems.sort(byPosition);
 }
 
 function locate(root: Node | null, lines: LineCounter, problem: Problem): FileProblem {
@@ -102,8 +104,7 @@ function locate(root: Node | null, lines: LineCounter, problem: Problem): FilePr
 }
 
 /**
- * Position of the deepest existing part of the path: of the key in a map, since people look for
- * that.
+ * Returns the offset of the deepest existing part of the path. In a map that is the key, not the value.
  */
 function offsetOf(root: Node | null, path: Problem['path']): number {
   let node: unknown = root;
@@ -122,19 +123,20 @@ function stepInto(node: unknown, part: string | number): { offset: number; node:
     const item = node.items[part] as Node | undefined;
     return item === undefined ? null : { offset: item.range?.[0] ?? 0, node: item };
   }
+
   if (!isMap(node)) return null;
   const pair = node.items.find((candidate) => keyOf(candidate) === String(part));
-  if (pair !== undefined) return placeOf(pair);
+  if (pair !== undefined) return entryOf(pair);
   // A fault's parameter may be one level deeper (`partition: { groups: ... }`), or be the value
   // itself (`crash: n9`).
   const fault = node.items.find((candidate) => faultNamed(keyOf(candidate) ?? '') !== null);
-  return fault === undefined ? null : (stepInto(fault.value, part) ?? placeOf(fault));
+  return fault === undefined ? null : (stepInto(fault.value, part) ?? entryOf(fault));
 }
 
 function keyOf({ key }: Pair): string | null {
   return isScalar(key) ? String(key.value) : null;
 }
 
-function placeOf({ key, value }: Pair): { offset: number; node: unknown } {
+function entryOf({ key, value }: Pair): { offset: number; node: unknown } {
   return { offset: (key as Node).range?.[0] ?? 0, node: value };
 }

@@ -13,11 +13,11 @@ import { readText } from '../support/read-text.ts';
 import { commandLine, shownPath } from '../support/shell.ts';
 import type { ScenarioSource } from './campaign/task.ts';
 import { type Config, fixedMembers } from './config/define.ts';
-import { type ConfigInForce, NO_CONFIG } from './config/load.ts';
+import { type ActiveConfig, NO_CONFIG } from './config/load.ts';
 import { parseScenario } from './scenario-file.ts';
 
 const FILE = /\.(ya?ml|json)$/;
-const LARGEST_MEBIBYTES = 1;
+const MAX_MEBIBYTES = 1;
 const PROBLEMS_SHOWN = 10;
 
 function shippedFolder(): string {
@@ -26,7 +26,7 @@ function shippedFolder(): string {
   throw new Error('the shipped scenarios are missing from this installation');
 }
 
-/** Sorted, without hidden files, dependencies and the JSON Schema. */
+/** Lists scenario files in order, without hidden files, dependencies and the JSON Schema. */
 function filesBelow(folder: string): string[] {
   const files: string[] = [];
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
@@ -38,27 +38,28 @@ function filesBelow(folder: string): string[] {
   return files.sort();
 }
 
-/** `paper/figure-8` for a shipped file, otherwise its path. */
+/** Returns a name like `paper/figure-8` for a shipped file, otherwise its path. */
 function nameOf(file: string): string {
   const relative = path.relative(shippedFolder(), path.resolve(file));
   const isShipped = !relative.startsWith('..') && !path.isAbsolute(relative);
   return isShipped ? relative.replace(FILE, '') : shownPath(file);
 }
 
-function filesAt(place: string): string[] {
-  if (!existsSync(place)) return [];
-  return statSync(place).isDirectory() ? filesBelow(place) : [place];
+function filesAt(location: string): string[] {
+  if (!existsSync(location)) return [];
+  return statSync(location).isDirectory() ? filesBelow(location) : [location];
 }
 
 /**
- * An existing path takes precedence over a shipped name, unless it is a folder without scenarios.
+ * Resolves a name to files. An existing path beats a shipped name, unless it is a folder without scenarios.
  */
 function resolveName(name: string): string[] {
   const shipped = path.join(shippedFolder(), name);
-  for (const place of [name, shipped, `${shipped}.yaml`, `${shipped}.yml`, `${shipped}.json`]) {
-    const files = filesAt(place);
+  for (const location of [name, shipped, `${shipped}.yaml`, `${shipped}.yml`, `${shipped}.json`]) {
+    const files = filesAt(location);
     if (files.length > 0) return files;
   }
+
   if (existsSync(name)) throw new UsageError(`No scenario files (.yaml, .yml, .json) in ${name}.`);
   const all = filesBelow(shippedFolder()).map(nameOf);
   const near = nearestNames(name.replace(FILE, ''), all);
@@ -79,49 +80,50 @@ function resolveName(name: string): string[] {
  */
 export function findScenarios(
   names: readonly string[],
-  { config, bundle }: ConfigInForce = NO_CONFIG,
+  { config, bundle }: ActiveConfig = NO_CONFIG,
 ): ScenarioSource[] {
-  const written = config === null ? [] : writtenIn(config, bundle?.file ?? 'the config');
-  const asked = names.length > 0 ? names : askedBy(config, bundle);
+  const inline = config === null ? [] : inlineScenarios(config, bundle?.file ?? 'the config');
+  const asked = names.length > 0 ? names : defaultNames(config, bundle);
   const members = fixedMembers(config);
   const found = asked.flatMap((name): ScenarioSource[] => {
-    const own = written.find(({ file }) => file === name);
+    const own = inline.find(({ file }) => file === name);
     const sources = own === undefined ? filesOf(name).map(sourceAt) : [own];
     return sources.map((source) => ({ ...source, ...(members && { members }) }));
   });
+
   const sources = new Map<string, ScenarioSource>();
-  const wrong: string[] = [];
+  const problems: string[] = [];
   for (const source of found) {
     if (sources.has(source.file)) continue;
     sources.set(source.file, source);
-    wrong.push(...problemsOf(source, config !== null));
+    problems.push(...problemsOf(source, config !== null));
   }
-  if (wrong.length > 0) throw new UsageError(wrong.join('\n'));
+  if (problems.length > 0) throw new UsageError(problems.join('\n'));
   return [...sources.values()];
 }
 
 const sourceAt = (file: string): ScenarioSource => ({
   file: nameOf(file),
-  text: readText(file, { maxMebibytes: LARGEST_MEBIBYTES }),
+  text: readText(file, { maxMebibytes: MAX_MEBIBYTES }),
 });
 
-/** Scenarios written in the config itself, by name. */
-function writtenIn({ scenarios = [] }: Config, origin: string): ScenarioSource[] {
-  return scenarios.flatMap((one, place) => {
+/** Returns the scenarios that are defined inline in the config. */
+function inlineScenarios({ scenarios = [] }: Config, origin: string): ScenarioSource[] {
+  return scenarios.flatMap((one, location) => {
     if (typeof one === 'string') return [];
-    const file = typeof one?.name === 'string' ? one.name : `scenarios[${place}]`;
+    const file = typeof one?.name === 'string' ? one.name : `scenarios[${location}]`;
     const text = JSON.stringify(one) ?? '';
     return [{ file, text, origin: `${origin}: scenario ${file}` }];
   });
 }
 
 /** The default scenarios. Files are looked up beside the config. */
-function askedBy(config: Config | null, bundle: ConfigInForce['bundle']): string[] {
+function defaultNames(config: Config | null, bundle: ActiveConfig['bundle']): string[] {
   if (config === null) return [shippedFolder()];
   const beside = path.dirname(bundle?.file ?? '.');
   const { scenarios = ['swarm'] } = config;
-  return scenarios.map((one, place) => {
-    if (typeof one !== 'string') return one?.name ?? `scenarios[${place}]`;
+  return scenarios.map((one, location) => {
+    if (typeof one !== 'string') return one?.name ?? `scenarios[${location}]`;
     const file = path.join(beside, one);
     return existsSync(file) ? file : one;
   });
@@ -144,15 +146,16 @@ function problemsOf(source: ScenarioSource, hasConfig: boolean): string[] {
     if (!isUsersSystem(kind) || hasConfig) return [];
     const what = kind === 'own' ? 'a machine' : kind === 'protocol' ? 'a protocol' : 'programs';
     return [
-      `${source.file}: its workload is that of ${what} of your own (kind: ${kind}), and there is no seedraft.config.ts here. ` +
+`${source.file}: its workload needs ${what} of your own (kind: ${kind}), and there is no seedraft.config.ts here. ` +
         `Write one (${commandLine('init')}), or name it with --config.`,
     ];
   }
+
   const lines = loaded.problems.slice(0, PROBLEMS_SHOWN).map((problem) => {
-    const place = source.origin ?? `${source.file}:${problem.line}:${problem.column}`;
+    const location = source.origin ?? `${source.file}:${problem.line}:${problem.column}`;
     const at = problem.path === '' ? '' : ` ${problem.path}:`;
     const hint = problem.suggestion === null ? '' : `. Did you mean ${problem.suggestion}?`;
-    return `${place}:${at} ${problem.message}${hint}`;
+    return `${location}:${at} ${problem.message}${hint}`;
   });
   const more = loaded.problems.length - lines.length;
   return more > 0 ? [...lines, `${source.file}: and ${more} more problems`] : lines;

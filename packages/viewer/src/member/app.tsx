@@ -1,6 +1,5 @@
 /**
- * The page of a member: who leads, what is wrong and what helps, how far each member is, and
- * figures of the last minutes.
+ * The member page: the leader, problems with their remedies, each member's progress, and recent metrics.
  */
 import { useEffect, useState } from 'preact/hooks';
 import { Charts } from './charts.tsx';
@@ -9,41 +8,41 @@ import { Events } from './events.tsx';
 import { Members } from './members.tsx';
 import { duration } from './words.ts';
 
-const EVERY_MS = 2000;
-/** A member that is busy may take a while; one that hangs must not look well. */
-const WITHIN_MS = 8000;
+const POLL_INTERVAL_MS = 2000;
+/** Request timeout: long enough for a busy member, but a hung one must not look healthy. */
+const TIMEOUT_MS = 8000;
 
-interface Heard {
+interface PollState {
   readonly report: ClusterReport | null;
-  /** When the last answer came, ms since 1970; 0: none yet. */
+/** Unix time of the last response in ms, or 0 before the first. */
   readonly at: number;
   readonly isLost: boolean;
 }
 
-/** Asks again and again while somebody looks. */
-function useReport(): Heard {
-  const [heard, setHeard] = useState<Heard>({ report: null, at: 0, isLost: false });
+/** Polls the member while the page is visible. */
+function useReport(): PollState {
+  const [poll, setPoll] = useState<PollState>({ report: null, at: 0, isLost: false });
   useEffect(() => {
-    const gone = new AbortController();
-    void askWhile(gone.signal, setHeard);
-    return () => gone.abort();
+    const unmounted = new AbortController();
+    void pollUntil(unmounted.signal, setPoll);
+    return () => unmounted.abort();
   }, []);
-  return heard;
+  return poll;
 }
 
-async function askWhile(
-  gone: AbortSignal,
-  tell: (change: (before: Heard) => Heard) => void,
+async function pollUntil(
+  unmounted: AbortSignal,
+  update: (change: (before: PollState) => PollState) => void,
 ): Promise<void> {
-  while (!gone.aborted) {
+  while (!unmounted.aborted) {
     try {
-      const response = await fetch('cluster', { signal: AbortSignal.timeout(WITHIN_MS) });
+      const response = await fetch('cluster', { signal: AbortSignal.timeout(TIMEOUT_MS) });
       const report = (await response.json()) as ClusterReport;
-      tell(() => ({ report, at: Date.now(), isLost: false }));
+      update(() => ({ report, at: Date.now(), isLost: false }));
     } catch {
-      tell((before) => ({ ...before, isLost: true }));
+      update((before) => ({ ...before, isLost: true }));
     }
-    await new Promise((resolve) => setTimeout(resolve, EVERY_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     if (document.hidden) {
       await new Promise((resolve) =>
         document.addEventListener('visibilitychange', resolve, { once: true }),
@@ -57,9 +56,11 @@ export function App() {
   useEffect(() => {
     if (report !== null) document.title = `${report.self?.name ?? 'seedraft'}: ${report.title}`;
   }, [report]);
+
   if (report === null) {
-    return <p class="lost">{isLost ? 'This member gives no answer.' : 'Asks the member ...'}</p>;
+    return <p class="lost">{isLost ? 'This member gives no answer.' : 'Loading ...'}</p>;
   }
+
   const { title, isWell, hasWarnings, advice, self, members, history, events } = report;
   const state =
     isLost || self === null ? 'unknown' : !isWell ? 'ill' : hasWarnings ? 'warning' : 'well';
@@ -72,8 +73,8 @@ export function App() {
         </h1>
         {isLost && (
           <p class="lost" role="alert">
-            This member has given no answer since {new Date(at).toLocaleTimeString()}. Below is what
-            it said then. Look at its process and its log.
+This member has given no answer since {new Date(at).toLocaleTimeString()}. The data below is
+from then. Check its process and its log.
           </p>
         )}
       </header>
@@ -83,12 +84,12 @@ export function App() {
       {events.length > 0 && <Events events={events} of={self?.name ?? 'this member'} />}
       <footer>
         {self !== null && (
-          <p class="told">
+          <p class="identity">
             This is {self.name} of {self.clusterId}, version {self.version}, up for{' '}
             {duration(self.uptime)}.
           </p>
         )}
-        <nav aria-label="The same for programs">
+        <nav aria-label="Machine-readable endpoints">
           <a href="status">status</a> <a href="metrics">metrics</a> <a href="readyz">readyz</a>
         </nav>
       </footer>
@@ -99,19 +100,19 @@ export function App() {
 function Advice(props: { readonly lines: readonly string[]; readonly isWell: boolean }) {
   const { lines, isWell } = props;
   return (
-    <section class={isWell ? 'advice mild' : 'advice'} aria-label="What is wrong, and what helps">
+    <section class={isWell ? 'advice mild' : 'advice'} aria-label="Problems and remedies">
       {lines.map((line) =>
         line.startsWith('  ') ? (
           <code key={line}>{line.trim()}</code>
         ) : (
-          <p key={line}>{worded(line)}</p>
+          <p key={line}>{withInlineCode(line)}</p>
         ),
       )}
     </section>
   );
 }
 
-/** Commands stand between backticks, as everywhere. */
-function worded(line: string) {
+/** Renders text between backticks as code. */
+function withInlineCode(line: string) {
   return line.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={part}>{part}</code>));
 }

@@ -1,33 +1,30 @@
-/**
- * Figures of the last minutes, each as a line; the value under the pointer is told instead of the
- * newest.
- */
+/** Line charts of recent metrics. Each shows the latest value, or the one under the pointer. */
 import { useState } from 'preact/hooks';
 import type { Sample } from './cluster-report.ts';
 import { bytes, count, duration } from './words.ts';
 
-interface Figure {
+interface Metric {
   readonly title: string;
   readonly of: (sample: Sample) => number;
   readonly show: (value: number) => string;
 }
 
-const FIGURES: readonly Figure[] = [
+const METRICS: readonly Metric[] = [
   { title: 'entries committed', of: ({ entries }) => entries, show: (n) => `${count(n)}/s` },
   {
-    title: 'requests of clients here',
+    title: 'client requests',
     of: ({ requests }) => requests,
     show: (n) => `${count(n)}/s`,
   },
   {
-    title: 'until a write is durable',
+    title: 'write latency',
     of: ({ writeTime }) => writeTime,
     show: (n) => `${n < 10 ? n.toFixed(1) : Math.round(n)} ms`,
   },
-  { title: 'memory of the process', of: ({ memory }) => memory, show: bytes },
+  { title: 'process memory', of: ({ memory }) => memory, show: bytes },
 ];
 
-/** Of the picture's own grid; it is stretched to the place it has. */
+/** The size of the SVG view box, which is stretched to the available space. */
 const WIDTH = 300;
 const HEIGHT = 60;
 
@@ -51,10 +48,10 @@ export function Charts({
           ? `the last ${duration(span)}`
           : `at ${new Date(shown.at).toLocaleTimeString()}`}
       </p>
-      {FIGURES.map((figure) => (
+      {METRICS.map((metric) => (
         <Chart
-          key={figure.title}
-          figure={figure}
+          key={metric.title}
+          metric={metric}
           history={history}
           shown={shown}
           isPointed={pointed !== null}
@@ -66,19 +63,20 @@ export function Charts({
 }
 
 function Chart(props: {
-  readonly figure: Figure;
+  readonly metric: Metric;
   readonly history: readonly Sample[];
   readonly shown: Sample;
   readonly isPointed: boolean;
   readonly onPoint: (share: number | null) => void;
 }) {
-  const { figure, history, shown, isPointed, onPoint } = props;
+  const { metric, history, shown, isPointed, onPoint } = props;
   const from = history[0]!.at;
   const span = Math.max(1, history.at(-1)!.at - from);
-  const most = Math.max(...history.map(figure.of)) || 1;
+  const max = Math.max(...history.map(metric.of)) || 1;
   const x = ({ at }: Sample): number => ((at - from) / span) * WIDTH;
-  const y = (sample: Sample): number => HEIGHT - (figure.of(sample) / most) * (HEIGHT - 4);
+  const y = (sample: Sample): number => HEIGHT - (metric.of(sample) / max) * (HEIGHT - 4);
   const line = history.map((sample) => `${x(sample).toFixed(1)},${y(sample).toFixed(1)}`).join(' ');
+
   const point = (event: PointerEvent): void => {
     const { left, width } = (event.currentTarget as Element).getBoundingClientRect();
     onPoint(Math.min(1, Math.max(0, (event.clientX - left) / width)));
@@ -86,13 +84,13 @@ function Chart(props: {
   return (
     <figure>
       <figcaption>
-        {figure.title} <b>{figure.show(figure.of(shown))}</b> <small>max {figure.show(most)}</small>
+        {metric.title} <b>{metric.show(metric.of(shown))}</b> <small>max {metric.show(max)}</small>
       </figcaption>
       <svg
         viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
         preserveAspectRatio="none"
         role="img"
-        aria-label={`${figure.title}: ${figure.show(figure.of(shown))}, max ${figure.show(most)}`}
+        aria-label={`${metric.title}: ${metric.show(metric.of(shown))}, max ${metric.show(max)}`}
         onPointerMove={point}
         onPointerLeave={() => onPoint(null)}
       >

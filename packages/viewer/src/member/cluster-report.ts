@@ -1,23 +1,23 @@
 /**
- * What a member tells its page at /cluster: the cluster as this member sees it, and its own figures
- * of the last minutes.
+ * The response of a member's /cluster endpoint: the cluster as that member sees it, and its recent
+ * metrics.
  */
 
 export interface ClusterReport {
-  /** Who leads, or that nobody does, or what a member that starts waits for. */
+/** The headline: who leads, that nobody does, or what a starting member waits for. */
   readonly title: string;
-  /** A leader and a majority. */
+/** True if there is a leader and a majority. */
   readonly isWell: boolean;
-  /** A member does not answer, or reports a problem. */
+/** True if a member does not answer, or reports a problem. */
   readonly hasWarnings: boolean;
-  /** What is wrong and what helps, a line each; one that begins with two spaces is a command. */
+/** Problems and remedies, one per line. A line that starts with two spaces is a command. */
   readonly advice: readonly string[];
-  /** Null while it starts. */
+/** The responding member, or null while it starts. */
   readonly self: {
     readonly name: string;
     readonly clusterId: string;
     readonly version: string;
-    /** ms. */
+/** In ms. */
     readonly uptime: number;
   } | null;
   readonly members: readonly ReportedMember[];
@@ -28,7 +28,7 @@ export interface ClusterReport {
 }
 
 export interface ReportedEvent {
-  /** ms since 1970. */
+/** Unix time in ms. */
   readonly at: number;
   readonly level: 'info' | 'warn' | 'error';
   readonly message: string;
@@ -40,25 +40,25 @@ export interface ReportedMember {
   /** `leader`, `learner`, ..., or why it has none. */
   readonly role: string;
   readonly isSelf: boolean;
-  /** Null: it gives no answer. */
+/** The last applied index, or null if the member does not answer. */
   readonly appliedIndex: number | null;
-  /** Committed entries that it has not applied; null: not known. */
+/** Number of committed entries that it has not applied, or null if unknown. */
   readonly behind: number | null;
   /** `host:port`; '' if it has none. */
   readonly peerAddress: string;
   readonly clientAddress: string;
-  /** Where its own page is; '' where that is not known. */
+/** The URL of its own page. Empty if unknown. */
   readonly page: string;
 }
 
-/** Of this member; rates are per second since the sample before. */
+/** One sample of this member's metrics. Rates are per second, since the previous sample. */
 export interface Sample {
-  /** ms since 1970. */
+/** Unix time in ms. */
   readonly at: number;
   readonly entries: number;
   readonly requests: number;
   /** Mean time until a write is durable, ms; 0 when there was none. */
   readonly writeTime: number;
-  /** Bytes. */
+/** Memory of the process, in bytes. */
   readonly memory: number;
 }

@@ -1,6 +1,6 @@
 import type { ReportedEvent } from './cluster-report.ts';
 
-/** The newest first. */
+/** Lists the member's recent events, newest first. */
 export function Events(props: { readonly events: readonly ReportedEvent[]; readonly of: string }) {
   return (
     <section class="events" aria-label="Recent events">

@@ -28,7 +28,7 @@ function Member(props: { readonly member: ReportedMember; readonly furthest: num
           <span class="bar" aria-hidden="true">
             <span style={{ width: `${share}%` }} />
           </span>
-          <span class="far">{howFar(appliedIndex, behind)}</span>
+          <span class="far">{progressText(appliedIndex, behind)}</span>
         </>
       )}
       <small class="addresses">
@@ -39,7 +39,7 @@ function Member(props: { readonly member: ReportedMember; readonly furthest: num
   );
 }
 
-function howFar(appliedIndex: number, behind: number | null): string {
+function progressText(appliedIndex: number, behind: number | null): string {
   const at = `entry ${appliedIndex.toLocaleString('en')}`;
   return behind === null || behind === 0 ? at : `${at}, ${count(behind)} behind`;
 }

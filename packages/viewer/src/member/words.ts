@@ -1,6 +1,6 @@
 const UNITS = ['', 'k', 'M', 'G', 'T'];
 
-/** 1234567 is 1.2M. */
+/** Formats 1234567 as `1.2M`. */
 export function count(value: number): string {
   const step = value < 1000 ? 0 : Math.min(Math.floor(Math.log10(value) / 3), UNITS.length - 1);
   const scaled = value / 1000 ** step;

@@ -1,4 +1,4 @@
-/** How many items of a sorted list come before the first that is not `within`. */
+/** Counts the leading items of a sorted list that satisfy `isWithin`, by binary search. */
 export function countWhile<T>(items: readonly T[], isWithin: (item: T) => boolean): number {
   let [low, high] = [0, items.length];
   while (low < high) {

@@ -11,7 +11,7 @@ export interface PlacedFault {
   readonly column: number;
 }
 
-/** More overlapping bars share the last column. */
+/** Maximum number of columns. Further overlapping bars share the last one. */
 const COLUMNS = 4;
 
 /**
@@ -45,6 +45,7 @@ export function barColumns(model: RunModel): readonly PlacedFault[] {
     const healed = fault.healedBy === null ? null : positionOf(fault.healedBy);
     const open = LASTING.has(fault.name) ? events.length - 1 : from;
     const to = Math.max(from, healed ?? (fault.to === null ? open : positionAt(fault.to)));
+
     const free = freeFrom.findIndex((next) => next < from);
     const column = Math.min(free < 0 ? freeFrom.length : free, COLUMNS - 1);
     freeFrom[column] = Math.max(freeFrom[column] ?? 0, to);

@@ -1,6 +1,7 @@
 /**
  * Layout of the shown events and messages: one row for each event, and a message from the row that
- * sent it to the row that received it. An index finds the messages that cross a range of rows.
+ * sent it to the row that received it. Rows are not to scale in time, or a run would be short bursts
+ * between long gaps. An index finds the messages that cross a range of rows.
  */
 import type { RecordedMessage } from 'seedraft/sim';
 import { countWhile } from './count-while.ts';
@@ -15,7 +16,7 @@ export interface PlacedArrow {
   readonly message: RecordedMessage;
   readonly from: Row;
   readonly to: Row;
-  /** `flying`: not delivered when the recording ended. */
+/** `flying` means that it was still in flight when the recording ended. */
   readonly fate: 'delivered' | 'lost' | 'flying';
   /** Part of the violation's causal past. */
   readonly isPast: boolean;
@@ -37,6 +38,7 @@ export function layoutOf(model: RunModel, filter: Filter): Layout {
   const exact = new Map(rows.map((position, row) => [position, row]));
   const rowOf = (position: Position): Row =>
     exact.get(position) ?? Math.max(0, countWhile(rows, (row) => row <= position) - 1);
+
   const buckets: PlacedArrow[][] = [];
   for (const message of model.run.recording.messages) {
     const arrow = placed(message, model, exact, rowOf);
@@ -48,6 +50,7 @@ export function layoutOf(model: RunModel, filter: Filter): Layout {
       buckets[bucket] = known;
     }
   }
+
   const arrowsIn = (first: Row, last: Row): readonly PlacedArrow[] => {
     const found = new Set<PlacedArrow>();
     for (let n = Math.max(0, Math.floor(first / BUCKET)); n <= Math.floor(last / BUCKET); n += 1) {
@@ -66,7 +69,7 @@ function rowsOf({ events, past, steps }: RunModel, filter: Filter): readonly Pos
   return [...all].filter((position) => (filter === 'past' ? past : steps).has(position));
 }
 
-/** Null: one of its ends is not shown. */
+/** Places a message between two rows. Returns null if one of its ends is not shown. */
 function placed(
   message: RecordedMessage,
   model: RunModel,
@@ -77,6 +80,7 @@ function placed(
   const start = model.positionOf(sentBy);
   const from = start === null ? undefined : exact.get(start);
   if (start === null || from === undefined) return null;
+
   if (deliveredAt !== null) {
     const end = model.positionOf(deliveredAt);
     const to = end === null ? undefined : exact.get(end);
@@ -84,8 +88,9 @@ function placed(
     const isPast = model.past.has(start) && model.past.has(end);
     return { message, from, to, fate: 'delivered', isPast };
   }
+
   if (lost === null) return { message, from, to: from + 1, fate: 'flying', isPast: false };
-  // Lost on arrival: as far down as it got. Lost when it was sent: a stub.
+// A message lost on arrival reaches the row of that time. One lost when it was sent is a stub.
   const isArrival = lost.at > message.sentAt;
   const to = isArrival ? rowOf(model.positionAt(lost.at)) : from + 1;
   return { message, from, to: Math.max(to, from + 1), fate: 'lost', isPast: false };
@@ -98,8 +103,8 @@ export function rowFrom({ rows, rowOf }: Layout, position: Position): Row {
 }
 
 /**
- * The next of these positions after (or, backwards, before) `from` that has a row; `from` itself if
- * there is none.
+ * Returns the next visible position in `wanted`, going from `from` in `direction`, or `from` itself
+ * if there is none.
  */
 export function nextAmong(
   layout: Layout,
@@ -109,7 +114,7 @@ export function nextAmong(
 ): Position {
   const { rows } = layout;
   const start = layout.rowOf(from);
-  // Between two rows the one before counts as passed already.
+// If `from` is hidden, `start` is the row before it, and a backward search must include that row.
   const isOn = rows[start] === from;
   for (let row = isOn || direction > 0 ? start + direction : start; ; row += direction) {
     const position = rows[row];

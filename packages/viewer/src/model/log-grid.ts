@@ -15,7 +15,7 @@ export interface GridCell {
 export interface GridRow {
   readonly member: string;
   readonly state: MemberState;
-  /** By column; null: no such entry. `snapshot`: it is part of the member's snapshot. */
+/** One cell per column: null without an entry, `snapshot` if the entry was compacted. */
   readonly cells: readonly (GridCell | 'snapshot' | null)[];
 }
 
@@ -28,7 +28,7 @@ export interface LogGrid {
   readonly rows: readonly GridRow[];
 }
 
-/** The window of `columns` that ends `back` entries before the last one. */
+/** Builds a grid of `columns` indexes that ends `back` entries before the last one. */
 export function logGrid(
   states: States,
   names: readonly string[],

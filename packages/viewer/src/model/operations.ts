@@ -21,14 +21,14 @@ export function placedOperations(model: RunModel): readonly PlacedOperation[] {
   });
 }
 
-/** `put {"key":"a"}`, shortened; the tooltip has the full value. */
-export function askedText({ f, input }: RecordedOperation, limit = 60): string {
+/** Formats an invocation like `put {"key":"a"}`, shortened to `limit` characters. */
+export function invocationText({ f, input }: RecordedOperation, limit = 60): string {
   const text = `${f} ${input === null ? '' : JSON.stringify(input)}`.trimEnd();
   return text.length <= limit ? text : `${text.slice(0, limit - 1)}…`;
 }
 
-export function answerText({ outcome, output }: RecordedOperation, limit = 60): string {
-  if (outcome === 'info') return 'unknown for ever';
+export function resultText({ outcome, output }: RecordedOperation, limit = 60): string {
+  if (outcome === 'info') return 'outcome unknown';
   if (outcome !== 'ok') return outcome;
   const text = output === null ? 'ok' : `ok ${JSON.stringify(output)}`;
   return text.length <= limit ? text : `${text.slice(0, limit - 1)}…`;

@@ -38,11 +38,11 @@ export interface RunModel {
   readonly lanes: readonly Lane[];
   readonly bands: ReadonlyMap<string, readonly Band[]>;
   readonly timeline: StateTimeline;
-  /** By the event that sent them. */
+/** Messages, by the event that sent them. */
   readonly sent: ReadonlyMap<EventNumber, readonly RecordedMessage[]>;
   /**
-   * The event that broke the rule, or the last one if the rule was judged at the end; null: none
-   * was broken.
+ * The event that broke the rule, or the last one if the rule is checked at the end. Null if no rule
+ * was broken.
    */
   readonly violation: Position | null;
   /** The violation and its causal past. */
@@ -51,9 +51,9 @@ export interface RunModel {
   readonly steps: ReadonlyMap<Position, string>;
   /** Changes of roles, terms, members and faults, and removed log entries. */
   readonly interesting: ReadonlySet<Position>;
-  /** By an event's number; null: it was left out. */
+/** Returns the position of an event number, or null if the event was left out. */
   positionOf(event: EventNumber): Position | null;
-  /** Of the first event at this time or later; the number of events if there is none. */
+/** Returns the position of the first event at or after this time, or else the number of events. */
   positionAt(micros: number): Position;
 }
 
@@ -62,17 +62,20 @@ export function modelOf(run: ReportedRun): RunModel {
   const positions = new Map(events.map(({ number }, position) => [number, position]));
   const positionOf = (event: EventNumber): Position | null => positions.get(event) ?? null;
   const positionAt = (micros: number): Position => countWhile(events, ({ time }) => time < micros);
+
   const steps = new Map<Position, string>();
   for (const { event, why } of run.steps) {
     const position = positionOf(event);
     if (position !== null) steps.set(position, why);
   }
+
   const violation = header.violation === null ? null : positionOf(header.violation);
   const starts = run.steps.map(({ event }) => event);
   if (header.violation !== null && !header.isJudgedAtEnd) starts.push(header.violation);
   const past = new Set(
     causalPast(run.recording, ...starts).flatMap((event) => positionOf(event) ?? []),
   );
+
   const interesting = events.flatMap(({ did }, n) => (did.some(isInteresting) ? [n] : []));
   return {
     run,
@@ -105,15 +108,16 @@ function lanesOf({ recording }: ReportedRun): Lane[] {
   const { header, events, messages, operations } = recording;
   const known = new Set(header.members.map(({ name }) => name));
   const clients = new Set<string>();
-  const hear = (name: string): void => {
+  const addName = (name: string): void => {
     if (name !== 'world' && !known.has(name)) clients.add(name);
   };
-  for (const { where } of events) hear(where);
-  for (const { client } of operations) hear(client);
+  for (const { where } of events) addName(where);
+  for (const { client } of operations) addName(client);
   for (const { from, to } of messages) {
-    hear(from);
-    hear(to);
+    addName(from);
+    addName(to);
   }
+
   const numberOf = (name: string): number => Number(name.slice(1)) || 0;
   const ordered = [...clients].sort((one, other) => numberOf(one) - numberOf(other));
   return [
@@ -134,12 +138,14 @@ function bandsOf(
     const { status = before?.status ?? 'down' } = set;
     const isSame = before?.term === term && before.role === role && before.status === status;
     now.set(member, { term, role, status });
+
     // A cut recording begins with the states at its first event.
     const from = positionOf(event) ?? 0;
     const own = bands.get(member) ?? [];
     bands.set(member, own);
     const last = own.at(-1);
     if (isSame) continue;
+
     if (last !== undefined && last.from === from) own.pop();
     else if (last !== undefined) own[own.length - 1] = { ...last, to: from };
     own.push({ from, to: recording.events.length, term, role, status });

@@ -15,21 +15,21 @@ const STRIDE = 256;
 export class StateTimeline {
   readonly #changes: Changes;
   /** The states after the first n * STRIDE changes. */
-  readonly #notes: States[] = [new Map()];
+  readonly #snapshots: States[] = [new Map()];
 
   constructor({ states }: Pick<Recording, 'states'>) {
     this.#changes = states;
     for (let next = STRIDE; next < states.length; next += STRIDE) {
-      const before = this.#notes.at(-1)!;
-      this.#notes.push(folded(before, states.slice(next - STRIDE, next)));
+      const before = this.#snapshots.at(-1)!;
+      this.#snapshots.push(folded(before, states.slice(next - STRIDE, next)));
     }
   }
 
-  /** After `event`; -1: before the first. Members that have not booted by then are absent. */
+/** Returns the states after `event` (-1 for the start). Members that have not booted are absent. */
   at(event: EventNumber): States {
     const until = countWhile(this.#changes, (change) => change.event <= event);
-    const note = Math.min(Math.floor(until / STRIDE), this.#notes.length - 1);
-    return folded(this.#notes[note]!, this.#changes.slice(note * STRIDE, until));
+    const nearest = Math.min(Math.floor(until / STRIDE), this.#snapshots.length - 1);
+    return folded(this.#snapshots[nearest]!, this.#changes.slice(nearest * STRIDE, until));
   }
 }
 

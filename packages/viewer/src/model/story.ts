@@ -1,4 +1,4 @@
-/** The run's story: faults, restarts and elections, one sentence each. */
+/** The timeline of a run: one line for each fault, restart and election. */
 import type { Action } from 'seedraft/sim';
 import type { Position, RunModel } from './run-model.ts';
 
@@ -10,13 +10,13 @@ export interface StoryLine {
 export function storyOf({ events }: RunModel): readonly StoryLine[] {
   return events.flatMap(({ did, time }, position) =>
     did.flatMap((action) => {
-      const text = sentenceOf(action, time === 0);
+      const text = describeAction(action, time === 0);
       return text === null ? [] : [{ position, text }];
     }),
   );
 }
 
-function sentenceOf(action: Action, isStart: boolean): string | null {
+function describeAction(action: Action, isStart: boolean): string | null {
   switch (action.type) {
     case 'fault':
       return action.phase === 'heal' ? action.line.replace(/^(over: )?/, 'over: ') : action.line;

@@ -9,26 +9,27 @@ import type { Report } from '../report.ts';
 import { Diagram } from './diagram.tsx';
 import { Headline } from './headline.tsx';
 import { Help } from './help.tsx';
-import { type Doing, useKeys } from './keys.ts';
+import { type Actions, useKeys } from './keys.ts';
 import { Panel } from './panel.tsx';
 import { readAddress, writeAddress } from './place.ts';
 import { Scrubber } from './scrubber.tsx';
-import { type Told, Tooltip } from './tooltip.tsx';
+import { type TooltipContent, Tooltip } from './tooltip.tsx';
 
 const FILTERS: readonly Filter[] = ['all', 'past', 'steps'];
 
 export function App({ report }: { readonly report: Report }) {
   const [address, setAddress] = useState(() => readAddress(location.hash, report));
   const [filter, setFilter] = useState<Filter>('all');
-  const [isLit, setLit] = useState(true);
-  const [helps, setHelps] = useState(false);
-  const [told, tell] = useState<Told | null>(null);
+  const [isHighlighted, setHighlighted] = useState(true);
+  const [isHelpOpen, setHelpOpen] = useState(false);
+  const [tooltip, setTooltip] = useState<TooltipContent | null>(null);
+
   const run = report.runs[address.run]!;
   const model = useMemo(() => modelOf(run), [run]);
   const layout = useMemo(() => layoutOf(model, filter), [model, filter]);
   const position = positionIn(model, address.event);
 
-  // From where the reader is by then: keys come faster than pictures.
+// Moves relative to the latest state, since key presses can arrive faster than renders.
   const go = useCallback(
     (next: (from: Position) => Position) =>
       setAddress((now) => {
@@ -37,7 +38,8 @@ export function App({ report }: { readonly report: Report }) {
       }),
     [model],
   );
-  const pin = useCallback((to: Position) => go(() => to), [go]);
+  const select = useCallback((to: Position) => go(() => to), [go]);
+
   useEffect(() => {
     const onHash = () => setAddress(readAddress(location.hash, report));
     addEventListener('hashchange', onHash);
@@ -56,40 +58,40 @@ export function App({ report }: { readonly report: Report }) {
       return all[row] ?? from;
     });
   const showRun = (next: number) => setAddress({ run: next, event: null });
-  const doing: Doing = {
+  const actions: Actions = {
     move,
-    leap: (direction) => go((from) => nextAmong(layout, model.interesting, from, direction)),
-    violation: () => model.violation !== null && pin(model.violation),
-    ends: (end) => go((from) => layout.rows.at(end === 'first' ? 0 : -1) ?? from),
-    filter: () => setFilter(following),
-    light: () => setLit((was) => !was),
+    jump: (direction) => go((from) => nextAmong(layout, model.interesting, from, direction)),
+    violation: () => model.violation !== null && select(model.violation),
+    goToEnd: (end) => go((from) => layout.rows.at(end === 'first' ? 0 : -1) ?? from),
+    filter: () => setFilter(nextFilter),
+    toggleHighlight: () => setHighlighted((was) => !was),
     run: () => showRun((address.run + 1) % report.runs.length),
-    help: () => setHelps((was) => !was),
-    close: () => setHelps(false),
+    help: () => setHelpOpen((was) => !was),
+    close: () => setHelpOpen(false),
   };
-  useKeys(doing);
+  useKeys(actions);
 
   return (
     <div class="page">
-      <Headline report={report} chosen={address.run} onChoose={showRun} onHelp={doing.help} />
-      <Scrubber model={model} position={position} doing={doing} onPin={pin} />
+      <Headline report={report} chosen={address.run} onChoose={showRun} onHelp={actions.help} />
+      <Scrubber model={model} position={position} actions={actions} onSelect={select} />
       <main class="main">
         <Diagram
-          {...{ model, layout, position, isLit, filter }}
-          onPin={pin}
-          onTell={tell}
+          {...{ model, layout, position, isHighlighted, filter }}
+          onSelect={select}
+          onTooltip={setTooltip}
           onFilter={setFilter}
-          onLight={setLit}
+          onHighlight={setHighlighted}
         />
-        <Panel model={model} position={position} onPin={pin} />
+        <Panel model={model} position={position} onSelect={select} />
       </main>
-      {told !== null && <Tooltip told={told} />}
-      {helps && <Help header={run.recording.header} onClose={doing.close} />}
+      {tooltip !== null && <Tooltip content={tooltip} />}
+      {isHelpOpen && <Help header={run.recording.header} onClose={actions.close} />}
     </div>
   );
 }
 
-function following(filter: Filter): Filter {
+function nextFilter(filter: Filter): Filter {
   return FILTERS[(FILTERS.indexOf(filter) + 1) % FILTERS.length]!;
 }
 

@@ -4,7 +4,7 @@
  */
 import type { PlacedArrow } from '../model/layout.ts';
 import { type Geometry, middleOf } from './geometry.ts';
-import { type Tell, telling } from './tooltip.tsx';
+import { type SetTooltip, tooltipHandlers } from './tooltip.tsx';
 import { fateText, isReply, messageTitle } from './words.ts';
 
 interface Props {
@@ -14,23 +14,24 @@ interface Props {
   readonly hue: string;
   /** Sent or received at the selected event. */
   readonly isNow: boolean;
-  readonly tell: Tell;
-  readonly onPin: () => void;
+  readonly setTooltip: SetTooltip;
+  readonly onSelect: () => void;
 }
 
 /** The share of the way after which a lost message stops. */
 const LOST_AFTER = 0.55;
-/** Room for the mark of an event. */
+/** Space left for the mark of an event, in pixels. */
 const GAP = 6;
 const HEAD = 7;
 
-export function Arrow({ arrow, geometry, hue, isNow, tell, onPin }: Props) {
+export function Arrow({ arrow, geometry, hue, isNow, setTooltip: tell, onSelect: onPin }: Props) {
   const { message, from, to, fate, isPast } = arrow;
   const start = { x: geometry.x(message.from), y: middleOf(from) };
   const goal = { x: geometry.x(message.to), y: middleOf(to) };
   const isStub = fate !== 'delivered' && to === from + 1;
   const end = isStub ? between(start, goal, LOST_AFTER) : between(start, goal, 1, GAP);
   const line = `M${start.x} ${start.y}L${round(end.x)} ${round(end.y)}`;
+
   const classes = [
     'arrow',
     hue,
@@ -51,8 +52,8 @@ export function Arrow({ arrow, geometry, hue, isNow, tell, onPin }: Props) {
       {fate === 'delivered' && <path class="head" d={headAt(start, end)} />}
       {fate === 'lost' && <path class="cross" d={crossAt(end)} />}
       {fate === 'flying' && <circle class="open" cx={end.x} cy={end.y} r="3" />}
-      {/* biome-ignore lint/a11y/noStaticElementInteractions: the same is in the panel, as buttons. */}
-      <path class="hit" d={line} onClick={onPin} {...telling(tell, messageTitle(message), lines)} />
+{/* biome-ignore lint/a11y/noStaticElementInteractions: the panel has equivalent buttons. */}
+      <path class="hit" d={line} onClick={onPin} {...tooltipHandlers(tell, messageTitle(message), lines)} />
     </g>
   );
 }

@@ -8,57 +8,58 @@ import type { Filter, Layout } from '../model/layout.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
 import { type Geometry, geometryOf, heightOf, ROW } from './geometry.ts';
 import { Lanes } from './lanes.tsx';
-import type { Tell } from './tooltip.tsx';
-import { eventLabel, onTerm, px, standing, timeText } from './words.ts';
+import type { SetTooltip } from './tooltip.tsx';
+import { eventLabel, onTerm, px, statusLabel, timeText } from './words.ts';
 
 interface Props {
   readonly model: RunModel;
   readonly layout: Layout;
   readonly position: Position;
-  readonly isLit: boolean;
+  readonly isHighlighted: boolean;
   readonly filter: Filter;
-  readonly onPin: (position: Position) => void;
-  readonly onTell: Tell;
+  readonly onSelect: (position: Position) => void;
+  readonly onTooltip: SetTooltip;
   readonly onFilter: (filter: Filter) => void;
-  readonly onLight: (isLit: boolean) => void;
+  readonly onHighlight: (isHighlighted: boolean) => void;
 }
 
 /** Rows rendered beyond each edge. */
-const SPARE = 12;
+const OVERSCAN = 12;
 
 /** The visible part of the diagram. */
-interface Window {
+interface Viewport {
   readonly top: number;
   readonly height: number;
   readonly width: number;
 }
 
 export function Diagram(props: Props) {
-  const { model, layout, position, isLit, onPin, onTell } = props;
+  const { model, layout, position, isHighlighted: isLit, onSelect: onPin, onTooltip: onTell } = props;
   const scroller = useRef<HTMLDivElement>(null);
-  const [seen, setSeen] = useState<Window>({ top: 0, height: 600, width: 900 });
-  const look = () => {
+  const [viewport, setViewport] = useState<Viewport>({ top: 0, height: 600, width: 900 });
+  const measure = () => {
     const { scrollTop = 0, clientHeight = 0, clientWidth = 0 } = scroller.current ?? {};
-    setSeen({ top: scrollTop, height: clientHeight, width: clientWidth });
+    setViewport({ top: scrollTop, height: clientHeight, width: clientWidth });
   };
   useEffect(() => {
-    const sizes = new ResizeObserver(look);
+    const sizes = new ResizeObserver(measure);
     sizes.observe(scroller.current!);
     return () => sizes.disconnect();
   }, []);
-  const geometry = useMemo(() => geometryOf(model, seen.width), [model, seen.width]);
+
+  const geometry = useMemo(() => geometryOf(model, viewport.width), [model, viewport.width]);
   const row = layout.rowOf(position);
   useLayoutEffect(() => follow(scroller.current!, row), [layout, row]);
 
-  const first = Math.max(0, Math.floor(seen.top / ROW) - SPARE);
-  const last = Math.min(layout.rows.length - 1, Math.ceil((seen.top + seen.height) / ROW) + SPARE);
+  const first = Math.max(0, Math.floor(viewport.top / ROW) - OVERSCAN);
+  const last = Math.min(layout.rows.length - 1, Math.ceil((viewport.top + viewport.height) / ROW) + OVERSCAN);
   return (
     <section class={isLit && model.past.size > 0 ? 'diagram lit' : 'diagram'} aria-label="The run">
       <Filters {...props} />
       <div
         class="scroller"
         ref={scroller}
-        onScroll={look}
+        onScroll={measure}
         tabIndex={0}
         role="listbox"
         aria-label="Events"
@@ -69,9 +70,9 @@ export function Diagram(props: Props) {
           style={{ height: px(heightOf(layout)), minWidth: px(geometry.textFrom + 200) }}
         >
           {range(first, last).map((n) => (
-            <EventRow key={n} {...{ model, layout, geometry, onPin }} row={n} isNow={n === row} />
+            <EventRow key={n} {...{ model, layout, geometry, onSelect: onPin }} row={n} isNow={n === row} />
           ))}
-          <Lanes {...{ model, layout, geometry, first, last, onPin }} now={row} tell={onTell} />
+          <Lanes {...{ model, layout, geometry, first, last, onSelect: onPin }} now={row} setTooltip={onTell} />
         </div>
       </div>
     </section>
@@ -100,10 +101,10 @@ interface RowProps {
   readonly geometry: Geometry;
   readonly row: number;
   readonly isNow: boolean;
-  readonly onPin: (position: Position) => void;
+  readonly onSelect: (position: Position) => void;
 }
 
-function EventRow({ model, layout, geometry, row, isNow, onPin }: RowProps) {
+function EventRow({ model, layout, geometry, row, isNow, onSelect: onPin }: RowProps) {
   const position = layout.rows[row]!;
   const event = model.events[position]!;
   const { header } = model.run.recording;
@@ -116,7 +117,7 @@ function EventRow({ model, layout, geometry, row, isNow, onPin }: RowProps) {
     model.interesting.has(position) && 'interesting',
   ];
   return (
-    // biome-ignore lint/a11y/useKeyWithClickEvents: keys move the moment everywhere on the page.
+    // biome-ignore lint/a11y/useKeyWithClickEvents: the page handles the keys globally.
     // biome-ignore lint/a11y/useFocusableInteractive: the list has the focus.
     <div
       class={marks.filter(Boolean).join(' ')}
@@ -154,12 +155,12 @@ function LaneNames(props: {
       <span class="time">{header.isSchedule ? '' : 'time'}</span>
       {model.lanes.map(({ name }) => {
         const state = states.get(name);
-        const stands = state === undefined ? '' : standing(state, geometry.isNarrow, header);
+        const label = state === undefined ? '' : statusLabel(state, geometry.isNarrow, header);
         return (
           <span key={name} class="lane-name" style={{ left: px(geometry.x(name)) }}>
             <b>{name}</b>
-            {state !== undefined && stands !== '' && (
-              <small style={onTerm(state.term, header)}>{stands}</small>
+            {state !== undefined && label !== '' && (
+              <small style={onTerm(state.term, header)}>{label}</small>
             )}
           </span>
         );
@@ -168,20 +169,20 @@ function LaneNames(props: {
   );
 }
 
-const SHOWN: Readonly<Record<Filter, string>> = {
+const FILTER_LABELS: Readonly<Record<Filter, string>> = {
   all: 'all events',
   past: 'what the violation follows from',
   steps: 'what mattered',
 };
 
-function Filters({ model, layout, filter, isLit, onFilter, onLight }: Props) {
+function Filters({ model, layout, filter, isHighlighted: isLit, onFilter, onHighlight: onLight }: Props) {
   const { events, past, steps } = model;
   const counts: Record<Filter, number> = { all: events.length, past: past.size, steps: steps.size };
   const choose = ({ currentTarget }: TargetedEvent<HTMLInputElement>) =>
     onFilter(currentTarget.value as Filter);
   return (
     <form class="filters" aria-label="Which events are shown">
-      {(Object.keys(SHOWN) as Filter[])
+      {(Object.keys(FILTER_LABELS) as Filter[])
         .filter((one) => one === 'all' || counts[one] > 0)
         .map((one) => (
           <label key={one}>
@@ -192,7 +193,7 @@ function Filters({ model, layout, filter, isLit, onFilter, onLight }: Props) {
               checked={one === filter}
               onChange={choose}
             />
-            {SHOWN[one]} <span class="count">{counts[one]}</span>
+            {FILTER_LABELS[one]} <span class="count">{counts[one]}</span>
           </label>
         ))}
       {past.size > 0 && (
@@ -202,7 +203,7 @@ function Filters({ model, layout, filter, isLit, onFilter, onLight }: Props) {
             checked={isLit}
             onChange={({ currentTarget }) => onLight(currentTarget.checked)}
           />
-          light up the causal past
+          highlight the causal past
         </label>
       )}
       {layout.rows.length === 0 && <span>Nothing to show here.</span>}

@@ -8,11 +8,11 @@ export const ROW = 22;
 /** Half the width of a member's band. */
 export const HALF_BAND = 11;
 
-const NUMBERS = 122;
+const GUTTER = 122;
 const FAULT_WIDTH = 9;
 const MIN_TEXT = 380;
 const NARROW = 92;
-const LANE = { least: 40, most: 104 } as const;
+const LANE = { min: 40, max: 104 } as const;
 
 export interface Geometry {
   readonly faults: readonly PlacedFault[];
@@ -21,29 +21,29 @@ export interface Geometry {
   readonly isNarrow: boolean;
   /** Where the text of a row begins. */
   readonly textFrom: number;
-  /** The middle of an endpoint's lane; the world's is among the faults. */
+/** Returns the centre of an endpoint's lane. Events of the world are drawn among the faults. */
   x(endpoint: string): number;
   faultX(column: number): number;
 }
 
-/** Lanes share the width that the text leaves. */
+/** Computes the geometry. The lanes share the width that the text leaves. */
 export function geometryOf(model: RunModel, width: number): Geometry {
   const { lanes } = model;
   const faults = barColumns(model);
   const columns = 1 + Math.max(0, ...faults.map(({ column }) => column));
-  const lanesFrom = NUMBERS + columns * FAULT_WIDTH + 10;
+  const lanesFrom = GUTTER + columns * FAULT_WIDTH + 10;
   const share = (width - lanesFrom - MIN_TEXT) / Math.max(1, lanes.length);
-  const laneWidth = Math.max(LANE.least, Math.min(LANE.most, share));
+  const laneWidth = Math.max(LANE.min, Math.min(LANE.max, share));
   const middle = new Map(
     lanes.map(({ name }, n) => [name, lanesFrom + laneWidth * (n + 0.5)] as const),
   );
-  const faultX = (column: number) => NUMBERS + column * FAULT_WIDTH;
+  const faultX = (column: number) => GUTTER + column * FAULT_WIDTH;
   return {
     faults,
     operations: placedOperations(model),
     isNarrow: laneWidth < NARROW,
     textFrom: lanesFrom + laneWidth * lanes.length + 8,
-    x: (endpoint) => middle.get(endpoint) ?? NUMBERS + 3,
+    x: (endpoint) => middle.get(endpoint) ?? GUTTER + 3,
     faultX,
   };
 }

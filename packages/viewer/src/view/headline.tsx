@@ -22,12 +22,12 @@ export function Headline(props: {
   const { header } = run.recording;
   const isBroken = run.rule !== null;
   // A scenario that should have failed is not a finding about the cluster.
-  const said = header.rule === 'EXPECT' ? 'not as expected' : VERDICTS[header.verdict];
+  const verdict = header.rule === 'EXPECT' ? 'not as expected' : VERDICTS[header.verdict];
   return (
     <header class="headline">
       <div class="titles">
         <h1>
-          <span class={isBroken ? 'verdict broken' : 'verdict'}>{said}</span>
+          <span class={isBroken ? 'verdict broken' : 'verdict'}>{verdict}</span>
           {header.scenario}, seed {header.seed}
         </h1>
         <Tabs report={report} chosen={chosen} onChoose={onChoose} />

@@ -27,7 +27,7 @@ const BANDS: Legends = [
 ];
 
 const OWN_BANDS: Legends = [
-  ['leader', 'whom the protocol’s leads() names'],
+  ['leader', 'leader, according to the protocol’s leads()'],
   ['follower', 'up'],
   ['down', 'down'],
   ['paused', 'paused'],
@@ -35,14 +35,14 @@ const OWN_BANDS: Legends = [
 
 function ownLines(types: readonly string[]): Legends {
   return [
-    ...types.map((type, place) => [`arrow ${ownHue(place)}`, type] as const),
+    ...types.map((type, index) => [`arrow ${ownHue(index)}`, type] as const),
     ['arrow client', 'a client’s request, and the answer'],
     ['arrow append lost', 'a message that was lost'],
   ];
 }
 
-const RAFT = `Roles, terms and logs cut back are of interest too. Colours of bands and of entries are terms, and the term is written beside them. In a log the heavy line stands after the last
-  entry that the member knows to be committed; a striped entry is not yet known to be on its disk.`;
+const RAFT = `Changes of role or term and log truncations count as events of interest. Bands and entries are coloured by term. In a log, the heavy line marks the
+member's commit index; a striped entry is not yet known to be durable.`;
 
 export function Help(props: { readonly header: RecordingHeader; readonly onClose: () => void }) {
   const { header, onClose } = props;
@@ -51,8 +51,8 @@ export function Help(props: { readonly header: RecordingHeader; readonly onClose
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: Escape does the same.
     // biome-ignore lint/a11y/useKeyWithClickEvents: Escape does the same.
-    <div class="curtain" onClick={onClose}>
-      {/* biome-ignore lint/a11y/useKeyWithClickEvents: it only keeps clicks from the curtain. */}
+    <div class="backdrop" onClick={onClose}>
+      {/* biome-ignore lint/a11y/useKeyWithClickEvents: it only keeps clicks from the backdrop. */}
       <div
         class="help"
         role="dialog"
@@ -77,8 +77,8 @@ export function Help(props: { readonly header: RecordingHeader; readonly onClose
         <h2>Legend</h2>
         <Legend header={header} />
         <p>
-          Time runs downwards, a row an event. Faults are the bars left of the lanes, operations
-          those in clients’ lanes. {header.protocol === undefined && RAFT}
+Time runs downwards, one row per event. Bars left of the lanes are faults; bars in the clients’
+lanes are operations. {header.protocol === undefined && RAFT}
         </p>
       </div>
     </div>

@@ -1,72 +1,72 @@
 /** Keyboard commands; buttons of the same names do the same. */
 import { useLayoutEffect } from 'preact/hooks';
 
-export interface Doing {
+export interface Actions {
   readonly move: (rows: number) => void;
-  /** To the next or the previous interesting event. */
-  readonly leap: (direction: 1 | -1) => void;
+/** Jumps to the next or previous event of interest. */
+  readonly jump: (direction: 1 | -1) => void;
   readonly violation: () => void;
-  readonly ends: (end: 'first' | 'last') => void;
+  readonly goToEnd: (end: 'first' | 'last') => void;
   readonly filter: () => void;
-  readonly light: () => void;
+  readonly toggleHighlight: () => void;
   readonly run: () => void;
   readonly help: () => void;
   readonly close: () => void;
 }
 
-/** For the help page. */
+/** The key bindings, as listed in the help. */
 export const KEYS: readonly (readonly [keys: string, what: string])[] = [
   ['↓ →', 'next event'],
-  ['↑ ←', 'event before'],
-  ['Page Down, Page Up', 'twenty events on, or back'],
-  ['n, p', 'next, or previous, event of interest: faults, crashes, whatever changed course'],
-  ['v', 'the violation'],
-  ['Home, End', 'first, or last, event'],
-  ['f', 'show all events, those that the violation follows from, or only what mattered'],
-  ['c', 'light up the causal past of the violation, or not'],
-  ['t', 'the other run: raw, or shrunk'],
-  ['?', 'this page'],
+['↑ ←', 'previous event'],
+['Page Down, Page Up', 'twenty events forward or back'],
+['n, p', 'next or previous event of interest, such as a fault or a crash'],
+['v', 'the violation'],
+['Home, End', 'first or last event'],
+['f', 'show all events, those that the violation follows from, or only what mattered'],
+['c', 'toggle the highlighting of the causal past'],
+['t', 'switch between the raw and the shrunk run'],
+['?', 'this help'],
 ];
 
 const PAGE = 20;
 
-function actionsOf(doing: Doing): Readonly<Record<string, () => unknown>> {
-  const forth = () => doing.move(1);
-  const back = () => doing.move(-1);
+function bindingsOf(actions: Actions): Readonly<Record<string, () => unknown>> {
+  const forward = () => actions.move(1);
+  const back = () => actions.move(-1);
   return {
-    ArrowDown: forth,
-    ArrowRight: forth,
+    ArrowDown: forward,
+    ArrowRight: forward,
     ArrowUp: back,
     ArrowLeft: back,
-    PageDown: () => doing.move(PAGE),
-    PageUp: () => doing.move(-PAGE),
-    Home: () => doing.ends('first'),
-    End: () => doing.ends('last'),
-    n: () => doing.leap(1),
-    p: () => doing.leap(-1),
-    v: doing.violation,
-    f: doing.filter,
-    c: doing.light,
-    t: doing.run,
-    '?': doing.help,
-    Escape: doing.close,
+    PageDown: () => actions.move(PAGE),
+    PageUp: () => actions.move(-PAGE),
+    Home: () => actions.goToEnd('first'),
+    End: () => actions.goToEnd('last'),
+    n: () => actions.jump(1),
+    p: () => actions.jump(-1),
+    v: actions.violation,
+    f: actions.filter,
+    c: actions.toggleHighlight,
+    t: actions.run,
+    '?': actions.help,
+    Escape: actions.close,
   };
 }
 
 /**
- * Everywhere on the page: what a focused control would do with these keys is what they do anyway.
+ * Handles the keys on the whole page. They do what a focused control would do with them anyway.
  */
-export function useKeys(doing: Doing): void {
+export function useKeys(actions: Actions): void {
   useLayoutEffect(() => {
-    const actions = actionsOf(doing);
+    const bindings = bindingsOf(actions);
     const onKey = (event: KeyboardEvent) => {
       if (event.ctrlKey || event.metaKey || event.altKey) return;
-      const action = actions[event.key];
+      const action = bindings[event.key];
       if (action === undefined) return;
       event.preventDefault();
       action();
     };
     addEventListener('keydown', onKey);
     return () => removeEventListener('keydown', onKey);
-  }, [doing]);
+  }, [actions]);
 }

@@ -4,12 +4,12 @@
  */
 import type { Layout, PlacedArrow } from '../model/layout.ts';
 import { rowFrom } from '../model/layout.ts';
-import { answerText, askedText } from '../model/operations.ts';
+import { resultText, invocationText } from '../model/operations.ts';
 import type { Band, Position, RunModel } from '../model/run-model.ts';
 import { Arrow } from './arrow.tsx';
 import { type Geometry, HALF_BAND, middleOf, ROW } from './geometry.ts';
-import { type Tell, telling } from './tooltip.tsx';
-import { eventLabel, hueOf, px, roleText, standing, termHue } from './words.ts';
+import { type SetTooltip, tooltipHandlers } from './tooltip.tsx';
+import { eventLabel, hueOf, px, roleText, statusLabel, termHue } from './words.ts';
 
 interface Props {
   readonly model: RunModel;
@@ -18,12 +18,12 @@ interface Props {
   readonly first: number;
   readonly last: number;
   readonly now: number;
-  readonly tell: Tell;
-  readonly onPin: (position: Position) => void;
+  readonly setTooltip: SetTooltip;
+  readonly onSelect: (position: Position) => void;
 }
 
 export function Lanes(props: Props) {
-  const { model, layout, geometry, first, last, now, tell, onPin } = props;
+  const { model, layout, geometry, first, last, now, setTooltip: tell, onSelect: onPin } = props;
   const arrows = layout.arrowsIn(first, last);
   const height = Math.max(0, last - first + 1) * ROW;
   return (
@@ -53,10 +53,10 @@ export function Lanes(props: Props) {
         {arrows.map((arrow) => (
           <Arrow
             key={arrow.message.id}
-            {...{ arrow, geometry, tell }}
+            {...{ arrow, geometry, setTooltip: tell }}
             hue={hueOf(arrow.message, model.run.recording.header)}
             isNow={arrow.from === now || (arrow.fate === 'delivered' && arrow.to === now)}
-            onPin={() => onPin(layout.rows[targetOf(arrow)] ?? 0)}
+            onSelect={() => onPin(layout.rows[targetOf(arrow)] ?? 0)}
           />
         ))}
       </g>
@@ -81,14 +81,14 @@ function Patterns() {
   );
 }
 
-interface Stretch {
+interface PositionRange {
   readonly from: Position;
   readonly to: Position;
 }
 
 /** The pixels of positions [from, to), or null if they are not visible. */
 function spanOf(
-  { from, to }: Stretch,
+  { from, to }: PositionRange,
   { layout, first, last }: Props,
 ): [y: number, h: number] | null {
   const [start, end] = [rowFrom(layout, from), rowFrom(layout, to)];
@@ -124,29 +124,29 @@ function BandMark({
   const [y, height] = span;
   const { header } = all.model.run.recording;
   const start = rowFrom(all.layout, band.from);
-  const place = { x: x - HALF_BAND, y, width: 2 * HALF_BAND, height };
+  const box = { x: x - HALF_BAND, y, width: 2 * HALF_BAND, height };
   const role = roleText(band);
   const isHatched = role.endsWith('candidate') || role === 'paused';
   return (
     <>
-      <rect class={`band ${role}`} fill={termHue(band.term, header)} {...place} rx="3" />
+      <rect class={`band ${role}`} fill={termHue(band.term, header)} {...box} rx="3" />
       {isHatched && (
         <rect
           class="over"
-          {...place}
+          {...box}
           rx="3"
           fill={`url(#${role === 'paused' ? role : 'candidate'})`}
         />
       )}
       <text class="band-label" x={x + HALF_BAND + 3} y={middleOf(start) + 3}>
-        {standing(band, all.geometry.isNarrow, header)}
+        {statusLabel(band, all.geometry.isNarrow, header)}
       </text>
     </>
   );
 }
 
 function Faults(props: Props) {
-  const { geometry, tell } = props;
+  const { geometry, setTooltip: tell } = props;
   return (
     <g class="faults">
       {geometry.faults.map(({ fault, from, to, column }) => {
@@ -162,7 +162,7 @@ function Faults(props: Props) {
             width="6"
             height={span[1] - 6}
             rx="2"
-            {...telling(tell, fault.name, [fault.sentence, end].filter(Boolean))}
+            {...tooltipHandlers(tell, fault.name, [fault.sentence, end].filter(Boolean))}
           />
         );
       })}
@@ -171,16 +171,16 @@ function Faults(props: Props) {
 }
 
 function Operations(props: Props) {
-  const { geometry, tell } = props;
+  const { geometry, setTooltip: tell } = props;
   return (
     <g class="operations">
       {geometry.operations.map(({ operation, from, to }) => {
         const span = spanOf({ from, to: to + 1 }, props);
         if (span === null) return null;
         const x = geometry.x(operation.client);
-        const lines = [askedText(operation, 300), answerText(operation, 300)];
+        const lines = [invocationText(operation, 300), resultText(operation, 300)];
         return (
-          <g key={operation.id} {...telling(tell, `operation ${operation.id}`, lines)}>
+          <g key={operation.id} {...tooltipHandlers(tell, `operation ${operation.id}`, lines)}>
             <rect
               class={`operation ${operation.outcome}`}
               x={x - 8}
@@ -201,7 +201,7 @@ function Operations(props: Props) {
 
 const STAR = 'M0-9L2.6-3.2 8.9-2.6 4.1 1.6 5.6 7.8 0 4.4-5.6 7.8-4.1 1.6-8.9-2.6-2.6-3.2Z';
 
-function Marks({ model, layout, geometry, first, last, tell, onPin }: Props) {
+function Marks({ model, layout, geometry, first, last, setTooltip: tell, onSelect: onPin }: Props) {
   const { header } = model.run.recording;
   return (
     <g class="marks">
@@ -214,7 +214,7 @@ function Marks({ model, layout, geometry, first, last, tell, onPin }: Props) {
         const lines = event.did.map(({ line }) => line);
         const why = model.steps.get(position);
         const hover = {
-          ...telling(tell, eventLabel(event, header), why === undefined ? lines : [why, ...lines]),
+          ...tooltipHandlers(tell, eventLabel(event, header), why === undefined ? lines : [why, ...lines]),
           onClick: () => onPin(position),
         };
         if (position === model.violation) {

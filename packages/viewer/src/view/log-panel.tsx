@@ -94,7 +94,8 @@ function LogRow({ row: { member, state, cells }, first, named }: RowProps) {
             </td>
           );
         }
-        const told = [
+
+        const facts = [
           cell.isCommitted ? 'committed' : 'not committed',
           cell.isApplied ? 'applied' : 'not applied',
           cell.isDurable ? 'durable' : 'not known to be durable',
@@ -105,7 +106,7 @@ function LogRow({ row: { member, state, cells }, first, named }: RowProps) {
             key={index}
             class={`${classes} ${edge} ${isNamed}`}
             style={onTerm(cell.term)}
-            title={`${member} ${index}@${cell.term}: ${told.join(', ')}`}
+            title={`${member} ${index}@${cell.term}: ${facts.join(', ')}`}
           >
             {cell.term}
           </td>

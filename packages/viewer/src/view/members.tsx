@@ -7,7 +7,7 @@ import { onTerm, roleText } from './words.ts';
 
 type Column = readonly [
   title: string,
-  explained: string,
+  tooltip: string,
   of: (state: MemberState) => string | number,
 ];
 
@@ -15,7 +15,7 @@ const COLUMNS: readonly Column[] = [
   ['role', 'its role, unless it is down, paused or gone', roleText],
   ['term', 'currentTerm', ({ term }) => term],
   ['vote', 'votedFor', ({ votedFor }) => votedFor ?? '·'],
-  ['leader', 'whom it takes for the leader', ({ leader }) => leader ?? '·'],
+  ['leader', 'the leader that it knows', ({ leader }) => leader ?? '·'],
   ['last', 'the index of its last entry', lastIndex],
   ['durable', 'the last entry that it knows to be on its disk', ({ durableIndex }) => durableIndex],
   ['commit', 'commitIndex', ({ commitIndex }) => commitIndex],
@@ -38,8 +38,8 @@ export function Members(props: {
             <th scope="col">
               <span class="hidden">member</span>
             </th>
-            {COLUMNS.map(([title, explained]) => (
-              <th key={title} scope="col" title={explained}>
+            {COLUMNS.map(([title, tooltip]) => (
+              <th key={title} scope="col" title={tooltip}>
                 {title}
               </th>
             ))}

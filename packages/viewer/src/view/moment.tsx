@@ -5,10 +5,11 @@ import type { EventNumber, RecordedMessage } from 'seedraft/sim';
 import type { PanelProps } from './panel.tsx';
 import { fateText, messageTitle, timeText } from './words.ts';
 
-export function Moment({ model, position, onPin }: PanelProps) {
+export function EventDetails({ model, position, onSelect: onPin }: PanelProps) {
   const event = model.events[position];
   const { header } = model.run.recording;
   if (event === undefined) return null;
+
   const sent = model.sent.get(event.number) ?? [];
   const why = model.steps.get(position);
   const isViolation = position === model.violation;
@@ -22,6 +23,7 @@ export function Moment({ model, position, onPin }: PanelProps) {
       </button>
     );
   };
+
   return (
     <section class={isViolation ? 'moment violation' : 'moment'} aria-live="polite">
       <h2>
@@ -45,7 +47,7 @@ export function Moment({ model, position, onPin }: PanelProps) {
         <p class="broken">
           <b>
             ★ {model.run.rule?.id}{' '}
-            {header.isJudgedAtEnd ? 'judged at the end of the run' : 'broken here'}
+            {header.isJudgedAtEnd ? 'checked at the end of the run' : 'broken here'}
           </b>
           : {header.sentence}
         </p>
@@ -68,7 +70,7 @@ function Sent({ sent, link }: SentProps) {
           {message.deliveredAt === null ? (
             <b>{fateText(message)}</b>
           ) : (
-            <>taken at {link(message.deliveredAt)}</>
+            <>delivered at {link(message.deliveredAt)}</>
           )}
         </li>
       ))}

@@ -5,10 +5,10 @@
 import type { MemberState, Texts } from 'seedraft/sim';
 import type { RunModel } from '../model/run-model.ts';
 import type { States } from '../model/state-timeline.ts';
-import { standing } from './words.ts';
+import { statusLabel } from './words.ts';
 
-/** Of many records, only the new and the last ones are shown. */
-const RECORDS = 12;
+/** Only the last this many records are shown, plus those that changed. */
+const MAX_RECORDS = 12;
 
 export function OwnMembers(props: {
   readonly model: RunModel;
@@ -25,7 +25,7 @@ export function OwnMembers(props: {
           key={name}
           name={name}
           isNamed={about.members.includes(name)}
-          stands={standingOf(states.get(name), model)}
+          label={labelOf(states.get(name), model)}
           state={states.get(name)}
           was={before.get(name)}
         />
@@ -34,27 +34,27 @@ export function OwnMembers(props: {
   );
 }
 
-function standingOf(state: MemberState | undefined, { run }: RunModel): string {
-  return state === undefined ? 'not started yet' : standing(state, false, run.recording.header);
+function labelOf(state: MemberState | undefined, { run }: RunModel): string {
+  return state === undefined ? 'not started yet' : statusLabel(state, false, run.recording.header);
 }
 
 function OwnMember(props: {
   readonly name: string;
   readonly isNamed: boolean;
-  readonly stands: string;
+  readonly label: string;
   readonly state: MemberState | undefined;
   readonly was: MemberState | undefined;
 }) {
-  const { name, isNamed, stands, state, was } = props;
+  const { name, isNamed, label, state, was } = props;
   const { fields = {}, records = {} } = state?.own ?? {};
   return (
     <div class={`own-member ${state?.status ?? 'down'}`} data-member={name}>
       <h3 class="own-heading">
-        <b class={isNamed ? 'own-name named' : 'own-name'}>{name}</b> <small>{stands}</small>
+        <b class={isNamed ? 'own-name named' : 'own-name'}>{name}</b> <small>{label}</small>
       </h3>
       <Values texts={fields} before={was?.own?.fields} />
       {Object.keys(records).length > 0 && <h4 class="own-heading disk">on its disk</h4>}
-      <Values texts={records} before={was?.own?.records} most={RECORDS} />
+      <Values texts={records} before={was?.own?.records} limit={MAX_RECORDS} />
     </div>
   );
 }
@@ -62,14 +62,14 @@ function OwnMember(props: {
 function Values(props: {
   readonly texts: Texts;
   readonly before: Texts | undefined;
-  readonly most?: number;
+  readonly limit?: number;
 }) {
-  const { texts, before = {}, most = Infinity } = props;
+  const { texts, before = {}, limit = Infinity } = props;
   const isNew = ([key, text]: readonly [string, string]): boolean =>
     !Object.hasOwn(before, key) || before[key] !== text;
   const all = Object.entries(texts);
   const gone = Object.keys(before).filter((key) => !Object.hasOwn(texts, key));
-  const shown = all.filter((one, n) => n >= all.length - most || isNew(one));
+  const shown = all.filter((one, n) => n >= all.length - limit || isNew(one));
   return (
     <dl class="own-values">
       {shown.map(([key, text]) => (

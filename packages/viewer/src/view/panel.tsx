@@ -1,17 +1,17 @@
 /** The panel: the selected event, members, logs, clients, and the story so far. */
 import { useMemo } from 'preact/hooks';
-import { answerText, askedText, placedOperations } from '../model/operations.ts';
+import { resultText, invocationText, placedOperations } from '../model/operations.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
 import { storyOf } from '../model/story.ts';
 import { LogPanel } from './log-panel.tsx';
 import { Members } from './members.tsx';
-import { Moment } from './moment.tsx';
+import { EventDetails } from './moment.tsx';
 import { OwnMembers } from './own-members.tsx';
 
 export interface PanelProps {
   readonly model: RunModel;
   readonly position: Position;
-  readonly onPin: (position: Position) => void;
+  readonly onSelect: (position: Position) => void;
 }
 
 export function Panel(props: PanelProps) {
@@ -20,8 +20,8 @@ export function Panel(props: PanelProps) {
   const states = model.timeline.at(number);
   const before = model.timeline.at(number - 1);
   return (
-    <aside class="panel" aria-label="The moment">
-      <Moment {...props} />
+    <aside class="panel" aria-label="Selected event">
+      <EventDetails {...props} />
       {model.run.recording.header.protocol === undefined ? (
         <>
           <Members model={model} states={states} before={before} />
@@ -30,7 +30,7 @@ export function Panel(props: PanelProps) {
       ) : (
         <OwnMembers model={model} states={states} before={before} />
       )}
-      <Asked {...props} />
+      <ClientOperations {...props} />
       <Steps {...props} />
       <Story {...props} />
       <section>
@@ -41,10 +41,10 @@ export function Panel(props: PanelProps) {
   );
 }
 
-const LATEST = 6;
+const MAX_COMPLETED = 6;
 
 /** Open operations and the latest answers. */
-function Asked({ model, position, onPin }: PanelProps) {
+function ClientOperations({ model, position, onSelect: onPin }: PanelProps) {
   const all = useMemo(() => placedOperations(model), [model]);
   const begun = all.filter(({ from }) => from <= position);
   const isOpen = (to: Position, completedAt: number | null) =>
@@ -56,13 +56,13 @@ function Asked({ model, position, onPin }: PanelProps) {
     <section>
       <h2>Clients</h2>
       <ul class="asked">
-        {[...answered.slice(-LATEST), ...open].map(({ operation, from, to }) => (
+        {[...answered.slice(-MAX_COMPLETED), ...open].map(({ operation, from, to }) => (
           <li key={operation.id} class={to > position ? 'open' : operation.outcome}>
             <button type="button" class="moment-link" onClick={() => onPin(from)}>
               {operation.client}
             </button>
-            <span class="question">{askedText(operation)}</span>
-            <span class="answer">{to > position ? 'waits' : answerText(operation)}</span>
+            <span class="question">{invocationText(operation)}</span>
+            <span class="answer">{to > position ? 'waits' : resultText(operation)}</span>
           </li>
         ))}
       </ul>
@@ -70,17 +70,17 @@ function Asked({ model, position, onPin }: PanelProps) {
   );
 }
 
-function Steps({ model, position, onPin }: PanelProps) {
+function Steps({ model, position, onSelect: onPin }: PanelProps) {
   if (model.steps.size === 0) return null;
   return (
     <section>
       <h2>What mattered</h2>
-      <Moments model={model} lines={[...model.steps]} position={position} onPin={onPin} />
+      <EventList model={model} lines={[...model.steps]} position={position} onSelect={onPin} />
     </section>
   );
 }
 
-function Story({ model, position, onPin }: PanelProps) {
+function Story({ model, position, onSelect: onPin }: PanelProps) {
   const lines = useMemo(
     () => storyOf(model).map(({ position: at, text }) => [at, text] as const),
     [model],
@@ -89,19 +89,19 @@ function Story({ model, position, onPin }: PanelProps) {
   return (
     <section>
       <h2>The story</h2>
-      <Moments model={model} lines={lines} position={position} onPin={onPin} />
+      <EventList model={model} lines={lines} position={position} onSelect={onPin} />
     </section>
   );
 }
 
-/** Of a long story, only the part around the selected event is shown. */
-const NEAR = 40;
+/** Number of lines shown around the selected event. */
+const VISIBLE_LINES = 40;
 
-function Moments(props: PanelProps & { readonly lines: readonly (readonly [Position, string])[] }) {
-  const { model, lines, position, onPin } = props;
+function EventList(props: PanelProps & { readonly lines: readonly (readonly [Position, string])[] }) {
+  const { model, lines, position, onSelect: onPin } = props;
   const reached = lines.findLastIndex(([at]) => at <= position);
-  const from = Math.max(0, Math.min(reached - NEAR / 2, lines.length - NEAR));
-  const shown = lines.slice(from, from + NEAR);
+  const from = Math.max(0, Math.min(reached - VISIBLE_LINES / 2, lines.length - VISIBLE_LINES));
+  const shown = lines.slice(from, from + VISIBLE_LINES);
   return (
     <ol class="moments">
       {from > 0 && <li class="more">{from} earlier</li>}
@@ -113,7 +113,7 @@ function Moments(props: PanelProps & { readonly lines: readonly (readonly [Posit
           <span>{text}</span>
         </li>
       ))}
-      {from + NEAR < lines.length && <li class="more">{lines.length - from - NEAR} later</li>}
+      {from + VISIBLE_LINES < lines.length && <li class="more">{lines.length - from - VISIBLE_LINES} later</li>}
     </ol>
   );
 }

@@ -1,9 +1,9 @@
-/** The selected run, event and filter, kept in the address so that links lead there. */
+/** The selected run and event, kept in the URL fragment so that they can be linked to. */
 import type { Report } from '../report.ts';
 
 export interface Address {
   readonly run: number;
-  /** An event's number; null: none was named. */
+/** The event's number, or null if the URL names none. */
   readonly event: number | null;
 }
 

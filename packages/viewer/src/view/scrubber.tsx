@@ -6,7 +6,7 @@ import type { ComponentChildren, TargetedInputEvent } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { barColumns } from '../model/faults.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
-import type { Doing } from './keys.ts';
+import type { Actions } from './keys.ts';
 import { eventLabel, px, roleText, termHue, timeText } from './words.ts';
 
 const BAND = 9;
@@ -15,22 +15,22 @@ const FAULT = 4;
 interface Props {
   readonly model: RunModel;
   readonly position: Position;
-  readonly doing: Doing;
-  readonly onPin: (position: Position) => void;
+  readonly actions: Actions;
+  readonly onSelect: (position: Position) => void;
 }
 
-export function Scrubber({ model, position, doing, onPin }: Props) {
+export function Scrubber({ model, position, actions: doing, onSelect: onPin }: Props) {
   const { events, run, violation } = model;
   const { header } = run.recording;
   const event = events[position];
-  // The same element again is not drawn again.
+// Memoized, so that the overview is not rendered again while the thumb moves.
   const overview = useMemo(() => <Overview model={model} />, [model]);
   const onInput = ({ currentTarget }: TargetedInputEvent<HTMLInputElement>) =>
     onPin(Number(currentTarget.value));
   return (
     <section class="scrubber" aria-label="Moments of the run">
       <div class="buttons">
-        <Button label="Previous event of interest (p)" onClick={() => doing.leap(-1)}>
+        <Button label="Previous event of interest (p)" onClick={() => doing.jump(-1)}>
           «
         </Button>
         <Button label="Previous event (left)" onClick={() => doing.move(-1)}>
@@ -39,7 +39,7 @@ export function Scrubber({ model, position, doing, onPin }: Props) {
         <Button label="Next event (right)" onClick={() => doing.move(1)}>
           ›
         </Button>
-        <Button label="Next event of interest (n)" onClick={() => doing.leap(1)}>
+        <Button label="Next event of interest (n)" onClick={() => doing.jump(1)}>
           »
         </Button>
         {violation !== null && (
@@ -60,7 +60,7 @@ export function Scrubber({ model, position, doing, onPin }: Props) {
           min={0}
           max={Math.max(0, events.length - 1)}
           value={position}
-          style={slot(events.length)}
+          style={sliderStyle(events.length)}
           onInput={onInput}
         />
       </div>
@@ -68,8 +68,8 @@ export function Scrubber({ model, position, doing, onPin }: Props) {
   );
 }
 
-/** The thumb stands on the middle of an event, beside the names. */
-function slot(events: number): { left: string; width: string } {
+/** Positions the slider beside the names, so that its thumb is centred on an event. */
+function sliderStyle(events: number): { left: string; width: string } {
   const whole = '(100% - 30px)';
   const half = 0.5 / Math.max(1, events);
   return { left: `calc(30px + ${whole} * ${half})`, width: `calc(${whole} * ${1 - 2 * half})` };
@@ -87,14 +87,14 @@ function Button(props: {
   );
 }
 
-/** A unit an event across, stretched to the page. */
+/** Draws the whole run, one unit wide per event, stretched to the page. */
 function Overview({ model }: { readonly model: RunModel }) {
   const { lanes, bands, events, run, violation } = model;
   const faults = barColumns(model);
   const members = lanes.filter(({ kind }) => kind === 'member');
   const top = faults.length === 0 ? 2 : 4 * FAULT + 4;
   const height = top + members.length * (BAND + 2);
-  const least = events.length / 400;
+  const minWidth = events.length / 400;
   return (
     <div class="overview">
       <div class="names" style={{ paddingTop: px(top) }}>
@@ -116,7 +116,7 @@ function Overview({ model }: { readonly model: RunModel }) {
             class="fault"
             x={from}
             y={1 + column * FAULT}
-            width={Math.max(to - from, least)}
+            width={Math.max(to - from, minWidth)}
             height={FAULT - 1}
           />
         ))}
@@ -136,9 +136,9 @@ function Overview({ model }: { readonly model: RunModel }) {
         {violation !== null && (
           <rect
             class="violation"
-            x={violation + 0.5 - least}
+            x={violation + 0.5 - minWidth}
             y={0}
-            width={2 * least}
+            width={2 * minWidth}
             height={height}
           />
         )}

@@ -1,10 +1,10 @@
 /** Formats times, messages and members. */
 import type { MemberState, RecordedEvent, RecordedMessage, RecordingHeader } from 'seedraft/sim';
 
-/** Styles do not take numbers. */
+/** Formats a CSS length, since styles do not accept plain numbers. */
 export const px = (pixels: number): string => `${pixels}px`;
 
-/** Milliseconds with three decimals; a schedule has steps instead of times. */
+/** Formats a time in seconds with three decimals, or as a step number in a schedule. */
 export function timeText(
   micros: number,
   { isSchedule }: Pick<RecordingHeader, 'isSchedule'>,
@@ -16,7 +16,7 @@ export function timeText(
 /** Colours for a protocol's types, in order; they repeat after the last one. */
 const OWN_HUES = ['append', 'vote', 'snapshot', 'fourth', 'fifth', 'other'] as const;
 
-export const ownHue = (place: number): string => OWN_HUES[place % OWN_HUES.length] as string;
+export const ownHue = (index: number): string => OWN_HUES[index % OWN_HUES.length] as string;
 
 /** Families of messages share a hue. */
 export function hueOf(
@@ -35,17 +35,17 @@ export function hueOf(
 export const isReply = ({ type }: RecordedMessage): boolean => type.endsWith('Reply');
 
 const LOSSES: Readonly<Record<string, string>> = {
-  dropped: 'lost on the way',
-  blocked: 'lost: the way was blocked',
-  evicted: 'lost: the queue was full',
-  refused: 'lost: nobody takes it',
-  damaged: 'lost: damaged on the way',
-  down: 'lost: nobody was there to look at it',
+dropped: 'lost on the way',
+blocked: 'lost: the link was blocked',
+evicted: 'lost: the queue was full',
+refused: 'lost: the receiver refused it',
+damaged: 'lost: damaged on the way',
+down: 'lost: the receiver was down',
 };
 
 export function fateText({ lost, deliveredAt }: RecordedMessage): string {
-  if (deliveredAt !== null) return `taken at #${deliveredAt}`;
-  return lost === null ? 'still on its way at the end' : (LOSSES[lost.reason] ?? lost.reason);
+  if (deliveredAt !== null) return `delivered at #${deliveredAt}`;
+  return lost === null ? 'still in flight at the end' : (LOSSES[lost.reason] ?? lost.reason);
 }
 
 export function messageTitle({ from, to, type, ordinal, isCopy }: RecordedMessage): string {
@@ -63,7 +63,7 @@ export function roleText({ status, role }: Pick<MemberState, 'status' | 'role'>)
 /**
  * `leader T3`, or `L T3` in narrow lanes; followers show only the term. A protocol has no terms.
  */
-export function standing(
+export function statusLabel(
   { status, role, term }: Pick<MemberState, 'status' | 'role' | 'term'>,
   isNarrow: boolean,
   { protocol }: Pick<RecordingHeader, 'protocol'>,
@@ -85,7 +85,7 @@ export function termHue(
   return `var(--${term === 0 ? 'line' : TERM_HUES[term % TERM_HUES.length]})`;
 }
 
-/** For a text on the colour of its term. */
+/** Returns the style of text on the colour of its term. */
 export const onTerm = (...of: Parameters<typeof termHue>) => ({
   backgroundColor: termHue(...of),
   color: of[0] === 0 ? 'var(--ink)' : 'var(--on-term)',

@@ -7,7 +7,7 @@ import { isInvalidBackup, lineageOf } from '../../server/s3/backups.ts';
 import type { S3Failure } from '../../server/s3/failure.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { note } from '../output.ts';
-import { oneBackup, openLocation, type S3Flags } from '../shared/s3-flags.ts';
+import { selectBackup, openLocation, type S3Flags } from '../shared/s3-flags.ts';
 
 /**
  * Uploads a backup. If `destination` is a prefix, the key is derived from the time and log index.
@@ -47,7 +47,7 @@ export async function checkInS3(source: string, flags: S3Flags): Promise<S3Check
   const location = await openLocation(source, flags);
   const { backups } = location;
   try {
-    const key = await oneBackup(location, flags);
+    const key = await selectBackup(location, flags);
     const { about, chunks, bytes } = await backups.check(key);
     return { outcome: 'ok', file: backups.url(key), fileBytes: bytes, about, chunks };
   } catch (error) {
@@ -66,7 +66,7 @@ export async function fetchFromS3(source: string, file: string, flags: S3Flags):
   const location = await openLocation(source, flags);
   const { backups } = location;
   try {
-    const key = await oneBackup(location, flags);
+    const key = await selectBackup(location, flags);
     if (!location.isObject) note(`the newest is ${backups.url(key)}`);
     await backups.download(key, file);
   } catch (error) {

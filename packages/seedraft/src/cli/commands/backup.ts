@@ -14,11 +14,11 @@ import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out } from '../output.ts';
 import {
-  addReachOptions,
+  addConnectOptions,
   credentials,
-  failed,
+  reportClientError,
   findEndpoints,
-  type ReachFlags,
+  type ConnectFlags,
 } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';
 import {
@@ -30,7 +30,7 @@ import {
 import { parseTime } from '../shared/time.ts';
 import { checkInS3, writeToS3 } from './backup-s3.ts';
 
-export interface BackupFlags extends ReachFlags, S3Flags {
+export interface BackupFlags extends ConnectFlags, S3Flags {
   readonly at?: string;
   readonly stale?: boolean;
   readonly force?: boolean;
@@ -47,7 +47,7 @@ export function addBackup(program: CliCommand): void {
         'The backup contains every write acknowledged before it began. A file appears only when ' +
         'it is complete; an S3 object is read back and verified. Requires the admin role.',
     )
-    .use(addReachOptions)
+    .use(addConnectOptions)
     .use(addEndpointOption)
     .use(addEncryptionOption)
     .use(addLatestOption)
@@ -102,7 +102,7 @@ async function backup(file: string, flags: BackupFlags): Promise<number> {
     if (!(error instanceof SeedraftError) && !(error instanceof S3Failure)) throw error;
     if (error.code !== 'ABORTED') {
       if (error instanceof S3Failure) throw error;
-      return failed(error, endpoints, flags);
+      return reportClientError(error, endpoints, flags);
     }
     note('interrupted: no backup was written');
     return EXIT.interrupted;

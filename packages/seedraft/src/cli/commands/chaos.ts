@@ -93,7 +93,7 @@ export function addChaos(program: CliCommand): void {
 }
 
 /** The input of one run, validated before anything starts. */
-interface Act {
+interface ChaosInput {
   readonly plan: Plan;
   readonly network: Partial<NetworkKnobs>;
 }
@@ -101,17 +101,17 @@ interface Act {
 async function chaos(names: readonly string[], flags: ChaosFlags): Promise<number> {
   const seed = flags.seed ?? randomBytes(4).toString('hex');
   if (seed === '') throw new UsageError('--seed: give some text, such as --seed 1.');
-  const acts = names.length === 0 ? [randomRun(seed, flags)] : scenarioRuns(names, seed, flags);
-  const apis = parseApis(flags.api, acts);
+  const inputs = names.length === 0 ? [randomRun(seed, flags)] : scenarioRuns(names, seed, flags);
+  const apis = parseApis(flags.api, inputs);
   assertWritable(flags.out);
   const data = dataFolder(flags.data);
 
   const reports = await interruptible(async (signal) => {
     const done: ChaosReport[] = [];
-    for (const act of acts) {
+    for (const input of inputs) {
       if (signal.aborted && done.length > 0) break;
-      const place = data !== null && acts.length > 1 ? path.join(data, `${done.length + 1}`) : data;
-      const report = await execute(act, apis, place, flags, signal);
+      const place = data !== null && inputs.length > 1 ? path.join(data, `${done.length + 1}`) : data;
+      const report = await execute(input, apis, place, flags, signal);
       if (!flags.json) out(chaosText(report));
       done.push(report);
     }
@@ -123,7 +123,7 @@ async function chaos(names: readonly string[], flags: ChaosFlags): Promise<numbe
 }
 
 async function execute(
-  { plan, network }: Act,
+  { plan, network }: ChaosInput,
   apis: readonly ChaosApi[],
   data: string | null,
   flags: ChaosFlags,
@@ -141,7 +141,7 @@ async function execute(
       apis,
       folder,
       signal,
-      onEvent: (line) => isQuiet || status.say(pc.dim(sanitizeLine(line))),
+      onEvent: (line) => isQuiet || status.print(pc.dim(sanitizeLine(line))),
       onProgress: (now) => status.update(() => chaosProgress(now, plan.duration / 1e6)),
     });
   } finally {
@@ -158,7 +158,7 @@ async function execute(
 
 // --- the plan
 
-function randomRun(seed: string, flags: ChaosFlags): Act {
+function randomRun(seed: string, flags: ChaosFlags): ChaosInput {
   const milliseconds = parseTime('--for', flags.for ?? DEFAULTS.for);
   const every = parseTime('--every', flags.every ?? DEFAULTS.every);
   const scenario = flagScenario({
@@ -179,9 +179,9 @@ function parseState(text = 'memory'): 'memory' | 'disk' {
 }
 
 /** Parses --api. Each protocol needs at least one client. */
-function parseApis(text: string | undefined, acts: readonly Act[]): readonly ChaosApi[] {
+function parseApis(text: string | undefined, inputs: readonly ChaosInput[]): readonly ChaosApi[] {
   const apis = [...new Set(parseNames('--api', 'protocol', text ?? 'native', CHAOS_APIS))];
-  const fewest = Math.min(...acts.map(({ plan }) => plan.workload.clients));
+  const fewest = Math.min(...inputs.map(({ plan }) => plan.workload.clients));
   if (text === undefined || fewest >= apis.length) return apis;
   throw new UsageError(
     `--api ${text}: ${fewest} clients are too few for ${apis.length} protocols; give more --clients.`,
@@ -210,7 +210,7 @@ function parseNames<T extends string>(
   });
 }
 
-function scenarioRuns(names: readonly string[], seed: string, flags: ChaosFlags): Act[] {
+function scenarioRuns(names: readonly string[], seed: string, flags: ChaosFlags): ChaosInput[] {
   const given = SCENARIO_OPTIONS.find((name) => flags[name] !== undefined);
   if (given !== undefined) {
     throw new UsageError(`--${given}: the scenario file sets this itself; give one or the other.`);

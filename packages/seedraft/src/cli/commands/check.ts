@@ -5,9 +5,9 @@ import pc from 'picocolors';
 import { explain, plain, readEdn, type Verdict } from 'seedraft/check';
 import { sanitize } from '../../support/escape.ts';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { type Assumptions, judge } from '../../testbed/histories/check.ts';
+import { type Assumptions, checkHistory } from '../../testbed/histories/check.ts';
 import { findHistory } from '../../testbed/histories/find.ts';
-import { chooseModel, KNOWN } from '../../testbed/histories/models.ts';
+import { chooseModel, MODEL_CHOICES } from '../../testbed/histories/models.ts';
 import { readHistory } from '../../testbed/histories/read.ts';
 import type { CliCommand } from '../command.ts';
 import { out, outObject } from '../output.ts';
@@ -34,7 +34,7 @@ export function addCheck(program: CliCommand): void {
       '<history>',
       "a file (JSON, NDJSON or Jepsen's EDN), a folder such as Jepsen's store, or - for stdin",
     )
-    .option('--model <name>', `the model to check against: ${KNOWN}`, 'kv')
+    .option('--model <name>', `the model to check against: ${MODEL_CHOICES}`, 'kv')
     .option('--initial <value>', 'the initial state as JSON (default: empty)')
     .option('--keyed', 'treat each value as [key value], and check each key separately')
     .option('--no-keyed', 'never treat values as [key value]')
@@ -91,7 +91,7 @@ async function check(given: string, flags: CheckFlags): Promise<number> {
 
   const file = findHistory(given);
   const parsed = readHistory(file);
-  const { verdict, model, notes } = judge(parsed, choice, assumed);
+  const { verdict, model, notes } = checkHistory(parsed, choice, assumed);
   const { leftOut } = parsed;
 
   if (flags.json) {

@@ -4,7 +4,7 @@ import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
 import { commandLine } from '../../support/shell.ts';
 import { writeProblem } from '../../support/write-problem.ts';
-import { listed } from '../../testbed/campaign/failure-detail.ts';
+import { listFailure } from '../../testbed/campaign/failure-detail.ts';
 import { formatSeeds, parseSeeds, type SeedRange } from '../../testbed/campaign/seeds.ts';
 import { checkVacuity } from '../../testbed/campaign/vacuity.ts';
 import { type CampaignVerdict, campaignVerdict } from '../../testbed/campaign/verdict.ts';
@@ -52,7 +52,7 @@ async function mergeFiles(files: readonly string[], flags: MergeFlags): Promise<
 
   const { campaigns, seeds } = readAll(files);
   const merging = merge(campaigns, seeds);
-  if (!merging.ok) throw new UsageError(merging.sentence);
+  if (!merging.ok) throw new UsageError(merging.message);
   prepareJunit(flags);
   if (flags.results !== undefined) writeMerged(flags.results, merging.merged);
   return await publish(
@@ -84,13 +84,13 @@ function readAll(files: readonly string[]): { campaigns: CampaignLine[]; seeds: 
     lines.forEach((text, index) => {
       if (text.trim() === '') return;
       const line = parseLine(text);
-      if (!('wrong' in line)) {
+      if (!('error' in line)) {
         if (line.type === 'campaign') campaigns.push(line);
         else seeds.push(line);
       } else if (isTorn(text)) {
         // The machine was stopped while it wrote this line. Its seeds are reported as missing.
         note(`${file}:${index + 1}: cut off; left out`);
-      } else throw new UsageError(`${file}:${index + 1}: ${line.wrong}.`);
+      } else throw new UsageError(`${file}:${index + 1}: ${line.error}.`);
     });
   }
   return { campaigns, seeds };
@@ -110,15 +110,15 @@ function reportOf(
   const free = campaign.scenarios.filter(({ leavesAllToTheSeed }) => leavesAllToTheSeed).length;
   const vacuity = checkVacuity(free, campaign.scenarios.length, tally, campaign.expected);
   const result = { tally, interrupted: false, wallSeconds, workers: 1 };
-  const found = campaignVerdict(result, tally.failures, vacuity);
+  const verdict = campaignVerdict(result, tally.failures, vacuity);
 
   return {
     result,
     failures: tally.failures.map((unit) =>
-      listed({ file: fileOf(unit.unit), text: '' }, unit, { ...NO_CONFIG, words }),
+      listFailure({ file: fileOf(unit.unit), text: '' }, unit, { ...NO_CONFIG, words }),
     ),
     vacuity,
-    verdict: withMergeProblems(found, merged.disagreements, missing),
+    verdict: withMergeProblems(verdict, merged.disagreements, missing),
     scenarios: campaign.scenarios.length,
     root: campaign.root,
     seeds: listOf(covered),
@@ -135,17 +135,17 @@ const listOf = (ranges: readonly SeedRange[]): string | null =>
  * run, which outranks missing seeds.
  */
 function withMergeProblems(
-  found: CampaignVerdict,
+  verdict: CampaignVerdict,
   disagreements: readonly string[],
   missing: readonly SeedRange[],
 ): CampaignVerdict {
   if (disagreements.length > 0) {
-    return { exit: EXIT.nondeterminism, sentence: disagreements.join('; ') };
+    return { exit: EXIT.nondeterminism, message: disagreements.join('; ') };
   }
-  const isFinding = ![EXIT.pass, EXIT.inconclusive, EXIT.vacuity].some((at) => at === found.exit);
-  if (isFinding || missing.length === 0) return found;
+  const isFinding = ![EXIT.pass, EXIT.inconclusive, EXIT.vacuity].some((at) => at === verdict.exit);
+  if (isFinding || missing.length === 0) return verdict;
   return {
     exit: EXIT.inconclusive,
-    sentence: `seeds ${listOf(missing)} are in none of the files`,
+    message: `seeds ${listOf(missing)} are in none of the files`,
   };
 }

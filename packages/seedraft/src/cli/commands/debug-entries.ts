@@ -11,10 +11,10 @@ import { wholeNumber } from '../../support/whole-number.ts';
 import { table } from '../../testbed/reporters/table.ts';
 import type { CliCommand } from '../command.ts';
 import { jsonText, out } from '../output.ts';
-import { addReachOptions, type ReachFlags, reach } from '../shared/connect.ts';
-import { found } from '../shared/open-directory.ts';
+import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
+import { openDirectory } from '../shared/open-directory.ts';
 
-interface EntryFlags extends ReachFlags {
+interface EntryFlags extends ConnectFlags {
   readonly from: string;
   readonly to?: string;
 }
@@ -35,21 +35,21 @@ export function addDebugEntries(debug: CliCommand): void {
     .argument('<dir or host:port>', "a data directory, or a member's client address")
     .option('--from <index>', 'first index to show', '1')
     .option('--to <index>', 'last index to show')
-    .use(addReachOptions)
+    .use(addConnectOptions)
     .examples(
       ['debug entries seedraft-data --from 1000 --to 1020', 'with their commands'],
       ['debug entries 127.0.0.1:7401', "from a running member's memory"],
     )
-    .runs((source: string, flags: EntryFlags) => entries(source, flags));
+    .runs((source: string, flags: EntryFlags) => printEntries(source, flags));
 }
 
-async function entries(source: string, flags: EntryFlags): Promise<number> {
+async function printEntries(source: string, flags: EntryFlags): Promise<number> {
   const from = wholeNumber('--from', flags.from);
   const to = flags.to === undefined ? Number.MAX_SAFE_INTEGER : wholeNumber('--to', flags.to);
   const isJson = flags.json === true;
 
   if (!existsSync(source) && /^(\[[^\]]+\]|[^:\s/]+):\d{1,5}$/.test(source)) {
-    return await reach({ ...flags, endpoints: source, json: false }, async (client) => ({
+    return await withClient({ ...flags, endpoints: source, json: false }, async (client) => ({
       text: formatEntries(await fetchFromMember(client, source, { from, to }), isJson),
       json: null,
     }));
@@ -61,7 +61,7 @@ async function entries(source: string, flags: EntryFlags): Promise<number> {
 }
 
 function readFromDirectory(directory: string, { from, to }: Range): readonly Entry[] {
-  const { member, sentence } = found(directory);
+  const { member, sentence } = openDirectory(directory);
   if (member === null) throw new UsageError(`the log cannot be read: ${sentence}`);
   return member.core.entries.filter(({ index }) => index >= from && index <= to);
 }
@@ -80,9 +80,9 @@ async function fetchFromMember(client: Client, address: string, range: Range): P
   return all;
 }
 
-function formatEntries(found: readonly Entry[], isJson: boolean): string {
-  if (isJson) return found.map((entry) => jsonText(entryJson(entry))).join('\n');
-  const rows = found.map((entry) => {
+function formatEntries(entries: readonly Entry[], isJson: boolean): string {
+  if (isJson) return entries.map((entry) => jsonText(entryJson(entry))).join('\n');
+  const rows = entries.map((entry) => {
     const { index, term, kind, bytes, session, what } = entryJson(entry);
     return [`${index}`, `${term}`, kind, `${bytes}`, session, shortened(what)];
   });

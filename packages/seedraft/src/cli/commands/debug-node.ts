@@ -7,7 +7,7 @@ import { problemsOf } from '../../server/problems-of.ts';
 import { withLocalCommands } from '../../support/shell.ts';
 import { facts, table } from '../../testbed/reporters/table.ts';
 import type { CliCommand } from '../command.ts';
-import { addReachOptions, type ReachFlags, reach } from '../shared/connect.ts';
+import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';
 
 export function addDebugNode(debug: CliCommand): void {
@@ -18,10 +18,10 @@ export function addDebugNode(debug: CliCommand): void {
       "Shows the member's identity, leader, log, snapshot and disk. A leader also shows the " +
         'progress of each follower.',
     )
-    .use(addReachOptions)
+    .use(addConnectOptions)
     .argument('<host:port>', 'its client address')
-    .runs((address: string, flags: ReachFlags) =>
-      reach({ ...flags, endpoints: address }, async (client) => {
+    .runs((address: string, flags: ConnectFlags) =>
+      withClient({ ...flags, endpoints: address }, async (client) => {
         const json = await client.status({ address });
         return { text: statusText(json), json };
       }),

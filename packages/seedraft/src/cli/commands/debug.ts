@@ -10,7 +10,7 @@ import { facts } from '../../testbed/reporters/table.ts';
 import type { CliCommand } from '../command.ts';
 import { out } from '../output.ts';
 import { describeMembers } from '../shared/describe-members.ts';
-import { type Found, found } from '../shared/open-directory.ts';
+import { type OpenedDirectory, openDirectory } from '../shared/open-directory.ts';
 import { addDebugEntries } from './debug-entries.ts';
 import { addDebugNode } from './debug-node.ts';
 import { addForceConfiguration } from './force-configuration.ts';
@@ -36,7 +36,7 @@ export function addDebug(program: CliCommand): void {
 }
 
 function persisted(directory: string, json: boolean): number {
-  const inspection = found(directory);
+  const inspection = openDirectory(directory);
   out(
     json
       ? JSON.stringify(directoryJson(inspection))
@@ -45,7 +45,7 @@ function persisted(directory: string, json: boolean): number {
   return EXIT.pass;
 }
 
-function directoryJson({ place, bytesOnDisk, identity, verdict, sentence, member }: Found) {
+function directoryJson({ place, bytesOnDisk, identity, verdict, sentence, member }: OpenedDirectory) {
   const core = member?.core ?? null;
   const { hardState = null, snapshot = null, repairUntil = 0 } = core ?? {};
   const log = core && logOf(core);
@@ -54,10 +54,10 @@ function directoryJson({ place, bytesOnDisk, identity, verdict, sentence, member
   return { ...start, hardState, log, snapshot, repairUntil, configuration };
 }
 
-type Core = NonNullable<Found['member']>['core'];
+type Core = NonNullable<OpenedDirectory['member']>['core'];
 type Facts = Parameters<typeof facts>[0];
 
-function identityFacts({ place, bytesOnDisk, identity, verdict, sentence }: Found): Facts {
+function identityFacts({ place, bytesOnDisk, identity, verdict, sentence }: OpenedDirectory): Facts {
   return [
     ['directory', `${place}, ${bytesOnDisk} bytes`],
     [
@@ -71,7 +71,7 @@ function identityFacts({ place, bytesOnDisk, identity, verdict, sentence }: Foun
 }
 
 /** Describes the readable part of the log. */
-function logFacts({ member }: Found): Facts {
+function logFacts({ member }: OpenedDirectory): Facts {
   if (member === null) return [];
   const { core } = member;
   const { hardState, snapshot, repairUntil } = core;

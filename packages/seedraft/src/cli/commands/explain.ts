@@ -19,16 +19,16 @@ import type { CliCommand } from '../command.ts';
 import { note, out, outObject } from '../output.ts';
 import { addScenarioFlags } from '../shared/scenario-flags.ts';
 import {
-  addOneRun,
+  addRunArgument,
   compareWithRecorded,
-  exitWithout,
-  type OneRun,
-  type OneRunFlags,
-  oneRun,
+  exitCodeWithoutViolation,
+  type SelectedRun,
+  type SelectRunFlags,
+  selectRun,
 } from '../shared/select-run.ts';
 import { verdictExit } from './run.ts';
 
-interface ExplainFlags extends OneRunFlags {
+interface ExplainFlags extends SelectRunFlags {
   readonly format: string;
   readonly all?: boolean;
 }
@@ -43,7 +43,7 @@ export function addExplain(program: CliCommand): void {
       'Reruns a failure and traces the violation back through messages, writes and elections. ' +
         'Prints a summary, the broken rule and the relevant events. Exits with the code of the run.',
     )
-    .use(addOneRun)
+    .use(addRunArgument)
     .option(
       '--format <format>',
       'text; ndjson (events with their causes); shiviz (a ShiViz log); edn (a Jepsen history)',
@@ -62,13 +62,13 @@ export function addExplain(program: CliCommand): void {
 
 async function explainRun(name: string, flags: ExplainFlags): Promise<number> {
   const format = parseFormat(flags);
-  const one = await oneRun(name, flags, 'explain');
-  const { plan, inForce } = one;
+  const one = await selectRun(name, flags, 'explain');
+  const { plan, activeConfig } = one;
 
   // A scenario that documents a known-bad configuration is explained like any other failure.
   const { result, recording } = record(
     { ...plan, expect: 'pass' },
-    { record: { history: true }, ...ownOf(inForce.config) },
+    { record: { history: true }, ...ownOf(activeConfig.config) },
   );
   compareWithRecorded(one, result);
 
@@ -107,9 +107,9 @@ function formatExplanation(format: Format, explanation: Explanation, result: Run
   }
 }
 
-function nothingToExplain(name: string, one: OneRun, result: RunResult): number {
+function nothingToExplain(name: string, one: SelectedRun, result: RunResult): number {
   const { verdict, reason } = result;
   const why = reason === null ? '' : ` (${reason})`;
   note(`${name}: ${verdict}${sanitizeBlock(why)}. Only a broken rule can be explained.`);
-  return exitWithout(one, result);
+  return exitCodeWithoutViolation(one, result);
 }

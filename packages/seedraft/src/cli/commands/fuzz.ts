@@ -5,15 +5,15 @@ import path from 'node:path';
 import { TOP } from '../../support/installation.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { type CampaignResult, runCampaign } from '../../testbed/campaign/campaign.ts';
-import { type DetailedFailure, detailed, listed } from '../../testbed/campaign/failure-detail.ts';
-import { placeOf, seedOf } from '../../testbed/campaign/runner.ts';
+import { type DetailedFailure, detailFailure, listFailure } from '../../testbed/campaign/failure-detail.ts';
+import { splitUnit, seedOf } from '../../testbed/campaign/runner.ts';
 import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
 import type { UnitResult } from '../../testbed/campaign/unit.ts';
-import { checkVacuity, expectedFrom, leavesAllToTheSeed } from '../../testbed/campaign/vacuity.ts';
+import { checkVacuity, expectedFrom, isFullyRandom } from '../../testbed/campaign/vacuity.ts';
 import { campaignVerdict } from '../../testbed/campaign/verdict.ts';
 import { planOptions, systemOf } from '../../testbed/config/define.ts';
-import { type ConfigInForce, findConfig, subjectOf } from '../../testbed/config/load.ts';
+import { type ActiveConfig, findConfig, subjectOf } from '../../testbed/config/load.ts';
 import { campaignLine } from '../../testbed/corpus/line.ts';
 import { CorpusRecorder } from '../../testbed/corpus/recorder.ts';
 import type { CampaignReport } from '../../testbed/reporters/campaign-report.ts';
@@ -32,7 +32,7 @@ import { addScenarioFlags, type ScenarioFlags } from '../shared/scenario-flags.t
 import {
   addSteeringFlags,
   guideOf,
-  refuseConflicts,
+  assertNoConflicts,
   type SteeringFlags,
 } from '../shared/steering-flags.ts';
 import { CAMPAIGN_TIME, parseTime } from '../shared/time.ts';
@@ -107,7 +107,7 @@ interface Request {
   readonly forMilliseconds: number;
   readonly unitMilliseconds: number;
   readonly workers: number;
-  readonly inForce: ConfigInForce;
+  readonly activeConfig: ActiveConfig;
   readonly guide: Learning | Steering | null;
   readonly flags: FuzzFlags;
 }
@@ -116,16 +116,16 @@ interface Request {
 const MEMBERS = 'members';
 
 async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<Request> {
-  refuseConflicts(flags);
+  assertNoConflicts(flags);
   const isMembers = given[0] === MEMBERS && !existsSync(MEMBERS);
   const names = isMembers ? given.slice(1) : given;
   const members = path.join(TOP, 'packages/seedraft/dist/chaos/simulated/config.js');
   const isOpenEnded = flags.seeds === undefined;
   const time = flags.for ?? (isOpenEnded ? CAMPAIGN_TIME : null);
-  const inForce = await findConfig(isMembers ? shownPath(members) : flags.config);
+  const activeConfig = await findConfig(isMembers ? shownPath(members) : flags.config);
 
   const request = {
-    inForce,
+    activeConfig,
     seeds: seedRange(flags.seeds, flags.shard),
     isOpenEnded,
     forMilliseconds: time === null ? Infinity : parseTime('--for', time),
@@ -133,13 +133,13 @@ async function readRequest(given: readonly string[], flags: FuzzFlags): Promise<
       flags.unitTimeout === '0' ? Infinity : parseTime('--unit-timeout', flags.unitTimeout),
     workers: parseWorkers(flags.workers),
     root: flags.root === 'random' ? randomBytes(6).toString('hex') : flags.root,
-    scenarios: findScenarios(names, inForce),
+    scenarios: findScenarios(names, activeConfig),
     flags,
   };
 
   assertWritable(flags.out);
   prepareJunit(flags);
-  return { ...request, guide: guideOf(flags, request, planOptions(inForce.config)) };
+  return { ...request, guide: guideOf(flags, request, planOptions(activeConfig.config)) };
 }
 
 async function fuzz(names: readonly string[], flags: FuzzFlags): Promise<number> {
@@ -181,10 +181,10 @@ function shortestFailure({ failures }: CampaignReport): SavedFailure | undefined
  */
 async function tryShrink(
   { folder }: SavedFailure,
-  { flags, inForce }: Request,
+  { flags, activeConfig }: Request,
 ): Promise<string | null> {
   try {
-    return await shrinkFolder(folder, inForce, flags.json === true);
+    return await shrinkFolder(folder, activeConfig, flags.json === true);
   } catch (error) {
     warn(`${folder} could not be shrunk: ${error instanceof Error ? error.message : error}`);
     return null;
@@ -211,7 +211,7 @@ function execute(
   learning: Learning | null,
 ): Promise<CampaignResult> {
   const { guide, ...options } = request;
-  const { flags, seeds, scenarios, inForce } = request;
+  const { flags, seeds, scenarios, activeConfig } = request;
   const runs = request.isOpenEnded ? Infinity : seedsIn(seeds) * scenarios.length;
   const quiet = flags.json === true && !process.stderr.isTTY;
   const status = statusLine(quiet);
@@ -221,14 +221,14 @@ function execute(
     try {
       return await runCampaign({
         ...options,
-        ...(inForce.bundle && { config: inForce.bundle }),
+        ...(activeConfig.bundle && { config: activeConfig.bundle }),
         ...(guide && { guide }),
         signal,
         onProgress: (now) => status.update(() => campaignProgress(now, runs, scenarios.length)),
         onSeed: (seed, results) => recorder?.take(seed, results),
         onLong: (unit, seconds) => {
           const seed = guide?.seedOf(unit) ?? seedOf(request, unit);
-          status.say(slowRunLine(request, { unit, seed }, seconds));
+          status.print(slowRunLine(request, { unit, seed }, seconds));
         },
       });
     } finally {
@@ -241,12 +241,12 @@ function execute(
 }
 
 function firstLine(request: Request): string {
-  const { scenarios, seeds, isOpenEnded, forMilliseconds: limit, inForce } = request;
+  const { scenarios, seeds, isOpenEnded, forMilliseconds: limit, activeConfig } = request;
   const { length } = scenarios;
   const count = isOpenEnded ? 'as many seeds as fit' : `seeds ${formatSeeds(seeds)}`;
   const time = limit === Infinity ? '' : `, for ${limit / 1000} s`;
   const least = time && length > 1 ? `, but at least the first seed (${length} runs)` : '';
-  return `testing ${subjectOf(inForce)}: ${length} scenario${length === 1 ? '' : 's'}, ${count}${time}${least}`;
+  return `testing ${subjectOf(activeConfig)}: ${length} scenario${length === 1 ? '' : 's'}, ${count}${time}${least}`;
 }
 
 /** Reports a slow run. This line is the only sign of an endless loop, such as one in `apply`. */
@@ -255,29 +255,29 @@ function slowRunLine(
   { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
   seconds: number,
 ): string {
-  const { file } = request.scenarios[placeOf(request, unit).scenario]!;
-  const line = commandLine('run', file, '--seed', seed, ...request.inForce.words);
+  const { file } = request.scenarios[splitUnit(request, unit).scenario]!;
+  const line = commandLine('run', file, '--seed', seed, ...request.activeConfig.words);
   return `${file}, seed ${seed} has been running for ${seconds} s: ${line}`;
 }
 
-function recorderFor({ flags, scenarios, root, inForce, guide }: Request): CorpusRecorder | null {
+function recorderFor({ flags, scenarios, root, activeConfig, guide }: Request): CorpusRecorder | null {
   if (flags.results === undefined) return null;
   const learned = guide instanceof Steering ? guide.learned : [];
-  return new CorpusRecorder(flags.results, campaignLine(scenarios, root, inForce, learned));
+  return new CorpusRecorder(flags.results, campaignLine(scenarios, root, activeConfig, learned));
 }
 
 function reportOf(request: Request, result: CampaignResult): CampaignReport {
-  const { scenarios, flags, inForce, root, seeds } = request;
+  const { scenarios, flags, activeConfig, root, seeds } = request;
   const sourceOf = (unit: number): ScenarioSource => scenarios[unit % scenarios.length]!;
   const failures = [...result.tally.failures, ...result.beyond].map(
     (unit, index): DetailedFailure =>
       index < DETAILED_FAILURES
-        ? detailed(sourceOf(unit.unit), unit, flags.out, inForce)
-        : listed(sourceOf(unit.unit), unit, inForce),
+        ? detailFailure(sourceOf(unit.unit), unit, flags.out, activeConfig)
+        : listFailure(sourceOf(unit.unit), unit, activeConfig),
   );
 
-  const free = scenarios.filter((source) => leavesAllToTheSeed(loadScenario(source))).length;
-  const expected = expectedFrom(systemOf(inForce.config));
+  const free = scenarios.filter((source) => isFullyRandom(loadScenario(source))).length;
+  const expected = expectedFrom(systemOf(activeConfig.config));
   const vacuity = checkVacuity(free, scenarios.length, result.tally, expected);
   const units = failures.map(({ unit }) => unit);
   const verdict = campaignVerdict(result, units, vacuity);
@@ -296,6 +296,6 @@ function reportOf(request: Request, result: CampaignResult): CampaignReport {
     // Without --seeds no range was requested, so none is missing.
     missing: request.isOpenEnded ? null : formatSeeds(rest),
     lineOf: ({ unit, seed }) =>
-      commandLine('run', sourceOf(unit).file, '--seed', seed, ...inForce.words),
+      commandLine('run', sourceOf(unit).file, '--seed', seed, ...activeConfig.words),
   };
 }

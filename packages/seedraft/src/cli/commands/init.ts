@@ -17,7 +17,7 @@ import path from 'node:path';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { writeProblem } from '../../support/write-problem.ts';
-import { layoutHere } from '../../testbed/init/layout.ts';
+import { detectLayout } from '../../testbed/init/layout.ts';
 import { type Template, templates } from '../../testbed/init/templates.ts';
 import { columns } from '../../testbed/reporters/table.ts';
 import type { CliCommand } from '../command.ts';
@@ -37,7 +37,7 @@ export function addInit(program: CliCommand): void {
 const namesOf = (all: readonly Template[]): string[] => all.map(({ file }) => file);
 
 function init(): number {
-  const layout = layoutHere();
+  const layout = detectLayout();
   const all = templates(layout);
   assertCreatable(namesOf(all));
 

@@ -11,10 +11,10 @@ import { interruptible } from '../interrupt.ts';
 import { runLocked } from '../job/run-locked.ts';
 import { listenForStopSignals } from '../job/stop-signals.ts';
 import { note, out, outputClosed } from '../output.ts';
-import { addReachOptions, DEFAULT_TIMEOUT, type ReachFlags, reach } from '../shared/connect.ts';
+import { addConnectOptions, DEFAULT_TIMEOUT, type ConnectFlags, withClient } from '../shared/connect.ts';
 import { parseTime, parseTimeOrZero } from '../shared/time.ts';
 
-interface LockFlags extends Omit<ReachFlags, 'timeout'> {
+interface LockFlags extends Omit<ConnectFlags, 'timeout'> {
   readonly timeout?: string;
   readonly ttl: string;
 }
@@ -29,7 +29,7 @@ const RELEASE_TIMEOUT = 5000;
 const MIN_ATTEMPT = 2000;
 
 export function addLock(program: CliCommand): void {
-  addLockCommand(program, 'lock', addReachOptions)
+  addLockCommand(program, 'lock', addConnectOptions)
     .description(
       'Acquires the lock, runs the command, and releases the lock once all its processes have ' +
         'exited. Without a command, holds the lock until Ctrl-C. The command gets a fencing token ' +
@@ -51,7 +51,7 @@ export function addLock(program: CliCommand): void {
 
 export function addElect(program: CliCommand): void {
   addLockCommand(program, 'elect', (command) =>
-    addReachOptions(command, 'a candidate waits until elected'),
+    addConnectOptions(command, 'a candidate waits until elected'),
   )
     .description(
       'With a value: waits to be elected, publishes the value, and runs the command like ' +
@@ -120,7 +120,7 @@ function hold(
   };
   // The one attempt of --timeout 0 still needs time for its answer.
   const timeout = limit === 0 ? DEFAULT_TIMEOUT : (flags.timeout ?? DEFAULT_TIMEOUT);
-  return reach({ ...flags, timeout }, action, deadline);
+  return withClient({ ...flags, timeout }, action, deadline);
 }
 
 /** Acquires the lock. Returns null if interrupted, or if another holder keeps it (and says so). */
@@ -196,5 +196,5 @@ function showElected(name: string, flags: ElectFlags): Promise<number> {
       }
       return { text: '', json: null };
     });
-  return reach({ timeout: DEFAULT_TIMEOUT, ...flags }, flags.watch ? watch : once);
+  return withClient({ timeout: DEFAULT_TIMEOUT, ...flags }, flags.watch ? watch : once);
 }

@@ -8,14 +8,14 @@ import { formatAddress, parseAddress } from 'seedraft/node/address';
 import { UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import type { CliCommand } from '../command.ts';
-import { type ReachFlags, reach } from '../shared/connect.ts';
+import { type ConnectFlags, withClient } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';
 import { metricsPortOf } from '../shared/metrics-port.ts';
 
 /** Adds a subcommand of `member`, with the options of commands that connect to a cluster. */
 type AddCommand = (line: string, summary: string) => CliCommand;
 
-interface TicketFlags extends ReachFlags {
+interface TicketFlags extends ConnectFlags {
   readonly client?: string;
   readonly name?: string;
   readonly lostDisk?: boolean;
@@ -33,7 +33,7 @@ export function addTickets(command: AddCommand): void {
     .option('--name <text>', 'name of the member')
     .option('--lost-disk', 'the previous member at this address has lost its data')
     .runs((address: string, flags: TicketFlags) =>
-      reach(flags, (client) => ticket(client, address, flags)),
+      withClient(flags, (client) => ticket(client, address, flags)),
     );
   command('join', 'promote these learners to voters in one joint-consensus change')
     .description(
@@ -46,12 +46,12 @@ export function addTickets(command: AddCommand): void {
       ['member ticket 10.0.0.4:7400', 'reserves an id; repeat for 10.0.0.5'],
       ['member join 4 5 --timeout 2m', 'both become voters, or neither'],
     )
-    .runs((ids: readonly string[], flags: ReachFlags & { stayJoint?: boolean }) =>
-      reach(flags, (client, timeout) => joinMembers(client, ids, timeout, flags)),
+    .runs((ids: readonly string[], flags: ConnectFlags & { stayJoint?: boolean }) =>
+      withClient(flags, (client, timeout) => joinMembers(client, ids, timeout, flags)),
     );
   command('leave-joint', 'leave the joint configuration after --stay-joint').runs(
-    (flags: ReachFlags) =>
-      reach(flags, async (client) => {
+    (flags: ConnectFlags) =>
+      withClient(flags, async (client) => {
         await client.members.leaveJoint();
         return configurationOutput(client);
       }),

@@ -5,16 +5,16 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { table } from '../../testbed/reporters/table.ts';
 import type { CliCommand } from '../command.ts';
-import { addReachOptions, type ReachFlags, reach } from '../shared/connect.ts';
-import { type MemberAddresses, refuseFlawedAddresses } from '../shared/member-addresses.ts';
+import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
+import { type MemberAddresses, assertValidAddresses } from '../shared/member-addresses.ts';
 import { metricsPortOf } from '../shared/metrics-port.ts';
 import { addTickets, idOf } from './member-tickets.ts';
 
 export function addMember(program: CliCommand): void {
   const member = program.command('member');
   const command = (line: string, summary: string): CliCommand =>
-    member.command(line).summary(summary).description(summary).use(addReachOptions);
-  command('list', 'print the members').runs((flags: ReachFlags) => reach(flags, list));
+    member.command(line).summary(summary).description(summary).use(addConnectOptions);
+  command('list', 'print the members').runs((flags: ConnectFlags) => withClient(flags, list));
   command('add', 'add a learner and print how to start it')
     .description(
       'Adds a new member as a learner and prints the command that starts it. ' +
@@ -23,21 +23,21 @@ export function addMember(program: CliCommand): void {
     .requiredOption('--peer <host:port>', 'address for other members')
     .requiredOption('--client <host:port>', 'address for clients')
     .option('--name <text>', 'name of the member')
-    .runs((flags: ReachFlags & { peer: string; client: string; name?: string }) =>
-      reach(flags, add(flags)),
+    .runs((flags: ConnectFlags & { peer: string; client: string; name?: string }) =>
+      withClient(flags, add(flags)),
     );
   command('promote', 'make a learner a voter, once it has caught up')
     .argument('<id>')
-    .runs((id: string, flags: ReachFlags) =>
-      reach(
+    .runs((id: string, flags: ConnectFlags) =>
+      withClient(
         flags,
         changeAction(`member ${id} is a voter`, (client) => client.members.promote(idOf(id))),
       ),
     );
   command('remove', 'remove a member permanently')
     .argument('<id>')
-    .runs((id: string, flags: ReachFlags) =>
-      reach(
+    .runs((id: string, flags: ConnectFlags) =>
+      withClient(
         flags,
         changeAction(`member ${id} is removed`, (client) => client.members.remove(idOf(id))),
       ),
@@ -51,15 +51,15 @@ export function addMember(program: CliCommand): void {
     .option('--peer <host:port>', 'address for other members')
     .option('--client <host:port>', 'address for clients')
     .option('--name <text>', 'name of the member')
-    .runs((id: string, flags: ReachFlags & UpdateFlags) =>
-      reach(flags, changeAction(`member ${id} is changed`, update(idOf(id), flags))),
+    .runs((id: string, flags: ConnectFlags & UpdateFlags) =>
+      withClient(flags, changeAction(`member ${id} is changed`, update(idOf(id), flags))),
     );
   command('replace', 'replace a voter by a learner that has caught up, in one change')
     .argument('<old>')
     .argument('<learner>')
     .examples(['member replace 2 5', 'member 5 votes instead of member 2, which is removed'])
-    .runs((old: string, learner: string, flags: ReachFlags) =>
-      reach(
+    .runs((old: string, learner: string, flags: ConnectFlags) =>
+      withClient(
         flags,
         changeAction(`member ${learner} has taken the place of member ${old}`, (client) =>
           client.members.replace(idOf(old), idOf(learner)),
@@ -90,7 +90,7 @@ async function list(client: Client) {
 
 function add(flags: { readonly peer: string; readonly client: string; readonly name?: string }) {
   return async (client: Client) => {
-    refuseFlawedAddresses(flags);
+    assertValidAddresses(flags);
     const { peer: peerAddress, client: clientAddress } = flags;
     const named = flags.name === undefined ? {} : { name: flags.name };
     const id = await client.members.add({ ...named, peerAddress, clientAddress });
@@ -126,7 +126,7 @@ interface UpdateFlags extends MemberAddresses {
 
 function update(id: number, flags: UpdateFlags) {
   const { peer, client: clients, name } = flags;
-  refuseFlawedAddresses(flags);
+  assertValidAddresses(flags);
   if ((peer ?? clients ?? name) === undefined) {
     throw new UsageError('Say what is to change: --peer, --client or --name.');
   }
@@ -165,10 +165,10 @@ export function addLeader(program: CliCommand): void {
       'Transfers leadership to the given member, or to the one with the longest log, without ' +
         'waiting for an election timeout.',
     )
-    .use(addReachOptions)
+    .use(addConnectOptions)
     .argument('[id]')
-    .runs((id: string | undefined, flags: ReachFlags) =>
-      reach(flags, async (client) => {
+    .runs((id: string | undefined, flags: ConnectFlags) =>
+      withClient(flags, async (client) => {
         const to = await client.transfer(id === undefined ? 0 : idOf(id));
         return { text: `member ${to} leads`, json: { leader: to } };
       }),
@@ -182,10 +182,10 @@ export function addSnapshot(program: CliCommand): void {
       'Takes a snapshot on the leader, or on the member given by --at, and prints its index once ' +
         'it is durable.',
     )
-    .use(addReachOptions)
+    .use(addConnectOptions)
     .option('--at <host:port>', "the member's client address")
-    .runs((flags: ReachFlags & { at?: string }) =>
-      reach(flags.at === undefined ? flags : { endpoints: flags.at, ...flags }, async (client) => {
+    .runs((flags: ConnectFlags & { at?: string }) =>
+      withClient(flags.at === undefined ? flags : { endpoints: flags.at, ...flags }, async (client) => {
         const index = await client.snapshot(flags.at === undefined ? {} : { address: flags.at });
         return { text: `the snapshot covers everything up to entry ${index}`, json: { index } };
       }),
@@ -201,9 +201,9 @@ export function addLevel(program: CliCommand): void {
       'Run this once every member is upgraded and none will be downgraded: older versions can no ' +
         'longer run in the cluster. It is refused while any member is older or disconnected.',
     )
-    .use(addReachOptions)
-    .runs((flags: ReachFlags) =>
-      reach(flags, async (client) => {
+    .use(addConnectOptions)
+    .runs((flags: ConnectFlags) =>
+      withClient(flags, async (client) => {
         const raised = await client.raiseLevel();
         return { text: `the cluster is at feature level ${raised}`, json: { level: raised } };
       }),

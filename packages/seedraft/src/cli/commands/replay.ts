@@ -68,8 +68,8 @@ function agreementOf({ choices, record }: RunFolder, result: RunResult): Agreeme
 }
 
 async function replay(path: string, flags: ReplayFlags): Promise<number> {
-  const inForce = await findConfig(flags.config);
-  const { config, bundle, words } = inForce;
+  const activeConfig = await findConfig(flags.config);
+  const { config, bundle, words } = activeConfig;
   const kept = readRunFolder(path, bundle);
 
   const story = recordStory();
@@ -79,7 +79,7 @@ async function replay(path: string, flags: ReplayFlags): Promise<number> {
 
   const folder = shownPath(path);
   const again = commandLine('replay', folder, ...words);
-  const subject = subjectOf(inForce);
+  const subject = subjectOf(activeConfig);
   const report = { plan: kept.plan, subject, result, story: story.lines(), folder, replay: again };
   if (flags.json) outObject({ ...runJson(report), agrees, agreement: message });
   else {

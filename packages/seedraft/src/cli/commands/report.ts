@@ -5,7 +5,7 @@ import type { ReportedRun } from '#viewer';
 import { EXIT } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { systemOf } from '../../testbed/config/define.ts';
-import type { ConfigInForce } from '../../testbed/config/load.ts';
+import type { ActiveConfig } from '../../testbed/config/load.ts';
 import { recordRun } from '../../testbed/report/report-of.ts';
 import { REPORT_FILE, type Written, writeReport } from '../../testbed/report/write.ts';
 import { readRecordedRun } from '../../testbed/run-folder/read.ts';
@@ -15,14 +15,14 @@ import type { CliCommand } from '../command.ts';
 import { note, out, outObject } from '../output.ts';
 import { addScenarioFlags } from '../shared/scenario-flags.ts';
 import {
-  addOneRun,
+  addRunArgument,
   compareWithRecorded,
-  type OneRun,
-  type OneRunFlags,
-  oneRun,
+  type SelectedRun,
+  type SelectRunFlags,
+  selectRun,
 } from '../shared/select-run.ts';
 
-interface ReportFlags extends OneRunFlags {
+interface ReportFlags extends SelectRunFlags {
   readonly out?: string;
 }
 
@@ -33,7 +33,7 @@ export function addReport(program: CliCommand): void {
       'Reruns a run and writes an offline HTML page (under 1 MB) that shows messages, roles, ' +
         'terms, faults, logs and clients at any moment. After `shrink` it shows both runs.',
     )
-    .use((command) => addOneRun(command, 'the seed to run'))
+    .use((command) => addRunArgument(command, 'the seed to run'))
     .option('--out <file>', `file for the page (default: ${REPORT_FILE} in the run folder)`)
     .use(addScenarioFlags)
     .examples(
@@ -44,8 +44,8 @@ export function addReport(program: CliCommand): void {
 }
 
 async function report(name: string, flags: ReportFlags): Promise<number> {
-  const one = await oneRun(name, flags, 'draw');
-  const drawn = one.folder === null ? [scenarioRun(one)] : folderRuns(one.folder, one.inForce);
+  const one = await selectRun(name, flags, 'draw');
+  const drawn = one.folder === null ? [scenarioRun(one)] : folderRuns(one.folder, one.activeConfig);
   if (drawn === null) return EXIT.nondeterminism;
   const file =
     one.folder === null
@@ -57,14 +57,14 @@ async function report(name: string, flags: ReportFlags): Promise<number> {
 }
 
 /** A scenario that documents a known-bad configuration is drawn like any other failure. */
-function scenarioRun({ plan, source, inForce: { config, words } }: OneRun): ReportedRun {
+function scenarioRun({ plan, source, activeConfig: { config, words } }: SelectedRun): ReportedRun {
   const replay = commandLine('run', source, '--seed', plan.seed, ...words);
   const shown = { name: 'raw', plan: { ...plan, expect: 'pass' }, replay } as const;
   return recordRun(shown, systemOf(config)).run;
 }
 
 /** Records the runs of a folder, the shrunk one first. Returns null if one no longer reproduces. */
-function folderRuns(name: string, { bundle, config, words }: ConfigInForce): ReportedRun[] | null {
+function folderRuns(name: string, { bundle, config, words }: ActiveConfig): ReportedRun[] | null {
   const shrunk = latestShrunkFolder(name);
   const isShrunk = path.basename(path.resolve(name)).startsWith(SHRUNK);
   const folders = [

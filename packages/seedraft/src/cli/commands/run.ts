@@ -5,7 +5,7 @@ import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
 import { ownOf, planOptions, systemOf } from '../../testbed/config/define.ts';
-import { type ConfigInForce, findConfig, subjectOf } from '../../testbed/config/load.ts';
+import { type ActiveConfig, findConfig, subjectOf } from '../../testbed/config/load.ts';
 import { drawFailure } from '../../testbed/report/write.ts';
 import { runJson, runText } from '../../testbed/reporters/run.ts';
 import { recordStory } from '../../testbed/reporters/story.ts';
@@ -56,18 +56,18 @@ const VERDICT_EXITS: Readonly<Record<RunResult['verdict'], number>> = {
 export const verdictExit = ({ verdict }: RunResult): number => VERDICT_EXITS[verdict];
 
 /** Derives the plan for a scenario and a seed. */
-export function drawnPlan(
+export function planFor(
   name: string,
   seed: string,
-  inForce: ConfigInForce,
+  activeConfig: ActiveConfig,
 ): { readonly plan: Plan; readonly source: ScenarioSource } {
-  const source = oneScenario(name, inForce);
-  const plan = scenarioToPlan(loadScenario(source), seed, planOptions(inForce.config));
+  const source = oneScenario(name, activeConfig);
+  const plan = scenarioToPlan(loadScenario(source), seed, planOptions(activeConfig.config));
   return { plan, source };
 }
 
-function oneScenario(name: string, inForce: ConfigInForce): ScenarioSource {
-  const sources = findScenarios([name], inForce);
+function oneScenario(name: string, activeConfig: ActiveConfig): ScenarioSource {
+  const sources = findScenarios([name], activeConfig);
   if (sources.length === 1) return sources[0]!;
   const files = sources.map(({ file }) => file).join(', ');
   throw new UsageError(`${name} names ${sources.length} scenarios; choose one of: ${files}`);
@@ -75,9 +75,9 @@ function oneScenario(name: string, inForce: ConfigInForce): ScenarioSource {
 
 async function runOne(name: string, flags: RunFlags): Promise<number> {
   if (flags.seed === '') throw new UsageError('--seed: give some text, such as --seed 1.');
-  const inForce = await findConfig(flags.config);
-  const { config, words } = inForce;
-  const { plan, source } = drawnPlan(name, flags.seed, inForce);
+  const activeConfig = await findConfig(flags.config);
+  const { config, words } = activeConfig;
+  const { plan, source } = planFor(name, flags.seed, activeConfig);
   if (flags.plan) {
     out(JSON.stringify(plan, null, 2));
     return EXIT.pass;
@@ -88,15 +88,15 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
   const record = { choices: true, history: true, trace: flags.trace === true };
   const result = run(plan, { record, observers: story.observers, ...ownOf(config) });
 
-  const saved = saveRun({ source: source.file, plan, result, bundle: inForce.bundle }, flags);
+  const saved = saveRun({ source: source.file, plan, result, bundle: activeConfig.bundle }, flags);
   const { folder, note } = saved;
   const replay =
     folder === null
       ? commandLine('run', source.file, '--seed', flags.seed, ...words)
       : commandLine('replay', folder, ...words);
-  const picture = folder === null ? null : writeFailurePage(plan, result, folder, replay, inForce);
+  const picture = folder === null ? null : writeFailurePage(plan, result, folder, replay, activeConfig);
 
-  const subject = subjectOf(inForce);
+  const subject = subjectOf(activeConfig);
   const report = { plan, subject, result, story: story.lines(), folder, replay, picture, note };
   if (flags.json) outObject(runJson(report));
   else out(runText(report));
@@ -110,7 +110,7 @@ function writeFailurePage(
   result: RunResult,
   folder: string,
   replay: string,
-  { config, words }: ConfigInForce,
+  { config, words }: ActiveConfig,
 ): string | null {
   if (result.rule === null) return null;
   const runs = [{ name: 'raw', plan, replay }] as const;

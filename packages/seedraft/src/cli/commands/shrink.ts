@@ -6,7 +6,7 @@ import { EXIT, UsageError } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import { ownOf, systemOf } from '../../testbed/config/define.ts';
-import type { ConfigInForce } from '../../testbed/config/load.ts';
+import type { ActiveConfig } from '../../testbed/config/load.ts';
 import { drawFailure } from '../../testbed/report/write.ts';
 import { type ShrunkReport, shrunkJson, shrunkText } from '../../testbed/reporters/shrunk.ts';
 import { statusLine } from '../../testbed/reporters/status-line.ts';
@@ -19,23 +19,23 @@ import {
   writeShrunkFolder,
 } from '../../testbed/run-folder/write.ts';
 import type { Origin } from '../../testbed/shrink/artifacts.ts';
-import { type ShrinkAside, shrinkAside } from '../../testbed/shrink/shrink-aside.ts';
+import { type ShrinkInWorkerOptions, shrinkInWorker } from '../../testbed/shrink/shrink-aside.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out, outObject, warn } from '../output.ts';
 import { addScenarioFlags } from '../shared/scenario-flags.ts';
 import {
-  addOneRun,
+  addRunArgument,
   compareWithRecorded,
-  exitWithout,
-  type OneRun,
-  type OneRunFlags,
-  oneRun,
+  exitCodeWithoutViolation,
+  type SelectedRun,
+  type SelectRunFlags,
+  selectRun,
 } from '../shared/select-run.ts';
 import { parseTime } from '../shared/time.ts';
 import { verdictExit } from './run.ts';
 
-interface ShrinkFlags extends OneRunFlags {
+interface ShrinkFlags extends SelectRunFlags {
   readonly runs: string;
   readonly for: string;
   readonly out: string;
@@ -52,7 +52,7 @@ export function addShrink(program: CliCommand): void {
       'Removes everything from a failed run that is not needed to break the same rule. Writes the ' +
         'result to shrunk/ in the run folder, with a scenario file and a Vitest test that reproduce it.',
     )
-    .use(addOneRun)
+    .use(addRunArgument)
     .option(
       '--runs <count>',
       'try at most this many runs; the same number gives the same result',
@@ -71,32 +71,32 @@ export function addShrink(program: CliCommand): void {
 
 async function shrink(name: string, flags: ShrinkFlags): Promise<number> {
   const budget = budgetOf(flags);
-  const one = await oneRun(name, flags, 'shrink');
-  const { plan, inForce } = one;
+  const one = await selectRun(name, flags, 'shrink');
+  const { plan, activeConfig } = one;
   assertSavable(one, flags);
 
   const record = { choices: true, history: true };
-  const result = run(plan, { record, ...ownOf(inForce.config) });
+  const result = run(plan, { record, ...ownOf(activeConfig.config) });
   compareWithRecorded(one, result);
   if (failureOf(result) === null) return nothingToShrink(name, one, result);
 
   const folder =
-    one.folder ?? writeRunFolder(flags.out, { ...one, result, bundle: inForce.bundle });
+    one.folder ?? writeRunFolder(flags.out, { ...one, result, bundle: activeConfig.bundle });
   const outcome = await shrinkWithProgress({
     plan,
     result,
     folder,
-    inForce,
+    activeConfig,
     budget,
     quiet: flags.quiet === true,
   });
-  const saved = saveShrunk(outcome, plan, folder, inForce);
+  const saved = saveShrunk(outcome, plan, folder, activeConfig);
   printResult(outcome, folder, saved, flags.json === true);
   return outcome.interrupted ? EXIT.interrupted : verdictExit(result);
 }
 
 /** Checks before shrinking that the result can be saved. Throws UsageError if not. */
-function assertSavable({ folder }: OneRun, flags: ShrinkFlags): void {
+function assertSavable({ folder }: SelectedRun, flags: ShrinkFlags): void {
   if (folder === null) {
     assertWritable(flags.out);
     return;
@@ -114,14 +114,14 @@ function assertSavable({ folder }: OneRun, flags: ShrinkFlags): void {
  */
 export async function shrinkFolder(
   name: string,
-  inForce: ConfigInForce,
+  activeConfig: ActiveConfig,
   quiet: boolean,
 ): Promise<string | null> {
-  const { plan } = readRunFolder(name, inForce.bundle);
-  const result = run(plan, ownOf(inForce.config));
+  const { plan } = readRunFolder(name, activeConfig.bundle);
+  const result = run(plan, ownOf(activeConfig.config));
   const budget = budgetOf({ runs: DEFAULT_RUNS, for: DEFAULT_TIME });
-  const outcome = await shrinkWithProgress({ plan, result, folder: name, inForce, budget, quiet });
-  const saved = saveShrunk(outcome, plan, name, inForce);
+  const outcome = await shrinkWithProgress({ plan, result, folder: name, activeConfig, budget, quiet });
+  const saved = saveShrunk(outcome, plan, name, activeConfig);
   if (!quiet) printResult(outcome, name, saved, false);
   else if (saved.note !== null) warn(saved.note);
   return saved.folder;
@@ -133,7 +133,7 @@ interface ShrinkInput {
   readonly result: RunResult;
   /** The run folder of that result. */
   readonly folder: string;
-  readonly inForce: ConfigInForce;
+  readonly activeConfig: ActiveConfig;
   readonly budget: Budget;
   readonly quiet: boolean;
 }
@@ -145,19 +145,19 @@ function shrinkWithProgress({
   plan,
   result,
   folder,
-  inForce,
+  activeConfig,
   budget,
   quiet,
 }: ShrinkInput): Promise<Outcome> {
   const began = performance.now();
   const status = statusLine(quiet);
   return interruptible(async (signal) => {
-    const shrunk = await shrinkAside({
+    const shrunk = await shrinkInWorker({
       ...budget,
       plan,
       raw: result,
-      config: inForce.bundle,
-      origin: originOf(plan, folder, inForce.bundle),
+      config: activeConfig.bundle,
+      origin: originOf(plan, folder, activeConfig.bundle),
       signal,
       onProgress: (progress) => status.update(() => progressText(progress)),
     }).finally(status.stop);
@@ -169,7 +169,7 @@ function shrinkWithProgress({
 function originOf(
   { scenario, seed }: Plan,
   folder: string,
-  bundle: ConfigInForce['bundle'],
+  bundle: ActiveConfig['bundle'],
 ): Origin {
   if (bundle === null) return { scenario, seed };
   return { scenario, seed, config: importPath(path.join(folder, SHRUNK), bundle.file) };
@@ -188,7 +188,7 @@ function saveShrunk(
   { shrunk }: Outcome,
   rawPlan: Plan,
   raw: string,
-  { bundle, words, config }: ConfigInForce,
+  { bundle, words, config }: ActiveConfig,
 ): Saved {
   try {
     const folder = shownPath(writeShrunkFolder(raw, shrunk, bundle));
@@ -213,19 +213,19 @@ function printResult(outcome: Outcome, raw: string, saved: Saved, json: boolean)
   if (saved.note !== null) warn(saved.note);
 }
 
-type Budget = Pick<ShrinkAside, 'runs' | 'milliseconds'>;
+type Budget = Pick<ShrinkInWorkerOptions, 'runs' | 'milliseconds'>;
 
 function budgetOf(flags: Pick<ShrinkFlags, 'runs' | 'for'>): Budget {
   const runs = wholeNumber('--runs', flags.runs, 1);
   return { runs, milliseconds: parseTime('--for', flags.for) };
 }
 
-function nothingToShrink(name: string, one: OneRun, result: RunResult): number {
+function nothingToShrink(name: string, one: SelectedRun, result: RunResult): number {
   const { verdict, reason, sentence } = result;
   const why = sentence ?? reason;
   const suffix = why === null ? '' : ` (${sanitizeBlock(why)})`;
   note(`${name}: ${verdict}${suffix}. Only a broken rule can be shrunk.`);
-  return exitWithout(one, result);
+  return exitCodeWithoutViolation(one, result);
 }
 
 const progressText = ({ runs, events, faults, members, trying }: ShrinkProgress): string =>

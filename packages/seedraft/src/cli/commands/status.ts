@@ -20,7 +20,7 @@ import { EXIT } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { table } from '../../testbed/reporters/table.ts';
 import type { CliCommand } from '../command.ts';
-import { addReachOptions, findEndpoints, type ReachFlags, reach } from '../shared/connect.ts';
+import { addConnectOptions, findEndpoints, type ConnectFlags, withClient } from '../shared/connect.ts';
 
 /** Timeout for each member, ms. A slower member is shown as "no answer". */
 const MEMBER_TIMEOUT = 2000;
@@ -32,11 +32,11 @@ export function addStatus(program: CliCommand): void {
       'Queries every member and shows why any is unreachable. Unknown values are shown as ?. ' +
         'Exits with 1 if there is no leader or no majority of the voters answers.',
     )
-    .use(addReachOptions)
-    .runs((flags: ReachFlags) => reach(flags, (client) => status(client, flags)));
+    .use(addConnectOptions)
+    .runs((flags: ConnectFlags) => withClient(flags, (client) => status(client, flags)));
 }
 
-async function status(client: Client, flags: ReachFlags) {
+async function status(client: Client, flags: ConnectFlags) {
   const one = await client.status();
   const known = one.configuration.members.map(({ clientAddress }) => clientAddress);
   const addresses = [

@@ -8,7 +8,7 @@ import type { CliCommand } from '../command.ts';
 import { jsonText, note, out } from '../output.ts';
 import { parseTime } from './time.ts';
 
-export interface ReachFlags {
+export interface ConnectFlags {
   readonly endpoints?: string;
   readonly token?: string;
   readonly tlsCa?: string;
@@ -19,7 +19,7 @@ export interface ReachFlags {
 export const DEFAULT_TIMEOUT = '10s';
 
 /** Adds the connection options. With `withoutTimeout`, that text replaces the default timeout. */
-export function addReachOptions(command: CliCommand, withoutTimeout?: string): CliCommand {
+export function addConnectOptions(command: CliCommand, withoutTimeout?: string): CliCommand {
   return command
     .option(
       '--endpoints <host:port,...>',
@@ -39,7 +39,7 @@ export function addReachOptions(command: CliCommand, withoutTimeout?: string): C
 }
 
 /** Returns the addresses from `--endpoints`, else SEEDRAFT_ENDPOINTS, else the local cluster. */
-export function findEndpoints(flags: Pick<ReachFlags, 'endpoints'>): readonly string[] {
+export function findEndpoints(flags: Pick<ConnectFlags, 'endpoints'>): readonly string[] {
   const written = flags.endpoints ?? process.env.SEEDRAFT_ENDPOINTS;
   if (written !== undefined) {
     const endpoints = written.split(',').map((one) => one.trim());
@@ -60,8 +60,8 @@ export function findEndpoints(flags: Pick<ReachFlags, 'endpoints'>): readonly st
  * Runs the action with a client, and prints its result as text or JSON. An unreachable cluster is
  * retried until `connectUntil`, a time on the clock of `performance.now()`.
  */
-export async function reach(
-  flags: ReachFlags,
+export async function withClient(
+  flags: ConnectFlags,
   action: (
     client: Client,
     timeout: number,
@@ -81,7 +81,7 @@ export async function reach(
     return code ?? EXIT.pass;
   } catch (error) {
     if (!(error instanceof SeedraftError)) throw error;
-    return failed(error, endpoints, flags);
+    return reportClientError(error, endpoints, flags);
   } finally {
     await client?.close({ within: 100 });
   }
@@ -104,10 +104,10 @@ async function connectRetrying(
 }
 
 /** Prints a client error and returns the exit code. */
-export function failed(
+export function reportClientError(
   error: SeedraftError,
   endpoints: readonly string[],
-  flags: Pick<ReachFlags, 'tlsCa' | 'json'>,
+  flags: Pick<ConnectFlags, 'tlsCa' | 'json'>,
 ): number {
   const { code, message, outcome } = error;
   if (flags.json) out(JSON.stringify({ error: { code, message, outcome } }));
@@ -123,7 +123,7 @@ export function failed(
 
 /** Token and trusted CA from flags and environment. */
 export function credentials(
-  flags: Pick<ReachFlags, 'token' | 'tlsCa'>,
+  flags: Pick<ConnectFlags, 'token' | 'tlsCa'>,
 ): Pick<ConnectOptions, 'token' | 'tls'> {
   const token = flags.token ?? process.env.SEEDRAFT_TOKEN ?? '';
   const file = caFile(flags);
@@ -132,5 +132,5 @@ export function credentials(
   return { token, tls: { ca: readText(file, { name: `${from} ${file}`, isLenient: true }) } };
 }
 
-const caFile = ({ tlsCa }: Pick<ReachFlags, 'tlsCa'>): string | undefined =>
+const caFile = ({ tlsCa }: Pick<ConnectFlags, 'tlsCa'>): string | undefined =>
   tlsCa ?? (process.env.SEEDRAFT_TLS_CA || undefined);

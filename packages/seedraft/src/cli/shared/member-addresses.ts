@@ -7,7 +7,7 @@ export interface MemberAddresses {
   readonly client?: string;
 }
 
-export function refuseFlawedAddresses({ peer, client }: MemberAddresses): void {
+export function assertValidAddresses({ peer, client }: MemberAddresses): void {
   for (const [flag, text] of Object.entries({ peer, client })) {
     if (text === undefined || parseAddress(text) !== null) continue;
     throw new UsageError(`--${flag} ${text}: give host:port.`);

@@ -2,9 +2,9 @@
 import { type Inspection, inspectDirectory } from 'seedraft/store/level';
 import { UsageError } from '../../support/exit-codes.ts';
 
-export type Found = Extract<Inspection, { outcome: 'found' }>;
+export type OpenedDirectory = Extract<Inspection, { outcome: 'found' }>;
 
-export function found(directory: string): Found {
+export function openDirectory(directory: string): OpenedDirectory {
   const inspection = inspectDirectory(directory);
   if (inspection.outcome === 'refused') {
     throw new UsageError(`${inspection.code}: ${inspection.sentence}`);

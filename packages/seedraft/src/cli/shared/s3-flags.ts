@@ -53,7 +53,7 @@ export async function openLocation(
 }
 
 /** The key of the selected backup. Throws UsageError if several are possible. */
-export async function oneBackup(
+export async function selectBackup(
   { backups, bucket, key, isObject }: OpenedLocation,
   { latest }: S3Flags,
 ): Promise<string> {

@@ -3,27 +3,27 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Plan, RunResult } from 'seedraft/sim';
 import { EXIT, UsageError } from '../../support/exit-codes.ts';
-import { type ConfigInForce, findConfig } from '../../testbed/config/load.ts';
+import { type ActiveConfig, findConfig } from '../../testbed/config/load.ts';
 import { type RecordedRun, readRecordedRun } from '../../testbed/run-folder/read.ts';
 import { RECORD_FILE } from '../../testbed/run-folder/record.ts';
 import type { CliCommand } from '../command.ts';
-import { drawnPlan, verdictExit } from '../commands/run.ts';
+import { planFor, verdictExit } from '../commands/run.ts';
 import { note } from '../output.ts';
 import type { ScenarioFlags } from './scenario-flags.ts';
 
-export interface OneRunFlags extends ScenarioFlags {
+export interface SelectRunFlags extends ScenarioFlags {
   readonly seed?: string;
 }
 
 /** Adds the <run> argument and --seed. `which` describes the seed in the help. */
-export function addOneRun(command: CliCommand, which = 'the seed that fails'): CliCommand {
+export function addRunArgument(command: CliCommand, which = 'the seed that fails'): CliCommand {
   return command
     .argument('<run>', 'a run folder, or a scenario with --seed')
     .option('--seed <text>', `for a scenario: ${which}`);
 }
 
-export interface OneRun {
-  readonly inForce: ConfigInForce;
+export interface SelectedRun {
+  readonly activeConfig: ActiveConfig;
   readonly plan: Plan;
   /** The scenario as given to `seedraft run`. */
   readonly source: string;
@@ -34,23 +34,23 @@ export interface OneRun {
 }
 
 /** Resolves the <run> argument. `action` is the verb for error messages. Throws UsageError. */
-export async function oneRun(
+export async function selectRun(
   name: string,
-  { seed, config }: OneRunFlags,
+  { seed, config }: SelectRunFlags,
   action: string,
-): Promise<OneRun> {
-  const inForce = await findConfig(config);
+): Promise<SelectedRun> {
+  const activeConfig = await findConfig(config);
   if (existsSync(path.join(name, RECORD_FILE))) {
     if (seed !== undefined) {
       throw new UsageError('--seed is for scenarios; a run folder has its own.');
     }
-    const recorded = readRecordedRun(name, inForce.bundle);
+    const recorded = readRecordedRun(name, activeConfig.bundle);
     const { plan, record, otherBuild } = recorded;
     const recordedElsewhere = otherBuild === null ? null : recorded;
     if (otherBuild !== null) {
       note(`${name} was recorded by ${otherBuild}: its plan runs with the code of this build.`);
     }
-    return { inForce, plan, source: record.source, folder: name, recordedElsewhere };
+    return { activeConfig, plan, source: record.source, folder: name, recordedElsewhere };
   }
 
   if (seed === undefined || seed === '') {
@@ -58,13 +58,13 @@ export async function oneRun(
       `${name} is not a run folder. To ${action} a run of a scenario, add its seed, such as --seed 17.`,
     );
   }
-  const { plan, source } = drawnPlan(name, seed, inForce);
-  return { inForce, plan, source: source.file, folder: null, recordedElsewhere: null };
+  const { plan, source } = planFor(name, seed, activeConfig);
+  return { activeConfig, plan, source: source.file, folder: null, recordedElsewhere: null };
 }
 
 /** Prints whether a run recorded by another build still breaks the same rule. */
 export function compareWithRecorded(
-  { recordedElsewhere }: Pick<OneRun, 'recordedElsewhere'>,
+  { recordedElsewhere }: Pick<SelectedRun, 'recordedElsewhere'>,
   { verdict, rule }: Pick<RunResult, 'verdict' | 'rule'>,
 ): void {
   if (recordedElsewhere === null) return;
@@ -79,7 +79,7 @@ export function compareWithRecorded(
  * Returns the exit code for a run that breaks no rule. A pass is a usage error, unless another
  * build recorded the folder: then the bug may have been fixed.
  */
-export function exitWithout({ recordedElsewhere }: OneRun, result: RunResult): number {
+export function exitCodeWithoutViolation({ recordedElsewhere }: SelectedRun, result: RunResult): number {
   if (result.verdict === 'pass' && recordedElsewhere === null) return EXIT.usage;
   return verdictExit(result);
 }

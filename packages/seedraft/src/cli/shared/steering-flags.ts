@@ -25,7 +25,7 @@ export function addSteeringFlags(command: CliCommand): void {
 }
 
 /** Throws UsageError for conflicting flags. Call it before any file is written. */
-export function refuseConflicts(flags: SteeringFlags): void {
+export function assertNoConflicts(flags: SteeringFlags): void {
   const { learn, steer, results } = flags;
   const file = learn ?? steer;
   if (file === undefined) return;

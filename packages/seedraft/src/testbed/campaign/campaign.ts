@@ -25,12 +25,12 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly scenarios: readonly ScenarioSource[];
   /** The bundled config with the system to test. Default: the built-in key-value store. */
   readonly config?: CampaignWork['config'];
-  /** Name of the family of seeds; empty for the usual one. */
+/** A salt for the seeds. Empty by default in `seedraft fuzz`. */
   readonly root: string;
   /** The seeds to run. */
   readonly seeds: SeedRange;
   /**
-   * Time limit for starting new runs; the first seed is always completed. Infinity: runs all seeds.
+ * Time limit for starting new runs, or Infinity. The first seed is always completed.
    */
   readonly forMilliseconds: number;
   /** Number of worker threads. */
@@ -41,14 +41,15 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly onProgress: (progress: CampaignProgress) => void;
   /** Called for each complete seed, in order, with its results for all scenarios. */
   readonly onSeed?: (seed: number, results: readonly UnitResult[]) => void;
-  /** Chooses the seeds in place of their numbers. */
+/** Chooses the seed of each unit. Default: the seed number. */
   readonly guide?: Guide;
 }
 
+/** Chooses the seeds of a campaign, for `fuzz --learn` and `--steer`. */
 export interface Guide {
-  /** Gives the same answer until the unit has ended. */
+/** Returns the seed of a unit. It must not change until the unit has ended. */
   seedOf(unit: number): string;
-  /** With this, runs are measured. One that ended in an error has no coverage. */
+/** If present, coverage is measured and passed here. A run that ended in an error has none. */
   take?(result: UnitResult, coverage: Coverage | undefined): void;
 }
 
@@ -65,10 +66,7 @@ export interface CampaignResult {
   readonly tally: CampaignTally;
   /** The complete seeds without gaps; empty if no seed is complete. */
   readonly seeds: SeedRange;
-  /**
-   * Failures after this range, and runs that were given up. They are not counted, but always
-   * reported.
-   */
+/** Failures after this range, and runs that timed out. They are reported, but not counted. */
   readonly beyond: readonly UnitResult[];
   readonly interrupted: boolean;
   readonly wallSeconds: number;
@@ -76,8 +74,8 @@ export interface CampaignResult {
 }
 
 /**
- * Few, so that all workers are busy until the end; more than one, so that other runs lie between
- * the two of a unit that runs twice.
+ * Small, so that all workers stay busy until the end. Above one, so that a unit that runs twice has
+ * other runs in between.
  */
 const UNITS_PER_TASK = 4;
 
@@ -104,22 +102,24 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   const work: CampaignWork = { scenarios, root, ...(config && { config }) };
   const began = performance.now();
   const wallSeconds = (): number => (performance.now() - began) / 1000;
+
   // Units [first, end) are to be run.
   const first = seeds.first * scenarios.length;
   const end = (seeds.last + 1) * scenarios.length;
   const planned = seedsIn(seeds) * scenarios.length;
   const unitsPerTask = Math.max(1, Math.min(UNITS_PER_TASK, Math.floor(planned / workers)));
-  const lanes = Math.min(workers, Math.ceil(planned / unitsPerTask));
+  const threads = Math.min(workers, Math.ceil(planned / unitsPerTask));
+
   const tally = new CampaignTally();
   /** Units that have finished, but are not counted yet because an earlier one has not. */
   const finished = new Map<number, UnitResult>();
-  /**
-   * Units that were given up. They end the campaign, since each one blocks a worker for the whole
-   * time limit, and no range of seeds could extend past it.
-   */
+/**
+ * Units that timed out. One of them ends the campaign: each blocks a worker for the whole time
+ * limit, and a state machine that hangs usually does so under every seed.
+ */
   const unfinished: UnitResult[] = [];
   const counts = { units: 0, failed: 0, events: 0, simulatedMicros: 0 };
-  /** The first unit that was not started, not finished, and not counted. */
+/** The first unit not yet started, the first not finished, and the first not counted. */
   let [next, contiguous, counted] = [first, first, first];
 
   const isOver = (): boolean => {
@@ -128,39 +128,41 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     const isLate = wallSeconds() * 1000 >= forMilliseconds && hasOne;
     return signal.aborted || isLate || unfinished.length > 0;
   };
+
   const seedFor = (unit: number): string => guide?.seedOf(unit) ?? seedOf(work, unit);
   const pool = new Piscina<WatchedWork, MeasuredResult[]>({
     filename: new URL('./worker.js', import.meta.url).href,
-    minThreads: lanes,
-    maxThreads: lanes,
+    minThreads: threads,
+    maxThreads: threads,
     workerData: { campaign: work, measures: guide?.take !== undefined } satisfies WorkerData,
   });
   const watch = new UnitWatch({ ...options, isOver });
 
-  /** Units for the next task: fewer when the rest of the time is too short for a whole one. */
+/** Returns the size of the next task, which shrinks as the time limit approaches. */
   const fittingUnits = (): number => {
     if (counts.units === 0) return unitsPerTask;
-    const secondsEach = (wallSeconds() * lanes) / counts.units;
+    const secondsEach = (wallSeconds() * threads) / counts.units;
     const secondsLeft = forMilliseconds / 1000 - wallSeconds();
     return Math.max(1, Math.min(unitsPerTask, Math.floor(secondsLeft / secondsEach)));
   };
 
-  /**
-   * If a worker dies (out of memory), its task is repeated unit by unit, to find the one that
-   * causes it.
-   */
-  const perform = async (task: CampaignTask): Promise<readonly MeasuredResult[]> => {
+/**
+ * Runs a task on the pool. If its worker dies (out of memory), the task is repeated unit by unit to
+ * find the culprit.
+ */
+  const runTask = async (task: CampaignTask): Promise<readonly MeasuredResult[]> => {
     if (signal.aborted) return [];
-    const units = Array.from({ length: task.to - task.from }, (_, place) => task.from + place);
+    const units = Array.from({ length: task.to - task.from }, (_, index) => task.from + index);
     const seeds = units.map(seedFor);
+
     const watched = watch.begin(task);
     try {
       const { pulse } = watched;
       return await pool.run({ ...task, pulse, seeds }, { signal: watched.signal });
     } catch (error) {
       if (signal.aborted) return [];
-      if (watched.overdue !== null) return await giveUp(watched, watched.overdue);
-      if (units.length > 1) return await oneByOne(units);
+      if (watched.overdue !== null) return await abortOverdue(watched, watched.overdue);
+      if (units.length > 1) return await runOneByOne(units);
       const died = { unit: task.from, seed: seeds[0]! };
       return [failedUnit(work, died, `its worker died: ${String(error)}`)];
     } finally {
@@ -168,23 +170,23 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     }
   };
 
-  /**
-   * Runs the units that had finished before it in the same task again, because their results were
-   * lost with the worker.
-   */
-  const giveUp = (
+/**
+ * Records a unit that timed out. The finished units of its task are run again, because their
+ * results were lost with the worker.
+ */
+  const abortOverdue = (
     { ended, seconds }: WatchedTask,
     unit: number,
   ): Promise<readonly UnitResult[]> => {
-    const sentence = `it had not ended after ${seconds} s of wall time, and was given up`;
-    unfinished.push(failedUnit(work, { unit, seed: seedFor(unit) }, sentence, 'unfinished'));
+    const message = `it had not ended after ${seconds} s of real time, and was aborted`;
+    unfinished.push(failedUnit(work, { unit, seed: seedFor(unit) }, message, 'unfinished'));
     counts.failed += 1;
-    return oneByOne(ended);
+    return runOneByOne(ended);
   };
 
-  const oneByOne = async (units: readonly number[]): Promise<readonly UnitResult[]> => {
+  const runOneByOne = async (units: readonly number[]): Promise<readonly UnitResult[]> => {
     const results: UnitResult[] = [];
-    for (const unit of units) results.push(...(await perform({ from: unit, to: unit + 1 })));
+    for (const unit of units) results.push(...(await runTask({ from: unit, to: unit + 1 })));
     return results;
   };
 
@@ -201,7 +203,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   const count = (): void => {
     while (finished.has(contiguous)) contiguous += 1;
     while (contiguous - counted >= scenarios.length) {
-      const results = scenarios.map((_, place) => finished.get(counted + place)!);
+      const results = scenarios.map((_, index) => finished.get(counted + index)!);
       for (const result of results) {
         tally.take(result);
         finished.delete(result.unit);
@@ -212,11 +214,11 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   };
 
   /** Keeps one worker busy. */
-  const lane = async (): Promise<void> => {
+  const workerLoop = async (): Promise<void> => {
     while (next < end && !isOver()) {
       const from = next;
       next = Math.min(end, from + fittingUnits());
-      for (const result of await perform({ from, to: next })) finish(result);
+      for (const result of await runTask({ from, to: next })) finish(result);
       count();
       options.onProgress({ ...counts, wallSeconds: wallSeconds() });
     }
@@ -225,12 +227,13 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   const interrupt = (): void => watch.interrupt();
   signal.addEventListener('abort', interrupt);
   try {
-    await Promise.all(Array.from({ length: lanes }, lane));
+    await Promise.all(Array.from({ length: threads }, workerLoop));
   } finally {
     signal.removeEventListener('abort', interrupt);
     watch.close();
     await pool.destroy();
   }
+
   const failed = [...finished.values()].filter(isFailure);
   return {
     tally,
@@ -238,6 +241,6 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     beyond: [...failed, ...unfinished].sort((a, b) => a.unit - b.unit),
     interrupted: signal.aborted,
     wallSeconds: wallSeconds(),
-    workers: lanes,
+    workers: threads,
   };
 }

@@ -1,17 +1,17 @@
 /**
- * Measures what a run has reached: how often it took each branch of the code (V8's block coverage),
- * and how often it met each fault, antecedent of a rule, type of message and rare situation.
+ * Measures the coverage of a run: how often it took each branch (V8's block coverage), and how
+ * often it hit each fault, rule precondition, message type and rare situation.
  */
 import { createHash } from 'node:crypto';
 import { type Profiler, Session } from 'node:inspector';
 import type { RunResult } from 'seedraft/sim';
 
-/** A step function over all code: from each place to the next, the run had this level. */
+/** Coverage as a step function: `levels[i]` applies from `places[i]` to the next place. */
 export interface Coverage {
-  /** Ascending. */
-  readonly places: Float64Array;
-  /** 0: never; up to TOP_LEVEL: 1, 4, 16 or 64 times at least. */
-  readonly levels: Uint8Array;
+/** Code positions, ascending. */
+readonly places: Float64Array;
+/** Bucketed hit counts: level 0 is never, and 1 to TOP_LEVEL are at least 1, 4, 16 and 64 times. */
+readonly levels: Uint8Array;
   /**
    * Roughly proportional to the CPU time of the run, but independent of the load of the machine.
    */
@@ -20,7 +20,7 @@ export interface Coverage {
 
 export const TOP_LEVEL = 4;
 
-/** A place is a hash of its function (32 bits) and its offset in that function. */
+/** A position consists of a 32-bit hash of its function and an offset in that function. */
 const PLACES_PER_FUNCTION = 2 ** 20;
 
 type Range = Profiler.CoverageRange;
@@ -35,7 +35,7 @@ export interface Part {
   readonly ranges: readonly Range[];
 }
 
-/** V8 counts only in code that is loaded after this was made. That code then runs more slowly. */
+/** Collects V8 coverage. It covers only code loaded after its creation, and slows that code down. */
 export class CoverageMeter {
   readonly #session = new Session();
 
@@ -49,7 +49,7 @@ export class CoverageMeter {
     this.#functions();
   }
 
-  /** Everything since the last call. */
+/** Returns the coverage since the last call. */
   take(result: Counted): Coverage {
     return coverageOf([...this.#functions(), ...countersOf(result)], result.events);
   }
@@ -88,13 +88,14 @@ export function coverageOf(parts: readonly Part[], events: number): Coverage {
     }
     for (const { count } of ranges) work += count;
   }
+
   const places = Float64Array.from(steps.keys()).sort();
-  return { places, levels: Uint8Array.from(places, (place) => steps.get(place)!), work };
+  return { places, levels: Uint8Array.from(places, (index) => steps.get(index)!), work };
 }
 
 const hashes = new Map<string, number>();
 
-/** Not the hash of the codec: this file must not run code that is measured. */
+/** Hashes a name with node:crypto. The codec's hash would itself show up in the coverage. */
 function hashOf(name: string): number {
   const hash = hashes.get(name) ?? createHash('sha256').update(name).digest().readUInt32LE();
   hashes.set(name, hash);
@@ -102,8 +103,8 @@ function hashOf(name: string): number {
 }
 
 /**
- * V8 leaves out a range whose count equals that of the range around it, so ranges of two runs
- * cannot be compared, but their levels at an offset can.
+ * Converts ranges to a step function. V8 omits a range whose count equals that of the enclosing
+ * one, so the ranges of two runs are not comparable, but their levels at an offset are.
  */
 function stepsOf(ranges: readonly Range[]): [offset: number, level: number][] {
   const offsets = ranges.flatMap(({ startOffset, endOffset }) => [startOffset, endOffset]);

@@ -24,8 +24,8 @@ import { type MeasuredResult, notReproduced, type UnitResult, type UnitVerdict }
 const TWICE_EVERY = 32;
 
 /**
- * The units are distributed over seeds and scenarios, and the first unit of a campaign from seed 1
- * is among them.
+ * Selects the units that run twice as a determinism check. They are spread over seeds and scenarios,
+ * and include the first unit of a campaign that starts at seed 1.
  */
 export function isRunTwice(seedNumber: number, scenario: number): boolean {
   return (seedNumber + 7 * scenario) % TWICE_EVERY === 1;
@@ -41,8 +41,8 @@ export class UnitRunner {
   readonly #parsed = new Map<ScenarioSource, Scenario>();
 
   /**
-   * `execute` is the simulator, with the user's state machine or protocol if there is one;
-   * `options` are the facts about it that plans need.
+ * `execute` is the simulator, bound to the user's system if there is one. `options` describe that
+ * system to the planner.
    */
   constructor(
     work: CampaignWork,
@@ -57,8 +57,8 @@ export class UnitRunner {
   }
 
   /**
-   * Units [from, to). Those that run twice run first, and again after all others. `mark` is called
-   * before and after each run. `seeds`: one for each unit, in place of their own.
+ * Runs units [from, to). Those that run twice go first, and again after all others. `mark` is called
+ * before and after each run. `seeds` overrides the seed of each unit.
    */
   runAll(
     from: number,
@@ -74,7 +74,8 @@ export class UnitRunner {
     };
     const run = (unit: number): UnitResult =>
       marked(unit, () => this.run(unit, seeds[unit - from]));
-    const units = Array.from({ length: to - from }, (_, place) => from + place);
+
+    const units = Array.from({ length: to - from }, (_, index) => from + index);
     const twice = units.filter((unit) => this.#isDueTwice(unit)).map(run);
     const once = units.filter((unit) => !this.#isDueTwice(unit)).map(run);
     return [...once, ...twice.map((first) => marked(first.unit, () => this.again(first)))];
@@ -83,7 +84,7 @@ export class UnitRunner {
   run(unit: number, seed = seedOf(this.#work, unit)): MeasuredResult {
     try {
       const plan = this.#planOf(unit, seed);
-      const result = summary(unit, plan, this.#execute(plan));
+      const result = unitResultOf(unit, plan, this.#execute(plan));
       return this.#meter === null ? result : { ...result, coverage: this.#meter.take(result) };
     } catch (error) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -98,6 +99,7 @@ export class UnitRunner {
     if (second.hash === first.hash && second.verdict === first.verdict) {
       return { ...first, twice: true };
     }
+
     const plan = this.#planOf(first.unit, first.seed);
     const runner = (options: RunOptions): RunResult => this.#execute(plan, options);
     const divergence = firstDivergence(runner, runner);
@@ -106,22 +108,23 @@ export class UnitRunner {
   }
 
   #isDueTwice(unit: number): boolean {
-    const { seed, scenario } = placeOf(this.#work, unit);
+    const { seed, scenario } = splitUnit(this.#work, unit);
     return isRunTwice(seed, scenario);
   }
 
   #planOf(unit: number, seed: string): Plan {
-    const source = this.#work.scenarios[placeOf(this.#work, unit).scenario]!;
+    const source = this.#work.scenarios[splitUnit(this.#work, unit).scenario]!;
     return scenarioToPlan(this.#scenarioOf(source), seed, this.#options);
   }
 
   #scenarioOf(source: ScenarioSource): Scenario {
     const known = this.#parsed.get(source);
     if (known !== undefined) return known;
+
     const loaded = parseScenario(source.text, source.members);
     if (!loaded.ok) throw new Error(`${source.file} was valid when the campaign began`);
     this.#parsed.set(source, loaded.scenario);
-    // Loading code and scenarios is no merit of the first run.
+// Do not credit the first run with the coverage of loading code and scenarios.
     this.#meter?.reset();
     return loaded.scenario;
   }
@@ -131,20 +134,20 @@ function differenceOf(first: UnitResult, second: UnitResult, found: Divergence |
   const hashes = `the same plan gave ${first.hash} and then, after other runs, ${second.hash}`;
   return found === null
     ? `${hashes}; two more runs agreed, so it depends on what ran before`
-    : `${hashes}; they part where ${found.sentence}`;
+    : `${hashes}; they diverge where ${found.sentence}`;
 }
 
-/** The seed number of a unit, and the position of its scenario. */
-export function placeOf(work: CampaignWork, unit: number): { seed: number; scenario: number } {
+/** Splits a unit number into its seed number and its scenario index. */
+export function splitUnit(work: CampaignWork, unit: number): { seed: number; scenario: number } {
   const count = work.scenarios.length;
   return { seed: Math.floor(unit / count), scenario: unit % count };
 }
 
-/** Unless a guide chooses another. */
+/** Returns the default seed of a unit. A guide may choose another. */
 export const seedOf = (work: CampaignWork, unit: number): string =>
-  seedText(work.root, placeOf(work, unit).seed);
+  seedText(work.root, splitUnit(work, unit).seed);
 
-function summary(unit: number, plan: Plan, result: RunResult): UnitResult {
+function unitResultOf(unit: number, plan: Plan, result: RunResult): UnitResult {
   const { verdict, rule, check, definition, hash, events, simulatedMicros } = result;
   const { faults, rules, messages, sometimes } = result;
   return {
@@ -169,20 +172,20 @@ function summary(unit: number, plan: Plan, result: RunResult): UnitResult {
   };
 }
 
-/** A unit without a result, because the tool failed or the unit was given up. */
+/** Creates the result of a unit that has none, because seedraft failed or the unit timed out. */
 export function failedUnit(
   work: CampaignWork,
   { unit, seed }: Pick<UnitResult, 'unit' | 'seed'>,
-  sentence: string,
+  message: string,
   verdict: UnitVerdict = 'error',
 ): UnitResult {
   return {
     unit,
-    scenario: work.scenarios[placeOf(work, unit).scenario]!.file,
+    scenario: work.scenarios[splitUnit(work, unit).scenario]!.file,
     seed,
     verdict,
     rule: null,
-    sentence,
+    sentence: message,
     hash: '',
     events: 0,
     simulatedMicros: 0,

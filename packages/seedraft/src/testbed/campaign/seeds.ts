@@ -1,4 +1,4 @@
-/** Ranges of seeds. People count in seed numbers; the seed itself is a text. */
+/** Ranges of seed numbers. The seed itself is a string derived from the number. */
 
 /** Seed numbers from `first` to `last`, both included; empty if last < first. */
 export interface SeedRange {
@@ -11,17 +11,17 @@ export const HIGHEST_SEED = 999_999_999_999;
 
 export const seedsIn = ({ first, last }: SeedRange): number => Math.max(0, last - first + 1);
 
-/** `A..B`; null: no seed. */
+/** Formats a range as `A..B`. Returns null if it is empty. */
 export function formatSeeds(range: SeedRange): string | null {
   return seedsIn(range) === 0 ? null : `${range.first}..${range.last}`;
 }
 
-/** The seed for a number: `17`, or `root/17` with another root than the default. */
+/** Returns the seed for a number: `17`, or `root/17` if a salt (`root`) is set. */
 export function seedText(root: string, number: number): string {
   return root === '' ? String(number) : `${root}/${number}`;
 }
 
-/** `N` means 1..N; `A..B` includes both ends. Null: invalid or empty. */
+/** Parses `N` (1..N) or `A..B` (inclusive). Returns null if the range is invalid or empty. */
 export function parseSeeds(text: string): SeedRange | null {
   const match = /^(?:(\d{1,12})\.\.)?(\d{1,12})$/.exec(text.trim());
   if (match === null) return null;

@@ -1,14 +1,14 @@
 /**
  * Adds up the results of units. These are only sums, so the order of units does not matter, and the
  * tallies of two shards add up to that of both. This includes the campaign hash, a sum modulo 2^64
- * of the hashes of all units.
+ * of the hashes of all units. It detects accidental differences, not forgery.
  */
 import { hash64, hexOf } from 'seedraft/codec';
 import { isFailure, type UnitResult } from './unit.ts';
 
 type Counts = Record<string, number>;
 
-/** An inconclusive run, for people who want to examine it. */
+/** An example of an inconclusive run. */
 export interface Undecided {
   readonly scenario: string;
   readonly seed: string;
@@ -19,10 +19,7 @@ export interface Undecided {
 /** Totals for one scenario. */
 export type ScenarioCounts = Record<'runs' | 'inconclusive' | 'simulatedMicros', number>;
 
-export const NUMBERS = [
-  ...(['units', 'passed', 'inconclusive', 'events', 'simulatedMicros'] as const),
-  ...(['acknowledged', 'twice'] as const),
-];
+export const NUMBERS = ['units', 'passed', 'inconclusive', 'events', 'simulatedMicros', 'acknowledged', 'twice'] as const;
 export const COUNTS = ['faults', 'rules', 'messages', 'sometimes', 'reasons'] as const;
 
 /** A tally as plain data, to be transferred between machines. */
@@ -69,7 +66,7 @@ export class CampaignTally {
   /** Reasons why runs were inconclusive. */
   readonly reasons: Counts = {};
   readonly scenarios: Record<string, ScenarioCounts> = {};
-  /** In order of their numbers. */
+/** Sorted by unit number. */
   failures: UnitResult[] = [];
   undecided: Undecided[] = [];
   #hash = 0n;
@@ -88,6 +85,7 @@ export class CampaignTally {
       this.scenarios[name] ??= { runs: 0, inconclusive: 0, simulatedMicros: 0 };
       add(this.scenarios[name], counts);
     }
+
     if (other.failures.length > 0) {
       this.failures = [...this.failures, ...other.failures].sort(byUnit);
     }
@@ -96,6 +94,7 @@ export class CampaignTally {
         .sort(byUnit)
         .slice(0, UNDECIDED_KEPT);
     }
+
     for (const value of other.simulated) this.#simulated.push(value);
     for (const value of other.operations) this.#operations.push(value);
     this.#hash = BigInt.asUintN(64, this.#hash + BigInt(`0x${other.hash}`));
@@ -108,9 +107,11 @@ export class CampaignTally {
   get hash(): string {
     return this.#hash.toString(16).padStart(16, '0');
   }
+
   get medianSimulatedSeconds(): number {
     return median(this.#simulated) / 1e6;
   }
+
   get medianOperations(): number {
     return median(this.#operations);
   }

@@ -7,7 +7,7 @@ export interface ScenarioSource {
   readonly text: string;
   /** Origin of a scenario that has no file of its own. */
   readonly origin?: string;
-  /** The members that it may name, if the config's system decides that. */
+/** The member names that the scenario may use, if the config fixes them. */
   readonly members?: readonly string[];
 }
 
@@ -26,8 +26,7 @@ export interface WorkerData {
 }
 
 /**
- * Units [from, to), numbered over all seeds of the family: the same unit has the same number in
- * every campaign with these scenarios.
+ * The units [from, to). A unit has the same number in every campaign with the same scenarios.
  */
 export interface CampaignTask {
   readonly from: number;
@@ -37,6 +36,6 @@ export interface CampaignTask {
 /** A task with the shared memory in which its worker records its progress (watch.ts). */
 export interface WatchedWork extends CampaignTask {
   readonly pulse: Int32Array;
-  /** One for each unit. */
+/** The seed of each unit. */
   readonly seeds: readonly string[];
 }

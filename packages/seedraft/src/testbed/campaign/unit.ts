@@ -27,7 +27,7 @@ export interface UnitResult
   readonly divergence: Divergence | null;
 }
 
-/** As a worker returns it. Only a campaign that learns measures coverage. */
+/** A result as a worker returns it. Coverage is measured only with `fuzz --learn`. */
 export interface MeasuredResult extends UnitResult {
   readonly coverage?: Coverage;
 }
@@ -36,12 +36,12 @@ export const isFailure = ({ verdict }: Pick<UnitResult, 'verdict'>): boolean =>
   verdict !== 'pass' && verdict !== 'inconclusive';
 
 const CAUSES =
-  'Usual causes in your own code: a variable outside of the class, such as a counter of the module, which keeps its value from run to run; ' +
+'Usual causes in your own code: a variable outside the class, such as a module-level counter, which keeps its value from run to run; ' +
   'files, the environment and native modules, which are not part of the plan';
 
 /**
- * A unit whose second run differed. If both runs failed in the same way, that failure remains the
- * finding, since it is nearer to the cause.
+ * Returns the result of a unit whose second run differed. If both runs failed, the first failure is
+ * kept, since it is closer to the cause.
  */
 export function notReproduced(
   first: UnitResult,

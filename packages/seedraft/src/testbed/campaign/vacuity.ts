@@ -1,7 +1,6 @@
 /**
- * Finds everything that a campaign never exercised, and decides whether that is a failure. A
- * scenario with fixed faults need not exercise everything, but one that leaves everything to the
- * seed must do so over enough seeds. So only runs of the latter count.
+ * The vacuity check: a campaign fails if it never exercised some fault, rule or message. Only fully
+ * random scenarios count, since one with fixed faults is not meant to exercise everything.
  */
 import {
   EVERYTHING,
@@ -19,16 +18,16 @@ import {
 import type { CampaignTally } from './tally.ts';
 
 export interface Vacuity {
-  /** Runs of scenarios that leave everything to the seed. */
+/** Number of runs of fully random scenarios. */
   readonly runs: number;
   /** Whether these were enough for gaps to fail the campaign. */
-  readonly judged: boolean;
-  /** One sentence for each thing that never occurred; empty if there were no such runs. */
+  readonly isEnforced: boolean;
+/** One message for each thing that never occurred. Empty if there were no such runs. */
   readonly gaps: readonly string[];
 }
 
 /** True if the scenario leaves every group to the seed, and fixes no part of it. */
-export function leavesAllToTheSeed(scenario: Scenario): boolean {
+export function isFullyRandom(scenario: Scenario): boolean {
   const { cluster, network, disk, clocks, workload } = scenario;
   return (
     SWARM_GROUPS.every((group) => scenario.swarm.includes(group)) &&
@@ -36,16 +35,16 @@ export function leavesAllToTheSeed(scenario: Scenario): boolean {
   );
 }
 
-/** Only the built-in store has a twin, and only for it does a seed put the state on disk. */
-const OF_OWN_MACHINE = {
+/** Only the built-in store has a twin (S28), and only its state can be put on disk by a seed. */
+const EXPECTED_OF_USER_MACHINE = {
   ...EVERYTHING,
   faults: EVERYTHING.faults.filter((name) => name !== 'state-on-disk' && name !== 'state-rot'),
   rules: EVERYTHING.rules.filter((id) => id !== 'S28'),
 };
 
 /**
- * A cluster has so many kinds of faults and rare situations that fewer runs often miss one by
- * chance. The rarest occurs in one run of a hundred.
+ * Number of runs from which a cluster's faults and rare situations are required. The rarest occurs
+ * in one run of a hundred, so fewer runs often miss it by chance.
  */
 export const RARE_RUNS = 1024;
 
@@ -53,18 +52,18 @@ export const RARE_RUNS = 1024;
 export function expectedFrom(own: RunOptions['own']): Expected {
   if (own === undefined) return EVERYTHING;
   if (isPrograms(own)) return expectedOfPrograms(own);
-  return isProtocol(own) ? expectedOf(own) : OF_OWN_MACHINE;
+  return isProtocol(own) ? expectedOf(own) : EXPECTED_OF_USER_MACHINE;
 }
 
-/** `free`: number of the campaign's scenarios that leave everything to the seed. */
+/** Finds the gaps of a campaign. `randomScenarios` of its `scenarios` are fully random. */
 export function checkVacuity(
-  free: number,
+  randomScenarios: number,
   scenarios: number,
   tally: CampaignTally,
   expected: Expected,
 ): Vacuity {
-  const runs = (free * tally.units) / scenarios;
+  const runs = (randomScenarios * tally.units) / scenarios;
   const isCluster = EVERYTHING.sometimes.some((point) => expected.sometimes.includes(point));
   const due = isCluster && runs < RARE_RUNS ? { ...expected, faults: [], sometimes: [] } : expected;
-  return { runs, judged: runs >= VACUITY_RUNS, gaps: runs > 0 ? vacuityGaps(tally, due) : [] };
+  return { runs, isEnforced: runs >= VACUITY_RUNS, gaps: runs > 0 ? vacuityGaps(tally, due) : [] };
 }

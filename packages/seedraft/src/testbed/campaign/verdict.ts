@@ -1,6 +1,6 @@
 /**
- * The result of a campaign as an exit code and a sentence. The worst outcome counts: an error of
- * the tool is never a finding, and an interruption or inconclusive runs never hide a finding.
+ * The result of a campaign as an exit code and a message. The worst outcome wins: an internal error
+ * is never reported as a violation, and an interruption or inconclusive runs never hide one.
  */
 import { EXIT } from '../../support/exit-codes.ts';
 import { compareRules } from '../rules.ts';
@@ -10,11 +10,11 @@ import type { Vacuity } from './vacuity.ts';
 
 export interface CampaignVerdict {
   readonly exit: number;
-  readonly sentence: string;
+  readonly message: string;
 }
 
 /** With a higher share of inconclusive runs, a campaign has not shown much. */
-const INCONCLUSIVE_SHARE = 0.05;
+const MAX_INCONCLUSIVE_SHARE = 0.05;
 
 const FINDINGS: readonly [UnitVerdict, number, string][] = [
   ['error', EXIT.internal, 'seedraft itself failed in'],
@@ -22,39 +22,40 @@ const FINDINGS: readonly [UnitVerdict, number, string][] = [
   ['violation', EXIT.safety, 'safety was violated in'],
   ['liveness', EXIT.liveness, 'liveness was violated in'],
   ['nondeterminism', EXIT.nondeterminism, 'the same seed did not give the same run in'],
-  ['unfinished', EXIT.unfinished, 'no end came, within --unit-timeout, of'],
+['unfinished', EXIT.unfinished, '--unit-timeout was exceeded by'],
 ];
 
 export function campaignVerdict(
   result: Pick<CampaignResult, 'tally' | 'interrupted'>,
   failures: readonly UnitResult[],
-  { judged, gaps }: Vacuity,
+  { isEnforced: judged, gaps }: Vacuity,
 ): CampaignVerdict {
-  for (const [verdict, exit, words] of FINDINGS) {
-    const such = failures.filter((failure) => failure.verdict === verdict);
-    if (such.length > 0) return { exit, sentence: `${words} ${runsAndRules(such)}` };
+  for (const [verdict, exit, prefix] of FINDINGS) {
+    const matching = failures.filter((failure) => failure.verdict === verdict);
+    if (matching.length > 0) return { exit, message: `${prefix} ${runsAndRules(matching)}` };
   }
+
   const { units, inconclusive } = result.tally;
   if (result.interrupted) {
-    return { exit: EXIT.interrupted, sentence: 'interrupted: this covers only what had finished' };
+    return { exit: EXIT.interrupted, message: 'interrupted: this covers only what had finished' };
   }
   if (units === 0) {
-    const sentence = 'not one seed was finished under every scenario';
-    return { exit: EXIT.inconclusive, sentence };
+const message = 'no seed was completed for every scenario';
+    return { exit: EXIT.inconclusive, message };
   }
-  if (inconclusive > INCONCLUSIVE_SHARE * units) {
+  if (inconclusive > MAX_INCONCLUSIVE_SHARE * units) {
     const share = ((100 * inconclusive) / units).toFixed(1);
-    const sentence = `${share} % of the runs could not be judged, more than the ${100 * INCONCLUSIVE_SHARE} % that a campaign may have`;
-    return { exit: EXIT.inconclusive, sentence };
+const message = `${share} % of the runs were inconclusive; at most ${100 * MAX_INCONCLUSIVE_SHARE} % are allowed`;
+    return { exit: EXIT.inconclusive, message };
   }
   if (judged && gaps.length > 0) {
-    const sentence = `${gaps.length} thing${gaps.length === 1 ? '' : 's'} that should have been exercised never occurred`;
-    return { exit: EXIT.vacuity, sentence };
+    const message = `${gaps.length} thing${gaps.length === 1 ? '' : 's'} that should have been exercised never occurred`;
+    return { exit: EXIT.vacuity, message };
   }
-  return { exit: EXIT.pass, sentence: 'no rule was violated' };
+  return { exit: EXIT.pass, message: 'no rule was violated' };
 }
 
-/** For example `3 runs (S1, S5)`. */
+/** Returns text like `3 runs (S1, S5)`. */
 function runsAndRules(failures: readonly UnitResult[]): string {
   const rules = new Set(failures.flatMap(({ rule }) => (rule === null ? [] : [rule])));
   const named = rules.size === 0 ? '' : ` (${[...rules].sort(compareRules).join(', ')})`;

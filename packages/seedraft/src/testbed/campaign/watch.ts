@@ -6,14 +6,14 @@
  */
 import type { CampaignTask } from './task.ts';
 
-/** Duration in seconds after which a unit is reported, also when the campaign should be over. */
-const LONG = 60;
-const LONG_AT_THE_END = 5;
+/** Seconds after which a unit is reported as slow: normally, and once the campaign is ending. */
+const SLOW_SECONDS = 60;
+const SLOW_SECONDS_AT_END = 5;
 
 export interface WatchOptions {
-  /** Time limit of a unit; Infinity: none. */
+/** Time limit of a unit, or Infinity. */
   readonly unitMilliseconds: number;
-  /** A unit has been running for this many seconds; called at most once per run. */
+/** Reports a slow unit. Called at most once per run. */
   readonly onLong: (unit: number, seconds: number) => void;
   /** Whether the campaign only waits for the last runs. */
   readonly isOver: () => boolean;
@@ -43,7 +43,7 @@ export class UnitWatch {
   /** Ends all busy workers, and reports the long runs among them. */
   interrupt(): void {
     for (const watched of this.#watched) {
-      if (watched.seconds >= LONG_AT_THE_END) this.#name(watched);
+      if (watched.seconds >= SLOW_SECONDS_AT_END) this.#reportSlow(watched);
       watched.abort();
     }
   }
@@ -56,23 +56,21 @@ export class UnitWatch {
     const { unitMilliseconds, isOver } = this.#options;
     for (const watched of this.#watched) {
       watched.tick();
-      if (watched.seconds >= (isOver() ? LONG_AT_THE_END : LONG)) this.#name(watched);
+      if (watched.seconds >= (isOver() ? SLOW_SECONDS_AT_END : SLOW_SECONDS)) this.#reportSlow(watched);
       if (watched.seconds * 1000 >= unitMilliseconds) watched.giveUp();
     }
   }
 
-  #name(watched: WatchedTask): void {
+  #reportSlow(watched: WatchedTask): void {
     const { running, seconds } = watched;
-    if (running === null || watched.isNamed) return;
-    watched.isNamed = true;
+    if (running === null || watched.isReported) return;
+    watched.isReported = true;
     this.#options.onLong(running, seconds);
   }
 }
 
-/**
- * The function with which a worker records its progress: a number for each unit, odd while it runs.
- */
-export function markIn(pulse: Int32Array, { from }: CampaignTask): (unit: number) => void {
+/** Returns the function with which a worker marks progress: a counter per unit, odd while it runs. */
+export function progressMarker(pulse: Int32Array, { from }: CampaignTask): (unit: number) => void {
   return (unit) => void Atomics.add(pulse, unit - from, 1);
 }
 
@@ -80,7 +78,7 @@ export class WatchedTask {
   readonly pulse: Int32Array;
   /** Duration of the current run, in seconds. */
   seconds = 0;
-  isNamed = false;
+  isReported = false;
   /** The unit that exceeded its time limit. */
   overdue: number | null = null;
   readonly #task: CampaignTask;
@@ -98,16 +96,16 @@ export class WatchedTask {
     return this.#abort.signal;
   }
 
-  /** Null: between two runs. */
+/** The running unit, or null between two runs. */
   get running(): number | null {
-    const place = this.pulse.findIndex((marks) => marks % 2 === 1);
-    return place < 0 ? null : this.#task.from + place;
+    const index = this.pulse.findIndex((marks) => marks % 2 === 1);
+    return index < 0 ? null : this.#task.from + index;
   }
 
   /** Units that have finished a run and are not running. */
   get ended(): number[] {
-    return [...this.pulse].flatMap((marks, place) =>
-      marks > 0 && marks % 2 === 0 ? [this.#task.from + place] : [],
+    return [...this.pulse].flatMap((marks, index) =>
+      marks > 0 && marks % 2 === 0 ? [this.#task.from + index] : [],
     );
   }
 
@@ -115,7 +113,7 @@ export class WatchedTask {
     const marks = this.pulse.reduce((sum, one) => sum + one, 0);
     const isSame = marks === this.#marks && this.running !== null;
     this.seconds = isSame ? this.seconds + 1 : 0;
-    if (!isSame) this.isNamed = false;
+    if (!isSame) this.isReported = false;
     this.#marks = marks;
   }
 

@@ -6,7 +6,7 @@ import { workerData } from 'node:worker_threads';
 import { CoverageMeter } from './coverage.ts';
 import type { WatchedWork, WorkerData } from './task.ts';
 import type { MeasuredResult } from './unit.ts';
-import { markIn } from './watch.ts';
+import { progressMarker } from './watch.ts';
 
 const { campaign, measures } = workerData as WorkerData;
 const meter = measures ? new CoverageMeter() : null;
@@ -26,5 +26,5 @@ const runner = new UnitRunner(
 );
 
 export default function work(task: WatchedWork): MeasuredResult[] {
-  return runner.runAll(task.from, task.to, markIn(task.pulse, task), task.seeds);
+  return runner.runAll(task.from, task.to, progressMarker(task.pulse, task), task.seeds);
 }

@@ -4,19 +4,19 @@ import type { Location, Message } from 'esbuild';
 import { UsageError } from '../../support/exit-codes.ts';
 import { shownPath } from '../../support/shell.ts';
 
-/** `file`: the config. Positions are relative to its folder. */
+/** Converts esbuild's errors for the config `file`, whose folder their positions are relative to. */
 export function buildError(errors: readonly Message[], file: string): UsageError {
   const folder = path.dirname(path.resolve(file));
-  const sentences = errors.map((error) => {
+  const messages = errors.map((error) => {
     if (error.detail instanceof UsageError) return error.detail.message;
-    const place = error.location === null ? shownPath(file) : placeOf(error.location, folder);
-    return `${place}: ${error.text}${whyUnresolved(error, folder)}`;
+    const location = error.location === null ? shownPath(file) : formatLocation(error.location, folder);
+    return `${location}: ${error.text}${whyUnresolved(error, folder)}`;
   });
-  return new UsageError(sentences.join('\n'));
+  return new UsageError(messages.join('\n'));
 }
 
-/** `file:line:column`; lines and columns begin at 1. */
-function placeOf({ file, line, column }: Location, folder: string): string {
+/** Formats a location as `file:line:column`, both 1-based. */
+function formatLocation({ file, line, column }: Location, folder: string): string {
   return `${shownPath(path.resolve(folder, file))}:${line}:${column + 1}`;
 }
 
@@ -31,5 +31,5 @@ function whyUnresolved({ text, notes }: Message, folder: string): string {
   const cause = notes.find(({ location }) => location !== null);
   if (cause === undefined) return NOT_FOUND;
   const remedy = cause.text.includes('not found on the file system') ? NOT_BUILT : '';
-  return `. ${cause.text.replace(/:$/, '')} (${placeOf(cause.location!, folder)}).${remedy}`;
+  return `. ${cause.text.replace(/:$/, '')} (${formatLocation(cause.location!, folder)}).${remedy}`;
 }

@@ -17,11 +17,11 @@ import { sha256 } from '../run-folder/record.ts';
 import { buildError } from './build-error.ts';
 
 export interface Bundle {
-  /** Path for people. */
+/** The config's path, as shown to the user. */
   readonly file: string;
-  /** The same on every machine; imports of seedraft are unchanged. */
+/** The bundled code, the same on every machine. Imports of seedraft are unchanged. */
   readonly text: string;
-  /** 16 hex digits of the text. */
+/** The first 16 hex digits of the text's SHA-256. */
   readonly hash: string;
   /**
    * A file with the same code, whose imports lead to the modules of this program, with a source
@@ -33,21 +33,22 @@ export interface Bundle {
 /** First line of a saved bundle. */
 const HEADER = '// A seedraft.config as it was bundled for a run; its hash is in run.json.';
 
-/** Throws UsageError with file, line and column of compile errors. */
+/** Bundles a config. Throws UsageError with the file, line and column of compile errors. */
 export async function bundleConfig(file: string, flag = '--config'): Promise<Bundle> {
   const source = readText(file, { name: `${flag} ${file}` });
-  const isKept = source.startsWith(HEADER);
-  const text = isKept
+  const isSavedBundle = source.startsWith(HEADER);
+  const text = isSavedBundle
     ? source
-    : `${HEADER}\n${await build(file, { plugins: [filesOf(false), seedraftOutside((name) => name)], minifyWhitespace: true })}`;
+    : `${HEADER}\n${await build(file, { plugins: [projectFiles(false), externalSeedraft((name) => name)], minifyWhitespace: true })}`;
+
   const module = path.join(temporaryFolder(), 'seedraft.config.mjs');
   await build(file, {
     // `@seedraft/core` is the same as `seedraft/core`.
     plugins: [
-      filesOf(true),
-      seedraftOutside((name) => import.meta.resolve(name.replace(/^@/, ''))),
+      projectFiles(true),
+      externalSeedraft((name) => import.meta.resolve(name.replace(/^@/, ''))),
     ],
-    define: Object.fromEntries(PLACES.map((name) => [name, variableOf(name)])),
+    define: Object.fromEntries(LOCATION_VARIABLES.map((name) => [name, variableOf(name)])),
     sourcemap: 'inline',
     outfile: module,
     write: true,
@@ -58,7 +59,7 @@ export async function bundleConfig(file: string, flag = '--config'): Promise<Bun
 /** Removed when the process ends. */
 const temporary: string[] = [];
 
-/** Stack traces name the user's files only if the code is a file with a source map. */
+/** Creates a folder for the module: stack traces are source-mapped only for code in a file. */
 function temporaryFolder(): string {
   if (temporary.length === 0) {
     process.once('exit', () => {
@@ -73,20 +74,20 @@ function temporaryFolder(): string {
 /**
  * CommonJS code in the bundle needs a `require` for modules of Node, which ES modules do not have.
  */
-const requireFrom = (place: string): { readonly js: string } => ({
-  js: `import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(${place});`,
+const requireFrom = (location: string): { readonly js: string } => ({
+  js: `import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(${location});`,
 });
 
 async function build(file: string, options: BuildOptions): Promise<string> {
   const text = await buildAsIs(file, { ...options, write: false });
   const hasRequire = text.includes('Dynamic require of');
   if (!hasRequire && options.write !== true) return text;
-  const place = options.write === true ? JSON.stringify(path.resolve(file)) : 'import.meta.url';
-  return await buildAsIs(file, { ...options, ...(hasRequire && { banner: requireFrom(place) }) });
+  const location = options.write === true ? JSON.stringify(path.resolve(file)) : 'import.meta.url';
+  return await buildAsIs(file, { ...options, ...(hasRequire && { banner: requireFrom(location) }) });
 }
 
-/** Some systems save files with endings in capitals. */
-const IN_CAPITALS = { '.TS': 'ts', '.MTS': 'ts', '.JS': 'js', '.MJS': 'js' } as const;
+/** Some systems save files with upper-case extensions. */
+const UPPER_CASE_LOADERS = { '.TS': 'ts', '.MTS': 'ts', '.JS': 'js', '.MJS': 'js' } as const;
 
 async function buildAsIs(file: string, options: BuildOptions): Promise<string> {
   const esbuild = await import('esbuild');
@@ -102,7 +103,7 @@ async function buildAsIs(file: string, options: BuildOptions): Promise<string> {
       conditions: ['module', ...conditionsOfNode()],
       legalComments: 'none',
       logLevel: 'silent',
-      loader: IN_CAPITALS,
+      loader: UPPER_CASE_LOADERS,
       ...options,
     });
     return outputFiles?.[0]?.text ?? '';
@@ -114,7 +115,7 @@ async function buildAsIs(file: string, options: BuildOptions): Promise<string> {
 }
 
 /**
- * Conditions for the `exports` of packages that Node was given: `NODE_OPTIONS=--conditions=source`.
+ * Returns the export conditions that Node was started with: `NODE_OPTIONS=--conditions=source`.
  */
 function conditionsOfNode(): string[] {
   const options = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ');
@@ -122,37 +123,37 @@ function conditionsOfNode(): string[] {
 }
 
 /** Code uses these to find files beside it. In a bundle they would refer to the bundle. */
-const PLACES = ['import.meta.url', '__filename', '__dirname'] as const;
-const variableOf = (place: string): string => `seedraft_${place.replaceAll('.', '_')}`;
+const LOCATION_VARIABLES = ['import.meta.url', '__filename', '__dirname'] as const;
+const variableOf = (location: string): string => `seedraft_${location.replaceAll('.', '_')}`;
 
 /**
- * Reads files like `readText`, since esbuild silently replaces invalid UTF-8. `isPlaced`: code
- * finds the files beside it, and native modules, at their location on this machine.
+ * Loads files with `readText`, since esbuild silently replaces invalid UTF-8. With `isPlaced`, code
+ * finds its neighbouring files and native modules at their paths on this machine.
  */
-function filesOf(isPlaced: boolean): Plugin {
+function projectFiles(keepsPaths: boolean): Plugin {
   return {
     name: 'files of the project',
     setup(build) {
       build.onResolve({ filter: /^\.{1,2}\/.*\.node$/ }, ({ path: name, resolveDir }) => ({
-        path: isPlaced ? path.resolve(resolveDir, name) : name,
+        path: keepsPaths ? path.resolve(resolveDir, name) : name,
         external: true,
       }));
       const filter = /\.([cm]?[jt]sx?|json|txt)$/;
       build.onLoad({ filter, namespace: 'file' }, ({ path: file }) => {
-        const isForeign = file.includes(`${path.sep}node_modules${path.sep}`);
-        if (isForeign && !isPlaced) return null;
-        const text = readText(file, { name: shownPath(file), isLenient: isForeign });
-        return { contents: isPlaced ? placedText(file, text) : text, loader: 'default' };
+        const isDependency = file.includes(`${path.sep}node_modules${path.sep}`);
+        if (isDependency && !keepsPaths) return null;
+        const text = readText(file, { name: shownPath(file), isLenient: isDependency });
+        return { contents: keepsPaths ? withLocationVariables(file, text) : text, loader: 'default' };
       });
     },
   };
 }
 
-/** Inserted in the first line, so that line numbers stay the same. */
-function placedText(file: string, text: string): string {
+/** Defines the location variables that a file uses, on its first line to keep line numbers. */
+function withLocationVariables(file: string, text: string): string {
   if (!/\.[cm]?[jt]sx?$/.test(file) || text.startsWith('#!')) return text;
   const values = [pathToFileURL(file).href, file, path.dirname(file)];
-  const used = PLACES.flatMap((name, at) =>
+  const used = LOCATION_VARIABLES.flatMap((name, at) =>
     text.includes(name) ? [`var ${variableOf(name)} = ${JSON.stringify(values[at])};`] : [],
   );
   return used.join('') + text;
@@ -161,7 +162,7 @@ function placedText(file: string, text: string): string {
 const REQUIRED = 'required';
 
 /** Makes imports of seedraft refer to this program, so that a process has only one copy. */
-function seedraftOutside(pathOf: (name: string) => string): Plugin {
+function externalSeedraft(pathOf: (name: string) => string): Plugin {
   return {
     name: 'seedraft outside',
     setup(build) {

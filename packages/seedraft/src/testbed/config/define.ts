@@ -1,7 +1,6 @@
 /**
- * What a seedraft.config.ts says: a machine for Raft to replicate, the workload of its clients and
- * the model that judges them; or a protocol of one's own; and scenarios. The same machine is what
- * `createNode` runs for real.
+ * The contents of seedraft.config.ts: scenarios, and the system under test. That is a state machine
+ * with its workload and model (the same class that `createNode` runs), a protocol, or programs.
  */
 
 import type { Model } from 'seedraft/check';
@@ -28,24 +27,22 @@ interface Scenarios {
 
 /** The configuration that tests a state machine, replicated by Raft. */
 export interface MachineConfig extends Omit<OwnSystem, 'model'>, Scenarios {
-  /**
-   * The right answers, as a sequential model: `defineModel` of seedraft/check, or your own Model.
-   */
-  // biome-ignore lint/suspicious/noExplicitAny: a model's state is its own business, and methods of Model take it back.
+/** The sequential model of correct results: from `defineModel` of seedraft/check, or your own. */
+// biome-ignore lint/suspicious/noExplicitAny: the state type is private to the model.
   readonly model: Model<any>;
 }
 
 /** The configuration that tests your own protocol, in place of Raft. */
 export interface ProtocolConfig extends Scenarios {
   /** The result of `defineProtocol`. */
-  // biome-ignore lint/suspicious/noExplicitAny: its messages and states are its own business, and its functions take them back.
+// biome-ignore lint/suspicious/noExplicitAny: message and state types are private to it.
   readonly protocol: Protocol<any, any>;
 }
 
 /** The default export of seedraft.config.ts. */
 export type Config = MachineConfig | ProtocolConfig | LoadedProgramsConfig;
 
-/** A configuration that tests programs, from a file. It also runs them. */
+/** A configuration that tests programs, as `loadConfig` returns it. `system` runs them. */
 export interface LoadedProgramsConfig extends Omit<ProgramsConfig, 'scenarios'>, Scenarios {
   readonly system: SimulatedPrograms;
 }
@@ -60,7 +57,7 @@ export interface LoadedProgramsConfig extends Omit<ProgramsConfig, 'scenarios'>,
  *   machine: () => new Counter(),
  *   workload: () => ({
  *     next: (draw) =>
- *       draw.chance(0.5) ? { f: 'read', query: [] } : { f: 'add', command: ['add', draw.integer(1, 9)] },
+ *       draw.chance(0.5) ? { f: 'read', query: [] } : { f: 'add', command: ['add', 1] },
  *   }),
  *   model: counterModel,
  * });
@@ -72,7 +69,7 @@ export function defineConfig(config: Config): Config {
   return config;
 }
 
-/** What runs are about; undefined: the built-in machine. */
+/** Returns the system under test, or undefined for the built-in key-value store. */
 export function systemOf(config: Config | null | undefined): RunOptions['own'] {
   if (config === null || config === undefined) return undefined;
   if ('programs' in config) {
@@ -84,13 +81,13 @@ export function systemOf(config: Config | null | undefined): RunOptions['own'] {
   return 'protocol' in config ? config.protocol : config;
 }
 
-/** `{ own }` for `run`, if there is a config. */
+/** Returns the `own` option for `run`, if there is a config. */
 export function ownOf(config: Config | null | undefined): Pick<RunOptions, 'own'> {
   const own = systemOf(config);
   return own === undefined ? {} : { own };
 }
 
-/** The names of the members, unless scenarios decide how many there are. */
+/** Returns the names of the members, or undefined if the scenarios decide their number. */
 export function fixedMembers(config: Config | null): readonly string[] | undefined {
   if (config === null) return undefined;
   if ('programs' in config) return config.system.machines;
@@ -99,28 +96,30 @@ export function fixedMembers(config: Config | null): readonly string[] | undefin
   return Array.from({ length: count }, (_, index) => `n${index + 1}`);
 }
 
-/** What plans must know of a config, if there is one. */
+/** Returns what the planner needs to know about a config. */
 export function planOptions(config: Config | null | undefined): PlanOptions {
   return planOptionsOf(systemOf(config));
 }
 
-/** The sentence that says what is wrong with a config's shape, or null. */
+/** Checks the shape of a config. Returns an error message, or null if it is valid. */
 export async function validateConfig(value: unknown): Promise<string | null> {
   if (typeof value !== 'object' || value === null) {
     return 'has no default export: write `export default defineConfig({ ... })`';
   }
+
   const config = value as Record<string, unknown>;
   const { scenarios } = config;
   if (scenarios !== undefined && !Array.isArray(scenarios)) return 'scenarios must be a list';
   if ('programs' in config) return (await import('#programs')).validatePrograms(config);
-  const flaw = 'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);
-  if (flaw !== null) return flaw;
+  const problem = 'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);
+  if (problem !== null) return problem;
+
   const known: readonly string[] =
     'protocol' in config
       ? ['protocol', 'scenarios']
       : ['machine', 'workload', 'model', 'settles', 'settled', 'scenarios', 'protocol'];
-  const strange = Object.keys(config).find((key) => !known.includes(key));
-  return strange === undefined ? null : `${strange} means nothing here; it has ${known.join(', ')}`;
+  const unknownKey = Object.keys(config).find((key) => !known.includes(key));
+  return unknownKey === undefined ? null : `${unknownKey} is not a config key; the keys are ${known.join(', ')}`;
 }
 
 function validateMachine(config: Readonly<Record<string, unknown>>): string | null {
@@ -130,6 +129,7 @@ function validateMachine(config: Readonly<Record<string, unknown>>): string | nu
   if (typeof (config.model as Model | undefined)?.step !== 'function') {
     return 'model must be a model of seedraft/check: model: defineModel({ ... })';
   }
+
   const { settles, settled } = config;
   if (settled === undefined && settles === undefined) return null;
   if (typeof settled === 'function' && (settles === undefined || Number(settles) >= 0)) return null;

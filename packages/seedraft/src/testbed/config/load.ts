@@ -13,35 +13,33 @@ import { type Config, validateConfig } from './define.ts';
 import { projectFolders } from './project.ts';
 
 const NAME = 'seedraft.config';
-/**
- * The first existing file counts: if there are `.ts` and `.js`, the second is compiled from the
- * first.
- */
-const ENDINGS = ['ts', 'mts', 'cts', 'js', 'mjs', 'cjs'];
-export const CONFIG_FILE = `${NAME}.${ENDINGS[0]}`;
+/** In order of preference: a `.js` file beside a `.ts` file is usually compiled from it. */
+const EXTENSIONS = ['ts', 'mts', 'cts', 'js', 'mjs', 'cjs'];
+export const CONFIG_FILE = `${NAME}.${EXTENSIONS[0]}`;
 
 /** The system under test: the user's, or the built-in one without a config. */
-export interface ConfigInForce {
+export interface ActiveConfig {
   readonly config: Config | null;
   readonly bundle: Bundle | null;
-  /** Arguments that select this config on a command line. */
+/** The CLI arguments that select this config, for printed commands. */
   readonly words: readonly string[];
 }
 
-export const NO_CONFIG: ConfigInForce = { config: null, bundle: null, words: [] };
+export const NO_CONFIG: ActiveConfig = { config: null, bundle: null, words: [] };
 
 /** The name of the tested system for the first line of output. */
-export const subjectOf = ({ bundle }: ConfigInForce): string =>
+export const subjectOf = ({ bundle }: ActiveConfig): string =>
   bundle?.file ?? 'the built-in key-value machine';
 
 /**
- * `--config FILE`, or the config of the project; `false` (`--no-config`): none. Throws UsageError.
+ * Loads `--config FILE`, or else the project's config. `false` (`--no-config`) loads none. Throws UsageError.
  */
-export async function findConfig(given: string | boolean | undefined): Promise<ConfigInForce> {
-  const usual = usualConfig(given === undefined);
-  if (given === false) return { ...NO_CONFIG, words: usual === undefined ? [] : ['--no-config'] };
-  const file = typeof given === 'string' ? given : usual;
+export async function findConfig(given: string | boolean | undefined): Promise<ActiveConfig> {
+  const defaultFile = findDefaultConfig(given === undefined);
+  if (given === false) return { ...NO_CONFIG, words: defaultFile === undefined ? [] : ['--no-config'] };
+  const file = typeof given === 'string' ? given : defaultFile;
   if (file === undefined) return NO_CONFIG;
+
   const own = await bundleConfig(file);
   const config = await runBundle(own);
   let bundle = own;
@@ -49,9 +47,10 @@ export async function findConfig(given: string | boolean | undefined): Promise<C
     const { withPrograms } = await import('../programs/bundle.ts');
     bundle = await withPrograms(own, config, path.dirname(file));
   }
-  // A path that begins here is also valid on other machines.
+
+// Prefer a path that is also valid on other machines.
   const written = file.startsWith('..') ? file : bundle.file;
-  return { config, bundle, words: file === usual ? [] : ['--config', written] };
+  return { config, bundle, words: file === defaultFile ? [] : ['--config', written] };
 }
 
 /**
@@ -70,38 +69,40 @@ export async function loadConfig(file: string | URL): Promise<Config> {
 }
 
 /** Searches the working directory and its parents, up to the project's `package.json`. */
-function usualConfig(isWanted: boolean): string | undefined {
+function findDefaultConfig(isWanted: boolean): string | undefined {
   for (const folder of projectFolders()) {
     const found = readdirSync(folder || '.').filter((name) => path.parse(name).name === NAME);
-    const [ending] = ENDINGS.filter((one) => found.includes(`${NAME}.${one}`));
-    if (ending !== undefined) return path.join(folder, `${NAME}.${ending}`);
+    const [extension] = EXTENSIONS.filter((one) => found.includes(`${NAME}.${one}`));
+    if (extension !== undefined) return path.join(folder, `${NAME}.${extension}`);
     if (found.length > 0 && isWanted) {
       const file = path.join(folder, found[0]!);
       throw new UsageError(
-        `${file} is no config: it ends in none of ${ENDINGS.map((one) => `.${one}`).join(', ')}. Rename it, or run the built-in machine with --no-config.`,
+`${file} is not a config: its extension must be one of ${EXTENSIONS.map((one) => `.${one}`).join(', ')}. Rename it, or run the built-in machine with --no-config.`,
       );
     }
   }
   return undefined;
 }
 
-/** Throws UsageError if the bundle throws when it is loaded, or does not export a config. */
+/** Imports a bundle. Throws UsageError if that fails, or if it does not export a config. */
 export async function runBundle({
   file,
   module,
 }: Pick<Bundle, 'file' | 'module'>): Promise<Config> {
   process.setSourceMapsEnabled(true);
-  // Set before dependencies store functions such as `randomUUID`.
+// The traps must be in place before dependencies capture functions such as `randomUUID`.
   setTraps();
+
   let loaded: { readonly default?: unknown };
   try {
     loaded = await import(pathToFileURL(module).href);
   } catch (error) {
-    throw new UsageError(`${file} cannot be loaded: ${withPlace(error, file)}`);
+    throw new UsageError(`${file} cannot be loaded: ${describeWithLocation(error, file)}`);
   }
+
   const config = defaultOf(loaded);
-  const flaw = await validateConfig(config);
-  if (flaw !== null) throw new UsageError(`${file}: ${flaw}.`);
+  const problem = await validateConfig(config);
+  if (problem !== null) throw new UsageError(`${file}: ${problem}.`);
   if ('programs' in (config as Config)) {
     const programs = config as ProgramsConfig;
     const { RemotePrograms } = await import('../programs/remote.ts');
@@ -116,12 +117,12 @@ function defaultOf({ default: given }: { readonly default?: unknown }): unknown 
   return isCompiled ? (given as { readonly default?: unknown }).default : given;
 }
 
-/** The error, with the first position in the user's files in its stack. */
-function withPlace(error: unknown, file: string): string {
+/** Formats an error with the first source position in its stack. */
+function describeWithLocation(error: unknown, file: string): string {
   if (!(error instanceof Error)) return String(error);
   const folder = path.dirname(path.resolve(file));
-  const [, place] =
+  const [, location] =
     /\(?(?:file:\/\/)?((?:\/|[A-Z]:\\)[^()\s]*:\d+:\d+)\)?$/m.exec(error.stack ?? '') ?? [];
-  const at = place === undefined ? '' : ` (${path.relative(folder, place)})`;
+  const at = location === undefined ? '' : ` (${path.relative(folder, location)})`;
   return `${error.name}: ${error.message}${at}`;
 }

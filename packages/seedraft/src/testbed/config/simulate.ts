@@ -22,8 +22,8 @@ export function simulate(
 ): RunResult {
   const isNamed = typeof scenario === 'string';
   const scenarios = isNamed ? (config.scenarios ?? []) : [scenario];
-  const inForce = { config: { ...config, scenarios }, bundle: null, words: [] };
-  const [source] = findScenarios([isNamed ? scenario : scenario.name], inForce);
+  const activeConfig = { config: { ...config, scenarios }, bundle: null, words: [] };
+  const [source] = findScenarios([isNamed ? scenario : scenario.name], activeConfig);
   const plan = scenarioToPlan(loadScenario(source!), String(seed), planOptions(config));
   return run(plan, { ...ownOf(config), record: { history: true } });
 }

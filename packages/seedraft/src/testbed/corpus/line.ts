@@ -10,9 +10,9 @@ import { buildIdentity } from '../../support/build-identity.ts';
 import { COUNTS, NUMBERS, type TallyRecord } from '../campaign/tally.ts';
 import type { ScenarioSource } from '../campaign/task.ts';
 import type { UnitVerdict } from '../campaign/unit.ts';
-import { expectedFrom, leavesAllToTheSeed } from '../campaign/vacuity.ts';
+import { expectedFrom, isFullyRandom } from '../campaign/vacuity.ts';
 import { systemOf } from '../config/define.ts';
-import type { ConfigInForce } from '../config/load.ts';
+import type { ActiveConfig } from '../config/load.ts';
 import { loadScenario } from '../scenarios.ts';
 
 export const CORPUS_FORMAT = 2;
@@ -35,17 +35,17 @@ const digest = (text: string): string =>
 export function campaignLine(
   scenarios: readonly ScenarioSource[],
   root: string,
-  { config, bundle }: ConfigInForce,
+  { config, bundle }: ActiveConfig,
   learned: readonly (readonly string[])[] = [],
 ): CampaignLine {
   const identity: CampaignIdentity = {
     ...buildIdentity(),
     root,
     config: bundle?.hash ?? null,
-    scenarios: scenarios.map((source, place) => ({
+    scenarios: scenarios.map((source, index) => ({
       file: source.file,
-      hash: digest([source.text, ...(learned[place] ?? [])].join('\n')),
-      leavesAllToTheSeed: leavesAllToTheSeed(loadScenario(source)),
+      hash: digest([source.text, ...(learned[index] ?? [])].join('\n')),
+      leavesAllToTheSeed: isFullyRandom(loadScenario(source)),
     })),
     expected: expectedFrom(systemOf(config)),
   };
@@ -54,10 +54,7 @@ export function campaignLine(
   return { corpus: CORPUS_FORMAT, type: 'campaign', id, ...identity, configFile };
 }
 
-/**
- * The commit is only information for people; two checkouts with the same code have the same
- * identity.
- */
+/** Hashes the identity without the commit: two checkouts with the same code are the same. */
 export function identityHash({
   version,
   build,
@@ -135,9 +132,9 @@ const campaign = z
     commit: z.string(),
     build: z.string(),
     root: z.string(),
-    /** Hash of the user's bundled config; null: the built-in state machine. */
+/** Hash of the user's bundled config, or null for the built-in state machine. */
     config: z.string().nullable(),
-    /** `file`: the argument for `seedraft run`; `hash`: of its text and its learned seeds. */
+/** `file` is the argument for `seedraft run`. `hash` covers its text and its learned seeds. */
     scenarios: z
       .array(z.strictObject({ file: z.string(), hash, leavesAllToTheSeed: z.boolean() }))
       .min(1),
@@ -146,10 +143,7 @@ const campaign = z
      * only the config defines it, and a machine that merges results may not have the config.
      */
     expected: z.strictObject({ faults: names, rules: names, messages: names, sometimes: names }),
-    /**
-     * Path of the config, for commands that people copy; it may be different on other machines.
-     * Null: none.
-     */
+/** Path of the config, if any, for printed commands. It may differ between machines. */
     configFile: z.string().nullable(),
   })
   .readonly();
@@ -162,30 +156,32 @@ const seeds = z
     id: hash,
     first: count,
     last: count,
-    /** Of one machine, since the previous line. */
+/** Real time that the machine spent since the previous line. */
     wallSeconds: z.number().nonnegative(),
     tally,
   })
   .readonly();
 
-/** Parses one line of a file; a sentence describes the error. */
-export function parseLine(text: string): CorpusLine | { readonly wrong: string } {
+/** Parses one line of a results file, or returns an error message. */
+export function parseLine(text: string): CorpusLine | { readonly error: string } {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    return { wrong: 'is not JSON' };
+    return { error: 'is not JSON' };
   }
+
   const format = (value as { corpus?: unknown } | null)?.corpus;
   if (format !== CORPUS_FORMAT) {
     return typeof format === 'number'
-      ? { wrong: wrongFormat(format) }
-      : { wrong: 'is no line of a file that `fuzz --results` wrote' };
+      ? { error: wrongFormat(format) }
+      : { error: 'is not a line of a file that `fuzz --results` wrote' };
   }
+
   const parsed = ((value as CorpusLine).type === 'campaign' ? campaign : seeds).safeParse(value);
-  if (!parsed.success) return { wrong: `does not say what it must: ${problemOf(parsed.error)}` };
-  const flaw = flawOf(parsed.data);
-  return flaw === null ? parsed.data : { wrong: flaw };
+  if (!parsed.success) return { error: `is invalid: ${problemOf(parsed.error)}` };
+  const error = validateLine(parsed.data);
+  return error === null ? parsed.data : { error: error };
 }
 
 /** Format 1 does not contain the expected coverage. */
@@ -212,19 +208,20 @@ export function isTorn(text: string): boolean {
 }
 
 /** Detects lines that were changed by hand, which the schema cannot. */
-function flawOf(parsed: CorpusLine): string | null {
+function validateLine(parsed: CorpusLine): string | null {
   if (parsed.type === 'campaign') {
-    return parsed.id === identityHash(parsed) ? null : 'has an id that is not of its campaign';
+    return parsed.id === identityHash(parsed) ? null : 'has an id that does not match its campaign';
   }
+
   const { first, last, tally: found } = parsed;
   if (last < first) return `covers no seed: ${first}..${last}`;
-  const judged = found.passed + found.inconclusive + found.failures.length;
+  const outcomes = found.passed + found.inconclusive + found.failures.length;
   const runs = Object.values(found.scenarios).reduce((sum, one) => sum + one.runs, 0);
-  const lengths = [judged, runs, found.simulated.length, found.operations.length];
+  const lengths = [outcomes, runs, found.simulated.length, found.operations.length];
   return lengths.every((length) => length === found.units) ? null : 'does not add up';
 }
 
 function problemOf(error: z.ZodError): string {
   const [issue] = error.issues;
-  return issue === undefined ? 'nobody knows why' : `${issue.path.join('.')}: ${issue.message}`;
+  return issue === undefined ? 'unknown reason' : `${issue.path.join('.')}: ${issue.message}`;
 }

@@ -19,17 +19,17 @@ export interface Merged {
   readonly sums: readonly SeedsLine[];
   /** Blocks for which two machines had different results. */
   readonly disagreements: readonly string[];
-  /** Total of all machines. */
+/** Real time, summed over all machines. */
   readonly wallSeconds: number;
 }
 
-export type Merging =
+export type MergeResult =
   | { readonly ok: true; readonly merged: Merged }
-  | { readonly ok: false; readonly sentence: string };
+  | { readonly ok: false; readonly message: string };
 
-const refused = (sentence: string): Merging => ({ ok: false, sentence });
+const refused = (message: string): MergeResult => ({ ok: false, message });
 
-export function merge(campaigns: readonly CampaignLine[], lines: readonly SeedsLine[]): Merging {
+export function merge(campaigns: readonly CampaignLine[], lines: readonly SeedsLine[]): MergeResult {
   const [campaign] = campaigns;
   if (campaign === undefined) return refused('These files hold no results.');
   const other = campaigns.find(({ id }) => id !== campaign.id);
@@ -37,33 +37,34 @@ export function merge(campaigns: readonly CampaignLine[], lines: readonly SeedsL
   const stray = lines.find(({ id }) => id !== campaign.id);
   if (stray !== undefined) {
     return refused(
-      `Seeds ${formatSeeds(stray)} are of campaign ${stray.id}, which no line here describes.`,
+      `Seeds ${formatSeeds(stray)} belong to campaign ${stray.id}, which no line here describes.`,
     );
   }
   return mergeSeeds(campaign, lines);
 }
 
 /**
- * By the first seed; with the same first seed the longest range comes first, so that ranges inside
- * another one follow it.
+ * Orders lines by their first seed, and then the longest range first, so that a nested range follows
+ * the one that contains it.
  */
 const inOrder = (a: SeedsLine, b: SeedsLine): number =>
   a.first - b.first || b.last - a.last || (a.tally.hash < b.tally.hash ? -1 : 1);
 
-function mergeSeeds(campaign: CampaignLine, lines: readonly SeedsLine[]): Merging {
+function mergeSeeds(campaign: CampaignLine, lines: readonly SeedsLine[]): MergeResult {
   const parts: Part[] = [];
   const disagreements: string[] = [];
   let before: SeedsLine | null = null;
   for (const line of [...lines].sort(inOrder)) {
     if (before !== null && line.first <= before.last) {
       if (line.last > before.last) return refused(overlapOf(before, line));
-      if (line.first === before.first && line.last === before.last && isOther(line, before)) {
+      if (line.first === before.first && line.last === before.last && disagree(line, before)) {
         disagreements.push(
           `seeds ${formatSeeds(line)} gave ${before.tally.hash} on one machine and ${line.tally.hash} on another`,
         );
       }
       continue;
     }
+
     const { first, last } = line;
     if (parts.at(-1)?.last !== first - 1) {
       parts.push({ first, last, wallSeconds: 0, tally: new CampaignTally() });
@@ -74,6 +75,7 @@ function mergeSeeds(campaign: CampaignLine, lines: readonly SeedsLine[]): Mergin
     part.tally.add(line.tally);
     before = line;
   }
+
   const sums = parts.map((part) => sumOf(campaign, part));
   const tally = new CampaignTally();
   for (const sum of sums) tally.add(sum.tally);
@@ -104,11 +106,11 @@ function sumOf({ id }: CampaignLine, { first, last, wallSeconds, tally }: Part):
   };
 }
 
-const isOther = (a: SeedsLine, b: SeedsLine): boolean => a.tally.hash !== b.tally.hash;
+const disagree = (a: SeedsLine, b: SeedsLine): boolean => a.tally.hash !== b.tally.hash;
 
 const overlapOf = (before: SeedsLine, line: SeedsLine): string =>
   `Seeds ${formatSeeds(before)} and ${formatSeeds(line)} overlap in part, so they cannot be added up. ` +
-  'Leave one of the two files out, or run the part that only it has again.';
+  'Leave one of the two files out, or rerun the seeds that only it contains.';
 
 function differenceBetween(a: CampaignLine, b: CampaignLine): string {
   const parts: [string, string, string][] = [

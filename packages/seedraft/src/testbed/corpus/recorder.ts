@@ -46,7 +46,7 @@ export class CorpusRecorder {
     if ((seed + 1) % BLOCK === 0) this.flush();
   }
 
-  /** A sentence that says which results are missing in the file, and why; null: none. */
+/** A message about the results that are missing from the file, or null if none are. */
   get problem(): string | null {
     if (this.#lost === null) return null;
     const { first, seeds, why } = this.#lost;
@@ -57,6 +57,7 @@ export class CorpusRecorder {
   /** Writes the current block if it is not empty. */
   flush(): void {
     if (this.#first === -1) return;
+
     const now = performance.now();
     const line: SeedsLine = {
       corpus: CORPUS_FORMAT,
@@ -68,6 +69,7 @@ export class CorpusRecorder {
       tally: this.#tally.record(),
     };
     this.#append(line);
+
     this.#began = now;
     this.#first = -1;
     this.#tally = new CampaignTally();
@@ -86,11 +88,10 @@ export class CorpusRecorder {
 }
 
 /**
- * The last line may be incomplete, because its process ended or the disk was full. A new line must
- * not be appended to it.
+ * Returns a newline if the file ends in an incomplete line, as after a crash or on a full disk.
  */
 function endOfTornLine(file: string): string {
-  // A device has no end.
+// A device cannot be read back.
   if (!existsSync(file) || !statSync(file).isFile()) return '';
   const text = readFileSync(file);
   return text.length === 0 || text.at(-1) === 0x0a ? '' : '\n';

@@ -1,11 +1,11 @@
-/** Puts the keys of operations where the model has them. */
+/** Moves the keys of operations to where the model expects them. */
 import { hasKeys, joinKeys, mayHaveKeys, type Operation, splitKeys } from 'seedraft/check';
 import { UsageError } from '../../support/exit-codes.ts';
 import type { ModelChoice } from './models.ts';
 
 /**
- * `keyed`: whether each value is `[key value]`; undefined: if reads say so. Throws UsageError if
- * that is impossible.
+ * Returns the operations in the model's form. `keyed` says whether each value is `[key value]`; if
+ * it is undefined, the reads decide. Throws UsageError if the values cannot have that form.
  */
 export function arrange(
   operations: readonly Operation[],

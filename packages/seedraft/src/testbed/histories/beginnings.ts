@@ -1,6 +1,6 @@
 /**
- * Whether an illegal history is legal if its objects began otherwise: a wrong assumption must not
- * look like a violation.
+ * Searches for an initial state that makes an illegal history legal, so that a wrong assumption is
+ * not mistaken for a violation.
  */
 import {
   beginningBy,
@@ -12,29 +12,30 @@ import {
 } from 'seedraft/check';
 import type { ModelChoice } from './models.ts';
 
-const MAX_TRIED = 24;
+const MAX_CANDIDATES = 24;
 const MAX_STEPS = 1_000_000;
-const MAX_STEPS_IN_ALL = 20_000_000;
+const MAX_TOTAL_STEPS = 20_000_000;
 
 /**
- * A model that begins as `initial`: one state for all objects, or an object with a state by key.
+ * Creates the model with an initial state: one for all keys, or an object with a state per key.
  */
-export function beginAs(choice: ModelChoice, initial: unknown, hasKeys: boolean): Model {
+export function modelWithInitial(choice: ModelChoice, initial: unknown, hasKeys: boolean): Model {
   const isByKey = typeof initial === 'object' && initial !== null && !Array.isArray(initial);
   if (!isByKey || !hasKeys) return choice.make(initial);
   return beginningBy(choice.make, initial as Readonly<Record<string, unknown>>);
 }
 
-/** An initial state that makes the history legal; undefined if none of those tried does. */
-export function otherBeginning(choice: ModelChoice, operations: readonly Operation[]): unknown {
+/** Returns an initial state that makes the history legal, or undefined if none was found. */
+export function findInitialState(choice: ModelChoice, operations: readonly Operation[]): unknown {
   const usual = choice.make();
-  let stepsLeft = MAX_STEPS_IN_ALL;
+  let stepsLeft = MAX_TOTAL_STEPS;
   const isLegal = (model: Model, part: readonly Operation[]): boolean => {
     if (stepsLeft <= 0) return false;
-    const judged = checkLinearizability(part, model, { maxSteps: MAX_STEPS, windowSteps: 0 });
-    stepsLeft -= judged.steps;
-    return judged.verdict === 'ok';
+    const checked = checkLinearizability(part, model, { maxSteps: MAX_STEPS, windowSteps: 0 });
+    stepsLeft -= checked.steps;
+    return checked.verdict === 'ok';
   };
+
   const parts = new Map<string | null, Operation[]>();
   for (const operation of operations) {
     const name = partitionOf(operation, usual);
@@ -42,6 +43,7 @@ export function otherBeginning(choice: ModelChoice, operations: readonly Operati
     if (part === undefined) parts.set(name, [operation]);
     else part.push(operation);
   }
+
   const found = new Map<string | null, unknown>();
   for (const [name, part] of parts) {
     if (isLegal(usual, part)) continue;
@@ -49,6 +51,7 @@ export function otherBeginning(choice: ModelChoice, operations: readonly Operati
     if (initial === undefined) return undefined;
     found.set(name, initial);
   }
+
   const [first] = found.values();
   if (isLegal(choice.make(first), operations)) return first;
   return Object.fromEntries(
@@ -59,20 +62,20 @@ export function otherBeginning(choice: ModelChoice, operations: readonly Operati
   );
 }
 
-/** What operations saw: the state began as one of these, or nobody saw how it began. */
+/** Lists likely initial states: the values that operations observed, and some common defaults. */
 function candidates(choice: ModelChoice, operations: readonly Operation[]): unknown[] {
   const seen = operations.flatMap(({ input, output }) => [output, expectedBy(input)]);
   const written = new Set(operations.map(({ input }) => canonical(input)));
-  const strangers = operations.flatMap(({ output }) =>
+  const neverWritten = operations.flatMap(({ output }) =>
     output === null || output === undefined || written.has(canonical(output)) ? [] : [output],
   );
-  const all = [readFirst(operations), strangers, ...seen, 0, '', [], true];
+  const all = [readFirst(operations), neverWritten, ...seen, 0, '', [], true];
   const byText = new Map(
     all
       .filter((one) => one !== undefined && choice.takes?.(one))
       .map((one) => [canonical(one), one]),
   );
-  return [...byText.values()].slice(0, MAX_TRIED);
+  return [...byText.values()].slice(0, MAX_CANDIDATES);
 }
 
 function expectedBy(input: unknown): unknown {
@@ -80,7 +83,7 @@ function expectedBy(input: unknown): unknown {
   return (input as { readonly expected?: unknown } | null)?.expected;
 }
 
-/** By key, what transactions read first; undefined without transactions. */
+/** Returns the first value that transactions read for each key, or undefined without transactions. */
 function readFirst(operations: readonly Operation[]): unknown {
   const first: Record<string, unknown> = {};
   for (const { f, output } of operations) {

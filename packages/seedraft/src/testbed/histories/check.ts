@@ -1,7 +1,6 @@
 /**
- * Judges what a file holds. The file may leave open in which order the events happened, whether
- * values bear keys, and how the objects began. An assumption that changes the verdict is said, and
- * none makes a history pass in silence.
+ * Checks a history file. A file may leave open the order of its events, whether values contain
+ * keys, and the initial state. Any assumption that affects the verdict is reported in a note.
  */
 import {
   type CheckOptions,
@@ -14,16 +13,16 @@ import {
 } from 'seedraft/check';
 import { UsageError } from '../../support/exit-codes.ts';
 import { arrange } from './arrange.ts';
-import { beginAs } from './beginnings.ts';
+import { modelWithInitial } from './beginnings.ts';
 import { type ModelChoice, modelsWith } from './models.ts';
-import { otherReadings } from './other-readings.ts';
+import { otherInterpretations } from './other-readings.ts';
 import type { ReadHistory } from './read.ts';
 
 export interface Assumptions {
   readonly order?: 'lines' | 'time';
-  /** Each value is `[key value]`. Default: if reads say so. */
+/** Whether each value is `[key value]`. Default: inferred from the reads. */
   readonly keyed?: boolean;
-  /** Default: as the model begins. */
+/** The initial state. Default: the model's own. */
   readonly initial?: unknown;
   readonly maxSteps?: number;
 }
@@ -31,30 +30,32 @@ export interface Assumptions {
 export interface CheckResult {
   readonly verdict: Verdict;
   readonly model: Model;
-  /** Sentences about what was assumed, and what another assumption gives. */
+/** Notes on what was assumed, and on the verdict under other assumptions. */
   readonly notes: readonly string[];
 }
 
-/** Throws UsageError if an assumption does not fit the history, or the model is wrong. */
-export function judge(parsed: ReadHistory, choice: ModelChoice, assumed: Assumptions): CheckResult {
+/** Checks a parsed history. Throws UsageError if an assumption does not fit or the model is faulty. */
+export function checkHistory(parsed: ReadHistory, choice: ModelChoice, assumed: Assumptions): CheckResult {
   try {
     const { byTime, order } = parsed;
-    if (assumed.order === 'time') return checkOrder(timed(parsed), choice, assumed);
-    const judged = checkOrder(parsed.operations, choice, assumed);
+    if (assumed.order === 'time') return checkOrder(orderedByTime(parsed), choice, assumed);
+
+    const result = checkOrder(parsed.operations, choice, assumed);
     if (order === 'time') {
-      const note = 'The lines alone are no history, so the order of the times was taken.';
-      return { ...judged, notes: [note, ...judged.notes] };
+const note = 'The order of the lines is not a valid history, so the order of the times was used.';
+      return { ...result, notes: [note, ...result.notes] };
     }
-    if (byTime === null || assumed.order === 'lines') return withClockNote(judged, parsed, assumed);
+
+    if (byTime === null || assumed.order === 'lines') return withClockNote(result, parsed, assumed);
     const other = search(byTime.operations, choice, assumed, NO_WINDOW).verdict;
-    return agreed(judged, other, byTime.events);
+    return combineOrders(result, other, byTime.events);
   } catch (error) {
     if (error instanceof ModelError) throw new UsageError(`${error.message}.`);
     throw error;
   }
 }
 
-function timed({ byTime, operations, untimed }: ReadHistory): readonly Operation[] {
+function orderedByTime({ byTime, operations, untimed }: ReadHistory): readonly Operation[] {
   if (untimed === null) return byTime?.operations ?? operations;
   throw new UsageError(
     `--order time: line ${untimed.line} has no time that can be compared with the others. Give each event a number, or each a date such as 2026-01-31T12:00:00.123Z, or each a time of day such as 12:00:00.123.`,
@@ -62,20 +63,21 @@ function timed({ byTime, operations, untimed }: ReadHistory): readonly Operation
 }
 
 function withClockNote(
-  judged: CheckResult,
+  result: CheckResult,
   { untimed, hasTimes }: ReadHistory,
   { order }: Assumptions,
 ): CheckResult {
-  if (!hasTimes || untimed === null || order !== undefined) return judged;
+  if (!hasTimes || untimed === null || order !== undefined) return result;
   const note = `Line ${untimed.line} has no time that can be compared with the others, so only the order of the lines counts.`;
-  return { ...judged, notes: [note, ...judged.notes] };
+  return { ...result, notes: [note, ...result.notes] };
 }
 
-/** Where only the verdict counts. */
+/** Skips the search for a minimal counterexample, where only the verdict matters. */
 const NO_WINDOW: CheckOptions = { windowSteps: 0 };
-const WORDS = { ok: 'linearizable', illegal: 'not linearizable', unknown: 'undecided' };
+const VERDICT_TEXT = { ok: 'linearizable', illegal: 'not linearizable', unknown: 'undecided' };
 
-function agreed(
+/** Combines the verdicts of both orders. If they differ, the history is undecided. */
+function combineOrders(
   byLines: CheckResult,
   times: Verdict,
   [first, second]: NonNullable<ReadHistory['byTime']>['events'],
@@ -88,8 +90,9 @@ function agreed(
       notes: [`${contradiction} The verdict is the same in both orders.`, ...byLines.notes],
     };
   }
+
   const reason =
-    `${contradiction} In the order of the lines it is ${WORDS[lines.verdict]}, in that of the times ${WORDS[times.verdict]}. ` +
+    `${contradiction} In the order of the lines it is ${VERDICT_TEXT[lines.verdict]}, in that of the times ${VERDICT_TEXT[times.verdict]}. ` +
     'Give --order time if all clients share one clock, or --order lines if one program wrote the lines as the events happened';
   return {
     model: byLines.model,
@@ -106,7 +109,7 @@ function search(
 ) {
   const arranged = arrange(operations, choice, assumed.keyed);
   const isKeyed = choice.keys === 'inside' || arranged[0]?.key !== undefined;
-  const model = beginAs(choice, assumed.initial, isKeyed);
+  const model = modelWithInitial(choice, assumed.initial, isKeyed);
   const verdict = checkLinearizability(arranged, model, { ...assumed, ...options });
   return { arranged, model, verdict };
 }
@@ -120,14 +123,15 @@ function checkOrder(
   const notes: string[] = [];
   if (arranged !== operations && choice.keys === 'beside') {
     const keys = new Set(arranged.map((operation) => partitionOf(operation, model))).size;
-    notes.push(`Each value is [key value]; judged by key (${keys}).`);
+    notes.push(`Each value is [key value]; checked by key (${keys}).`);
   }
+
   if (verdict.verdict === 'unknown') notes.push(...otherModels(operations, model));
   if (verdict.verdict !== 'illegal') return { verdict, model, notes };
-  notes.push(...otherReadings(operations, choice, assumed));
+  notes.push(...otherInterpretations(operations, choice, assumed));
   if (choice.keys === 'many') {
     notes.push(
-      'Transactions are judged as single steps (strict serializability); for weaker levels of isolation use Elle.',
+      'Transactions are checked as single steps (strict serializability); for weaker levels of isolation use Elle.',
     );
   }
   return { verdict, model, notes };
@@ -139,7 +143,7 @@ function otherModels(operations: readonly Operation[], { operations: known }: Mo
   const fitting = modelsWith(names);
   if (fitting.length === 0) {
     return [
-      'No model here has all these operations; write one (docs/histories.md) and give its file: --model ./lock.ts.',
+      'No model here has all these operations; write one (see docs/histories.md in the package) and give its file: --model ./lock.ts.',
     ];
   }
   return [`Models with all these operations: ${fitting.join(', ')}. Choose one with --model.`];

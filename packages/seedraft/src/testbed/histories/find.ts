@@ -1,15 +1,15 @@
-/** The history that a user means: a file, or one in a folder, such as Jepsen's `store`. */
+/** Finds the history file that an argument refers to, also in a folder such as Jepsen's `store`. */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { UsageError } from '../../support/exit-codes.ts';
 
 const NAMES = ['history.edn', 'history.jsonl', 'history.ndjson', 'history.json'];
 
-/** `store/<test>/<time of the run>/history.edn` */
+/** How deep to search: Jepsen writes `store/<test>/<time of the run>/history.edn`. */
 const DEPTH = 2;
 
 /**
- * The file itself; of a folder its history, or that of the newest run below it. Throws UsageError.
+ * Returns the file itself, or for a folder the history of the newest run in it. Throws UsageError.
  */
 export function findHistory(given: string): string {
   if (given === '-' || !existsSync(given) || !statSync(given).isDirectory()) return given;

@@ -1,17 +1,17 @@
-/** Files that people take for a history, by what is in them, and what helps. */
+/** Recognizes files that are often mistaken for a history, to suggest the right one. */
 
-const FORMATS: readonly (readonly [sign: RegExp, sentence: string])[] = [
+const FORMATS: readonly (readonly [pattern: RegExp, advice: string])[] = [
   [
     /^\S+[ \t]+:(invoke|ok|fail|info)[ \t]+:\S+[ \t]/m,
-    "This looks like Jepsen's history.txt; give history.edn, which lies beside it.",
+    "This looks like Jepsen's history.txt; give history.edn, which is in the same folder.",
   ],
   [
     /^.*\b(INFO|WARN|ERROR)\b.*(jepsen|knossos|:invoke)/m,
-    "This looks like Jepsen's jepsen.log; give history.edn, which lies beside it.",
+    "This looks like Jepsen's jepsen.log; give history.edn, which is in the same folder.",
   ],
   [
     /^\s*\{[^}]*:valid\?/,
-    "This looks like Jepsen's results.edn; give history.edn, which lies beside it.",
+    "This looks like Jepsen's results.edn; give history.edn, which is in the same folder.",
   ],
   [/^\s*<(!doctype|html|svg)/i, 'This is a web page; give the history that it was made from.'],
   [
@@ -20,8 +20,8 @@ const FORMATS: readonly (readonly [sign: RegExp, sentence: string])[] = [
   ],
 ];
 
-/** A sentence, or null if the text is of none of them. */
+/** Returns advice if the text has one of these formats, otherwise null. */
 export function foreignFormat(text: string): string | null {
   const begin = text.slice(0, 16_384);
-  return FORMATS.find(([sign]) => sign.test(begin))?.[1] ?? null;
+  return FORMATS.find(([pattern]) => pattern.test(begin))?.[1] ?? null;
 }

@@ -18,13 +18,13 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { bundleConfig } from '../config/bundle.ts';
 
 export interface ModelChoice {
-  /** With an initial state, if it takes one. */
+/** Creates the model, optionally with an initial state. */
   make(initial?: unknown): Model;
-  /** Initial states that it takes; null: none. */
+/** Whether a value is a valid initial state. Null if the model accepts none. */
   readonly takes: ((initial: unknown) => boolean) | null;
   /**
-   * Where operations bear the key of their object: inside the input or beside it; a transaction has
-   * many. A user's own model sees to it.
+ * Where an operation carries its key: inside the input, or beside it. A transaction has `many`
+ * keys, and a user's `own` model extracts them itself.
    */
   readonly keys: 'inside' | 'beside' | 'many' | 'own';
 }
@@ -32,34 +32,35 @@ export interface ModelChoice {
 const anything = (): boolean => true;
 const isList = (initial: unknown): boolean => Array.isArray(initial);
 
-const as = (make: (initial?: never) => unknown) => make as (initial?: unknown) => Model;
+const asFactory = (make: (initial?: never) => unknown) => make as (initial?: unknown) => Model;
 
 export const MODELS: Readonly<Record<string, ModelChoice>> = {
-  kv: { make: as(kv), takes: anything, keys: 'inside' },
-  'namespaced-kv': { make: as(namespacedKv), takes: null, keys: 'inside' },
-  'expiring-kv': { make: as(expiringKv), takes: null, keys: 'inside' },
+  kv: { make: asFactory(kv), takes: anything, keys: 'inside' },
+  'namespaced-kv': { make: asFactory(namespacedKv), takes: null, keys: 'inside' },
+  'expiring-kv': { make: asFactory(expiringKv), takes: null, keys: 'inside' },
   ring: { make: () => ring() as Model, takes: null, keys: 'inside' },
-  register: { make: as(register), takes: anything, keys: 'beside' },
-  'cas-register': { make: as(casRegister), takes: anything, keys: 'beside' },
-  'multi-register': { make: as(multiRegister), takes: anything, keys: 'many' },
-  mutex: { make: as(mutex), takes: (held) => typeof held === 'boolean', keys: 'beside' },
-  counter: { make: as(counter), takes: Number.isFinite, keys: 'beside' },
-  set: { make: as(set), takes: isList, keys: 'beside' },
-  queue: { make: as(queue), takes: isList, keys: 'beside' },
+  register: { make: asFactory(register), takes: anything, keys: 'beside' },
+  'cas-register': { make: asFactory(casRegister), takes: anything, keys: 'beside' },
+  'multi-register': { make: asFactory(multiRegister), takes: anything, keys: 'many' },
+  mutex: { make: asFactory(mutex), takes: (held) => typeof held === 'boolean', keys: 'beside' },
+  counter: { make: asFactory(counter), takes: Number.isFinite, keys: 'beside' },
+  set: { make: asFactory(set), takes: isList, keys: 'beside' },
+  queue: { make: asFactory(queue), takes: isList, keys: 'beside' },
 };
 
 const OWN = 'a file with your own, such as ./lock.ts';
-export const KNOWN = `${Object.keys(MODELS).join(', ')}, or ${OWN}`;
+export const MODEL_CHOICES = `${Object.keys(MODELS).join(', ')}, or ${OWN}`;
 
-/** `--model`: a name, or a file. Throws UsageError. */
+/** Resolves `--model`, which is a name or a file. Throws UsageError. */
 export async function chooseModel(name: string): Promise<ModelChoice> {
   if (Object.hasOwn(MODELS, name)) return MODELS[name]!;
   if (/[./\\]/.test(name)) return await ownModel(name);
+
   const isWeaker = /elle|serializ|isolation|snapshot|txn|transaction|append/i.test(name);
   const hint = isWeaker
-    ? ' Transactions are judged as single steps (multi-register); for weaker levels of isolation use Elle.'
+    ? ' Transactions are checked as single steps (multi-register); for weaker levels of isolation use Elle.'
     : '';
-  throw new UsageError(`--model ${name}: known are ${KNOWN}.${hint}`);
+  throw new UsageError(`--model ${name}: the models are ${MODEL_CHOICES}.${hint}`);
 }
 
 /** The models that know all these operations. */
@@ -74,18 +75,18 @@ async function ownModel(file: string): Promise<ModelChoice> {
   const { module } = await bundleConfig(file, '--model');
   const { default: given } = (await import(pathToFileURL(module).href)) as { default?: unknown };
   if (typeof given === 'function') {
-    return { make: (initial) => checked(file, given(initial)), takes: anything, keys: 'own' };
+    return { make: (initial) => assertModel(file, given(initial)), takes: anything, keys: 'own' };
   }
-  const model = checked(file, given);
+  const model = assertModel(file, given);
   return { make: () => model, takes: null, keys: 'own' };
 }
 
-function checked(file: string, model: unknown): Model {
+function assertModel(file: string, model: unknown): Model {
   const { initial, step, key, isReadOnly } = (model ?? {}) as Partial<Model>;
   if ([initial, step, key, isReadOnly].every((one) => typeof one === 'function')) {
     return model as Model;
   }
   throw new UsageError(
-    `${file}: its default export is no model. Write export default defineModel({...}).`,
+    `${file}: its default export is not a model. Write export default defineModel({...}).`,
   );
 }

@@ -1,55 +1,57 @@
 /**
- * Other readings of an illegal history that make it legal: a wrong assumption about the file must
- * not look like a violation.
+ * Searches for other interpretations under which an illegal history is legal, so that a wrong
+ * assumption about the file is not mistaken for a violation.
  */
 import { checkLinearizability, mayHaveKeys, type Operation } from 'seedraft/check';
 import { shellWord } from '../../support/shell.ts';
 import { arrange } from './arrange.ts';
-import { beginAs, otherBeginning } from './beginnings.ts';
+import { modelWithInitial, findInitialState } from './beginnings.ts';
 import type { Assumptions } from './check.ts';
 import type { ModelChoice } from './models.ts';
 
-interface Reading {
-  /** The other way round than it was judged. */
+interface Interpretation {
+/** The opposite choice of --keyed. */
   readonly hasOtherKeys: boolean;
-  /** Knossos takes a read of nil for one whose value was not learned. */
-  readonly hasUnlearned: boolean;
-  readonly hasOtherBeginning: boolean;
+/** Knossos treats a read of nil as one whose result is unknown. */
+  readonly ignoresNullReads: boolean;
+  readonly hasOtherInitial: boolean;
 }
 
 const BOTH = [false, true];
-const ALL: readonly Reading[] = BOTH.flatMap((hasOtherKeys) =>
-  BOTH.flatMap((hasUnlearned) =>
-    BOTH.map((hasOtherBeginning) => ({ hasOtherKeys, hasUnlearned, hasOtherBeginning })),
+const ALL: readonly Interpretation[] = BOTH.flatMap((hasOtherKeys) =>
+  BOTH.flatMap((ignoresNullReads) =>
+    BOTH.map((hasOtherInitial) => ({ hasOtherKeys, ignoresNullReads, hasOtherInitial })),
   ),
 );
-const sizeOf = (reading: Reading): number => Object.values(reading).filter(Boolean).length;
+const sizeOf = (reading: Interpretation): number => Object.values(reading).filter(Boolean).length;
 
-/** Sentences with the flags to give: the readings that change least, or that there are none. */
-export function otherReadings(
+/** Returns notes on the smallest changes of interpretation that help, with the flags to use. */
+export function otherInterpretations(
   operations: readonly Operation[],
   choice: ModelChoice,
   assumed: Assumptions,
 ): string[] {
   const isFree = assumed.keyed === undefined && choice.keys === 'beside';
-  const mayDiffer = isFree && operations[0]?.key === undefined && mayHaveKeys(operations);
-  const mayBegin = assumed.initial === undefined && choice.takes !== null;
+  const mayChangeKeys = isFree && operations[0]?.key === undefined && mayHaveKeys(operations);
+  const mayChangeInitial = assumed.initial === undefined && choice.takes !== null;
   const possible = ALL.filter(
-    (one) => (mayDiffer || !one.hasOtherKeys) && (mayBegin || !one.hasOtherBeginning),
+    (one) => (mayChangeKeys || !one.hasOtherKeys) && (mayChangeInitial || !one.hasOtherInitial),
   );
+
   for (const size of [1, 2, 3]) {
-    const sentences = possible
+    const notes = possible
       .filter((one) => sizeOf(one) === size)
       .flatMap((one) => explanation(one, operations, choice, assumed) ?? []);
-    if (sentences.length > 0) return sentences;
+    if (notes.length > 0) return notes;
   }
-  const keys = mayDiffer ? ', with keys in the values or without' : '';
-  return mayBegin ? [`No other initial state was found that explains it${keys}.`] : [];
+
+  const keys = mayChangeKeys ? ', with keys in the values or without' : '';
+  return mayChangeInitial ? [`No other initial state was found that explains it${keys}.`] : [];
 }
 
-/** Null: the history is illegal, or the same, in this reading. */
+/** Describes an interpretation. Returns null if it changes nothing or the history stays illegal. */
 function explanation(
-  { hasOtherKeys, hasUnlearned, hasOtherBeginning }: Reading,
+  { hasOtherKeys, ignoresNullReads, hasOtherInitial }: Interpretation,
   operations: readonly Operation[],
   choice: ModelChoice,
   assumed: Assumptions,
@@ -57,21 +59,24 @@ function explanation(
   const conditions: string[] = [];
   const flags: string[] = [];
   let read = arrange(operations, choice, assumed.keyed);
+
   if (hasOtherKeys) {
     const keyed = read === operations;
     read = arrange(operations, choice, keyed);
     conditions.push(`${keyed ? 'each' : 'no'} value is [key value]`);
     flags.push(keyed ? '--keyed' : '--no-keyed');
   }
-  const model = beginAs(choice, assumed.initial, read[0]?.key !== undefined);
-  if (hasUnlearned) {
+
+  const model = modelWithInitial(choice, assumed.initial, read[0]?.key !== undefined);
+  if (ignoresNullReads) {
     const learned = read.filter((one) => one.output !== null || !model.isReadOnly(one));
     if (learned.length === read.length) return null;
     read = learned;
     conditions.push('reads that returned null learned nothing');
   }
-  if (hasOtherBeginning) {
-    const initial = otherBeginning(choice, read);
+
+  if (hasOtherInitial) {
+    const initial = findInitialState(choice, read);
     if (initial === undefined) return null;
     const text = JSON.stringify(initial);
     conditions.push(`the ${model.name} began as ${text}`);
@@ -79,9 +84,10 @@ function explanation(
   } else if (checkLinearizability(read, model, { ...assumed, windowSteps: 0 }).verdict !== 'ok') {
     return null;
   }
+
   const remedies = [
     ...(flags.length > 0 ? [`give ${flags.join(' ')}`] : []),
-    ...(hasUnlearned ? ['record such reads as info'] : []),
+    ...(ignoresNullReads ? ['record such reads as info'] : []),
   ];
   return `It is linearizable if ${conditions.join(' and ')}. If so, ${remedies.join(' and ')}.`;
 }

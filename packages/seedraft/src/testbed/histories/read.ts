@@ -1,4 +1,4 @@
-/** Reads a history that can be judged. */
+/** Reads and parses a history file. */
 import { type ParsedOperations, parseOperations } from 'seedraft/check';
 import { UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
@@ -6,7 +6,7 @@ import { foreignFormat } from './foreign.ts';
 
 export type ReadHistory = ParsedOperations & { readonly ok: true };
 
-/** Throws UsageError if the file is no history, or nothing in it can be judged. */
+/** Reads a history. Throws UsageError if the file is not one, or has no operation to check. */
 export function readHistory(file: string): ReadHistory {
   const text = readText(file);
   const parsed = parseOperations(text);
@@ -20,12 +20,13 @@ export function readHistory(file: string): ReadHistory {
     throw new UsageError(lines.join('\n'));
   }
   if (parsed.operations.length > 0) return parsed;
-  // Nothing is always legal; a verdict on it would only hide that a file was cut off.
+
+// An empty history is always legal, so a verdict would only hide that the file was cut off.
   const { 'operations that failed': failed = 0, ...others } = parsed.leftOut;
   const events = Object.entries(others).map(([what, count]) => `${what} (${count})`);
   if (failed === 0 && events.length === 0) throw new UsageError(`${file} holds no operations.`);
   const failures =
     failed === 1 ? '1 operation, and it failed' : `${failed} operations, and all failed`;
   const found = failed === 0 ? `nothing but ${events.join(', ')}` : failures;
-  throw new UsageError(`${file} holds ${found}: there is nothing to judge.`);
+  throw new UsageError(`${file} holds ${found}: there is nothing to check.`);
 }

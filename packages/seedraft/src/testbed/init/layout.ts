@@ -1,7 +1,4 @@
-/**
- * Where `seedraft init` runs: the repository around the project, and how it installs and runs
- * things.
- */
+/** Detects the repository around the project, its package manager, Node version and CI service. */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import {
@@ -16,22 +13,22 @@ export interface Layout {
   readonly isCommonJs: boolean;
   /** From the working directory to the top of the repository: '' or '../../'. */
   readonly top: string;
-  /** From there to the working directory: '.' or 'apps/shop'. */
+/** From the top of the repository to the working directory: '.' or 'apps/shop'. */
   readonly folder: string;
   readonly manager: FoundManager;
   /** From the top of the repository to the lockfile's folder. */
   readonly lockfileFolder: string;
-  /** The major version. */
+/** The major version of Node. */
   readonly node: string;
-  /** The file of a GitLab pipeline that is free; null: this is no project of GitLab. */
+/** An unused path for a GitLab pipeline, or null if the project is not on GitLab. */
   readonly gitlab: string | null;
-  /** The installed JSON Schema of scenarios; null: none was found. */
+/** Path of the installed JSON Schema for scenarios, or null if none was found. */
   readonly schema: string | null;
 }
 
-const NODE = '24';
+const DEFAULT_NODE = '24';
 
-export function layoutHere(): Layout {
+export function detectLayout(): Layout {
   const here = process.cwd();
   const top = foldersUp().find(isRepository) ?? here;
   const manager = packageManager();
@@ -42,7 +39,7 @@ export function layoutHere(): Layout {
     folder: posix(path.relative(top, here)) || '.',
     manager,
     lockfileFolder: posix(path.relative(top, manager.folder ?? here)) || '.',
-    node: nodeVersion(top) ?? NODE,
+    node: nodeVersion(top) ?? DEFAULT_NODE,
     gitlab: gitlabFile(top),
     schema: schemaFile(),
   };
@@ -54,7 +51,7 @@ function textOf(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
-/** Of `.nvmrc` and the like, or the lowest that `engines` allows. */
+/** Returns the major version from `.nvmrc` or `.node-version`, or the lowest that `engines` allows. */
 function nodeVersion(top: string): string | undefined {
   const folders = foldersUp();
   for (const folder of folders.slice(0, folders.indexOf(top) + 1)) {

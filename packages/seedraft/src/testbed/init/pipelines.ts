@@ -1,4 +1,4 @@
-/** What runs the tests and fuzzes on a CI service: a workflow of GitHub, or a job of GitLab. */
+/** CI configuration that runs the tests and the fuzzer: a GitHub workflow or a GitLab job. */
 import type { Layout } from './layout.ts';
 
 const FUZZ = 'seedraft fuzz --for 2m';
@@ -13,11 +13,12 @@ export function githubWorkflow({ folder, lockfileFolder, manager, node }: Layout
       : '';
   const defaults =
     folder === '.' ? '' : `    defaults:\n      run: { working-directory: ${folder} }\n`;
-  // The action refuses a second version beside that of the manifest, and corepack takes either.
+// corepack works with or without a version in package.json; pnpm's action refuses a second one.
   const enable =
     name === 'npm' ? '' : '      - run: corepack enable\n        working-directory: .\n';
   const inLockfileFolder =
     lockfileFolder === folder ? '' : `\n        working-directory: ${lockfileFolder}`;
+
   return `name: seedraft
 on:
   push:

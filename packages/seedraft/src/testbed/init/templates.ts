@@ -8,16 +8,16 @@ import { githubWorkflow, gitlabJob } from './pipelines.ts';
 
 export interface Template {
   readonly file: string;
-  /** After its name, when the files are listed. */
+/** A description for the list of created files. */
   readonly about: string;
   readonly text: string;
 }
 
-const CONFIG = `/** Your state machine, its simulated clients, a model of the right answers, and the scenarios to test it in. */
+const CONFIG = `/** Your state machine, its simulated clients, a model of correct results, and the scenarios. */
 import { defineConfig, type StateMachine } from 'seedraft';
 import { defineModel } from 'seedraft/check';
 
-/** Replace it with your own. It must be synchronous and deterministic: no clock, random numbers or promises. Answers are plain values. */
+/** Replace this. It must be deterministic and synchronous: no clocks, randomness or promises. */
 export class Counter implements StateMachine {
   #counts = new Map<string, number>();
 
@@ -33,7 +33,7 @@ export class Counter implements StateMachine {
     return this.#counts.get(name) ?? 0;
   }
 
-  /** Chunks of the state as it is now: copy what may change before they are read. */
+  /** Returns the state in chunks. They are read later, so copy anything that may change. */
   snapshot(): Iterator<unknown> {
     return [[...this.#counts]].values();
   }
@@ -46,7 +46,7 @@ export class Counter implements StateMachine {
 export default defineConfig({
   machine: () => new Counter(),
 
-  // A simulated client. Take random values from \`draw\` only: then a seed always gives the same run.
+  // A simulated client. Use only \`draw\` for randomness, so that a seed always gives the same run.
   workload: () => ({
     next(draw) {
       const name = draw.key();
@@ -55,7 +55,7 @@ export default defineConfig({
     },
   }),
 
-  // The right answers of operations that run one after the other. Every run is checked against it.
+  // The sequential specification. Every run is checked against it for linearizability.
   model: defineModel({
     name: 'counter',
     initial: 0,
@@ -87,7 +87,7 @@ faults:
 
 const testText = (
   config: string,
-): string => `/** The scenario under a few seeds, and the state machine alone against its model. More seeds: ${commandLine('fuzz')} */
+): string => `/** Runs the scenario, and checks the state machine against its model. More seeds: ${commandLine('fuzz')} */
 import * as fc from 'fast-check';
 import { machineCommands, runCommands } from 'seedraft/fast-check';
 import { testScenario } from 'seedraft/vitest';
@@ -96,18 +96,18 @@ import config from './${config}';
 
 testScenario('scenarios/leader-crashes.yaml', { config, seeds: 5 });
 
-test('the state machine answers as its model, also after a snapshot', () => {
+test('the state machine matches its model, even after a snapshot', () => {
   fc.assert(fc.property(machineCommands(), (commands) => void runCommands(config, commands)));
 });
 `;
 
-/** Modules of a CommonJS project say by their ending that they are ES modules. */
+/** Returns the files to create. A CommonJS project gets `.mts`, which marks an ES module. */
 export function templates(layout: Layout): readonly Template[] {
-  const [ending, compiled] = layout.isCommonJs ? ['mts', 'mjs'] : ['ts', 'js'];
+  const [extension, compiled] = layout.isCommonJs ? ['mts', 'mjs'] : ['ts', 'js'];
   return [
     {
-      file: `seedraft.config.${ending}`,
-      about: 'a state machine, its simulated clients, and a model of the right answers',
+      file: `seedraft.config.${extension}`,
+      about: 'a state machine, its simulated clients, and a model of correct results',
       text: CONFIG,
     },
     {
@@ -116,7 +116,7 @@ export function templates(layout: Layout): readonly Template[] {
       text: `${schemaLine(layout)}${SCENARIO}`,
     },
     {
-      file: `seedraft.test.${ending}`,
+      file: `seedraft.test.${extension}`,
       about: 'the scenario under five seeds, with vitest and fast-check',
       text: testText(`seedraft.config.${compiled}`),
     },
@@ -124,7 +124,7 @@ export function templates(layout: Layout): readonly Template[] {
   ];
 }
 
-/** Editors complete and check the file by it. */
+/** Points editors to the schema, for completion and validation. */
 const schemaLine = ({ schema }: Layout): string =>
   schema === null ? '' : `# yaml-language-server: $schema=../${schema}\n`;
 
@@ -136,6 +136,6 @@ function pipeline(layout: Layout): Template {
     const name = folder === '.' ? 'seedraft' : `seedraft-${folder.replaceAll('/', '-')}`;
     return { file: `${top}.github/workflows/${name}.yml`, about, text: githubWorkflow(layout) };
   }
-  const included = gitlab.includes('/') ? `; name it in .gitlab-ci.yml: include: ${gitlab}` : '';
+  const included = gitlab.includes('/') ? `; add to .gitlab-ci.yml: include: ${gitlab}` : '';
   return { file: `${top}${gitlab}`, about: `${about}${included}`, text: gitlabJob(layout) };
 }

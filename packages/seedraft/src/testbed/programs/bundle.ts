@@ -20,10 +20,10 @@ export interface Added {
 }
 
 const EXPORT = '\nexport const seedraftPrograms = ';
-/** Of all files on machines together: they become part of every run folder. */
+/** Limit for all files on all machines together, since every run folder contains them. */
 const MAX_BYTES = 32 * 1024 ** 2;
 
-/** Programs may be members of a cluster (`createNode`), and simulate nothing themselves. */
+/** Resolves `seedraft` in programs to a module that has `createNode` but not the simulator. */
 const WITH_MEMBERS: Plugin = {
   name: 'members',
   setup: (build) => {
@@ -33,8 +33,8 @@ const WITH_MEMBERS: Plugin = {
 };
 
 /**
- * `folder`: where the config's paths begin. Throws UsageError with file, line and column of compile
- * errors.
+ * Adds the programs and their files to a bundle. The config's paths are relative to `folder`. Throws
+ * UsageError with the file, line and column of compile errors.
  */
 export async function withPrograms(
   bundle: Bundle,
@@ -43,6 +43,7 @@ export async function withPrograms(
 ): Promise<Bundle> {
   // A bundle from a run folder contains them already.
   if (bundle.text.includes(EXPORT)) return bundle;
+
   const { client } = config;
   const bundling = new Map<string, () => Promise<string>>();
   const service = (file: string) => () =>
@@ -54,16 +55,18 @@ export async function withPrograms(
     bundling.set(before, member === undefined ? service(before) : earlier);
   }
   bundling.set(client, service(client));
+
   const texts: Record<string, string> = {};
-  for (const [file, begin] of bundling) {
+  for (const [file, bundleOne] of bundling) {
     try {
-      texts[file] = await begin();
+      texts[file] = await bundleOne();
     } catch (error) {
       throw new UsageError(
         `${file}, named in ${bundle.file}, cannot be bundled: ${(error as Error).message}`,
       );
     }
   }
+
   const copies = copiesOf(config, folder, bundle.file);
   const added = `${EXPORT}${JSON.stringify(texts)}, seedraftFiles = ${JSON.stringify(copies)};\n`;
   appendFileSync(bundle.module, added);
@@ -78,11 +81,11 @@ function copiesOf(config: ProgramsConfig, folder: string, file: string): Copies 
   const copies: Record<string, Readonly<Record<string, string>>> = {};
   let left = MAX_BYTES;
   for (const source of sources) {
-    const place = path.resolve(folder, source);
+    const location = path.resolve(folder, source);
     const found: Record<string, string> = {};
     try {
-      for (const below of filesIn(place)) {
-        const one = path.join(place, below);
+      for (const below of filesIn(location)) {
+        const one = path.join(location, below);
         left -= statSync(one).size;
         if (left < 0) throw new Error(`all files together may have ${MAX_BYTES / 1024 ** 2} MiB`);
         found[below.replaceAll(path.sep, '/')] = readFileSync(one, 'base64');
@@ -97,11 +100,11 @@ function copiesOf(config: ProgramsConfig, folder: string, file: string): Copies 
   return copies;
 }
 
-/** By their path below; `''`: it is a file itself. */
-function filesIn(place: string): readonly string[] {
-  if (!statSync(place).isDirectory()) return [''];
-  return readdirSync(place, { recursive: true, withFileTypes: true })
+/** Lists the files of a folder by relative path. For a file itself it returns `['']`. */
+function filesIn(location: string): readonly string[] {
+  if (!statSync(location).isDirectory()) return [''];
+  return readdirSync(location, { recursive: true, withFileTypes: true })
     .filter((one) => one.isFile())
-    .map((one) => path.relative(place, path.join(one.parentPath, one.name)))
+    .map((one) => path.relative(location, path.join(one.parentPath, one.name)))
     .sort();
 }

@@ -5,8 +5,8 @@ import type { BuildOptions, Plugin } from 'esbuild';
 import { bundleProgram } from '#programs';
 import { TOP, version } from '../../support/installation.ts';
 
-/** Shows the running node to the simulator, whose faults choose leaders. */
-const SHOWN: Plugin = {
+/** Exposes the running node to the simulator, so that faults can target the leader. */
+const EXPOSE_NODE: Plugin = {
   name: 'shown node',
   setup: (build) => {
     build.onResolve({ filter: /^@?seedraft\/node$/ }, ({ path: node, importer, resolveDir }) =>
@@ -31,7 +31,7 @@ const SHOWN: Plugin = {
 const MANIFEST = /readFileSync\(new URL\('\.\.\/package\.json', import\.meta\.url\), 'utf8'\)/;
 
 /** Leaves out the other commands, and the files of the package, which no simulated machine has. */
-function alone(main: string): Plugin {
+function serveOnly(main: string): Plugin {
   return {
     name: 'one command',
     setup: (build) => {
@@ -52,7 +52,7 @@ function alone(main: string): Plugin {
   };
 }
 
-/** `main`: the file of the command, compiled or not. */
+/** Bundles a member. `main` is the entry point of the CLI, compiled or not. */
 export async function bundleMember(
   { plugins = [], ...options }: BuildOptions = {},
   main = path.join(TOP, 'packages/seedraft/dist/main.js'),
@@ -68,11 +68,11 @@ export async function bundleMember(
     external: ['classic-level', 'wasmoon-lua5.1', '@aws-sdk/client-s3'],
     ...options,
     minifyWhitespace: true,
-    plugins: [...plugins, SHOWN, alone(main)],
+    plugins: [...plugins, EXPOSE_NODE, serveOnly(main)],
   });
 }
 
-/** `folder`: that of an earlier version's package. */
+/** Bundles the member of an earlier version, whose package is in `folder`. */
 export async function bundleEarlierMember(folder: string): Promise<string> {
   const manifest = readFileSync(path.join(folder, 'package.json'), 'utf8');
   const { bin } = JSON.parse(manifest) as { readonly bin?: { readonly seedraft?: string } };

@@ -1,6 +1,3 @@
-/**
- * The module `seedraft` as programs on simulated machines get it: what runs members, without the
- * simulator.
- */
+/** What `seedraft` resolves to in programs on simulated machines: members, but no simulator. */
 export { raftifyConfig } from '../../server/compat/raftify-config.ts';
 export { createNode, NodeStartError } from '../../server/create-node.ts';

@@ -1,7 +1,6 @@
 /**
- * Runs programs in a thread of their own, and waits for the result, so that everything that runs
- * plans can run programs too: campaigns, replays and shrinking. The thread needs its event loop
- * between two events; whoever runs a plan has none to spare.
+ * Runs programs in a separate thread and blocks until the result arrives. Programs need an event loop
+ * between two events, while campaigns, replays and shrinking run plans synchronously.
  */
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
@@ -14,14 +13,14 @@ import type {
   WorldView,
 } from 'seedraft/sim';
 import { machinesOf } from '#programs';
-import type { Answer, Wanted, Work } from './work.ts';
+import type { Answer, RunRequest, Work } from './work.ts';
 
 export class RemotePrograms implements RecordingPrograms {
   readonly machines: readonly string[];
   readonly rules: readonly string[];
   readonly sometimes: readonly string[];
   readonly #bundle: Work['bundle'];
-  #ask: ((wanted: Wanted) => Answer) | null = null;
+  #send: ((request: RunRequest) => Answer) | null = null;
 
   constructor(config: ProgramsConfig, bundle: Work['bundle']) {
     const { always = {}, eventually = {}, sometimes = {} } = config;
@@ -31,49 +30,51 @@ export class RemotePrograms implements RecordingPrograms {
     this.#bundle = bundle;
   }
 
-  /** Observers hear of faults when the run is over, in their order. */
+/** Runs a plan. Observers receive its faults in order, but only after the run has ended. */
   play(plan: Plan, { record, stopAt, observers }: PlayOptions): RunResult {
     const options = { ...(record && { record }), ...(stopAt !== undefined && { stopAt }) };
-    const answer = this.#answerTo({ plan, options, isRecorded: false });
+    const answer = this.#request({ plan, options, isRecorded: false });
+
     const view = { now: 0, plan, members: [] };
-    const hearing = observers?.(view as unknown as WorldView) ?? [];
-    for (const { at, fault } of answer.told) {
+    const listeners = observers?.(view as unknown as WorldView) ?? [];
+    for (const { at, fault } of answer.faults) {
       view.now = at;
-      for (const observer of hearing) observer.onFault?.(...fault);
+      for (const observer of listeners) observer.onFault?.(...fault);
     }
     return answer.result;
   }
 
   record(plan: Plan): Recorded {
     const options = { record: { choices: true, history: true } };
-    const { result, recording } = this.#answerTo({ plan, options, isRecorded: true });
+    const { result, recording } = this.#request({ plan, options, isRecorded: true });
     return { result, recording: recording! };
   }
 
-  #answerTo(wanted: Wanted): Exclude<Answer, { error: string }> {
-    this.#ask ??= startThread(this.#bundle);
-    const answer = this.#ask(wanted);
+  #request(request: RunRequest): Exclude<Answer, { error: string }> {
+    this.#send ??= startThread(this.#bundle);
+    const answer = this.#send(request);
     if ('error' in answer) {
-      // It may have ended.
-      this.#ask = null;
+// The thread may have died, so the next request starts a new one.
+      this.#send = null;
       throw new Error(answer.error);
     }
     return answer;
   }
 }
 
-function startThread(bundle: Work['bundle']): (wanted: Wanted) => Answer {
+function startThread(bundle: Work['bundle']): (request: RunRequest) => Answer {
   const [work, end] = [new MessageChannel(), new MessageChannel()];
   const signal = new Int32Array(new SharedArrayBuffer(4));
-  const workerData = { bundle, signal, port: work.port2, ending: end.port2 };
+  const workerData = { bundle, signal, port: work.port2, errorPort: end.port2 };
   const thread = new Worker(new URL('./guard.js', import.meta.url), {
     workerData,
     transferList: [work.port2, end.port2],
   });
   for (const one of [thread, work.port1, end.port1]) one.unref();
-  return (wanted) => {
+
+  return (request) => {
     Atomics.store(signal, 0, 0);
-    work.port1.postMessage(wanted);
+    work.port1.postMessage(request);
     Atomics.wait(signal, 0, 0);
     const answer = receiveMessageOnPort(work.port1) ?? receiveMessageOnPort(end.port1);
     return answer!.message as Answer;

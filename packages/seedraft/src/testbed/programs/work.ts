@@ -14,15 +14,15 @@ export function notify(signal: Int32Array): void {
   Atomics.notify(signal, 0);
 }
 
-export interface Wanted {
+export interface RunRequest {
   readonly plan: Plan;
-  /** Without functions. */
+/** The options that can be sent to another thread. */
   readonly options: Pick<PlayOptions, 'record' | 'stopAt'>;
   readonly isRecorded: boolean;
 }
 
-/** A fault, a start or an end that observers hear of. */
-export interface Told {
+/** The start or end of a fault, to be passed to observers. */
+export interface FaultEvent {
   readonly at: number;
   readonly fault: Parameters<NonNullable<Observer['onFault']>>;
 }
@@ -30,7 +30,7 @@ export interface Told {
 export type Answer =
   | {
       readonly result: RunResult;
-      readonly told: readonly Told[];
+      readonly faults: readonly FaultEvent[];
       readonly recording: Recording | null;
     }
   | { readonly error: string };

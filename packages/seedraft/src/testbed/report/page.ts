@@ -1,6 +1,6 @@
 /**
  * Creates the page of a run: a template built from packages/viewer, with the report inserted as
- * deflated base64, so that nothing in a run (keys, values, sentences) can be interpreted as HTML.
+ * deflated base64, so that nothing in a run (keys, values, messages) can be interpreted as HTML.
  * The page is one file that loads nothing else.
  */
 import { existsSync, readFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import type { DATA_ELEMENT, PackedReport, Report } from '#viewer';
 const TEMPLATE = fileURLToPath(new URL('../../../dist/report.html', import.meta.url));
 
 /** Largest page in bytes, small enough for mail and chat. */
-export const LARGEST_PAGE = 1_000_000;
+export const MAX_PAGE_BYTES = 1_000_000;
 
 export interface Page {
   readonly html: string;
@@ -21,45 +21,45 @@ export interface Page {
   readonly report: Report;
 }
 
-/** Null: the template has not been built. */
+/** Reads the template. Returns null if it was not built: `tsc -b` alone does not build it. */
 export function readTemplate(): string | null {
   return existsSync(TEMPLATE) ? readFileSync(TEMPLATE, 'utf8') : null;
 }
 
 /**
- * Shortens runs that do not fit, the longest first. Removes the earliest events, except the
- * relevant ones.
+ * Creates the page. Runs that do not fit are cut, the longest first, by removing their earliest
+ * events except the relevant ones.
  */
-export function pageOf(report: Report, template: string, largest: number = LARGEST_PAGE): Page {
-  let now = report;
+export function pageOf(report: Report, template: string, largest: number = MAX_PAGE_BYTES): Page {
+  let current = report;
   for (;;) {
-    const html = filled(template, now);
-    if (html.length <= largest) return { html, report: now };
-    const shorter = shortened(report, now, (0.9 * largest) / html.length);
-    if (shorter === null) return { html, report: now };
-    now = shorter;
+    const html = fillTemplate(template, current);
+    if (html.length <= largest) return { html, report: current };
+    const shorter = shortened(report, current, (0.9 * largest) / html.length);
+    if (shorter === null) return { html, report: current };
+    current = shorter;
   }
 }
 
 /**
- * Shortens the longest run to this share of its last events; null: no run can be shortened further.
+ * Cuts the longest run to this share of its last events. Returns null if no run can be cut further.
  */
-function shortened(whole: Report, now: Report, share: number): Report | null {
-  const lengths = now.runs.map(({ recording }) => rangeOf(recording));
-  const most = Math.max(...lengths);
-  const longest = lengths.indexOf(most);
-  const last = Math.min(most - 1, Math.floor(most * share));
+function shortened(whole: Report, current: Report, share: number): Report | null {
+  const lengths = current.runs.map(({ recording }) => rangeOf(recording));
+  const maxLength = Math.max(...lengths);
+  const longest = lengths.indexOf(maxLength);
+  const last = Math.min(maxLength - 1, Math.floor(maxLength * share));
   if (last < 1) return null;
-  const runs = now.runs.map((run, n) => {
+  const runs = current.runs.map((run, n) => {
     const { recording } = whole.runs[n]!;
     return n === longest ? { ...run, recording: cutRecording(recording, { last }) } : run;
   });
-  return { ...now, runs };
+  return { ...current, runs };
 }
 
 /**
- * The range of events without those that are kept only because they are relevant, so that it
- * shrinks with every cut.
+ * Counts the events of a recording without those kept only for their relevance, so that the count
+ * falls with every cut.
  */
 function rangeOf({ header, events }: Recording): number {
   return header.leftOut === null ? events.length : header.leftOut.to - header.leftOut.from;
@@ -67,7 +67,7 @@ function rangeOf({ header, events }: Recording): number {
 
 const ELEMENT: typeof DATA_ELEMENT = 'seedraft-report';
 
-function filled(template: string, report: Report): string {
+function fillTemplate(template: string, report: Report): string {
   const packed: PackedReport = {
     ...report,
     runs: report.runs.map((run) => ({ ...run, recording: packRecording(run.recording) })),
@@ -75,6 +75,6 @@ function filled(template: string, report: Report): string {
   const data = deflateRawSync(JSON.stringify(packed)).toString('base64');
   const block = `<script type="application/octet-stream" id="${ELEMENT}">${data}</script>\n`;
   const at = template.indexOf('<div id="app">');
-  if (at < 0) throw new Error('the template of reports has no place for one: build it again');
+  if (at < 0) throw new Error('the report template has no app element: build it again');
   return template.slice(0, at) + block + template.slice(at);
 }

@@ -19,7 +19,7 @@ export interface RecordedRun {
   readonly result: Recorded['result'];
 }
 
-/** `own`: the system of the current config, for plans about it. */
+/** Reruns and records a plan. `own` is the system of the current config. */
 export function recordRun({ name, plan, replay }: ShownRun, own: RunOptions['own']): RecordedRun {
   const { result, recording } = record(plan, own === undefined ? {} : { own });
   const rule = recordedRule(recording.header);

@@ -11,14 +11,14 @@ import { writeProblem } from '../../support/write-problem.ts';
 import { pageOf, readTemplate } from './page.ts';
 import { recordRun, type ShownRun } from './report-of.ts';
 
-/** Name in a run folder. */
+/** The name of the page in a run folder. */
 export const REPORT_FILE = 'report.html';
 
 /**
  * Runs with up to this many events get a page automatically, which takes a fraction of a second;
  * for a user's protocol, up to a second.
  */
-const DRAWN_AT_ONCE = 8_000;
+const MAX_AUTO_REPORT_EVENTS = 8_000;
 
 export interface Written {
   readonly bytes: number;
@@ -26,11 +26,11 @@ export interface Written {
   readonly report: Report;
 }
 
-/** Overwrites an existing file. Throws UsageError. */
+/** Writes the page, replacing an existing file. Throws UsageError. */
 export function writeReport(file: string, runs: readonly ReportedRun[]): Written {
   const template = readTemplate();
   if (template === null) {
-    throw new UsageError('the page of reports has not been built yet: npm run build.');
+    throw new UsageError('the report page has not been built yet: npm run build.');
   }
   const { html, report } = pageOf({ format: 1, version: buildIdentity().version, runs }, template);
   try {
@@ -43,8 +43,8 @@ export function writeReport(file: string, runs: readonly ReportedRun[]): Written
 
 /**
  * Writes the page of a failure to its folder. Returns its path, or the command that creates it if
- * that would take long. Null: the template has not been built. Never throws, since an error here
- * must not hide the failure.
+ * that would take long, or null if the template has not been built. Never throws, since an error
+ * here must not hide the failure.
  */
 export function drawFailure(
   folder: string,
@@ -55,7 +55,7 @@ export function drawFailure(
 ): string | null {
   const later = commandLine('report', shownPath(folder), ...words);
   if (readTemplate() === null) return null;
-  if (events > DRAWN_AT_ONCE) return later;
+  if (events > MAX_AUTO_REPORT_EVENTS) return later;
   try {
     const file = path.join(folder, REPORT_FILE);
     const drawn = runs.map((run) => recordRun(run, own).run);

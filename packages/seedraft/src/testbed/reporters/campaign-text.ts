@@ -24,8 +24,8 @@ const plural = (count: number, word: string): string =>
  * Formats the progress line. `runs` is the total, or Infinity in an open-ended campaign. `least` is
  * the number of runs that complete regardless of the time limit.
  */
-export function campaignProgress(now: CampaignProgress, runs: number, least: number): string {
-  const { units, events, simulatedMicros, failed, wallSeconds } = now;
+export function campaignProgress(current: CampaignProgress, runs: number, least: number): string {
+  const { units, events, simulatedMicros, failed, wallSeconds } = current;
   const perSecond = (count: number): string => compact(count / Math.max(wallSeconds, 1e-3));
   const atLeast = units < least ? ` of at least ${least}` : '';
   const of = Number.isFinite(runs) ? ` of ${runs}` : atLeast;
@@ -42,7 +42,7 @@ export function campaignText(report: CampaignReport): string {
     ...undecidedLines(report),
     ...vacuityLines(vacuity),
     ...(result.tally.units > 0 ? [`campaign hash ${result.tally.hash}`] : []),
-    `${passed ? pc.green('PASS') : pc.red('FAIL')} ${sanitizeLine(verdict.sentence)} (exit ${verdict.exit})`,
+    `${passed ? pc.green('PASS') : pc.red('FAIL')} ${sanitizeLine(verdict.message)} (exit ${verdict.exit})`,
   ].join('\n');
 }
 
@@ -77,7 +77,7 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
   ];
 }
 
-function vacuityLines({ judged, gaps, runs }: Vacuity): string[] {
+function vacuityLines({ isEnforced: judged, gaps, runs }: Vacuity): string[] {
   if (judged) return gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);
   if (gaps.length === 0) return [];
   return [

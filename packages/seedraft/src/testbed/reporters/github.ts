@@ -26,7 +26,7 @@ export function annotations({ failures, verdict }: CampaignReport): string[] {
     return `::error title=${escapeProperty(title)}::${escapeData(text)}`;
   });
   if (lines.length > 0 || verdict.exit === EXIT.pass) return lines;
-  return [`::error title=seedraft::${escapeData(verdict.sentence)}`];
+  return [`::error title=seedraft::${escapeData(verdict.message)}`];
 }
 
 const escapeCell = (text: string): string =>
@@ -44,7 +44,7 @@ export function stepSummary(report: CampaignReport): string {
   const lines = [
     `### seedraft: ${verdict.exit === EXIT.pass ? 'passed' : 'FAILED'}`,
     '',
-    escapeCell(verdict.sentence),
+    escapeCell(verdict.message),
     '',
     '| runs | passed | failed | inconclusive | events | simulated | acknowledged operations | wall time |',
     '|---:|---:|---:|---:|---:|---:|---:|---:|',
@@ -53,7 +53,7 @@ export function stepSummary(report: CampaignReport): string {
     `${scenarios} scenario${scenarios === 1 ? '' : 's'}, seeds ${seeds ?? 'none'}, campaign hash ${tally.hash}`,
   ];
   if (failures.length > 0) lines.push('', ...failureTable(failures));
-  if (vacuity.judged && vacuity.gaps.length > 0) {
+  if (vacuity.isEnforced && vacuity.gaps.length > 0) {
     lines.push('', 'Never exercised:', '', ...vacuity.gaps.map((gap) => `- ${escapeCell(gap)}`));
   }
   return `${lines.join('\n')}\n`;

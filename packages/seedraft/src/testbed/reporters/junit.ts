@@ -88,6 +88,6 @@ function addCampaignSuite(
     name: `campaign hash ${result.tally.hash}`,
   });
   if (!hasFailed) return;
-  const text = vacuity.judged ? vacuity.gaps.join('\n') : '';
-  test.ele('failure', { type: `exit ${verdict.exit}`, message: verdict.sentence }, text);
+  const text = vacuity.isEnforced ? vacuity.gaps.join('\n') : '';
+  test.ele('failure', { type: `exit ${verdict.exit}`, message: verdict.message }, text);
 }

@@ -3,7 +3,7 @@ export interface StatusLine {
   /** `text` is called only when a new line is due. */
   update(text: () => string): void;
   /** Prints a permanent line, even in quiet mode. */
-  say(line: string): void;
+  print(line: string): void;
   stop(): void;
 }
 
@@ -18,7 +18,7 @@ export function statusLine(isQuiet: boolean): StatusLine {
       shown = text();
       stderr.write(clear + shown + end);
     },
-    say: (line) => void stderr.write(`${clear}${line}\n${clear && shown}`),
+    print: (line) => void stderr.write(`${clear}${line}\n${clear && shown}`),
     stop: () => {
       if (shown !== '') stderr.write(clear);
       shown = '';

@@ -10,14 +10,16 @@ export type PlanFile =
   | { readonly ok: true; readonly plan: Plan }
   | { readonly ok: false; readonly problem: string };
 
-/** Never throws. The problem names its position. */
+/** Validates a parsed plan. Never throws; a problem names the path at which it was found. */
 export function readPlan(value: unknown): PlanFile {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     return { ok: false, problem: 'expected an object' };
   }
-  // Plans from before members worked in turns lack this field.
+
+// Older plans have no `turn`.
   const plan: Plan = { ...(value as Plan), turn: (value as Partial<Plan>).turn ?? 0 };
   if (plan.version !== 1) return { ok: false, problem: `version: expected 1` };
+
   try {
     const read = readScenario(planToScenario(plan));
     if (!read.ok) {
@@ -47,8 +49,8 @@ function firstDifference(
       if (inner !== null) return inner;
     }
   }
-  const said = (value: unknown): string => JSON.stringify(value)?.slice(0, 60) ?? 'nothing';
-  return `${formatPath(path)}: expected ${said(expected)}, found ${said(found)}`;
+  const format = (value: unknown): string => JSON.stringify(value)?.slice(0, 60) ?? 'nothing';
+  return `${formatPath(path)}: expected ${format(expected)}, found ${format(found)}`;
 }
 
 function isBranch(value: unknown): value is Record<string, unknown> {

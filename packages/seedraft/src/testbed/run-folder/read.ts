@@ -28,7 +28,7 @@ import {
 export interface RecordedRun {
   readonly record: RunRecord;
   readonly plan: Plan;
-  /** The build that recorded it; null: this one. */
+/** Describes the build that recorded it, or null if this build did. */
   readonly otherBuild: string | null;
 }
 
@@ -39,7 +39,7 @@ export interface RunFolder {
   readonly choices: Uint8Array;
 }
 
-const LARGEST_MEBIBYTES = 512;
+const MAX_MEBIBYTES = 512;
 
 type ConfigHere = Pick<Bundle, 'file' | 'hash'> | null;
 
@@ -49,10 +49,10 @@ type ConfigHere = Pick<Bundle, 'file' | 'hash'> | null;
  */
 export function readRunFolder(folder: string, config: ConfigHere = null): RunFolder {
   const fields = readFields(folder);
-  refuseOtherBuild(folder, fields);
+  assertSameBuild(folder, fields);
   const record = verifiedRecord(folder, fields);
-  refuseOtherConfig(folder, record, config);
-  refuseOtherNode(folder, record);
+  assertSameConfig(folder, record, config);
+  assertSameNode(folder, record);
   return { record, ...readParts(folder, record) };
 }
 
@@ -64,7 +64,7 @@ export function readRecordedRun(folder: string, config: ConfigHere = null): Reco
   const fields = readFields(folder);
   const record = verifiedRecord(folder, fields);
   const otherBuild = describeOtherBuild(fields);
-  if (otherBuild === null) refuseOtherConfig(folder, record, config);
+  if (otherBuild === null) assertSameConfig(folder, record, config);
   return { record, plan: readParts(folder, record).plan, otherBuild };
 }
 
@@ -77,6 +77,7 @@ function readParts(folder: string, record: RunRecord): Pick<RunFolder, 'plan' | 
     const events = choices.length / CHOICE_BYTES;
     throw refusal(folder, 'choices.bin', `holds ${events} events, but ${record.events} were run`);
   }
+
   const value = parseJson(folder, 'plan.json', parts['plan.json']);
   const read = readPlan(value);
   if (!read.ok) throw refusal(folder, 'plan.json', `is not a plan: ${read.problem}`);
@@ -89,11 +90,11 @@ function refusal(folder: string, file: string, problem: string): UsageError {
 
 function readPart(folder: string, file: string): Buffer {
   const at = path.join(folder, file);
-  if (existsSync(at)) return readInput(at, LARGEST_MEBIBYTES);
+  if (existsSync(at)) return readInput(at, MAX_MEBIBYTES);
   throw refusal(
     folder,
     file,
-    'is missing: this is not a whole run folder. Copy the folder again, or run its scenario and seed afresh',
+'is missing: the run folder is incomplete. Copy the folder again, or run its scenario and seed afresh',
   );
 }
 
@@ -101,7 +102,7 @@ function verifiedPart(folder: string, file: RunFile, record: RunRecord): Buffer 
   const bytes = readPart(folder, file);
   if (sha256(bytes) === record.files[file]) return bytes;
   if (!file.endsWith('.bin')) {
-    const text = Buffer.from(asWritten(bytes));
+    const text = Buffer.from(normalizeText(bytes));
     if (sha256(text) === record.files[file]) return text;
   }
   throw refusal(
@@ -111,15 +112,15 @@ function verifiedPart(folder: string, file: RunFile, record: RunRecord): Buffer 
   );
 }
 
-/** Git and editors may have changed the encoding and the ends of lines, which mean nothing here. */
-function asWritten(bytes: Buffer): string {
+/** Undoes changes of encoding and line endings, which Git and editors may have made. */
+function normalizeText(bytes: Buffer): string {
   const text = new TextDecoder(markedEncoding(bytes)).decode(bytes);
   return text.replaceAll(/\r\n?/g, '\n').replace(/\n*$/, '\n');
 }
 
 function parseJson(folder: string, file: string, bytes: Buffer): unknown {
   try {
-    return JSON.parse(asWritten(bytes));
+    return JSON.parse(normalizeText(bytes));
   } catch (error) {
     const why = (error as Error).message;
     throw refusal(folder, file, `is not JSON (${why}): it is truncated or was edited`);
@@ -149,7 +150,7 @@ function readFields(folder: string): RecordFields {
 }
 
 function verifiedRecord(folder: string, fields: RecordFields): RunRecord {
-  if (fields.format !== RUN_FOLDER_FORMAT) throw new UsageError(refusalOfVersion(folder, fields));
+  if (fields.format !== RUN_FOLDER_FORMAT) throw new UsageError(versionMismatch(folder, fields));
   const { checksum, ...record } = fields;
   if (checksum !== checksumOf(record)) {
     throw refusal(folder, RECORD_FILE, 'does not match its own checksum: it was edited');
@@ -158,7 +159,7 @@ function verifiedRecord(folder: string, fields: RecordFields): RunRecord {
   return record as unknown as RunRecord;
 }
 
-/** Null: this build recorded it. */
+/** Describes the build that recorded a run. Returns null if this build did. */
 function describeOtherBuild({ identity }: RecordFields): string | null {
   const here = buildIdentity();
   const version = textOf(identity.version);
@@ -169,19 +170,20 @@ function describeOtherBuild({ identity }: RecordFields): string | null {
   return `another build of seedraft ${version} (code ${code}, here ${here.build})`;
 }
 
-function refuseOtherBuild(folder: string, record: RecordFields): void {
+function assertSameBuild(folder: string, record: RecordFields): void {
   const here = buildIdentity();
   const { identity } = record;
   if (record.format !== RUN_FOLDER_FORMAT || textOf(identity.version) !== here.version) {
-    throw new UsageError(refusalOfVersion(folder, record));
+    throw new UsageError(versionMismatch(folder, record));
   }
+
   const other = describeOtherBuild(record);
   if (other === null) return;
-  const way = wayBack(folder, record, textOf(identity.commit), here);
-  throw new UsageError(`${folder} was recorded by ${other}. ${way}`);
+  const advice = reproductionAdvice(folder, record, textOf(identity.commit), here);
+  throw new UsageError(`${folder} was recorded by ${other}. ${advice}`);
 }
 
-function refusalOfVersion(folder: string, record: RecordFields): string {
+function versionMismatch(folder: string, record: RecordFields): string {
   const version = textOf(record.identity.version) ?? 'VERSION';
   return (
     `${folder} was recorded by ${describeOtherBuild(record)} (folder format ${record.format}); this is ${buildIdentity().version} ` +
@@ -189,14 +191,14 @@ function refusalOfVersion(folder: string, record: RecordFields): string {
   );
 }
 
-function refuseOtherConfig(
+function assertSameConfig(
   folder: string,
   record: RunRecord,
   here: Pick<Bundle, 'file' | 'hash'> | null,
 ): void {
   const { config = null } = record;
   if (config === null || config === here?.hash) return;
-  const now = here === null ? 'here is none' : `${here.file} has ${here.hash}`;
+  const now = here === null ? 'there is none here' : `${here.file} has ${here.hash}`;
   const kept = path.join(folder, CONFIG_FILE);
   throw new UsageError(
     `${folder} was recorded with another seedraft.config (hash ${config}; ${now}). ` +
@@ -205,7 +207,7 @@ function refuseOtherConfig(
 }
 
 /** Programs use much of Node itself, which differs between versions. */
-function refuseOtherNode(folder: string, { node }: RunRecord): void {
+function assertSameNode(folder: string, { node }: RunRecord): void {
   if (node === undefined || node === process.version) return;
   const command = commandLine('replay', folder).replace(/^npx /, '');
   throw new UsageError(
@@ -214,8 +216,8 @@ function refuseOtherNode(folder: string, { node }: RunRecord): void {
   );
 }
 
-/** The command that works. */
-function wayBack(
+/** Tells the user how to reproduce a run that another build recorded. */
+function reproductionAdvice(
   folder: string,
   record: Fields,
   commit: string | null,
@@ -227,10 +229,11 @@ function wayBack(
     source === null || seed === null
       ? 'run its scenario and seed afresh'
       : `run its scenario and seed afresh: ${commandLine('run', source, '--seed', seed)}`;
+
   if (commit === null || commit.endsWith('+')) {
     return `It was recorded from files that were not committed: ${afresh}`;
   }
   if (commit === here.commit)
-    return `Both are of commit ${commit}: build again (npm run build), or ${afresh}`;
+    return `Both come from commit ${commit}: build again (npm run build), or ${afresh}`;
   return `Replay it with: git checkout ${shellWord(commit)} && npm ci && npm run build && npx seedraft replay ${shellWord(folder)}`;
 }

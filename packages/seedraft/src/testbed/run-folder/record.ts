@@ -30,9 +30,9 @@ export interface RunRecord extends Pick<RunResult, 'verdict' | 'rule' | 'hash' |
   /** The scenario as given to `seedraft run`: a file, or the name of a shipped scenario. */
   readonly source: string;
   readonly seed: string;
-  /** The hash of the bundled config; null: the built-in system. */
+/** The hash of the bundled config, or null for the built-in system. */
   readonly config: string | null;
-  /** The version of Node that ran the programs; absent: the run is independent of it. */
+/** The version of Node that ran the programs. Absent if the run does not depend on it. */
   readonly node?: string;
   readonly sentence: string | null;
   readonly simulatedMicros: number;
@@ -48,7 +48,7 @@ export function encodeRecord(record: RunRecord): string {
   return `${JSON.stringify({ ...record, checksum: checksumOf(record) }, null, 2)}\n`;
 }
 
-/** Covers the values in their order, and not the formatting of the file. */
+/** Hashes the values in their order, so the formatting of the file does not matter. */
 export function checksumOf(record: object): string {
   return sha256(JSON.stringify(record));
 }

@@ -38,11 +38,11 @@ export interface KeptRun {
   readonly source: string;
   readonly plan: Plan;
   readonly result: RunResult;
-  /** The current config; null or absent: none. */
+/** The bundled config, if there is one. */
   readonly bundle?: Pick<Bundle, 'text' | 'hash'> | null;
 }
 
-/** `scenario-seed-17`, with characters that are safe in file names. */
+/** Returns a name like `scenario-seed-17`, with only characters that are safe in file names. */
 export function runFolderName(scenario: string, seed: string): string {
   return `${safeName(scenario)}-seed-${safeName(seed)}`;
 }
@@ -56,7 +56,7 @@ export function assertWritable(parent: string): void {
   if (problem !== null) throw new UsageError(`--out ${parent}: ${problem}.`);
 }
 
-/** Explains why no folder can be created below `parent`, which may not exist yet; null: it can. */
+/** Explains why no folder can be created below `parent`, which need not exist. Null if one can. */
 export function unwritable(parent: string): string | null {
   let nearest = path.resolve(parent);
   while (!existsSync(nearest) && nearest !== path.dirname(nearest)) nearest = path.dirname(nearest);
@@ -107,8 +107,8 @@ export function writeShrunkFolder(
 }
 
 /**
- * Removes the folder if writing fails: an incomplete one is of no use, and takes space on a full
- * disk.
+ * Creates and fills a folder. Removes it if writing fails: an incomplete one is useless, and takes
+ * space on a full disk.
  */
 function newFolder(parent: string, name: string, fill: (folder: string) => void): string {
   const folder = createFolder(parent, name);
@@ -146,11 +146,13 @@ function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): 
     writeFileSync(path.join(folder, file), contents[file], { flag: 'wx' });
     files[file] = sha256(contents[file]);
   }
+
   const own = isUsersSystem(plan.workload.kind) ? (bundle ?? null) : null;
   if (own !== null) {
     writeFileSync(path.join(folder, CONFIG_FILE), own.text, { flag: 'wx' });
     files[CONFIG_FILE] = sha256(own.text);
   }
+
   const text = encodeRecord({
     format: RUN_FOLDER_FORMAT,
     identity: buildIdentity(),
@@ -167,6 +169,7 @@ function writeParts(folder: string, { source, plan, result, bundle }: KeptRun): 
     simulatedMicros: result.simulatedMicros,
     files,
   });
+
   const target = path.join(folder, RECORD_FILE);
   writeFileSync(`${target}.partial`, text, { flag: 'wx' });
   renameSync(`${target}.partial`, target);

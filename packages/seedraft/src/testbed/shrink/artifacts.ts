@@ -21,9 +21,9 @@ import { ruleDefinition } from '../rules.ts';
 import { parseScenario } from '../scenario-file.ts';
 
 export interface Artifacts {
-  /** scenario.yaml */
+/** The text of scenario.yaml. */
   readonly scenario: string;
-  /** `swarm-S11.test.ts`: a name that vitest finds. */
+/** A file name that Vitest picks up, such as `swarm-S11.test.ts`. */
   readonly testFile: string;
   readonly test: string;
 }
@@ -38,7 +38,7 @@ export interface Origin {
 
 const WIDTH = 110;
 
-/** Throws if one of them does not fail like `result`, which is an error of this program. */
+/** Generates both files. Throws if one does not fail like `result`, which is a bug in seedraft. */
 export function artifactsOf(
   plan: Plan,
   result: RunResult,
@@ -51,18 +51,19 @@ export function artifactsOf(
   const scenario = scenarioText(input, plan.seed);
   const parsed = parseScenario(scenario);
   if (!parsed.ok)
-    throw new Error(`the printed scenario is not one: ${parsed.problems[0]?.message}`);
+    throw new Error(`the generated scenario does not parse: ${parsed.problems[0]?.message}`);
   verify('scenario.yaml', parsed.scenario, plan, result, own);
+
   const literal = JSON.stringify(input, null, 2);
   const testFile = `${safeName(plan.scenario)}-${safeName(result.rule ?? '')}.test.ts`;
   const test = testText(literal, plan, result, origin.config ?? './seedraft.config.ts');
   const read = readScenario(JSON.parse(literal));
-  if (!read.ok) throw new Error('the scenario of the printed test is not one');
+  if (!read.ok) throw new Error('the scenario of the generated test is invalid');
   verify(testFile, read.scenario, plan, result, own);
   return { scenario, testFile, test };
 }
 
-/** A plan about the built-in system stays so, whatever the current config. */
+/** Returns the plan's options. A plan for the built-in system ignores the current config. */
 function planOptionsFor({ workload }: Plan, own: RunOptions['own']): PlanOptions {
   return isUsersSystem(workload.kind) ? planOptionsOf(own) : {};
 }
@@ -82,7 +83,7 @@ function verify(
   );
 }
 
-/** One line for each fault and step; everything else in short maps. */
+/** Formats a scenario as YAML, with one line for each fault and step. */
 function scenarioText(input: object, seed: string): string {
   const document = new Document(input);
   document.commentBefore = ` Fails under --seed ${seed}`;
@@ -95,7 +96,7 @@ function scenarioText(input: object, seed: string): string {
   return document.toString({ lineWidth: WIDTH, flowCollectionPadding: true });
 }
 
-/** Programs are bundled when their config is loaded. */
+/** Returns the test's imports. Programs need `loadConfig`, which bundles them. */
 function importsOf(kind: Plan['workload']['kind'], config: string): string[] {
   if (kind !== 'programs')
     return ["import { simulate } from 'seedraft';", `import config from ${config};`];
@@ -121,9 +122,10 @@ function testText(
   const act = isOwn
     ? `simulate(config, scenario, ${JSON.stringify(seed)})`
     : `run(scenarioToPlan(defineScenario(scenario), ${JSON.stringify(seed)}))`;
+
   return `/**
  * ${(result.sentence ?? '').replaceAll('*/', '* /')}.
- * Fails as long as the bug is there, and passes once it is gone.${isOwn ? ' Where it goes, what it imports must follow.' : ''}
+ * Fails as long as the bug is there, and passes once it is gone.${isOwn ? ' If you move it, update its imports.' : ''}
  */
 import { expect, test } from 'vitest';
 ${imports.join('\n')}

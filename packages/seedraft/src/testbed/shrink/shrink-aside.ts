@@ -1,28 +1,29 @@
 /**
- * Runs shrinking in a separate thread. It never pauses, and would block signals and timers in this
- * one.
+ * Runs shrinking in a worker thread. Shrinking never yields, so in this thread it would block timers
+ * and Ctrl-C.
  */
 import { Worker } from 'node:worker_threads';
 import type { ShrinkProgress } from 'seedraft/sim';
 import { timerDelay } from 'seedraft/wire';
 import type { ShrunkRun } from './shrink-run.ts';
-import type { ShrinkSaid, ShrinkWork } from './work.ts';
+import type { ShrinkMessage, ShrinkWork } from './work.ts';
 
-export interface ShrinkAside extends Omit<ShrinkWork, 'stop'> {
+export interface ShrinkInWorkerOptions extends Omit<ShrinkWork, 'stop'> {
   /** After this time, or when the signal is aborted, the smallest run so far is the result. */
   readonly milliseconds: number;
   readonly signal: AbortSignal;
   readonly onProgress: (progress: ShrinkProgress) => void;
 }
 
-/** Rejects with the error of the thread. */
-export async function shrinkAside(options: ShrinkAside): Promise<ShrunkRun> {
+/** Shrinks a run in a worker. Rejects with the worker's error. */
+export async function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<ShrunkRun> {
   const { milliseconds, signal, onProgress, ...given } = options;
   const stop = new Int32Array(new SharedArrayBuffer(4));
-  const enough = (): void => void Atomics.store(stop, 0, 1);
-  const clock = setTimeout(enough, timerDelay(milliseconds));
-  signal.addEventListener('abort', enough);
-  if (signal.aborted) enough();
+  const requestStop = (): void => void Atomics.store(stop, 0, 1);
+  const timer = setTimeout(requestStop, timerDelay(milliseconds));
+  signal.addEventListener('abort', requestStop);
+  if (signal.aborted) requestStop();
+
   try {
     const work: ShrinkWork = { ...given, stop };
     return await resultOf(
@@ -30,18 +31,18 @@ export async function shrinkAside(options: ShrinkAside): Promise<ShrunkRun> {
       onProgress,
     );
   } finally {
-    clearTimeout(clock);
-    signal.removeEventListener('abort', enough);
+    clearTimeout(timer);
+    signal.removeEventListener('abort', requestStop);
   }
 }
 
-function resultOf(worker: Worker, onProgress: ShrinkAside['onProgress']): Promise<ShrunkRun> {
+function resultOf(worker: Worker, onProgress: ShrinkInWorkerOptions['onProgress']): Promise<ShrunkRun> {
   return new Promise((resolve, reject) => {
-    worker.on('message', (said: ShrinkSaid) => {
-      if ('shrunk' in said) resolve(said.shrunk);
-      else onProgress(said.progress);
+    worker.on('message', (message: ShrinkMessage) => {
+      if ('shrunk' in message) resolve(message.shrunk);
+      else onProgress(message.progress);
     });
     worker.once('error', reject);
-    worker.once('exit', (code) => reject(new Error(`the thread that shrinks ended (${code})`)));
+    worker.once('exit', (code) => reject(new Error(`the shrinking thread exited (${code})`)));
   });
 }

@@ -33,7 +33,7 @@ export interface ShrunkRun {
   /** Number of events of the shrunk plan. `result` belongs to its schedule if that fails too. */
   readonly planEvents: number;
   readonly runs: number;
-  /** False: ended by the limits. */
+/** False if the budget ran out before a minimum was reached. */
   readonly finished: boolean;
   readonly story: readonly string[];
   readonly artifacts: Artifacts;
@@ -53,17 +53,19 @@ export interface ShrinkRunOptions {
 export function shrinkRun(plan: Plan, raw: RunResult, options: ShrinkRunOptions): ShrunkRun | null {
   const failure = failureOf(raw);
   if (failure === null) return null;
+
   const own = options.own === undefined ? {} : { own: options.own };
   const oracle = sameFailureAs(failure, own);
   const shrunk = shrinkPlan(plan, oracle, options.budget, options.onProgress);
   const stepwise =
-    failure.verdict === 'liveness' || judgedByOwn(plan)
+    failure.verdict === 'liveness' || isUnschedulable(plan)
       ? null
-      : steps(shrunk, oracle, options.budget);
+      : shrinkAsSchedule(shrunk, oracle, options.budget);
   const final = stepwise?.plan ?? shrunk.plan;
-  const told = recordStory();
+
+  const recorder = recordStory();
   const record = { choices: true, history: true };
-  const result = run(final, { record, observers: told.observers, ...own });
+  const result = run(final, { record, observers: recorder.observers, ...own });
   return {
     failure,
     plan: final,
@@ -72,22 +74,22 @@ export function shrinkRun(plan: Plan, raw: RunResult, options: ShrinkRunOptions)
     runs: shrunk.runs + (stepwise?.runs ?? 0),
     planEvents: shrunk.events,
     finished: shrunk.finished && stepwise?.finished !== false,
-    story: told.lines(),
+    story: recorder.lines(),
     artifacts: artifactsOf(final, result, options.origin, options.own),
   };
 }
 
 /** Schedules support only Raft, with the key-value workload. */
-const judgedByOwn = ({ workload: { kind } }: Plan): boolean =>
+const isUnschedulable = ({ workload: { kind } }: Plan): boolean =>
   isUsersSystem(kind) || isBuiltInSystem(kind);
 
-/** Null: it fails only in a run with time, or without fewer events. */
-function steps(
+/** Shrinks a plan further as a schedule. Returns null unless that fails too, with no more events. */
+function shrinkAsSchedule(
   { plan, events, runs }: PlanShrink,
   oracle: SameFailure,
   budget: ShrinkBudget,
 ): ScheduleShrink | null {
-  const left = { ...budget, runs: STEPS_PER_RUN * Math.max(0, budget.runs - runs) };
+  const left = { ...budget, runs: SCHEDULES_PER_RUN * Math.max(0, budget.runs - runs) };
   const shrunk = shrinkSchedule(plan, oracle, left);
   if (shrunk === null) return null;
   const trial = oracle(shrunk.plan, Infinity);
@@ -95,4 +97,4 @@ function steps(
 }
 
 /** A schedule of a few hundred steps runs much faster than a plan. */
-const STEPS_PER_RUN = 10;
+const SCHEDULES_PER_RUN = 10;

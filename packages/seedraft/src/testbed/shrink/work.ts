@@ -9,7 +9,7 @@ export interface ShrinkWork {
   readonly plan: Plan;
   readonly raw: RunResult;
   readonly origin: Origin;
-  /** Most runs. */
+/** Maximum number of runs. */
   readonly runs: number;
   /** Shared memory: 1 means that the thread must stop and return its result. */
   readonly stop: Int32Array;
@@ -18,4 +18,4 @@ export interface ShrinkWork {
 }
 
 /** Progress, repeatedly, and the result at the end. */
-export type ShrinkSaid = { readonly progress: ShrinkProgress } | { readonly shrunk: ShrunkRun };
+export type ShrinkMessage = { readonly progress: ShrinkProgress } | { readonly shrunk: ShrunkRun };

@@ -1,7 +1,6 @@
 /**
- * Learns the best seeds of one scenario while a campaign runs. Coverage is not stored, since any
- * change of the code moves its places: the seeds that were learned before run first, and are
- * measured again.
+ * Learns the best seeds of one scenario during a campaign. Coverage is not stored, since any code
+ * change shifts its positions. Instead, previously learned seeds run first and are measured again.
  */
 import type { Coverage } from '../campaign/coverage.ts';
 import type { NewSeed } from './new-seeds.ts';
@@ -17,42 +16,42 @@ const RUNS_PER_RANKING = 50;
 
 export class Learner {
   readonly #newSeed: NewSeed;
-  readonly #most: number;
-  readonly #notBegun: string[];
+  readonly #capacity: number;
+  readonly #notStarted: string[];
   readonly #notMeasured: Set<string>;
   #best: readonly Measured[] = [];
   readonly #unranked = new Map<string, Measured>();
 
-  /** Keeps `most` seeds, or as many as were learned before. */
-  constructor(seeds: readonly string[], most: number, newSeed: NewSeed) {
+/** Keeps up to `capacity` seeds, or as many as were learned before if that is more. */
+  constructor(seeds: readonly string[], capacity: number, newSeed: NewSeed) {
     this.#newSeed = newSeed;
-    this.#most = Math.max(most, seeds.length);
-    this.#notBegun = [...seeds];
+    this.#capacity = Math.max(capacity, seeds.length);
+    this.#notStarted = [...seeds];
     this.#notMeasured = new Set(seeds);
   }
 
-  /** The seed to run in place of `plain`, which has this number. */
+/** Returns the seed to run instead of `plain`, the default seed for this number. */
   next(number: number, plain: string): string {
-    return this.#notBegun.shift() ?? this.#newSeed(this.seeds, number, plain);
+    return this.#notStarted.shift() ?? this.#newSeed(this.seeds, number, plain);
   }
 
-  /** True: the seeds were ranked anew. */
+/** Records the coverage of a run. Returns true if the seeds were ranked again. */
   take(seed: string, coverage: Coverage): boolean {
     this.#notMeasured.delete(seed);
     this.#unranked.set(seed, { seed, coverage });
-    const isDue = this.#unranked.size >= Math.min(RUNS_PER_RANKING, this.#most);
+    const isDue = this.#unranked.size >= Math.min(RUNS_PER_RANKING, this.#capacity);
     if (isDue) this.rank();
     return isDue;
   }
 
   rank(): void {
     const others = this.#best.filter(({ seed }) => !this.#unranked.has(seed));
-    const room = this.#most - this.#notMeasured.size;
-    this.#best = ranked([...others, ...this.#unranked.values()], room);
+    const slots = this.#capacity - this.#notMeasured.size;
+    this.#best = ranked([...others, ...this.#unranked.values()], slots);
     this.#unranked.clear();
   }
 
-  /** As last ranked. Old seeds that a short campaign has not come to are kept. */
+/** The seeds as last ranked, followed by old seeds that this campaign has not measured yet. */
   get seeds(): string[] {
     return [...this.#best.map(({ seed }) => seed), ...this.#notMeasured];
   }

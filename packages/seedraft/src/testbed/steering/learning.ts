@@ -5,7 +5,7 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { writeProblem } from '../../support/write-problem.ts';
 import type { Guide } from '../campaign/campaign.ts';
 import type { Coverage } from '../campaign/coverage.ts';
-import { placeOf, seedOf } from '../campaign/runner.ts';
+import { splitUnit, seedOf } from '../campaign/runner.ts';
 import type { CampaignWork } from '../campaign/task.ts';
 import type { UnitResult } from '../campaign/unit.ts';
 import { loadScenario } from '../scenarios.ts';
@@ -13,9 +13,9 @@ import { Learner } from './learner.ts';
 import { newSeedsOf } from './new-seeds.ts';
 import { readSeedsFile, type SeedsByScenario, writeSeedsFile } from './seeds-file.ts';
 
-/** Seeds that are kept for all scenarios together, and the fewest for each. */
-const KEPT = 200;
-const KEPT_OF_EACH = 4;
+/** Number of seeds kept for all scenarios together, and the minimum for each. */
+const TOTAL_SEEDS = 200;
+const MIN_PER_SCENARIO = 4;
 
 export class Learning implements Guide {
   readonly #file: string;
@@ -26,7 +26,7 @@ export class Learning implements Guide {
   readonly #learners = new Map<string, Learner>();
   /** The seeds of units that have begun and not ended. */
   readonly #running = new Map<number, string>();
-  /** Why the last write failed; null: it succeeded. */
+/** Why the last write failed, or null if it succeeded. */
   problem: string | null = null;
 
   /** Throws UsageError if the file has other contents, or cannot be written. */
@@ -35,22 +35,25 @@ export class Learning implements Guide {
     if (file === '-' || found?.isFile() === false) {
       throw new UsageError(`--learn ${file} is not a regular file. Name one, such as seeds.json.`);
     }
+
     this.#file = file;
     this.#work = work;
     this.#known = found === null || found.size === 0 ? new Map() : readSeedsFile('--learn', file);
     const scenarios = work.scenarios.map((source) => loadScenario(source));
     this.#names = scenarios.map(({ name }) => name);
-    const most = Math.max(KEPT_OF_EACH, Math.floor(KEPT / work.scenarios.length));
+
+    const capacity = Math.max(MIN_PER_SCENARIO, Math.floor(TOTAL_SEEDS / work.scenarios.length));
     for (const scenario of scenarios) {
       const seeds = this.#known.get(scenario.name) ?? [];
-      this.#learners.set(scenario.name, new Learner(seeds, most, newSeedsOf(scenario, options)));
+      this.#learners.set(scenario.name, new Learner(seeds, capacity, newSeedsOf(scenario, options)));
     }
+
     this.#save();
     if (this.problem !== null) throw new UsageError(this.problem);
   }
 
   seedOf(unit: number): string {
-    const { seed: number } = placeOf(this.#work, unit);
+    const { seed: number } = splitUnit(this.#work, unit);
     const seed =
       this.#running.get(unit) ?? this.#learnerOf(unit).next(number, seedOf(this.#work, unit));
     this.#running.set(unit, seed);
@@ -71,7 +74,7 @@ export class Learning implements Guide {
   }
 
   #learnerOf(unit: number): Learner {
-    return this.#learners.get(this.#names[placeOf(this.#work, unit).scenario]!)!;
+    return this.#learners.get(this.#names[splitUnit(this.#work, unit).scenario]!)!;
   }
 
   #save(): void {

@@ -1,8 +1,7 @@
 /**
- * Orders runs so that a bug at an unknown place is found with the least work. The model: a run
- * misses such a bug with a probability of 1/2 for each level that it has at this place. The next
- * run is always the one that is most likely to find a bug that all before it have missed, for its
- * work.
+ * Orders runs so that a bug at an unknown code position is found with the least work. The model: each
+ * coverage level at that position halves the chance that a run misses the bug. Greedily picks the run
+ * with the best chance, per unit of work, of finding a bug that all earlier runs missed.
  */
 import { type Coverage, TOP_LEVEL } from '../campaign/coverage.ts';
 
@@ -11,8 +10,8 @@ const MISSED = Array.from({ length: TOP_LEVEL + 1 }, (_, level) => 2 ** -level);
 interface Candidate<Run> {
   readonly run: Run;
   readonly levels: Uint8Array;
-  /** Never rises, so an old value is an upper bound. */
-  worth: number;
+/** Chance per unit of work. It never rises, so a stale value is an upper bound. */
+  score: number;
 }
 
 /** The best `count` of the runs, the best first. */
@@ -23,13 +22,14 @@ export function ranked<Run extends { readonly coverage: Coverage }>(
   const places = placesOf(runs.map(({ coverage }) => coverage));
   const missed = new Float64Array(places.length).fill(1);
   const waiting = runs.map(
-    (run): Candidate<Run> => ({ run, levels: levelsAt(places, run.coverage), worth: Infinity }),
+    (run): Candidate<Run> => ({ run, levels: levelsAt(places, run.coverage), score: Infinity }),
   );
+
   const chosen: Run[] = [];
   while (chosen.length < count && waiting.length > 0) {
     const best = waiting[0]!;
-    best.worth = chanceOf(best.levels, missed) / best.run.coverage.work;
-    waiting.sort((one, other) => other.worth - one.worth || 0);
+    best.score = chanceOf(best.levels, missed) / best.run.coverage.work;
+    waiting.sort((one, other) => other.score - one.score || 0);
     if (waiting[0] !== best) continue;
     chosen.push(waiting.shift()!.run);
     for (let at = 0; at < missed.length; at += 1) missed[at]! *= MISSED[best.levels[at]!]!;

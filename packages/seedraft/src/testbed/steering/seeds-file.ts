@@ -7,9 +7,9 @@ import { readText } from '../../support/read-text.ts';
 import { replaceFile } from '../../support/replace-file.ts';
 
 const FORMAT = 1;
-const LARGEST_MEBIBYTES = 16;
+const MAX_MEBIBYTES = 16;
 
-/** By the name of their scenario, the best first. */
+/** The learned seeds by scenario name, best first. */
 export type SeedsByScenario = ReadonlyMap<string, readonly string[]>;
 
 const schema = z.strictObject({
@@ -17,14 +17,15 @@ const schema = z.strictObject({
   scenarios: z.array(z.strictObject({ name: z.string(), seeds: z.array(z.string().min(1)) })),
 });
 
-/** `flag`: the option that names the file. Throws UsageError. */
+/** Reads the file. `flag` is the option that named it, for error messages. Throws UsageError. */
 export function readSeedsFile(flag: string, file: string): SeedsByScenario {
   const name = `${flag} ${file}`;
-  const value = parsed(name, readText(file, { name, maxMebibytes: LARGEST_MEBIBYTES }));
+  const value = parsed(name, readText(file, { name, maxMebibytes: MAX_MEBIBYTES }));
   const { data, error } = schema.safeParse(value);
   if (data !== undefined) {
     return new Map(data.scenarios.map((one) => [one.name, [...new Set(one.seeds)]]));
   }
+
   const format = (value as { learnedSeeds?: unknown } | null)?.learnedSeeds;
   if (typeof format === 'number' && format > FORMAT) {
     throw new UsageError(
@@ -44,7 +45,7 @@ function parsed(name: string, text: string): unknown {
 
 const refusal = (name: string, why: string): UsageError =>
   new UsageError(
-    `${name} is no file of learned seeds (${sanitizeLine(why)}). Learn into a new file: use --learn new-seeds.json in place of this option.`,
+    `${name} is not a file of learned seeds (${sanitizeLine(why)}). Learn into a new file: use --learn new-seeds.json in place of this option.`,
   );
 
 export function writeSeedsFile(file: string, learned: SeedsByScenario): void {

@@ -1,7 +1,6 @@
 /**
- * A run as a test runner shows it: one sentence that says what went wrong, the rule, what led
- * there, the lines that show it again. Plain functions: any test runner can use them; `matchers.ts`
- * says the same in vitest's words.
+ * Describes a run for a test runner: what went wrong, the rule, the events before it, and the commands
+ * that reproduce it. These plain functions work with any runner; matchers.ts wraps them for Vitest.
  */
 import { explain, type Model, type Verdict } from 'seedraft/check';
 import type { RunResult } from 'seedraft/sim';
@@ -30,14 +29,15 @@ export interface FailureDetails {
 }
 
 /** Describes the result of a run in a few lines. */
-export function describeRun(result: RunResult, told: FailureDetails = {}): string {
+export function describeRun(result: RunResult, details: FailureDetails = {}): string {
   const { verdict, sentence, reason, events, rules } = result;
-  const which = told.scenario === undefined ? 'the run' : `${told.scenario}, seed ${told.seed}`;
+  const which = details.scenario === undefined ? 'the run' : `${details.scenario}, seed ${details.seed}`;
   if (verdict === 'pass') {
     const checks = Object.values(rules).reduce((sum, count) => sum + count, 0);
     const { acknowledged } = result.operations;
     return `${which}: ${events} events, ${acknowledged} acknowledged operations, ${checks} rule checks`;
   }
+
   const why = sanitizeBlock(sentence ?? reason ?? 'no reason was given');
   const lines = [`${sanitizeLine(which)}: ${verdict} at ${lastEvent(result)}: ${why}`];
   const definition = brokenRule(result);
@@ -45,17 +45,18 @@ export function describeRun(result: RunResult, told: FailureDetails = {}): strin
     const { id, name, definition: text } = definition;
     lines.push('', `${sanitizeLine(`${id} ${name}`.trim())}: ${sanitizeBlock(text)}`);
   }
-  const { story = [] } = told;
+
+  const { story = [] } = details;
   if (story.length > 0) {
     lines.push('', 'Events before it:', ...story.map((line) => `  ${sanitizeLine(line)}`));
   }
-  if (told.lines !== undefined) lines.push('', ...told.lines);
+  if (details.lines !== undefined) lines.push('', ...details.lines);
   return lines.join('\n');
 }
 
 /** Throws a SimulationFailure unless the verdict is `pass`. Inconclusive runs fail too. */
-export function assertPass(result: RunResult, told: FailureDetails = {}): void {
-  if (result.verdict !== 'pass') throw new SimulationFailure(describeRun(result, told), result);
+export function assertPass(result: RunResult, details: FailureDetails = {}): void {
+  if (result.verdict !== 'pass') throw new SimulationFailure(describeRun(result, details), result);
 }
 
 /** Throws a SimulationFailure unless the verdict is `ok`. The verdict `unknown` fails too. */

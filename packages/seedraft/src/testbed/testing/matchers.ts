@@ -13,7 +13,7 @@ interface Matched {
 
 /** The three matchers. `seedraft/vitest` has already registered them. */
 export const matchers = {
-  /** A run (`simulate`, `run`) whose verdict is pass. */
+/** Matches a result of `simulate` or `run` whose verdict is pass. */
   toPass(this: { readonly isNot?: boolean }, result: RunResult): Matched {
     const isDecided = result.verdict !== 'inconclusive';
     const pass = isDecided ? result.verdict === 'pass' : this.isNot === true;
@@ -21,8 +21,8 @@ export const matchers = {
   },
 
   /**
-   * A run that breaks this rule: S1..S29, L1..L7, LIN or a sub-id; `.not`: a run that was decided
-   * and does not.
+   * Matches a run that breaks this rule (S1..S29, L1..L7, LIN or a sub-id). With `.not`, the run
+   * must be decided and not break it.
    */
   toBreak(this: { readonly isNot?: boolean }, result: RunResult, rule: string): Matched {
     const undecided = result.verdict === 'inconclusive' || result.verdict === 'error';
@@ -34,7 +34,7 @@ export const matchers = {
     };
   },
 
-  /** A history that some order of its operations explains, by the model. */
+/** Matches a history that is linearizable with respect to the model. */
   toBeLinearizable(
     this: { readonly isNot?: boolean },
     history: readonly Operation[],
@@ -46,9 +46,9 @@ export const matchers = {
   },
 } as const;
 
-/** For vitest's own types. */
+/** The types of the matchers, for Vitest's `expect`. */
 export interface SimulationMatchers<R = unknown> {
-  /** The run's verdict is pass; the message says what else it was. */
+/** The run's verdict is pass. */
   toPass(): R;
   /** The run breaks this rule: S1..S29, L1..L7, LIN or a sub-id. */
   toBreak(rule: string): R;

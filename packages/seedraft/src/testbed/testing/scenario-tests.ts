@@ -1,6 +1,6 @@
 /**
- * A scenario under a range of seeds as tests of any runner: one test a seed, so that the runner
- * names, filters and counts them.
+ * Turns a scenario and a range of seeds into tests for any runner. Each seed is its own test, so that
+ * it can be named, filtered and repeated. For thousands of seeds, use `fuzz`.
  */
 import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
 import { UsageError } from '../../support/exit-codes.ts';
@@ -15,7 +15,7 @@ import { assertPass, type FailureDetails } from './failure-message.ts';
 export interface ScenarioRunOptions {
   /** Number of seeds (`20` means 1 to 20), or a range (`100..120`). Default 10. */
   readonly seeds?: number | string;
-  /** Name of another family of seeds. Default: that of `seedraft fuzz`. */
+/** A salt for the seeds, like `fuzz --root`. Default: none. */
   readonly root?: string;
   /** The system to test. Default: the built-in key-value store. */
   readonly config?: Config;
@@ -44,11 +44,11 @@ export function scenarioTests(
   options: ScenarioRunOptions = {},
 ): readonly ScenarioTest[] {
   return scenarioRuns(scenario, options).flatMap(({ file, seeds }) =>
-    seeds.map(({ seed, perform }) => ({
+    seeds.map(({ seed, execute }) => ({
       name: `${file}, seed ${seed}`,
       run: () => {
-        const { result, told } = perform();
-        assertPass(result, told);
+        const { result, details } = execute();
+        assertPass(result, details);
       },
     })),
   );
@@ -61,29 +61,29 @@ export interface ScenarioRuns {
 
 export interface SeedRun {
   readonly seed: string;
-  readonly perform: () => { readonly result: RunResult; readonly told: FailureDetails };
+  readonly execute: () => { readonly result: RunResult; readonly details: FailureDetails };
 }
 
-const SEEDS = 10;
+const DEFAULT_SEEDS = 10;
 
 export function scenarioRuns(
   scenario: string | ScenarioInput,
-  { seeds = SEEDS, root = '', config }: ScenarioRunOptions,
+  { seeds = DEFAULT_SEEDS, root = '', config }: ScenarioRunOptions,
 ): readonly ScenarioRuns[] {
   const range = rangeOf(seeds);
   return sourcesOf(scenario, config).map((source) => {
     const { file } = source;
     const parsed = loadScenario(source);
-    const runs = Array.from({ length: seedsIn(range) }, (_, place): SeedRun => {
-      const seed = seedText(root, range.first + place);
-      const perform: SeedRun['perform'] = () => {
+    const runs = Array.from({ length: seedsIn(range) }, (_, index): SeedRun => {
+      const seed = seedText(root, range.first + index);
+      const execute: SeedRun['execute'] = () => {
         const plan = scenarioToPlan(parsed, seed, planOptions(config));
         const story = recordStory();
         const result = run(plan, { ...ownOf(config), observers: story.observers });
         const lines = typeof scenario === 'string' ? linesFor(file, seed) : [];
-        return { result, told: { scenario: file, seed, story: story.lines(), lines } };
+        return { result, details: { scenario: file, seed, story: story.lines(), lines } };
       };
-      return { seed, perform };
+      return { seed, execute };
     });
     return { file, seeds: runs };
   });
@@ -100,15 +100,15 @@ function rangeOf(seeds: number | string): SeedRange {
 function sourcesOf(scenario: string | ScenarioInput, config?: Config): ScenarioSource[] {
   const isNamed = typeof scenario === 'string';
   const scenarios = isNamed ? (config?.scenarios ?? []) : [scenario];
-  // Without a config one written here has nowhere to stand but in one.
+// Inline scenarios are looked up in a config, so a stub is needed if there is none.
   const holder = { ...(config ?? ({} as Config)), scenarios };
-  const inForce = { config: config || !isNamed ? holder : null, bundle: null, words: [] };
-  return findScenarios([isNamed ? scenario : scenario.name], inForce);
+  const activeConfig = { config: config || !isNamed ? holder : null, bundle: null, words: [] };
+  return findScenarios([isNamed ? scenario : scenario.name], activeConfig);
 }
 
 function linesFor(file: string, seed: string): string[] {
   return [
     `Run it again:     ${commandLine('run', file, '--seed', seed)}`,
-    `Make it small:    ${commandLine('shrink', file, '--seed', seed)}`,
+    `Shrink it:        ${commandLine('shrink', file, '--seed', seed)}`,
   ];
 }

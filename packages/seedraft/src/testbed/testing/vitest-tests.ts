@@ -1,6 +1,5 @@
 /**
- * Scenarios as tests of vitest. A run that could not be decided is skipped for everyone to see, and
- * too many of them fail: silence is no pass.
+ * Scenarios as Vitest tests. An inconclusive run shows as skipped, and too many of them fail the suite.
  */
 import type { ScenarioInput } from 'seedraft/sim';
 import { afterAll, describe, test } from 'vitest';
@@ -12,8 +11,8 @@ export interface ScenarioTestOptions extends ScenarioRunOptions {
   readonly timeout?: number;
 }
 
-/** A campaign's bound too. */
-const UNDECIDED_SHARE = 0.05;
+/** The same limit as for a campaign. */
+const MAX_UNDECIDED_SHARE = 0.05;
 const TIMEOUT = 60_000;
 
 /**
@@ -31,27 +30,28 @@ export function testScenario(
   { timeout = TIMEOUT, ...options }: ScenarioTestOptions = {},
 ): void {
   for (const { file, seeds } of scenarioRuns(scenario, options)) {
-    describe(file, () => declare(seeds, timeout));
+    describe(file, () => declareTests(seeds, timeout));
   }
 }
 
-function declare(runs: readonly SeedRun[], timeout: number): void {
-  let judged = 0;
+function declareTests(runs: readonly SeedRun[], timeout: number): void {
+  let completed = 0;
   let undecided = 0;
-  for (const { seed, perform } of runs) {
+  for (const { seed, execute } of runs) {
     test(`seed ${seed}`, { timeout }, async ({ annotate, skip }) => {
-      const { result, told } = perform();
+      const { result, details } = execute();
       await annotate(`seed ${seed}, hash ${result.hash}`, 'seedraft');
-      judged += 1;
+      completed += 1;
       if (result.verdict === 'inconclusive') {
         undecided += 1;
         skip(`not decided: ${result.reason}`);
       }
-      assertPass(result, told);
+      assertPass(result, details);
     });
   }
+
   afterAll(() => {
-    if (judged === 0 || undecided / judged <= UNDECIDED_SHARE) return;
-    throw new Error(`${undecided} of ${judged} seeds could not be decided; 5 % may be.`);
+    if (completed === 0 || undecided / completed <= MAX_UNDECIDED_SHARE) return;
+    throw new Error(`${undecided} of ${completed} seeds could not be decided; at most 5 % are allowed.`);
   });
 }
