@@ -22,7 +22,7 @@ import {
   pageOf,
   readTemplate,
 } from '../../packages/seedraft/src/testbed/report/page.ts';
-import { recordRun } from '../../packages/seedraft/src/testbed/report/report-of.ts';
+import { recordRun } from '../../packages/seedraft/src/testbed/report/record-run.ts';
 import { hastyPlan, hastyProtocol } from '../seedraft/testbed/hasty.ts';
 import { findChromium, silentPages } from './browser.ts';
 

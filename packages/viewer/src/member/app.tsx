@@ -6,7 +6,7 @@ import { Charts } from './charts.tsx';
 import type { ClusterReport } from './cluster-report.ts';
 import { Events } from './events.tsx';
 import { Members } from './members.tsx';
-import { duration } from './words.ts';
+import { duration } from './format.ts';
 
 const POLL_INTERVAL_MS = 2000;
 /** Request timeout: long enough for a busy member, but a hung one must not look healthy. */

@@ -1,7 +1,7 @@
 /** Line charts of recent metrics. Each shows the latest value, or the one under the pointer. */
 import { useState } from 'preact/hooks';
 import type { Sample } from './cluster-report.ts';
-import { bytes, count, duration } from './words.ts';
+import { bytes, count, duration } from './format.ts';
 
 interface Metric {
   readonly title: string;

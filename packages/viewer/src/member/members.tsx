@@ -1,5 +1,5 @@
 import type { ReportedMember } from './cluster-report.ts';
-import { count } from './words.ts';
+import { count } from './format.ts';
 
 export function Members({ members }: { readonly members: readonly ReportedMember[] }) {
   const furthest = Math.max(1, ...members.map(({ appliedIndex }) => appliedIndex ?? 0));

@@ -11,7 +11,7 @@ import { Headline } from './headline.tsx';
 import { Help } from './help.tsx';
 import { type Actions, useKeys } from './keys.ts';
 import { Panel } from './panel.tsx';
-import { readAddress, writeAddress } from './place.ts';
+import { readAddress, writeAddress } from './address.ts';
 import { Scrubber } from './scrubber.tsx';
 import { type TooltipContent, Tooltip } from './tooltip.tsx';
 

@@ -5,7 +5,7 @@
 import type { PlacedArrow } from '../model/layout.ts';
 import { type Geometry, middleOf } from './geometry.ts';
 import { type SetTooltip, tooltipHandlers } from './tooltip.tsx';
-import { fateText, isReply, messageTitle } from './words.ts';
+import { fateText, isReply, messageTitle } from './format.ts';
 
 interface Props {
   readonly arrow: PlacedArrow;

@@ -9,7 +9,7 @@ import type { Position, RunModel } from '../model/run-model.ts';
 import { type Geometry, geometryOf, heightOf, ROW } from './geometry.ts';
 import { Lanes } from './lanes.tsx';
 import type { SetTooltip } from './tooltip.tsx';
-import { eventLabel, onTerm, px, statusLabel, timeText } from './words.ts';
+import { eventLabel, onTerm, px, statusLabel, timeText } from './format.ts';
 
 interface Props {
   readonly model: RunModel;

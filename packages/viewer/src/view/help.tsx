@@ -3,7 +3,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import type { RecordingHeader } from 'seedraft/sim';
 import { KEYS } from './keys.ts';
-import { ownHue, termHue } from './words.ts';
+import { ownHue, termHue } from './format.ts';
 
 type Legends = readonly (readonly [classes: string, what: string])[];
 

@@ -9,7 +9,7 @@ import type { Band, Position, RunModel } from '../model/run-model.ts';
 import { Arrow } from './arrow.tsx';
 import { type Geometry, HALF_BAND, middleOf, ROW } from './geometry.ts';
 import { type SetTooltip, tooltipHandlers } from './tooltip.tsx';
-import { eventLabel, hueOf, px, roleText, statusLabel, termHue } from './words.ts';
+import { eventLabel, hueOf, px, roleText, statusLabel, termHue } from './format.ts';
 
 interface Props {
   readonly model: RunModel;

@@ -6,7 +6,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { type GridRow, type LogGrid, logGrid } from '../model/log-grid.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { States } from '../model/state-timeline.ts';
-import { onTerm } from './words.ts';
+import { onTerm } from './format.ts';
 
 const COLUMNS = 16;
 

@@ -3,7 +3,7 @@ import type { MemberState } from 'seedraft/sim';
 import { lastIndex } from '../model/log-grid.ts';
 import type { RunModel } from '../model/run-model.ts';
 import type { States } from '../model/state-timeline.ts';
-import { onTerm, roleText } from './words.ts';
+import { onTerm, roleText } from './format.ts';
 
 type Column = readonly [
   title: string,

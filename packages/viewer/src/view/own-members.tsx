@@ -5,7 +5,7 @@
 import type { MemberState, Texts } from 'seedraft/sim';
 import type { RunModel } from '../model/run-model.ts';
 import type { States } from '../model/state-timeline.ts';
-import { statusLabel } from './words.ts';
+import { statusLabel } from './format.ts';
 
 /** Only the last this many records are shown, plus those that changed. */
 const MAX_RECORDS = 12;

@@ -5,7 +5,7 @@ import type { Position, RunModel } from '../model/run-model.ts';
 import { storyOf } from '../model/story.ts';
 import { LogPanel } from './log-panel.tsx';
 import { Members } from './members.tsx';
-import { EventDetails } from './moment.tsx';
+import { EventDetails } from './event-details.tsx';
 import { OwnMembers } from './own-members.tsx';
 
 export interface PanelProps {

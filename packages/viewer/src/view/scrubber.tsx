@@ -7,7 +7,7 @@ import { useMemo } from 'preact/hooks';
 import { barColumns } from '../model/faults.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
 import type { Actions } from './keys.ts';
-import { eventLabel, px, roleText, termHue, timeText } from './words.ts';
+import { eventLabel, px, roleText, termHue, timeText } from './format.ts';
 
 const BAND = 9;
 const FAULT = 4;

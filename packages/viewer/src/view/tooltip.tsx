@@ -1,5 +1,5 @@
 /** The tooltip. */
-import { px } from './words.ts';
+import { px } from './format.ts';
 
 export interface TooltipContent {
   readonly x: number;

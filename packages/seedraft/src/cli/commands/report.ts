@@ -6,7 +6,7 @@ import { EXIT } from '../../support/exit-codes.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { systemOf } from '../../testbed/config/define.ts';
 import type { ActiveConfig } from '../../testbed/config/load.ts';
-import { recordRun } from '../../testbed/report/report-of.ts';
+import { recordRun } from '../../testbed/report/record-run.ts';
 import { REPORT_FILE, type Written, writeReport } from '../../testbed/report/write.ts';
 import { readRecordedRun } from '../../testbed/run-folder/read.ts';
 import { RECORD_FILE } from '../../testbed/run-folder/record.ts';

@@ -19,7 +19,7 @@ import {
   writeShrunkFolder,
 } from '../../testbed/run-folder/write.ts';
 import type { Origin } from '../../testbed/shrink/artifacts.ts';
-import { type ShrinkInWorkerOptions, shrinkInWorker } from '../../testbed/shrink/shrink-aside.ts';
+import { type ShrinkInWorkerOptions, shrinkInWorker } from '../../testbed/shrink/shrink-in-worker.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out, outObject, warn } from '../output.ts';

@@ -13,9 +13,9 @@ import {
 } from 'seedraft/check';
 import { UsageError } from '../../support/exit-codes.ts';
 import { arrange } from './arrange.ts';
-import { modelWithInitial } from './beginnings.ts';
+import { modelWithInitial } from './initial-state.ts';
 import { type ModelChoice, modelsWith } from './models.ts';
-import { otherInterpretations } from './other-readings.ts';
+import { otherInterpretations } from './interpretations.ts';
 import type { ReadHistory } from './read.ts';
 
 export interface Assumptions {

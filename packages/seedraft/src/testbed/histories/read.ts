@@ -2,7 +2,7 @@
 import { type ParsedOperations, parseOperations } from 'seedraft/check';
 import { UsageError } from '../../support/exit-codes.ts';
 import { readText } from '../../support/read-text.ts';
-import { foreignFormat } from './foreign.ts';
+import { foreignFormat } from './foreign-formats.ts';
 
 export type ReadHistory = ParsedOperations & { readonly ok: true };
 

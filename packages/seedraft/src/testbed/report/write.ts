@@ -9,7 +9,7 @@ import { replaceFile } from '../../support/replace-file.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { writeProblem } from '../../support/write-problem.ts';
 import { pageOf, readTemplate } from './page.ts';
-import { recordRun, type ShownRun } from './report-of.ts';
+import { recordRun, type ShownRun } from './record-run.ts';
 
 /** The name of the page in a run folder. */
 export const REPORT_FILE = 'report.html';

@@ -3,7 +3,7 @@
 import type { JSX } from 'preact';
 import type { EventNumber, RecordedMessage } from 'seedraft/sim';
 import type { PanelProps } from './panel.tsx';
-import { fateText, messageTitle, timeText } from './words.ts';
+import { fateText, messageTitle, timeText } from './format.ts';
 
 export function EventDetails({ model, position, onSelect: onPin }: PanelProps) {
   const event = model.events[position];

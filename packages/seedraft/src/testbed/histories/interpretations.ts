@@ -5,7 +5,7 @@
 import { checkLinearizability, mayHaveKeys, type Operation } from 'seedraft/check';
 import { shellWord } from '../../support/shell.ts';
 import { arrange } from './arrange.ts';
-import { modelWithInitial, findInitialState } from './beginnings.ts';
+import { modelWithInitial, findInitialState } from './initial-state.ts';
 import type { Assumptions } from './check.ts';
 import type { ModelChoice } from './models.ts';
 
