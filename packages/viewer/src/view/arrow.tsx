@@ -24,7 +24,7 @@ const LOST_AFTER = 0.55;
 const GAP = 6;
 const HEAD = 7;
 
-export function Arrow({ arrow, geometry, hue, isNow, setTooltip: tell, onSelect: onPin }: Props) {
+export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Props) {
   const { message, from, to, fate, isPast } = arrow;
   const start = { x: geometry.x(message.from), y: middleOf(from) };
   const goal = { x: geometry.x(message.to), y: middleOf(to) };
@@ -53,7 +53,7 @@ export function Arrow({ arrow, geometry, hue, isNow, setTooltip: tell, onSelect:
       {fate === 'lost' && <path class="cross" d={crossAt(end)} />}
       {fate === 'flying' && <circle class="open" cx={end.x} cy={end.y} r="3" />}
 {/* biome-ignore lint/a11y/noStaticElementInteractions: the panel has equivalent buttons. */}
-      <path class="hit" d={line} onClick={onPin} {...tooltipHandlers(tell, messageTitle(message), lines)} />
+      <path class="hit" d={line} onClick={onSelect} {...tooltipHandlers(setTooltip, messageTitle(message), lines)} />
     </g>
   );
 }

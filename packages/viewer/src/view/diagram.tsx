@@ -34,7 +34,7 @@ interface Viewport {
 }
 
 export function Diagram(props: Props) {
-  const { model, layout, position, isHighlighted: isLit, onSelect: onPin, onTooltip: onTell } = props;
+  const { model, layout, position, isHighlighted, onSelect, onTooltip } = props;
   const scroller = useRef<HTMLDivElement>(null);
   const [viewport, setViewport] = useState<Viewport>({ top: 0, height: 600, width: 900 });
   const measure = () => {
@@ -54,7 +54,7 @@ export function Diagram(props: Props) {
   const first = Math.max(0, Math.floor(viewport.top / ROW) - OVERSCAN);
   const last = Math.min(layout.rows.length - 1, Math.ceil((viewport.top + viewport.height) / ROW) + OVERSCAN);
   return (
-    <section class={isLit && model.past.size > 0 ? 'diagram lit' : 'diagram'} aria-label="The run">
+    <section class={isHighlighted && model.past.size > 0 ? 'diagram lit' : 'diagram'} aria-label="The run">
       <Filters {...props} />
       <div
         class="scroller"
@@ -70,9 +70,9 @@ export function Diagram(props: Props) {
           style={{ height: px(heightOf(layout)), minWidth: px(geometry.textFrom + 200) }}
         >
           {range(first, last).map((n) => (
-            <EventRow key={n} {...{ model, layout, geometry, onSelect: onPin }} row={n} isNow={n === row} />
+            <EventRow key={n} {...{ model, layout, geometry, onSelect }} row={n} isNow={n === row} />
           ))}
-          <Lanes {...{ model, layout, geometry, first, last, onSelect: onPin }} now={row} setTooltip={onTell} />
+          <Lanes {...{ model, layout, geometry, first, last, onSelect }} now={row} setTooltip={onTooltip} />
         </div>
       </div>
     </section>
@@ -104,7 +104,7 @@ interface RowProps {
   readonly onSelect: (position: Position) => void;
 }
 
-function EventRow({ model, layout, geometry, row, isNow, onSelect: onPin }: RowProps) {
+function EventRow({ model, layout, geometry, row, isNow, onSelect }: RowProps) {
   const position = layout.rows[row]!;
   const event = model.events[position]!;
   const { header } = model.run.recording;
@@ -125,7 +125,7 @@ function EventRow({ model, layout, geometry, row, isNow, onSelect: onPin }: RowP
       aria-selected={isNow}
       aria-label={eventLabel(event, header)}
       style={{ top: px(row * ROW), height: px(ROW) }}
-      onClick={() => onPin(position)}
+      onClick={() => onSelect(position)}
     >
       <span class="number">{event.number}</span>
       <span class="time">{timeText(event.time, header)}</span>
@@ -175,7 +175,7 @@ const FILTER_LABELS: Readonly<Record<Filter, string>> = {
   steps: 'what mattered',
 };
 
-function Filters({ model, layout, filter, isHighlighted: isLit, onFilter, onHighlight: onLight }: Props) {
+function Filters({ model, layout, filter, isHighlighted, onFilter, onHighlight }: Props) {
   const { events, past, steps } = model;
   const counts: Record<Filter, number> = { all: events.length, past: past.size, steps: steps.size };
   const choose = ({ currentTarget }: TargetedEvent<HTMLInputElement>) =>
@@ -200,8 +200,8 @@ function Filters({ model, layout, filter, isHighlighted: isLit, onFilter, onHigh
         <label class="light">
           <input
             type="checkbox"
-            checked={isLit}
-            onChange={({ currentTarget }) => onLight(currentTarget.checked)}
+            checked={isHighlighted}
+            onChange={({ currentTarget }) => onHighlight(currentTarget.checked)}
           />
           highlight the causal past
         </label>

@@ -5,7 +5,7 @@ import type { EventNumber, RecordedMessage } from 'seedraft/sim';
 import type { PanelProps } from './panel.tsx';
 import { fateText, messageTitle, timeText } from './format.ts';
 
-export function EventDetails({ model, position, onSelect: onPin }: PanelProps) {
+export function EventDetails({ model, position, onSelect }: PanelProps) {
   const event = model.events[position];
   const { header } = model.run.recording;
   if (event === undefined) return null;
@@ -18,7 +18,7 @@ export function EventDetails({ model, position, onSelect: onPin }: PanelProps) {
     return to === null ? (
       <span key={number}>#{number} (left out) </span>
     ) : (
-      <button key={number} type="button" class="moment-link" onClick={() => onPin(to)}>
+      <button key={number} type="button" class="moment-link" onClick={() => onSelect(to)}>
         #{number}
       </button>
     );

@@ -23,7 +23,7 @@ interface Props {
 }
 
 export function Lanes(props: Props) {
-  const { model, layout, geometry, first, last, now, setTooltip: tell, onSelect: onPin } = props;
+  const { model, layout, geometry, first, last, now, setTooltip, onSelect } = props;
   const arrows = layout.arrowsIn(first, last);
   const height = Math.max(0, last - first + 1) * ROW;
   return (
@@ -53,10 +53,10 @@ export function Lanes(props: Props) {
         {arrows.map((arrow) => (
           <Arrow
             key={arrow.message.id}
-            {...{ arrow, geometry, setTooltip: tell }}
+            {...{ arrow, geometry, setTooltip }}
             hue={hueOf(arrow.message, model.run.recording.header)}
             isNow={arrow.from === now || (arrow.fate === 'delivered' && arrow.to === now)}
-            onSelect={() => onPin(layout.rows[targetOf(arrow)] ?? 0)}
+            onSelect={() => onSelect(layout.rows[targetOf(arrow)] ?? 0)}
           />
         ))}
       </g>
@@ -146,7 +146,7 @@ function BandMark({
 }
 
 function Faults(props: Props) {
-  const { geometry, setTooltip: tell } = props;
+  const { geometry, setTooltip } = props;
   return (
     <g class="faults">
       {geometry.faults.map(({ fault, from, to, column }) => {
@@ -162,7 +162,7 @@ function Faults(props: Props) {
             width="6"
             height={span[1] - 6}
             rx="2"
-            {...tooltipHandlers(tell, fault.name, [fault.sentence, end].filter(Boolean))}
+            {...tooltipHandlers(setTooltip, fault.name, [fault.sentence, end].filter(Boolean))}
           />
         );
       })}
@@ -171,7 +171,7 @@ function Faults(props: Props) {
 }
 
 function Operations(props: Props) {
-  const { geometry, setTooltip: tell } = props;
+  const { geometry, setTooltip } = props;
   return (
     <g class="operations">
       {geometry.operations.map(({ operation, from, to }) => {
@@ -180,7 +180,7 @@ function Operations(props: Props) {
         const x = geometry.x(operation.client);
         const lines = [invocationText(operation, 300), resultText(operation, 300)];
         return (
-          <g key={operation.id} {...tooltipHandlers(tell, `operation ${operation.id}`, lines)}>
+          <g key={operation.id} {...tooltipHandlers(setTooltip, `operation ${operation.id}`, lines)}>
             <rect
               class={`operation ${operation.outcome}`}
               x={x - 8}
@@ -201,7 +201,7 @@ function Operations(props: Props) {
 
 const STAR = 'M0-9L2.6-3.2 8.9-2.6 4.1 1.6 5.6 7.8 0 4.4-5.6 7.8-4.1 1.6-8.9-2.6-2.6-3.2Z';
 
-function Marks({ model, layout, geometry, first, last, setTooltip: tell, onSelect: onPin }: Props) {
+function Marks({ model, layout, geometry, first, last, setTooltip, onSelect }: Props) {
   const { header } = model.run.recording;
   return (
     <g class="marks">
@@ -214,8 +214,8 @@ function Marks({ model, layout, geometry, first, last, setTooltip: tell, onSelec
         const lines = event.did.map(({ line }) => line);
         const why = model.steps.get(position);
         const hover = {
-          ...tooltipHandlers(tell, eventLabel(event, header), why === undefined ? lines : [why, ...lines]),
-          onClick: () => onPin(position),
+          ...tooltipHandlers(setTooltip, eventLabel(event, header), why === undefined ? lines : [why, ...lines]),
+          onClick: () => onSelect(position),
         };
         if (position === model.violation) {
           return (

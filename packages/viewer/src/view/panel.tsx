@@ -44,7 +44,7 @@ export function Panel(props: PanelProps) {
 const MAX_COMPLETED = 6;
 
 /** Open operations and the latest answers. */
-function ClientOperations({ model, position, onSelect: onPin }: PanelProps) {
+function ClientOperations({ model, position, onSelect }: PanelProps) {
   const all = useMemo(() => placedOperations(model), [model]);
   const begun = all.filter(({ from }) => from <= position);
   const isOpen = (to: Position, completedAt: number | null) =>
@@ -58,7 +58,7 @@ function ClientOperations({ model, position, onSelect: onPin }: PanelProps) {
       <ul class="asked">
         {[...answered.slice(-MAX_COMPLETED), ...open].map(({ operation, from, to }) => (
           <li key={operation.id} class={to > position ? 'open' : operation.outcome}>
-            <button type="button" class="moment-link" onClick={() => onPin(from)}>
+            <button type="button" class="moment-link" onClick={() => onSelect(from)}>
               {operation.client}
             </button>
             <span class="question">{invocationText(operation)}</span>
@@ -70,17 +70,17 @@ function ClientOperations({ model, position, onSelect: onPin }: PanelProps) {
   );
 }
 
-function Steps({ model, position, onSelect: onPin }: PanelProps) {
+function Steps({ model, position, onSelect }: PanelProps) {
   if (model.steps.size === 0) return null;
   return (
     <section>
       <h2>What mattered</h2>
-      <EventList model={model} lines={[...model.steps]} position={position} onSelect={onPin} />
+      <EventList model={model} lines={[...model.steps]} position={position} onSelect={onSelect} />
     </section>
   );
 }
 
-function Story({ model, position, onSelect: onPin }: PanelProps) {
+function Story({ model, position, onSelect }: PanelProps) {
   const lines = useMemo(
     () => storyOf(model).map(({ position: at, text }) => [at, text] as const),
     [model],
@@ -89,7 +89,7 @@ function Story({ model, position, onSelect: onPin }: PanelProps) {
   return (
     <section>
       <h2>The story</h2>
-      <EventList model={model} lines={lines} position={position} onSelect={onPin} />
+      <EventList model={model} lines={lines} position={position} onSelect={onSelect} />
     </section>
   );
 }
@@ -98,7 +98,7 @@ function Story({ model, position, onSelect: onPin }: PanelProps) {
 const VISIBLE_LINES = 40;
 
 function EventList(props: PanelProps & { readonly lines: readonly (readonly [Position, string])[] }) {
-  const { model, lines, position, onSelect: onPin } = props;
+  const { model, lines, position, onSelect } = props;
   const reached = lines.findLastIndex(([at]) => at <= position);
   const from = Math.max(0, Math.min(reached - VISIBLE_LINES / 2, lines.length - VISIBLE_LINES));
   const shown = lines.slice(from, from + VISIBLE_LINES);
@@ -107,7 +107,7 @@ function EventList(props: PanelProps & { readonly lines: readonly (readonly [Pos
       {from > 0 && <li class="more">{from} earlier</li>}
       {shown.map(([at, text]) => (
         <li key={`${at} ${text}`} class={at > position ? 'later' : at === position ? 'now' : ''}>
-          <button type="button" class="moment-link" onClick={() => onPin(at)}>
+          <button type="button" class="moment-link" onClick={() => onSelect(at)}>
             #{model.events[at]?.number}
           </button>
           <span>{text}</span>

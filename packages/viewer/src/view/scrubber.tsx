@@ -19,31 +19,31 @@ interface Props {
   readonly onSelect: (position: Position) => void;
 }
 
-export function Scrubber({ model, position, actions: doing, onSelect: onPin }: Props) {
+export function Scrubber({ model, position, actions, onSelect }: Props) {
   const { events, run, violation } = model;
   const { header } = run.recording;
   const event = events[position];
 // Memoized, so that the overview is not rendered again while the thumb moves.
   const overview = useMemo(() => <Overview model={model} />, [model]);
   const onInput = ({ currentTarget }: TargetedInputEvent<HTMLInputElement>) =>
-    onPin(Number(currentTarget.value));
+    onSelect(Number(currentTarget.value));
   return (
     <section class="scrubber" aria-label="Moments of the run">
       <div class="buttons">
-        <Button label="Previous event of interest (p)" onClick={() => doing.jump(-1)}>
+        <Button label="Previous event of interest (p)" onClick={() => actions.jump(-1)}>
           «
         </Button>
-        <Button label="Previous event (left)" onClick={() => doing.move(-1)}>
+        <Button label="Previous event (left)" onClick={() => actions.move(-1)}>
           ‹
         </Button>
-        <Button label="Next event (right)" onClick={() => doing.move(1)}>
+        <Button label="Next event (right)" onClick={() => actions.move(1)}>
           ›
         </Button>
-        <Button label="Next event of interest (n)" onClick={() => doing.jump(1)}>
+        <Button label="Next event of interest (n)" onClick={() => actions.jump(1)}>
           »
         </Button>
         {violation !== null && (
-          <Button label="The violation (v)" onClick={doing.violation}>
+          <Button label="The violation (v)" onClick={actions.violation}>
             <span class="star">★</span> violation
           </Button>
         )}

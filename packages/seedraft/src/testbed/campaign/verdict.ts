@@ -28,7 +28,7 @@ const FINDINGS: readonly [UnitVerdict, number, string][] = [
 export function campaignVerdict(
   result: Pick<CampaignResult, 'tally' | 'interrupted'>,
   failures: readonly UnitResult[],
-  { isEnforced: judged, gaps }: Vacuity,
+  { isEnforced, gaps }: Vacuity,
 ): CampaignVerdict {
   for (const [verdict, exit, prefix] of FINDINGS) {
     const matching = failures.filter((failure) => failure.verdict === verdict);
@@ -48,7 +48,7 @@ const message = 'no seed was completed for every scenario';
 const message = `${share} % of the runs were inconclusive; at most ${100 * MAX_INCONCLUSIVE_SHARE} % are allowed`;
     return { exit: EXIT.inconclusive, message };
   }
-  if (judged && gaps.length > 0) {
+  if (isEnforced && gaps.length > 0) {
     const message = `${gaps.length} thing${gaps.length === 1 ? '' : 's'} that should have been exercised never occurred`;
     return { exit: EXIT.vacuity, message };
   }

@@ -181,7 +181,7 @@ export function parseLine(text: string): CorpusLine | { readonly error: string }
   const parsed = ((value as CorpusLine).type === 'campaign' ? campaign : seeds).safeParse(value);
   if (!parsed.success) return { error: `is invalid: ${problemOf(parsed.error)}` };
   const error = validateLine(parsed.data);
-  return error === null ? parsed.data : { error: error };
+  return error === null ? parsed.data : { error };
 }
 
 /** Format 1 does not contain the expected coverage. */

@@ -77,8 +77,8 @@ function statisticsLines(result: CampaignReport['result'], failed: number): stri
   ];
 }
 
-function vacuityLines({ isEnforced: judged, gaps, runs }: Vacuity): string[] {
-  if (judged) return gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);
+function vacuityLines({ isEnforced, gaps, runs }: Vacuity): string[] {
+  if (isEnforced) return gaps.map((gap) => `${pc.yellow('never exercised:')} ${sanitizeLine(gap)}`);
   if (gaps.length === 0) return [];
   return [
     `${gaps.length} kinds of faults, rules and messages did not occur; they must in campaigns of at least ${VACUITY_RUNS} fully random runs (here ${runs})`,

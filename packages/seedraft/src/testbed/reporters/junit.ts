@@ -57,7 +57,7 @@ function addScenarioSuite(
     node.ele('testcase', { classname: `seedraft.${name}`, name: title });
   if (passed > 0) test(`seeds ${seeds}: ${passed} of ${counts.runs} runs passed`);
   if (skipped > 0) {
-    const message = `${counts.inconclusive} runs could not be judged`;
+    const message = `${counts.inconclusive} runs were inconclusive`;
     test(`seeds ${seeds}: ${counts.inconclusive} inconclusive`).ele('skipped', { message });
   }
   for (const failure of failed) {
