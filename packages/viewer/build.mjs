@@ -48,7 +48,7 @@ for (const page of PAGES) {
 }
 
 async function build({ source, target, allows }) {
-// Build the same page under a test runner, which sets NODE_ENV.
+  // Build the same page under a test runner, which sets NODE_ENV.
   process.env.NODE_ENV = 'production';
   const { build: bundle } = await import('vite');
   const { viteSingleFile } = await import('vite-plugin-singlefile');
@@ -79,7 +79,7 @@ async function build({ source, target, allows }) {
   if (guarded === page) throw new Error('the page has no charset tag to put its policy after');
 
   mkdirSync(path.dirname(target), { recursive: true });
-// Replace the file atomically, since other processes may be reading it.
+  // Replace the file atomically, since other processes may be reading it.
   writeFileSync(`${target}.${process.pid}`, `${guarded.trimEnd()}\n${mark}\n`);
   renameSync(`${target}.${process.pid}`, target);
   console.log(`${path.relative(top, target)} (${Math.round(guarded.length / 1024)} kB)`);

@@ -15,7 +15,8 @@ async function readReport(): Promise<Report> {
   const bytes = Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
   const inflated = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('deflate-raw'));
   const packed = JSON.parse(await new Response(inflated).text()) as PackedReport;
-  if (packed.format !== REPORT_FORMAT) throw new Error(`Unsupported report format ${packed.format}.`);
+  if (packed.format !== REPORT_FORMAT)
+    throw new Error(`Unsupported report format ${packed.format}.`);
   const runs = packed.runs.map((run) => ({ ...run, recording: unpackRecording(run.recording) }));
   return { ...packed, runs };
 }

@@ -13,7 +13,7 @@ export const DATA_ELEMENT = 'seedraft-report';
 
 export interface Report<Form = Recording> {
   readonly format: typeof REPORT_FORMAT;
-/** The version of seedraft. */
+  /** The version of seedraft. */
   readonly version: string;
   /** Shown in this order; the first one is shown first. */
   readonly runs: readonly ReportedRun<Form>[];
@@ -25,7 +25,7 @@ export interface ReportedRun<Form = Recording> {
   /** The name of its tab, also used in the address. */
   readonly name: 'shrunk' | 'raw';
   readonly recording: Form;
-/** The broken rule, or null. */
+  /** The broken rule, or null. */
   readonly rule: {
     readonly id: string;
     readonly name: string;

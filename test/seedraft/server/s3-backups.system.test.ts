@@ -10,7 +10,7 @@ import type { Configuration } from 'seedraft/core';
 import type { BackupAbout } from 'seedraft/store';
 import { readBackup } from 'seedraft/store/level';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { selectBackup, openLocation } from '../../../packages/seedraft/src/cli/shared/s3-flags.ts';
+import { openLocation, selectBackup } from '../../../packages/seedraft/src/cli/shared/s3-flags.ts';
 import { lineageOf, S3Backups } from '../../../packages/seedraft/src/server/s3/backups.ts';
 import { Bucket } from '../../../packages/seedraft/src/server/s3/bucket.ts';
 import {

@@ -351,7 +351,9 @@ const text = older + readFileSync(new URL('data.txt', import.meta.url), 'utf8');
     const refused = await seedraft(below, 'run', 'calm', '--seed', '1');
     expect([refused.code, refused.stderr]).toEqual([
       64,
-      expect.stringContaining('seedraft.config.json is not a config: its extension must be one of .ts, .mts'),
+      expect.stringContaining(
+        'seedraft.config.json is not a config: its extension must be one of .ts, .mts',
+      ),
     ]);
     const builtIn = await seedraft(below, 'run', 'calm', '--seed', '1', '--no-config');
     expect([builtIn.code, builtIn.stdout]).toEqual([

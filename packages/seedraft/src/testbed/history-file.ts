@@ -16,8 +16,8 @@ interface Placed {
 const LANE = 10_000;
 
 /**
- * Converts operations to events. `time` is the position in the order of invocations and completions,
- * which is sufficient for linearizability.
+ * Converts operations to events. `time` is the position in the order of invocations and
+ * completions, which is sufficient for linearizability.
  */
 export function historyEvents(operations: readonly Operation[]): HistoryEvent[] {
   const lanes = new Map<string, number>();

@@ -22,7 +22,7 @@ export interface FileProblem {
   readonly line: number;
   /** 1-based. */
   readonly column: number;
-/** The path in the scenario, such as `faults[0].crash`. Empty for a syntax error. */
+  /** The path in the scenario, such as `faults[0].crash`. Empty for a syntax error. */
   readonly path: string;
   readonly message: string;
   /** The word that was probably meant. */
@@ -104,7 +104,8 @@ function locate(root: Node | null, lines: LineCounter, problem: Problem): FilePr
 }
 
 /**
- * Returns the offset of the deepest existing part of the path. In a map that is the key, not the value.
+ * Returns the offset of the deepest existing part of the path. In a map that is the key, not the
+ * value.
  */
 function offsetOf(root: Node | null, path: Problem['path']): number {
   let node: unknown = root;

@@ -51,7 +51,8 @@ function filesAt(location: string): string[] {
 }
 
 /**
- * Resolves a name to files. An existing path beats a shipped name, unless it is a folder without scenarios.
+ * Resolves a name to files. An existing path beats a shipped name, unless it is a folder without
+ * scenarios.
  */
 function resolveName(name: string): string[] {
   const shipped = path.join(shippedFolder(), name);
@@ -146,7 +147,7 @@ function problemsOf(source: ScenarioSource, hasConfig: boolean): string[] {
     if (!isUsersSystem(kind) || hasConfig) return [];
     const what = kind === 'own' ? 'a machine' : kind === 'protocol' ? 'a protocol' : 'programs';
     return [
-`${source.file}: its workload needs ${what} of your own (kind: ${kind}), and there is no seedraft.config.ts here. ` +
+      `${source.file}: its workload needs ${what} of your own (kind: ${kind}), and there is no seedraft.config.ts here. ` +
         `Write one (${commandLine('init')}), or name it with --config.`,
     ];
   }

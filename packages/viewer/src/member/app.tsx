@@ -1,12 +1,13 @@
 /**
- * The member page: the leader, problems with their remedies, each member's progress, and recent metrics.
+ * The member page: the leader, problems with their remedies, each member's progress, and recent
+ * metrics.
  */
 import { useEffect, useState } from 'preact/hooks';
 import { Charts } from './charts.tsx';
 import type { ClusterReport } from './cluster-report.ts';
 import { Events } from './events.tsx';
-import { Members } from './members.tsx';
 import { duration } from './format.ts';
+import { Members } from './members.tsx';
 
 const POLL_INTERVAL_MS = 2000;
 /** Request timeout: long enough for a busy member, but a hung one must not look healthy. */
@@ -14,7 +15,7 @@ const TIMEOUT_MS = 8000;
 
 interface PollState {
   readonly report: ClusterReport | null;
-/** Unix time of the last response in ms, or 0 before the first. */
+  /** Unix time of the last response in ms, or 0 before the first. */
   readonly at: number;
   readonly isLost: boolean;
 }
@@ -73,8 +74,8 @@ export function App() {
         </h1>
         {isLost && (
           <p class="lost" role="alert">
-This member has given no answer since {new Date(at).toLocaleTimeString()}. The data below is
-from then. Check its process and its log.
+            This member has given no answer since {new Date(at).toLocaleTimeString()}. The data
+            below is from then. Check its process and its log.
           </p>
         )}
       </header>

@@ -4,20 +4,20 @@
  */
 
 export interface ClusterReport {
-/** The headline: who leads, that nobody does, or what a starting member waits for. */
+  /** The headline: who leads, that nobody does, or what a starting member waits for. */
   readonly title: string;
-/** True if there is a leader and a majority. */
+  /** True if there is a leader and a majority. */
   readonly isWell: boolean;
-/** True if a member does not answer, or reports a problem. */
+  /** True if a member does not answer, or reports a problem. */
   readonly hasWarnings: boolean;
-/** Problems and remedies, one per line. A line that starts with two spaces is a command. */
+  /** Problems and remedies, one per line. A line that starts with two spaces is a command. */
   readonly advice: readonly string[];
-/** The responding member, or null while it starts. */
+  /** The responding member, or null while it starts. */
   readonly self: {
     readonly name: string;
     readonly clusterId: string;
     readonly version: string;
-/** In ms. */
+    /** In ms. */
     readonly uptime: number;
   } | null;
   readonly members: readonly ReportedMember[];
@@ -28,7 +28,7 @@ export interface ClusterReport {
 }
 
 export interface ReportedEvent {
-/** Unix time in ms. */
+  /** Unix time in ms. */
   readonly at: number;
   readonly level: 'info' | 'warn' | 'error';
   readonly message: string;
@@ -40,25 +40,25 @@ export interface ReportedMember {
   /** `leader`, `learner`, ..., or why it has none. */
   readonly role: string;
   readonly isSelf: boolean;
-/** The last applied index, or null if the member does not answer. */
+  /** The last applied index, or null if the member does not answer. */
   readonly appliedIndex: number | null;
-/** Number of committed entries that it has not applied, or null if unknown. */
+  /** Number of committed entries that it has not applied, or null if unknown. */
   readonly behind: number | null;
   /** `host:port`; '' if it has none. */
   readonly peerAddress: string;
   readonly clientAddress: string;
-/** The URL of its own page. Empty if unknown. */
+  /** The URL of its own page. Empty if unknown. */
   readonly page: string;
 }
 
 /** One sample of this member's metrics. Rates are per second, since the previous sample. */
 export interface Sample {
-/** Unix time in ms. */
+  /** Unix time in ms. */
   readonly at: number;
   readonly entries: number;
   readonly requests: number;
   /** Mean time until a write is durable, ms; 0 when there was none. */
   readonly writeTime: number;
-/** Memory of the process, in bytes. */
+  /** Memory of the process, in bytes. */
   readonly memory: number;
 }

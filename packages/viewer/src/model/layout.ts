@@ -1,7 +1,7 @@
 /**
  * Layout of the shown events and messages: one row for each event, and a message from the row that
- * sent it to the row that received it. Rows are not to scale in time, or a run would be short bursts
- * between long gaps. An index finds the messages that cross a range of rows.
+ * sent it to the row that received it. Rows are not to scale in time, or a run would be short
+ * bursts between long gaps. An index finds the messages that cross a range of rows.
  */
 import type { RecordedMessage } from 'seedraft/sim';
 import { countWhile } from './count-while.ts';
@@ -16,7 +16,7 @@ export interface PlacedArrow {
   readonly message: RecordedMessage;
   readonly from: Row;
   readonly to: Row;
-/** `flying` means that it was still in flight when the recording ended. */
+  /** `flying` means that it was still in flight when the recording ended. */
   readonly fate: 'delivered' | 'lost' | 'flying';
   /** Part of the violation's causal past. */
   readonly isPast: boolean;
@@ -90,7 +90,7 @@ function placed(
   }
 
   if (lost === null) return { message, from, to: from + 1, fate: 'flying', isPast: false };
-// A message lost on arrival reaches the row of that time. One lost when it was sent is a stub.
+  // A message lost on arrival reaches the row of that time. One lost when it was sent is a stub.
   const isArrival = lost.at > message.sentAt;
   const to = isArrival ? rowOf(model.positionAt(lost.at)) : from + 1;
   return { message, from, to: Math.max(to, from + 1), fate: 'lost', isPast: false };
@@ -114,7 +114,7 @@ export function nextAmong(
 ): Position {
   const { rows } = layout;
   const start = layout.rowOf(from);
-// If `from` is hidden, `start` is the row before it, and a backward search must include that row.
+  // If `from` is hidden, `start` is the row before it, and a backward search must include that row.
   const isOn = rows[start] === from;
   for (let row = isOn || direction > 0 ? start + direction : start; ; row += direction) {
     const position = rows[row];

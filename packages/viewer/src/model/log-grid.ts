@@ -15,7 +15,7 @@ export interface GridCell {
 export interface GridRow {
   readonly member: string;
   readonly state: MemberState;
-/** One cell per column: null without an entry, `snapshot` if the entry was compacted. */
+  /** One cell per column: null without an entry, `snapshot` if the entry was compacted. */
   readonly cells: readonly (GridCell | 'snapshot' | null)[];
 }
 

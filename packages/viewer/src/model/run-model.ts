@@ -38,11 +38,11 @@ export interface RunModel {
   readonly lanes: readonly Lane[];
   readonly bands: ReadonlyMap<string, readonly Band[]>;
   readonly timeline: StateTimeline;
-/** Messages, by the event that sent them. */
+  /** Messages, by the event that sent them. */
   readonly sent: ReadonlyMap<EventNumber, readonly RecordedMessage[]>;
   /**
- * The event that broke the rule, or the last one if the rule is checked at the end. Null if no rule
- * was broken.
+   * The event that broke the rule, or the last one if the rule is checked at the end. Null if no rule
+   * was broken.
    */
   readonly violation: Position | null;
   /** The violation and its causal past. */
@@ -51,9 +51,9 @@ export interface RunModel {
   readonly steps: ReadonlyMap<Position, string>;
   /** Changes of roles, terms, members and faults, and removed log entries. */
   readonly interesting: ReadonlySet<Position>;
-/** Returns the position of an event number, or null if the event was left out. */
+  /** Returns the position of an event number, or null if the event was left out. */
   positionOf(event: EventNumber): Position | null;
-/** Returns the position of the first event at or after this time, or else the number of events. */
+  /** Returns the position of the first event at or after this time, or else the number of events. */
   positionAt(micros: number): Position;
 }
 

@@ -3,7 +3,7 @@ import type { Report } from '../report.ts';
 
 export interface Address {
   readonly run: number;
-/** The event's number, or null if the URL names none. */
+  /** The event's number, or null if the URL names none. */
   readonly event: number | null;
 }
 

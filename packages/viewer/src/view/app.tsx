@@ -6,14 +6,14 @@ import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
 import { type Filter, layoutOf, nextAmong } from '../model/layout.ts';
 import { modelOf, type Position, type RunModel } from '../model/run-model.ts';
 import type { Report } from '../report.ts';
+import { readAddress, writeAddress } from './address.ts';
 import { Diagram } from './diagram.tsx';
 import { Headline } from './headline.tsx';
 import { Help } from './help.tsx';
 import { type Actions, useKeys } from './keys.ts';
 import { Panel } from './panel.tsx';
-import { readAddress, writeAddress } from './address.ts';
 import { Scrubber } from './scrubber.tsx';
-import { type TooltipContent, Tooltip } from './tooltip.tsx';
+import { Tooltip, type TooltipContent } from './tooltip.tsx';
 
 const FILTERS: readonly Filter[] = ['all', 'past', 'steps'];
 
@@ -29,7 +29,7 @@ export function App({ report }: { readonly report: Report }) {
   const layout = useMemo(() => layoutOf(model, filter), [model, filter]);
   const position = positionIn(model, address.event);
 
-// Moves relative to the latest state, since key presses can arrive faster than renders.
+  // Moves relative to the latest state, since key presses can arrive faster than renders.
   const go = useCallback(
     (next: (from: Position) => Position) =>
       setAddress((now) => {

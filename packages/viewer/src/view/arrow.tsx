@@ -3,9 +3,9 @@
  * dashed.
  */
 import type { PlacedArrow } from '../model/layout.ts';
+import { fateText, isReply, messageTitle } from './format.ts';
 import { type Geometry, middleOf } from './geometry.ts';
 import { type SetTooltip, tooltipHandlers } from './tooltip.tsx';
-import { fateText, isReply, messageTitle } from './format.ts';
 
 interface Props {
   readonly arrow: PlacedArrow;
@@ -52,8 +52,13 @@ export function Arrow({ arrow, geometry, hue, isNow, setTooltip, onSelect }: Pro
       {fate === 'delivered' && <path class="head" d={headAt(start, end)} />}
       {fate === 'lost' && <path class="cross" d={crossAt(end)} />}
       {fate === 'flying' && <circle class="open" cx={end.x} cy={end.y} r="3" />}
-{/* biome-ignore lint/a11y/noStaticElementInteractions: the panel has equivalent buttons. */}
-      <path class="hit" d={line} onClick={onSelect} {...tooltipHandlers(setTooltip, messageTitle(message), lines)} />
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: the panel has equivalent buttons. */}
+      <path
+        class="hit"
+        d={line}
+        onClick={onSelect}
+        {...tooltipHandlers(setTooltip, messageTitle(message), lines)}
+      />
     </g>
   );
 }

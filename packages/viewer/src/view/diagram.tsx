@@ -6,10 +6,10 @@ import type { TargetedEvent } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Filter, Layout } from '../model/layout.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
+import { eventLabel, onTerm, px, statusLabel, timeText } from './format.ts';
 import { type Geometry, geometryOf, heightOf, ROW } from './geometry.ts';
 import { Lanes } from './lanes.tsx';
 import type { SetTooltip } from './tooltip.tsx';
-import { eventLabel, onTerm, px, statusLabel, timeText } from './format.ts';
 
 interface Props {
   readonly model: RunModel;
@@ -52,9 +52,15 @@ export function Diagram(props: Props) {
   useLayoutEffect(() => follow(scroller.current!, row), [layout, row]);
 
   const first = Math.max(0, Math.floor(viewport.top / ROW) - OVERSCAN);
-  const last = Math.min(layout.rows.length - 1, Math.ceil((viewport.top + viewport.height) / ROW) + OVERSCAN);
+  const last = Math.min(
+    layout.rows.length - 1,
+    Math.ceil((viewport.top + viewport.height) / ROW) + OVERSCAN,
+  );
   return (
-    <section class={isHighlighted && model.past.size > 0 ? 'diagram lit' : 'diagram'} aria-label="The run">
+    <section
+      class={isHighlighted && model.past.size > 0 ? 'diagram lit' : 'diagram'}
+      aria-label="The run"
+    >
       <Filters {...props} />
       <div
         class="scroller"
@@ -70,9 +76,18 @@ export function Diagram(props: Props) {
           style={{ height: px(heightOf(layout)), minWidth: px(geometry.textFrom + 200) }}
         >
           {range(first, last).map((n) => (
-            <EventRow key={n} {...{ model, layout, geometry, onSelect }} row={n} isNow={n === row} />
+            <EventRow
+              key={n}
+              {...{ model, layout, geometry, onSelect }}
+              row={n}
+              isNow={n === row}
+            />
           ))}
-          <Lanes {...{ model, layout, geometry, first, last, onSelect }} now={row} setTooltip={onTooltip} />
+          <Lanes
+            {...{ model, layout, geometry, first, last, onSelect }}
+            now={row}
+            setTooltip={onTooltip}
+          />
         </div>
       </div>
     </section>

@@ -2,8 +2,8 @@
 
 import type { JSX } from 'preact';
 import type { EventNumber, RecordedMessage } from 'seedraft/sim';
-import type { PanelProps } from './panel.tsx';
 import { fateText, messageTitle, timeText } from './format.ts';
+import type { PanelProps } from './panel.tsx';
 
 export function EventDetails({ model, position, onSelect }: PanelProps) {
   const event = model.events[position];

@@ -35,12 +35,12 @@ export function hueOf(
 export const isReply = ({ type }: RecordedMessage): boolean => type.endsWith('Reply');
 
 const LOSSES: Readonly<Record<string, string>> = {
-dropped: 'lost on the way',
-blocked: 'lost: the link was blocked',
-evicted: 'lost: the queue was full',
-refused: 'lost: the receiver refused it',
-damaged: 'lost: damaged on the way',
-down: 'lost: the receiver was down',
+  dropped: 'lost on the way',
+  blocked: 'lost: the link was blocked',
+  evicted: 'lost: the queue was full',
+  refused: 'lost: the receiver refused it',
+  damaged: 'lost: damaged on the way',
+  down: 'lost: the receiver was down',
 };
 
 export function fateText({ lost, deliveredAt }: RecordedMessage): string {

@@ -21,7 +21,7 @@ export interface Geometry {
   readonly isNarrow: boolean;
   /** Where the text of a row begins. */
   readonly textFrom: number;
-/** Returns the centre of an endpoint's lane. Events of the world are drawn among the faults. */
+  /** Returns the centre of an endpoint's lane. Events of the world are drawn among the faults. */
   x(endpoint: string): number;
   faultX(column: number): number;
 }

@@ -2,8 +2,8 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import type { RecordingHeader } from 'seedraft/sim';
-import { KEYS } from './keys.ts';
 import { ownHue, termHue } from './format.ts';
+import { KEYS } from './keys.ts';
 
 type Legends = readonly (readonly [classes: string, what: string])[];
 
@@ -77,8 +77,8 @@ export function Help(props: { readonly header: RecordingHeader; readonly onClose
         <h2>Legend</h2>
         <Legend header={header} />
         <p>
-Time runs downwards, one row per event. Bars left of the lanes are faults; bars in the clients’
-lanes are operations. {header.protocol === undefined && RAFT}
+          Time runs downwards, one row per event. Bars left of the lanes are faults; bars in the
+          clients’ lanes are operations. {header.protocol === undefined && RAFT}
         </p>
       </div>
     </div>

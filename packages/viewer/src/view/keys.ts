@@ -3,7 +3,7 @@ import { useLayoutEffect } from 'preact/hooks';
 
 export interface Actions {
   readonly move: (rows: number) => void;
-/** Jumps to the next or previous event of interest. */
+  /** Jumps to the next or previous event of interest. */
   readonly jump: (direction: 1 | -1) => void;
   readonly violation: () => void;
   readonly goToEnd: (end: 'first' | 'last') => void;
@@ -17,15 +17,15 @@ export interface Actions {
 /** The key bindings, as listed in the help. */
 export const KEYS: readonly (readonly [keys: string, what: string])[] = [
   ['↓ →', 'next event'],
-['↑ ←', 'previous event'],
-['Page Down, Page Up', 'twenty events forward or back'],
-['n, p', 'next or previous event of interest, such as a fault or a crash'],
-['v', 'the violation'],
-['Home, End', 'first or last event'],
-['f', 'show all events, those that the violation follows from, or only what mattered'],
-['c', 'toggle the highlighting of the causal past'],
-['t', 'switch between the raw and the shrunk run'],
-['?', 'this help'],
+  ['↑ ←', 'previous event'],
+  ['Page Down, Page Up', 'twenty events forward or back'],
+  ['n, p', 'next or previous event of interest, such as a fault or a crash'],
+  ['v', 'the violation'],
+  ['Home, End', 'first or last event'],
+  ['f', 'show all events, those that the violation follows from, or only what mattered'],
+  ['c', 'toggle the highlighting of the causal past'],
+  ['t', 'switch between the raw and the shrunk run'],
+  ['?', 'this help'],
 ];
 
 const PAGE = 20;

@@ -4,12 +4,12 @@
  */
 import type { Layout, PlacedArrow } from '../model/layout.ts';
 import { rowFrom } from '../model/layout.ts';
-import { resultText, invocationText } from '../model/operations.ts';
+import { invocationText, resultText } from '../model/operations.ts';
 import type { Band, Position, RunModel } from '../model/run-model.ts';
 import { Arrow } from './arrow.tsx';
+import { eventLabel, hueOf, px, roleText, statusLabel, termHue } from './format.ts';
 import { type Geometry, HALF_BAND, middleOf, ROW } from './geometry.ts';
 import { type SetTooltip, tooltipHandlers } from './tooltip.tsx';
-import { eventLabel, hueOf, px, roleText, statusLabel, termHue } from './format.ts';
 
 interface Props {
   readonly model: RunModel;
@@ -180,7 +180,10 @@ function Operations(props: Props) {
         const x = geometry.x(operation.client);
         const lines = [invocationText(operation, 300), resultText(operation, 300)];
         return (
-          <g key={operation.id} {...tooltipHandlers(setTooltip, `operation ${operation.id}`, lines)}>
+          <g
+            key={operation.id}
+            {...tooltipHandlers(setTooltip, `operation ${operation.id}`, lines)}
+          >
             <rect
               class={`operation ${operation.outcome}`}
               x={x - 8}
@@ -214,7 +217,11 @@ function Marks({ model, layout, geometry, first, last, setTooltip, onSelect }: P
         const lines = event.did.map(({ line }) => line);
         const why = model.steps.get(position);
         const hover = {
-          ...tooltipHandlers(setTooltip, eventLabel(event, header), why === undefined ? lines : [why, ...lines]),
+          ...tooltipHandlers(
+            setTooltip,
+            eventLabel(event, header),
+            why === undefined ? lines : [why, ...lines],
+          ),
           onClick: () => onSelect(position),
         };
         if (position === model.violation) {

@@ -1,11 +1,11 @@
 /** The panel: the selected event, members, logs, clients, and the story so far. */
 import { useMemo } from 'preact/hooks';
-import { resultText, invocationText, placedOperations } from '../model/operations.ts';
+import { invocationText, placedOperations, resultText } from '../model/operations.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
 import { storyOf } from '../model/story.ts';
+import { EventDetails } from './event-details.tsx';
 import { LogPanel } from './log-panel.tsx';
 import { Members } from './members.tsx';
-import { EventDetails } from './event-details.tsx';
 import { OwnMembers } from './own-members.tsx';
 
 export interface PanelProps {
@@ -97,7 +97,9 @@ function Story({ model, position, onSelect }: PanelProps) {
 /** Number of lines shown around the selected event. */
 const VISIBLE_LINES = 40;
 
-function EventList(props: PanelProps & { readonly lines: readonly (readonly [Position, string])[] }) {
+function EventList(
+  props: PanelProps & { readonly lines: readonly (readonly [Position, string])[] },
+) {
   const { model, lines, position, onSelect } = props;
   const reached = lines.findLastIndex(([at]) => at <= position);
   const from = Math.max(0, Math.min(reached - VISIBLE_LINES / 2, lines.length - VISIBLE_LINES));
@@ -113,7 +115,9 @@ function EventList(props: PanelProps & { readonly lines: readonly (readonly [Pos
           <span>{text}</span>
         </li>
       ))}
-      {from + VISIBLE_LINES < lines.length && <li class="more">{lines.length - from - VISIBLE_LINES} later</li>}
+      {from + VISIBLE_LINES < lines.length && (
+        <li class="more">{lines.length - from - VISIBLE_LINES} later</li>
+      )}
     </ol>
   );
 }

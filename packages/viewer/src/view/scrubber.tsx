@@ -6,8 +6,8 @@ import type { ComponentChildren, TargetedInputEvent } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { barColumns } from '../model/faults.ts';
 import type { Position, RunModel } from '../model/run-model.ts';
-import type { Actions } from './keys.ts';
 import { eventLabel, px, roleText, termHue, timeText } from './format.ts';
+import type { Actions } from './keys.ts';
 
 const BAND = 9;
 const FAULT = 4;
@@ -23,7 +23,7 @@ export function Scrubber({ model, position, actions, onSelect }: Props) {
   const { events, run, violation } = model;
   const { header } = run.recording;
   const event = events[position];
-// Memoized, so that the overview is not rendered again while the thumb moves.
+  // Memoized, so that the overview is not rendered again while the thumb moves.
   const overview = useMemo(() => <Overview model={model} />, [model]);
   const onInput = ({ currentTarget }: TargetedInputEvent<HTMLInputElement>) =>
     onSelect(Number(currentTarget.value));

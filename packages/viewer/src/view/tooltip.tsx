@@ -23,9 +23,15 @@ const WIDTH = 420;
 export function Tooltip({ content }: { readonly content: TooltipContent }) {
   const left = Math.max(4, Math.min(content.x + 14, innerWidth - WIDTH - 8));
   const isLow = content.y > innerHeight * 0.7;
-  const position = isLow ? { bottom: px(innerHeight - content.y + 10) } : { top: px(content.y + 14) };
+  const position = isLow
+    ? { bottom: px(innerHeight - content.y + 10) }
+    : { top: px(content.y + 14) };
   return (
-    <div class="tooltip" role="tooltip" style={{ left: px(left), maxWidth: px(WIDTH), ...position }}>
+    <div
+      class="tooltip"
+      role="tooltip"
+      style={{ left: px(left), maxWidth: px(WIDTH), ...position }}
+    >
       <b>{content.title}</b>
       {content.lines.map((line) => (
         <div key={line}>{line}</div>

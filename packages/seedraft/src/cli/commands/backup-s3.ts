@@ -7,7 +7,7 @@ import { isInvalidBackup, lineageOf } from '../../server/s3/backups.ts';
 import type { S3Failure } from '../../server/s3/failure.ts';
 import { UsageError } from '../../support/exit-codes.ts';
 import { note } from '../output.ts';
-import { selectBackup, openLocation, type S3Flags } from '../shared/s3-flags.ts';
+import { openLocation, type S3Flags, selectBackup } from '../shared/s3-flags.ts';
 
 /**
  * Uploads a backup. If `destination` is a prefix, the key is derived from the time and log index.

@@ -15,10 +15,10 @@ import { interruptible } from '../interrupt.ts';
 import { note, out } from '../output.ts';
 import {
   addConnectOptions,
-  credentials,
-  reportClientError,
-  findEndpoints,
   type ConnectFlags,
+  credentials,
+  findEndpoints,
+  reportClientError,
 } from '../shared/connect.ts';
 import { describeMembers } from '../shared/describe-members.ts';
 import {

@@ -110,7 +110,8 @@ async function chaos(names: readonly string[], flags: ChaosFlags): Promise<numbe
     const done: ChaosReport[] = [];
     for (const input of inputs) {
       if (signal.aborted && done.length > 0) break;
-      const place = data !== null && inputs.length > 1 ? path.join(data, `${done.length + 1}`) : data;
+      const place =
+        data !== null && inputs.length > 1 ? path.join(data, `${done.length + 1}`) : data;
       const report = await execute(input, apis, place, flags, signal);
       if (!flags.json) out(chaosText(report));
       done.push(report);

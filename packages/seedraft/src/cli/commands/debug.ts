@@ -45,7 +45,14 @@ function persisted(directory: string, json: boolean): number {
   return EXIT.pass;
 }
 
-function directoryJson({ place, bytesOnDisk, identity, verdict, sentence, member }: OpenedDirectory) {
+function directoryJson({
+  place,
+  bytesOnDisk,
+  identity,
+  verdict,
+  sentence,
+  member,
+}: OpenedDirectory) {
   const core = member?.core ?? null;
   const { hardState = null, snapshot = null, repairUntil = 0 } = core ?? {};
   const log = core && logOf(core);
@@ -57,7 +64,13 @@ function directoryJson({ place, bytesOnDisk, identity, verdict, sentence, member
 type Core = NonNullable<OpenedDirectory['member']>['core'];
 type Facts = Parameters<typeof facts>[0];
 
-function identityFacts({ place, bytesOnDisk, identity, verdict, sentence }: OpenedDirectory): Facts {
+function identityFacts({
+  place,
+  bytesOnDisk,
+  identity,
+  verdict,
+  sentence,
+}: OpenedDirectory): Facts {
   return [
     ['directory', `${place}, ${bytesOnDisk} bytes`],
     [

@@ -12,7 +12,7 @@ import type { CliCommand } from '../command.ts';
 import { note, out } from '../output.ts';
 import { describeMembers } from '../shared/describe-members.ts';
 import { addJumpOption, describeJump, type JumpFlag, parseJump } from '../shared/jump-flag.ts';
-import { type MemberAddresses, assertValidAddresses } from '../shared/member-addresses.ts';
+import { assertValidAddresses, type MemberAddresses } from '../shared/member-addresses.ts';
 
 interface ForceFlags extends MemberAddresses, JumpFlag {
   readonly also?: readonly string[];

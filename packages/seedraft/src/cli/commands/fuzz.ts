@@ -5,8 +5,12 @@ import path from 'node:path';
 import { TOP } from '../../support/installation.ts';
 import { commandLine, shownPath } from '../../support/shell.ts';
 import { type CampaignResult, runCampaign } from '../../testbed/campaign/campaign.ts';
-import { type DetailedFailure, detailFailure, listFailure } from '../../testbed/campaign/failure-detail.ts';
-import { splitUnit, seedOf } from '../../testbed/campaign/runner.ts';
+import {
+  type DetailedFailure,
+  detailFailure,
+  listFailure,
+} from '../../testbed/campaign/failure-detail.ts';
+import { seedOf, splitUnit } from '../../testbed/campaign/runner.ts';
 import { formatSeeds, type SeedRange, seedsIn } from '../../testbed/campaign/seeds.ts';
 import type { ScenarioSource } from '../../testbed/campaign/task.ts';
 import type { UnitResult } from '../../testbed/campaign/unit.ts';
@@ -31,8 +35,8 @@ import { type PublishFlags, prepareJunit, publish } from '../shared/publish.ts';
 import { addScenarioFlags, type ScenarioFlags } from '../shared/scenario-flags.ts';
 import {
   addSteeringFlags,
-  guideOf,
   assertNoConflicts,
+  guideOf,
   type SteeringFlags,
 } from '../shared/steering-flags.ts';
 import { CAMPAIGN_TIME, parseTime } from '../shared/time.ts';
@@ -260,7 +264,13 @@ function slowRunLine(
   return `${file}, seed ${seed} has been running for ${seconds} s: ${line}`;
 }
 
-function recorderFor({ flags, scenarios, root, activeConfig, guide }: Request): CorpusRecorder | null {
+function recorderFor({
+  flags,
+  scenarios,
+  root,
+  activeConfig,
+  guide,
+}: Request): CorpusRecorder | null {
   if (flags.results === undefined) return null;
   const learned = guide instanceof Steering ? guide.learned : [];
   return new CorpusRecorder(flags.results, campaignLine(scenarios, root, activeConfig, learned));

@@ -58,7 +58,9 @@ export function addKv(program: CliCommand): void {
     .argument('<key>')
     .argument('<value>')
     .option('--if-absent', 'only if there is no such key')
-    .runs((key: string, value: string, flags: KvFlags) => withClient(flags, put(key, value, flags)));
+    .runs((key: string, value: string, flags: KvFlags) =>
+      withClient(flags, put(key, value, flags)),
+    );
   command('delete', 'delete a key')
     .argument('<key>')
     .runs((key: string, flags: KvFlags) => withClient(flags, remove(key, flags)));
@@ -68,7 +70,9 @@ export function addKv(program: CliCommand): void {
     .option('--expect <value>', 'expected value')
     .option('--revision <n>', 'expected revision')
     .option('--absent', 'expect that the key does not exist')
-    .runs((key: string, value: string, flags: KvFlags) => withClient(flags, cas(key, value, flags)));
+    .runs((key: string, value: string, flags: KvFlags) =>
+      withClient(flags, cas(key, value, flags)),
+    );
   command('incr', 'add to an integer and print the result; an absent key counts as 0')
     .addArgument(new Argument('<key>'))
     .addArgument(new Argument('[by]').default('1'))
@@ -76,11 +80,15 @@ export function addKv(program: CliCommand): void {
       ['kv incr visits', 'adds 1'],
       ['kv incr stock -- -5', 'subtracts 5; -- ends the options'],
     )
-    .runs((key: string, by: string, flags: KvFlags) => withClient(flags, increment(key, by, flags)));
+    .runs((key: string, by: string, flags: KvFlags) =>
+      withClient(flags, increment(key, by, flags)),
+    );
   command('expire', 'expire a key after this much cluster time; `never` removes the expiry')
     .argument('<key>')
     .argument('<time>')
-    .runs((key: string, time: string, flags: KvFlags) => withClient(flags, expire(key, time, flags)));
+    .runs((key: string, time: string, flags: KvFlags) =>
+      withClient(flags, expire(key, time, flags)),
+    );
   withReadOptions(command('scan', 'print the keys that begin with a prefix'))
     .addArgument(new Argument('[prefix]').default(''))
     .option('--limit <n>', 'maximum number of keys', '1000')

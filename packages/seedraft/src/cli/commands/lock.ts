@@ -11,7 +11,12 @@ import { interruptible } from '../interrupt.ts';
 import { runLocked } from '../job/run-locked.ts';
 import { listenForStopSignals } from '../job/stop-signals.ts';
 import { note, out, outputClosed } from '../output.ts';
-import { addConnectOptions, DEFAULT_TIMEOUT, type ConnectFlags, withClient } from '../shared/connect.ts';
+import {
+  addConnectOptions,
+  type ConnectFlags,
+  DEFAULT_TIMEOUT,
+  withClient,
+} from '../shared/connect.ts';
 import { parseTime, parseTimeOrZero } from '../shared/time.ts';
 
 interface LockFlags extends Omit<ConnectFlags, 'timeout'> {

@@ -6,7 +6,7 @@ import { commandLine } from '../../support/shell.ts';
 import { table } from '../../testbed/reporters/table.ts';
 import type { CliCommand } from '../command.ts';
 import { addConnectOptions, type ConnectFlags, withClient } from '../shared/connect.ts';
-import { type MemberAddresses, assertValidAddresses } from '../shared/member-addresses.ts';
+import { assertValidAddresses, type MemberAddresses } from '../shared/member-addresses.ts';
 import { metricsPortOf } from '../shared/metrics-port.ts';
 import { addTickets, idOf } from './member-tickets.ts';
 
@@ -185,10 +185,13 @@ export function addSnapshot(program: CliCommand): void {
     .use(addConnectOptions)
     .option('--at <host:port>', "the member's client address")
     .runs((flags: ConnectFlags & { at?: string }) =>
-      withClient(flags.at === undefined ? flags : { endpoints: flags.at, ...flags }, async (client) => {
-        const index = await client.snapshot(flags.at === undefined ? {} : { address: flags.at });
-        return { text: `the snapshot covers everything up to entry ${index}`, json: { index } };
-      }),
+      withClient(
+        flags.at === undefined ? flags : { endpoints: flags.at, ...flags },
+        async (client) => {
+          const index = await client.snapshot(flags.at === undefined ? {} : { address: flags.at });
+          return { text: `the snapshot covers everything up to entry ${index}`, json: { index } };
+        },
+      ),
     );
 }
 

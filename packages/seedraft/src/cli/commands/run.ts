@@ -94,7 +94,8 @@ async function runOne(name: string, flags: RunFlags): Promise<number> {
     folder === null
       ? commandLine('run', source.file, '--seed', flags.seed, ...words)
       : commandLine('replay', folder, ...words);
-  const picture = folder === null ? null : writeFailurePage(plan, result, folder, replay, activeConfig);
+  const picture =
+    folder === null ? null : writeFailurePage(plan, result, folder, replay, activeConfig);
 
   const subject = subjectOf(activeConfig);
   const report = { plan, subject, result, story: story.lines(), folder, replay, picture, note };

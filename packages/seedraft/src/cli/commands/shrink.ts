@@ -19,7 +19,10 @@ import {
   writeShrunkFolder,
 } from '../../testbed/run-folder/write.ts';
 import type { Origin } from '../../testbed/shrink/artifacts.ts';
-import { type ShrinkInWorkerOptions, shrinkInWorker } from '../../testbed/shrink/shrink-in-worker.ts';
+import {
+  type ShrinkInWorkerOptions,
+  shrinkInWorker,
+} from '../../testbed/shrink/shrink-in-worker.ts';
 import type { CliCommand } from '../command.ts';
 import { interruptible } from '../interrupt.ts';
 import { note, out, outObject, warn } from '../output.ts';
@@ -120,7 +123,14 @@ export async function shrinkFolder(
   const { plan } = readRunFolder(name, activeConfig.bundle);
   const result = run(plan, ownOf(activeConfig.config));
   const budget = budgetOf({ runs: DEFAULT_RUNS, for: DEFAULT_TIME });
-  const outcome = await shrinkWithProgress({ plan, result, folder: name, activeConfig, budget, quiet });
+  const outcome = await shrinkWithProgress({
+    plan,
+    result,
+    folder: name,
+    activeConfig,
+    budget,
+    quiet,
+  });
   const saved = saveShrunk(outcome, plan, name, activeConfig);
   if (!quiet) printResult(outcome, name, saved, false);
   else if (saved.note !== null) warn(saved.note);

@@ -20,7 +20,12 @@ import { EXIT } from '../../support/exit-codes.ts';
 import { commandLine } from '../../support/shell.ts';
 import { table } from '../../testbed/reporters/table.ts';
 import type { CliCommand } from '../command.ts';
-import { addConnectOptions, findEndpoints, type ConnectFlags, withClient } from '../shared/connect.ts';
+import {
+  addConnectOptions,
+  type ConnectFlags,
+  findEndpoints,
+  withClient,
+} from '../shared/connect.ts';
 
 /** Timeout for each member, ms. A slower member is shown as "no answer". */
 const MEMBER_TIMEOUT = 2000;

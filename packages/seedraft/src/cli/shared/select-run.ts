@@ -79,7 +79,10 @@ export function compareWithRecorded(
  * Returns the exit code for a run that breaks no rule. A pass is a usage error, unless another
  * build recorded the folder: then the bug may have been fixed.
  */
-export function exitCodeWithoutViolation({ recordedElsewhere }: SelectedRun, result: RunResult): number {
+export function exitCodeWithoutViolation(
+  { recordedElsewhere }: SelectedRun,
+  result: RunResult,
+): number {
   if (result.verdict === 'pass' && recordedElsewhere === null) return EXIT.usage;
   return verdictExit(result);
 }

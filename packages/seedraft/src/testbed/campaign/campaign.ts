@@ -25,12 +25,12 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly scenarios: readonly ScenarioSource[];
   /** The bundled config with the system to test. Default: the built-in key-value store. */
   readonly config?: CampaignWork['config'];
-/** A salt for the seeds. Empty by default in `seedraft fuzz`. */
+  /** A salt for the seeds. Empty by default in `seedraft fuzz`. */
   readonly root: string;
   /** The seeds to run. */
   readonly seeds: SeedRange;
   /**
- * Time limit for starting new runs, or Infinity. The first seed is always completed.
+   * Time limit for starting new runs, or Infinity. The first seed is always completed.
    */
   readonly forMilliseconds: number;
   /** Number of worker threads. */
@@ -41,15 +41,15 @@ export interface CampaignOptions extends Pick<WatchOptions, 'unitMilliseconds' |
   readonly onProgress: (progress: CampaignProgress) => void;
   /** Called for each complete seed, in order, with its results for all scenarios. */
   readonly onSeed?: (seed: number, results: readonly UnitResult[]) => void;
-/** Chooses the seed of each unit. Default: the seed number. */
+  /** Chooses the seed of each unit. Default: the seed number. */
   readonly guide?: Guide;
 }
 
 /** Chooses the seeds of a campaign, for `fuzz --learn` and `--steer`. */
 export interface Guide {
-/** Returns the seed of a unit. It must not change until the unit has ended. */
+  /** Returns the seed of a unit. It must not change until the unit has ended. */
   seedOf(unit: number): string;
-/** If present, coverage is measured and passed here. A run that ended in an error has none. */
+  /** If present, coverage is measured and passed here. A run that ended in an error has none. */
   take?(result: UnitResult, coverage: Coverage | undefined): void;
 }
 
@@ -66,7 +66,7 @@ export interface CampaignResult {
   readonly tally: CampaignTally;
   /** The complete seeds without gaps; empty if no seed is complete. */
   readonly seeds: SeedRange;
-/** Failures after this range, and runs that timed out. They are reported, but not counted. */
+  /** Failures after this range, and runs that timed out. They are reported, but not counted. */
   readonly beyond: readonly UnitResult[];
   readonly interrupted: boolean;
   readonly wallSeconds: number;
@@ -113,13 +113,13 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   const tally = new CampaignTally();
   /** Units that have finished, but are not counted yet because an earlier one has not. */
   const finished = new Map<number, UnitResult>();
-/**
- * Units that timed out. One of them ends the campaign: each blocks a worker for the whole time
- * limit, and a state machine that hangs usually does so under every seed.
- */
+  /**
+   * Units that timed out. One of them ends the campaign: each blocks a worker for the whole time
+   * limit, and a state machine that hangs usually does so under every seed.
+   */
   const unfinished: UnitResult[] = [];
   const counts = { units: 0, failed: 0, events: 0, simulatedMicros: 0 };
-/** The first unit not yet started, the first not finished, and the first not counted. */
+  /** The first unit not yet started, the first not finished, and the first not counted. */
   let [next, contiguous, counted] = [first, first, first];
 
   const isOver = (): boolean => {
@@ -138,7 +138,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   });
   const watch = new UnitWatch({ ...options, isOver });
 
-/** Returns the size of the next task, which shrinks as the time limit approaches. */
+  /** Returns the size of the next task, which shrinks as the time limit approaches. */
   const fittingUnits = (): number => {
     if (counts.units === 0) return unitsPerTask;
     const secondsEach = (wallSeconds() * threads) / counts.units;
@@ -146,10 +146,10 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     return Math.max(1, Math.min(unitsPerTask, Math.floor(secondsLeft / secondsEach)));
   };
 
-/**
- * Runs a task on the pool. If its worker dies (out of memory), the task is repeated unit by unit to
- * find the culprit.
- */
+  /**
+   * Runs a task on the pool. If its worker dies (out of memory), the task is repeated unit by unit to
+   * find the culprit.
+   */
   const runTask = async (task: CampaignTask): Promise<readonly MeasuredResult[]> => {
     if (signal.aborted) return [];
     const units = Array.from({ length: task.to - task.from }, (_, index) => task.from + index);
@@ -170,10 +170,10 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     }
   };
 
-/**
- * Records a unit that timed out. The finished units of its task are run again, because their
- * results were lost with the worker.
- */
+  /**
+   * Records a unit that timed out. The finished units of its task are run again, because their
+   * results were lost with the worker.
+   */
   const abortOverdue = (
     { ended, seconds }: WatchedTask,
     unit: number,

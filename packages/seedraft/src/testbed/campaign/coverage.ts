@@ -8,10 +8,10 @@ import type { RunResult } from 'seedraft/sim';
 
 /** Coverage as a step function: `levels[i]` applies from `places[i]` to the next place. */
 export interface Coverage {
-/** Code positions, ascending. */
-readonly places: Float64Array;
-/** Bucketed hit counts: level 0 is never, and 1 to TOP_LEVEL are at least 1, 4, 16 and 64 times. */
-readonly levels: Uint8Array;
+  /** Code positions, ascending. */
+  readonly places: Float64Array;
+  /** Bucketed hit counts: level 0 is never, and 1 to TOP_LEVEL are at least 1, 4, 16 and 64 times. */
+  readonly levels: Uint8Array;
   /**
    * Roughly proportional to the CPU time of the run, but independent of the load of the machine.
    */
@@ -35,7 +35,9 @@ export interface Part {
   readonly ranges: readonly Range[];
 }
 
-/** Collects V8 coverage. It covers only code loaded after its creation, and slows that code down. */
+/**
+ * Collects V8 coverage. It covers only code loaded after its creation, and slows that code down.
+ */
 export class CoverageMeter {
   readonly #session = new Session();
 
@@ -49,7 +51,7 @@ export class CoverageMeter {
     this.#functions();
   }
 
-/** Returns the coverage since the last call. */
+  /** Returns the coverage since the last call. */
   take(result: Counted): Coverage {
     return coverageOf([...this.#functions(), ...countersOf(result)], result.events);
   }

@@ -16,15 +16,15 @@ import { notReproduced, type UnitResult } from './unit.ts';
 export interface DetailedFailure {
   readonly unit: UnitResult;
   readonly story: readonly string[];
-/** The run folder as shown to the user, or null if none was written. */
+  /** The run folder as shown to the user, or null if none was written. */
   readonly folder: string | null;
   /** The command that reproduces the failure. */
   readonly replay: string;
-/** The report page, or the command that creates it. */
+  /** The report page, or the command that creates it. */
   readonly picture: string | null;
   /** Explains why there is no folder, or what is wrong with it. */
   readonly note: string | null;
-/** The folder of the shrunk run, if there is one. */
+  /** The folder of the shrunk run, if there is one. */
   readonly shrunk?: string | null;
 }
 
@@ -46,7 +46,7 @@ export function detailFailure(
   activeConfig: ActiveConfig,
 ): DetailedFailure {
   const plain = listFailure(source, unit, activeConfig);
-// A run that crashed or hung its worker would do the same to this process.
+  // A run that crashed or hung its worker would do the same to this process.
   if (unit.verdict === 'error' || unit.verdict === 'unfinished') return plain;
 
   try {

@@ -24,8 +24,8 @@ import { type MeasuredResult, notReproduced, type UnitResult, type UnitVerdict }
 const TWICE_EVERY = 32;
 
 /**
- * Selects the units that run twice as a determinism check. They are spread over seeds and scenarios,
- * and include the first unit of a campaign that starts at seed 1.
+ * Selects the units that run twice as a determinism check. They are spread over seeds and
+ * scenarios, and include the first unit of a campaign that starts at seed 1.
  */
 export function isRunTwice(seedNumber: number, scenario: number): boolean {
   return (seedNumber + 7 * scenario) % TWICE_EVERY === 1;
@@ -41,8 +41,8 @@ export class UnitRunner {
   readonly #parsed = new Map<ScenarioSource, Scenario>();
 
   /**
- * `execute` is the simulator, bound to the user's system if there is one. `options` describe that
- * system to the planner.
+   * `execute` is the simulator, bound to the user's system if there is one. `options` describe that
+   * system to the planner.
    */
   constructor(
     work: CampaignWork,
@@ -57,8 +57,8 @@ export class UnitRunner {
   }
 
   /**
- * Runs units [from, to). Those that run twice go first, and again after all others. `mark` is called
- * before and after each run. `seeds` overrides the seed of each unit.
+   * Runs units [from, to). Those that run twice go first, and again after all others. `mark` is
+   * called before and after each run. `seeds` overrides the seed of each unit.
    */
   runAll(
     from: number,
@@ -124,7 +124,7 @@ export class UnitRunner {
     const loaded = parseScenario(source.text, source.members);
     if (!loaded.ok) throw new Error(`${source.file} was valid when the campaign began`);
     this.#parsed.set(source, loaded.scenario);
-// Do not credit the first run with the coverage of loading code and scenarios.
+    // Do not credit the first run with the coverage of loading code and scenarios.
     this.#meter?.reset();
     return loaded.scenario;
   }

@@ -19,7 +19,15 @@ export interface Undecided {
 /** Totals for one scenario. */
 export type ScenarioCounts = Record<'runs' | 'inconclusive' | 'simulatedMicros', number>;
 
-export const NUMBERS = ['units', 'passed', 'inconclusive', 'events', 'simulatedMicros', 'acknowledged', 'twice'] as const;
+export const NUMBERS = [
+  'units',
+  'passed',
+  'inconclusive',
+  'events',
+  'simulatedMicros',
+  'acknowledged',
+  'twice',
+] as const;
 export const COUNTS = ['faults', 'rules', 'messages', 'sometimes', 'reasons'] as const;
 
 /** A tally as plain data, to be transferred between machines. */
@@ -66,7 +74,7 @@ export class CampaignTally {
   /** Reasons why runs were inconclusive. */
   readonly reasons: Counts = {};
   readonly scenarios: Record<string, ScenarioCounts> = {};
-/** Sorted by unit number. */
+  /** Sorted by unit number. */
   failures: UnitResult[] = [];
   undecided: Undecided[] = [];
   #hash = 0n;

@@ -7,7 +7,7 @@ export interface ScenarioSource {
   readonly text: string;
   /** Origin of a scenario that has no file of its own. */
   readonly origin?: string;
-/** The member names that the scenario may use, if the config fixes them. */
+  /** The member names that the scenario may use, if the config fixes them. */
   readonly members?: readonly string[];
 }
 
@@ -36,6 +36,6 @@ export interface CampaignTask {
 /** A task with the shared memory in which its worker records its progress (watch.ts). */
 export interface WatchedWork extends CampaignTask {
   readonly pulse: Int32Array;
-/** The seed of each unit. */
+  /** The seed of each unit. */
   readonly seeds: readonly string[];
 }

@@ -36,7 +36,7 @@ export const isFailure = ({ verdict }: Pick<UnitResult, 'verdict'>): boolean =>
   verdict !== 'pass' && verdict !== 'inconclusive';
 
 const CAUSES =
-'Usual causes in your own code: a variable outside the class, such as a module-level counter, which keeps its value from run to run; ' +
+  'Usual causes in your own code: a variable outside the class, such as a module-level counter, which keeps its value from run to run; ' +
   'files, the environment and native modules, which are not part of the plan';
 
 /**

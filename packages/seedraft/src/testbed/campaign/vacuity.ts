@@ -18,11 +18,11 @@ import {
 import type { CampaignTally } from './tally.ts';
 
 export interface Vacuity {
-/** Number of runs of fully random scenarios. */
+  /** Number of runs of fully random scenarios. */
   readonly runs: number;
   /** Whether these were enough for gaps to fail the campaign. */
   readonly isEnforced: boolean;
-/** One message for each thing that never occurred. Empty if there were no such runs. */
+  /** One message for each thing that never occurred. Empty if there were no such runs. */
   readonly gaps: readonly string[];
 }
 

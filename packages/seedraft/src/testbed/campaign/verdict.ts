@@ -22,7 +22,7 @@ const FINDINGS: readonly [UnitVerdict, number, string][] = [
   ['violation', EXIT.safety, 'safety was violated in'],
   ['liveness', EXIT.liveness, 'liveness was violated in'],
   ['nondeterminism', EXIT.nondeterminism, 'the same seed did not give the same run in'],
-['unfinished', EXIT.unfinished, '--unit-timeout was exceeded by'],
+  ['unfinished', EXIT.unfinished, '--unit-timeout was exceeded by'],
 ];
 
 export function campaignVerdict(
@@ -40,12 +40,12 @@ export function campaignVerdict(
     return { exit: EXIT.interrupted, message: 'interrupted: this covers only what had finished' };
   }
   if (units === 0) {
-const message = 'no seed was completed for every scenario';
+    const message = 'no seed was completed for every scenario';
     return { exit: EXIT.inconclusive, message };
   }
   if (inconclusive > MAX_INCONCLUSIVE_SHARE * units) {
     const share = ((100 * inconclusive) / units).toFixed(1);
-const message = `${share} % of the runs were inconclusive; at most ${100 * MAX_INCONCLUSIVE_SHARE} % are allowed`;
+    const message = `${share} % of the runs were inconclusive; at most ${100 * MAX_INCONCLUSIVE_SHARE} % are allowed`;
     return { exit: EXIT.inconclusive, message };
   }
   if (isEnforced && gaps.length > 0) {

@@ -11,9 +11,9 @@ const SLOW_SECONDS = 60;
 const SLOW_SECONDS_AT_END = 5;
 
 export interface WatchOptions {
-/** Time limit of a unit, or Infinity. */
+  /** Time limit of a unit, or Infinity. */
   readonly unitMilliseconds: number;
-/** Reports a slow unit. Called at most once per run. */
+  /** Reports a slow unit. Called at most once per run. */
   readonly onLong: (unit: number, seconds: number) => void;
   /** Whether the campaign only waits for the last runs. */
   readonly isOver: () => boolean;
@@ -56,7 +56,8 @@ export class UnitWatch {
     const { unitMilliseconds, isOver } = this.#options;
     for (const watched of this.#watched) {
       watched.tick();
-      if (watched.seconds >= (isOver() ? SLOW_SECONDS_AT_END : SLOW_SECONDS)) this.#reportSlow(watched);
+      if (watched.seconds >= (isOver() ? SLOW_SECONDS_AT_END : SLOW_SECONDS))
+        this.#reportSlow(watched);
       if (watched.seconds * 1000 >= unitMilliseconds) watched.giveUp();
     }
   }
@@ -69,7 +70,9 @@ export class UnitWatch {
   }
 }
 
-/** Returns the function with which a worker marks progress: a counter per unit, odd while it runs. */
+/**
+ * Returns the function with which a worker marks progress: a counter per unit, odd while it runs.
+ */
 export function progressMarker(pulse: Int32Array, { from }: CampaignTask): (unit: number) => void {
   return (unit) => void Atomics.add(pulse, unit - from, 1);
 }
@@ -96,7 +99,7 @@ export class WatchedTask {
     return this.#abort.signal;
   }
 
-/** The running unit, or null between two runs. */
+  /** The running unit, or null between two runs. */
   get running(): number | null {
     const index = this.pulse.findIndex((marks) => marks % 2 === 1);
     return index < 0 ? null : this.#task.from + index;

@@ -4,12 +4,15 @@ import type { Location, Message } from 'esbuild';
 import { UsageError } from '../../support/exit-codes.ts';
 import { shownPath } from '../../support/shell.ts';
 
-/** Converts esbuild's errors for the config `file`, whose folder their positions are relative to. */
+/**
+ * Converts esbuild's errors for the config `file`, whose folder their positions are relative to.
+ */
 export function buildError(errors: readonly Message[], file: string): UsageError {
   const folder = path.dirname(path.resolve(file));
   const messages = errors.map((error) => {
     if (error.detail instanceof UsageError) return error.detail.message;
-    const location = error.location === null ? shownPath(file) : formatLocation(error.location, folder);
+    const location =
+      error.location === null ? shownPath(file) : formatLocation(error.location, folder);
     return `${location}: ${error.text}${whyUnresolved(error, folder)}`;
   });
   return new UsageError(messages.join('\n'));

@@ -17,11 +17,11 @@ import { sha256 } from '../run-folder/record.ts';
 import { buildError } from './build-error.ts';
 
 export interface Bundle {
-/** The config's path, as shown to the user. */
+  /** The config's path, as shown to the user. */
   readonly file: string;
-/** The bundled code, the same on every machine. Imports of seedraft are unchanged. */
+  /** The bundled code, the same on every machine. Imports of seedraft are unchanged. */
   readonly text: string;
-/** The first 16 hex digits of the text's SHA-256. */
+  /** The first 16 hex digits of the text's SHA-256. */
   readonly hash: string;
   /**
    * A file with the same code, whose imports lead to the modules of this program, with a source
@@ -83,7 +83,10 @@ async function build(file: string, options: BuildOptions): Promise<string> {
   const hasRequire = text.includes('Dynamic require of');
   if (!hasRequire && options.write !== true) return text;
   const location = options.write === true ? JSON.stringify(path.resolve(file)) : 'import.meta.url';
-  return await buildAsIs(file, { ...options, ...(hasRequire && { banner: requireFrom(location) }) });
+  return await buildAsIs(file, {
+    ...options,
+    ...(hasRequire && { banner: requireFrom(location) }),
+  });
 }
 
 /** Some systems save files with upper-case extensions. */
@@ -143,7 +146,10 @@ function projectFiles(keepsPaths: boolean): Plugin {
         const isDependency = file.includes(`${path.sep}node_modules${path.sep}`);
         if (isDependency && !keepsPaths) return null;
         const text = readText(file, { name: shownPath(file), isLenient: isDependency });
-        return { contents: keepsPaths ? withLocationVariables(file, text) : text, loader: 'default' };
+        return {
+          contents: keepsPaths ? withLocationVariables(file, text) : text,
+          loader: 'default',
+        };
       });
     },
   };

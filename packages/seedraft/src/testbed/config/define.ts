@@ -27,15 +27,15 @@ interface Scenarios {
 
 /** The configuration that tests a state machine, replicated by Raft. */
 export interface MachineConfig extends Omit<OwnSystem, 'model'>, Scenarios {
-/** The sequential model of correct results: from `defineModel` of seedraft/check, or your own. */
-// biome-ignore lint/suspicious/noExplicitAny: the state type is private to the model.
+  /** The sequential model of correct results: from `defineModel` of seedraft/check, or your own. */
+  // biome-ignore lint/suspicious/noExplicitAny: the state type is private to the model.
   readonly model: Model<any>;
 }
 
 /** The configuration that tests your own protocol, in place of Raft. */
 export interface ProtocolConfig extends Scenarios {
   /** The result of `defineProtocol`. */
-// biome-ignore lint/suspicious/noExplicitAny: message and state types are private to it.
+  // biome-ignore lint/suspicious/noExplicitAny: message and state types are private to it.
   readonly protocol: Protocol<any, any>;
 }
 
@@ -111,7 +111,8 @@ export async function validateConfig(value: unknown): Promise<string | null> {
   const { scenarios } = config;
   if (scenarios !== undefined && !Array.isArray(scenarios)) return 'scenarios must be a list';
   if ('programs' in config) return (await import('#programs')).validatePrograms(config);
-  const problem = 'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);
+  const problem =
+    'protocol' in config ? validateProtocol(config.protocol) : validateMachine(config);
   if (problem !== null) return problem;
 
   const known: readonly string[] =
@@ -119,7 +120,9 @@ export async function validateConfig(value: unknown): Promise<string | null> {
       ? ['protocol', 'scenarios']
       : ['machine', 'workload', 'model', 'settles', 'settled', 'scenarios', 'protocol'];
   const unknownKey = Object.keys(config).find((key) => !known.includes(key));
-  return unknownKey === undefined ? null : `${unknownKey} is not a config key; the keys are ${known.join(', ')}`;
+  return unknownKey === undefined
+    ? null
+    : `${unknownKey} is not a config key; the keys are ${known.join(', ')}`;
 }
 
 function validateMachine(config: Readonly<Record<string, unknown>>): string | null {

@@ -21,7 +21,7 @@ export const CONFIG_FILE = `${NAME}.${EXTENSIONS[0]}`;
 export interface ActiveConfig {
   readonly config: Config | null;
   readonly bundle: Bundle | null;
-/** The CLI arguments that select this config, for printed commands. */
+  /** The CLI arguments that select this config, for printed commands. */
   readonly words: readonly string[];
 }
 
@@ -32,11 +32,13 @@ export const subjectOf = ({ bundle }: ActiveConfig): string =>
   bundle?.file ?? 'the built-in key-value machine';
 
 /**
- * Loads `--config FILE`, or else the project's config. `false` (`--no-config`) loads none. Throws UsageError.
+ * Loads `--config FILE`, or else the project's config. `false` (`--no-config`) loads none. Throws
+ * UsageError.
  */
 export async function findConfig(given: string | boolean | undefined): Promise<ActiveConfig> {
   const defaultFile = findDefaultConfig(given === undefined);
-  if (given === false) return { ...NO_CONFIG, words: defaultFile === undefined ? [] : ['--no-config'] };
+  if (given === false)
+    return { ...NO_CONFIG, words: defaultFile === undefined ? [] : ['--no-config'] };
   const file = typeof given === 'string' ? given : defaultFile;
   if (file === undefined) return NO_CONFIG;
 
@@ -48,7 +50,7 @@ export async function findConfig(given: string | boolean | undefined): Promise<A
     bundle = await withPrograms(own, config, path.dirname(file));
   }
 
-// Prefer a path that is also valid on other machines.
+  // Prefer a path that is also valid on other machines.
   const written = file.startsWith('..') ? file : bundle.file;
   return { config, bundle, words: file === defaultFile ? [] : ['--config', written] };
 }
@@ -77,7 +79,7 @@ function findDefaultConfig(isWanted: boolean): string | undefined {
     if (found.length > 0 && isWanted) {
       const file = path.join(folder, found[0]!);
       throw new UsageError(
-`${file} is not a config: its extension must be one of ${EXTENSIONS.map((one) => `.${one}`).join(', ')}. Rename it, or run the built-in machine with --no-config.`,
+        `${file} is not a config: its extension must be one of ${EXTENSIONS.map((one) => `.${one}`).join(', ')}. Rename it, or run the built-in machine with --no-config.`,
       );
     }
   }
@@ -90,7 +92,7 @@ export async function runBundle({
   module,
 }: Pick<Bundle, 'file' | 'module'>): Promise<Config> {
   process.setSourceMapsEnabled(true);
-// The traps must be in place before dependencies capture functions such as `randomUUID`.
+  // The traps must be in place before dependencies capture functions such as `randomUUID`.
   setTraps();
 
   let loaded: { readonly default?: unknown };

@@ -90,6 +90,7 @@ const failure = z.strictObject({
   seed: z.string(),
   verdict,
   rule: z.string().nullable(),
+  check: z.string().exactOptional(),
   definition: z.string().exactOptional(),
   sentence: z.string().nullable(),
   hash: z.string(),
@@ -132,9 +133,9 @@ const campaign = z
     commit: z.string(),
     build: z.string(),
     root: z.string(),
-/** Hash of the user's bundled config, or null for the built-in state machine. */
+    /** Hash of the user's bundled config, or null for the built-in state machine. */
     config: z.string().nullable(),
-/** `file` is the argument for `seedraft run`. `hash` covers its text and its learned seeds. */
+    /** `file` is the argument for `seedraft run`. `hash` covers its text and its learned seeds. */
     scenarios: z
       .array(z.strictObject({ file: z.string(), hash, leavesAllToTheSeed: z.boolean() }))
       .min(1),
@@ -143,7 +144,7 @@ const campaign = z
      * only the config defines it, and a machine that merges results may not have the config.
      */
     expected: z.strictObject({ faults: names, rules: names, messages: names, sometimes: names }),
-/** Path of the config, if any, for printed commands. It may differ between machines. */
+    /** Path of the config, if any, for printed commands. It may differ between machines. */
     configFile: z.string().nullable(),
   })
   .readonly();
@@ -156,7 +157,7 @@ const seeds = z
     id: hash,
     first: count,
     last: count,
-/** Real time that the machine spent since the previous line. */
+    /** Real time that the machine spent since the previous line. */
     wallSeconds: z.number().nonnegative(),
     tally,
   })

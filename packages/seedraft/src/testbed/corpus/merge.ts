@@ -19,7 +19,7 @@ export interface Merged {
   readonly sums: readonly SeedsLine[];
   /** Blocks for which two machines had different results. */
   readonly disagreements: readonly string[];
-/** Real time, summed over all machines. */
+  /** Real time, summed over all machines. */
   readonly wallSeconds: number;
 }
 
@@ -29,7 +29,10 @@ export type MergeResult =
 
 const refused = (message: string): MergeResult => ({ ok: false, message });
 
-export function merge(campaigns: readonly CampaignLine[], lines: readonly SeedsLine[]): MergeResult {
+export function merge(
+  campaigns: readonly CampaignLine[],
+  lines: readonly SeedsLine[],
+): MergeResult {
   const [campaign] = campaigns;
   if (campaign === undefined) return refused('These files hold no results.');
   const other = campaigns.find(({ id }) => id !== campaign.id);
@@ -44,8 +47,8 @@ export function merge(campaigns: readonly CampaignLine[], lines: readonly SeedsL
 }
 
 /**
- * Orders lines by their first seed, and then the longest range first, so that a nested range follows
- * the one that contains it.
+ * Orders lines by their first seed, and then the longest range first, so that a nested range
+ * follows the one that contains it.
  */
 const inOrder = (a: SeedsLine, b: SeedsLine): number =>
   a.first - b.first || b.last - a.last || (a.tally.hash < b.tally.hash ? -1 : 1);

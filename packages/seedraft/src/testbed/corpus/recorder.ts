@@ -46,7 +46,7 @@ export class CorpusRecorder {
     if ((seed + 1) % BLOCK === 0) this.flush();
   }
 
-/** A message about the results that are missing from the file, or null if none are. */
+  /** A message about the results that are missing from the file, or null if none are. */
   get problem(): string | null {
     if (this.#lost === null) return null;
     const { first, seeds, why } = this.#lost;
@@ -91,7 +91,7 @@ export class CorpusRecorder {
  * Returns a newline if the file ends in an incomplete line, as after a crash or on a full disk.
  */
 function endOfTornLine(file: string): string {
-// A device cannot be read back.
+  // A device cannot be read back.
   if (!existsSync(file) || !statSync(file).isFile()) return '';
   const text = readFileSync(file);
   return text.length === 0 || text.at(-1) === 0x0a ? '' : '\n';

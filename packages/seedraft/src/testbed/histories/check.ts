@@ -14,15 +14,15 @@ import {
 import { UsageError } from '../../support/exit-codes.ts';
 import { arrange } from './arrange.ts';
 import { modelWithInitial } from './initial-state.ts';
-import { type ModelChoice, modelsWith } from './models.ts';
 import { otherInterpretations } from './interpretations.ts';
+import { type ModelChoice, modelsWith } from './models.ts';
 import type { ReadHistory } from './read.ts';
 
 export interface Assumptions {
   readonly order?: 'lines' | 'time';
-/** Whether each value is `[key value]`. Default: inferred from the reads. */
+  /** Whether each value is `[key value]`. Default: inferred from the reads. */
   readonly keyed?: boolean;
-/** The initial state. Default: the model's own. */
+  /** The initial state. Default: the model's own. */
   readonly initial?: unknown;
   readonly maxSteps?: number;
 }
@@ -30,19 +30,26 @@ export interface Assumptions {
 export interface CheckResult {
   readonly verdict: Verdict;
   readonly model: Model;
-/** Notes on what was assumed, and on the verdict under other assumptions. */
+  /** Notes on what was assumed, and on the verdict under other assumptions. */
   readonly notes: readonly string[];
 }
 
-/** Checks a parsed history. Throws UsageError if an assumption does not fit or the model is faulty. */
-export function checkHistory(parsed: ReadHistory, choice: ModelChoice, assumed: Assumptions): CheckResult {
+/**
+ * Checks a parsed history. Throws UsageError if an assumption does not fit or the model is faulty.
+ */
+export function checkHistory(
+  parsed: ReadHistory,
+  choice: ModelChoice,
+  assumed: Assumptions,
+): CheckResult {
   try {
     const { byTime, order } = parsed;
     if (assumed.order === 'time') return checkOrder(orderedByTime(parsed), choice, assumed);
 
     const result = checkOrder(parsed.operations, choice, assumed);
     if (order === 'time') {
-const note = 'The order of the lines is not a valid history, so the order of the times was used.';
+      const note =
+        'The order of the lines is not a valid history, so the order of the times was used.';
       return { ...result, notes: [note, ...result.notes] };
     }
 

@@ -83,7 +83,9 @@ function expectedBy(input: unknown): unknown {
   return (input as { readonly expected?: unknown } | null)?.expected;
 }
 
-/** Returns the first value that transactions read for each key, or undefined without transactions. */
+/**
+ * Returns the first value that transactions read for each key, or undefined without transactions.
+ */
 function readFirst(operations: readonly Operation[]): unknown {
   const first: Record<string, unknown> = {};
   for (const { f, output } of operations) {

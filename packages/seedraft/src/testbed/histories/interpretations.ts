@@ -5,14 +5,14 @@
 import { checkLinearizability, mayHaveKeys, type Operation } from 'seedraft/check';
 import { shellWord } from '../../support/shell.ts';
 import { arrange } from './arrange.ts';
-import { modelWithInitial, findInitialState } from './initial-state.ts';
 import type { Assumptions } from './check.ts';
+import { findInitialState, modelWithInitial } from './initial-state.ts';
 import type { ModelChoice } from './models.ts';
 
 interface Interpretation {
-/** The opposite choice of --keyed. */
+  /** The opposite choice of --keyed. */
   readonly hasOtherKeys: boolean;
-/** Knossos treats a read of nil as one whose result is unknown. */
+  /** Knossos treats a read of nil as one whose result is unknown. */
   readonly ignoresNullReads: boolean;
   readonly hasOtherInitial: boolean;
 }

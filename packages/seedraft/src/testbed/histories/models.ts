@@ -18,13 +18,13 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { bundleConfig } from '../config/bundle.ts';
 
 export interface ModelChoice {
-/** Creates the model, optionally with an initial state. */
+  /** Creates the model, optionally with an initial state. */
   make(initial?: unknown): Model;
-/** Whether a value is a valid initial state. Null if the model accepts none. */
+  /** Whether a value is a valid initial state. Null if the model accepts none. */
   readonly takes: ((initial: unknown) => boolean) | null;
   /**
- * Where an operation carries its key: inside the input, or beside it. A transaction has `many`
- * keys, and a user's `own` model extracts them itself.
+   * Where an operation carries its key: inside the input, or beside it. A transaction has `many`
+   * keys, and a user's `own` model extracts them itself.
    */
   readonly keys: 'inside' | 'beside' | 'many' | 'own';
 }

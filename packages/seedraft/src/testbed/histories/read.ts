@@ -21,7 +21,7 @@ export function readHistory(file: string): ReadHistory {
   }
   if (parsed.operations.length > 0) return parsed;
 
-// An empty history is always legal, so a verdict would only hide that the file was cut off.
+  // An empty history is always legal, so a verdict would only hide that the file was cut off.
   const { 'operations that failed': failed = 0, ...others } = parsed.leftOut;
   const events = Object.entries(others).map(([what, count]) => `${what} (${count})`);
   if (failed === 0 && events.length === 0) throw new UsageError(`${file} holds no operations.`);

@@ -13,16 +13,16 @@ export interface Layout {
   readonly isCommonJs: boolean;
   /** From the working directory to the top of the repository: '' or '../../'. */
   readonly top: string;
-/** From the top of the repository to the working directory: '.' or 'apps/shop'. */
+  /** From the top of the repository to the working directory: '.' or 'apps/shop'. */
   readonly folder: string;
   readonly manager: FoundManager;
   /** From the top of the repository to the lockfile's folder. */
   readonly lockfileFolder: string;
-/** The major version of Node. */
+  /** The major version of Node. */
   readonly node: string;
-/** An unused path for a GitLab pipeline, or null if the project is not on GitLab. */
+  /** An unused path for a GitLab pipeline, or null if the project is not on GitLab. */
   readonly gitlab: string | null;
-/** Path of the installed JSON Schema for scenarios, or null if none was found. */
+  /** Path of the installed JSON Schema for scenarios, or null if none was found. */
   readonly schema: string | null;
 }
 
@@ -51,7 +51,9 @@ function textOf(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
-/** Returns the major version from `.nvmrc` or `.node-version`, or the lowest that `engines` allows. */
+/**
+ * Returns the major version from `.nvmrc` or `.node-version`, or the lowest that `engines` allows.
+ */
 function nodeVersion(top: string): string | undefined {
   const folders = foldersUp();
   for (const folder of folders.slice(0, folders.indexOf(top) + 1)) {

@@ -13,7 +13,7 @@ export function githubWorkflow({ folder, lockfileFolder, manager, node }: Layout
       : '';
   const defaults =
     folder === '.' ? '' : `    defaults:\n      run: { working-directory: ${folder} }\n`;
-// corepack works with or without a version in package.json; pnpm's action refuses a second one.
+  // corepack works with or without a version in package.json; pnpm's action refuses a second one.
   const enable =
     name === 'npm' ? '' : '      - run: corepack enable\n        working-directory: .\n';
   const inLockfileFolder =

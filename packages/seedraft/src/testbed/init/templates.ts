@@ -8,7 +8,7 @@ import { githubWorkflow, gitlabJob } from './pipelines.ts';
 
 export interface Template {
   readonly file: string;
-/** A description for the list of created files. */
+  /** A description for the list of created files. */
   readonly about: string;
   readonly text: string;
 }

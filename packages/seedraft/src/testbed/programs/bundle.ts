@@ -33,8 +33,8 @@ const WITH_MEMBERS: Plugin = {
 };
 
 /**
- * Adds the programs and their files to a bundle. The config's paths are relative to `folder`. Throws
- * UsageError with the file, line and column of compile errors.
+ * Adds the programs and their files to a bundle. The config's paths are relative to `folder`.
+ * Throws UsageError with the file, line and column of compile errors.
  */
 export async function withPrograms(
   bundle: Bundle,

@@ -1,6 +1,6 @@
 /**
- * Runs programs in a separate thread and blocks until the result arrives. Programs need an event loop
- * between two events, while campaigns, replays and shrinking run plans synchronously.
+ * Runs programs in a separate thread and blocks until the result arrives. Programs need an event
+ * loop between two events, while campaigns, replays and shrinking run plans synchronously.
  */
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import type { ProgramsConfig } from 'seedraft/programs';
@@ -30,7 +30,7 @@ export class RemotePrograms implements RecordingPrograms {
     this.#bundle = bundle;
   }
 
-/** Runs a plan. Observers receive its faults in order, but only after the run has ended. */
+  /** Runs a plan. Observers receive its faults in order, but only after the run has ended. */
   play(plan: Plan, { record, stopAt, observers }: PlayOptions): RunResult {
     const options = { ...(record && { record }), ...(stopAt !== undefined && { stopAt }) };
     const answer = this.#request({ plan, options, isRecorded: false });
@@ -54,7 +54,7 @@ export class RemotePrograms implements RecordingPrograms {
     this.#send ??= startThread(this.#bundle);
     const answer = this.#send(request);
     if ('error' in answer) {
-// The thread may have died, so the next request starts a new one.
+      // The thread may have died, so the next request starts a new one.
       this.#send = null;
       throw new Error(answer.error);
     }

@@ -10,7 +10,7 @@ import { drive, Program, ProgramRecorder, ProgramsSystem } from '#programs';
 import { Run, rangeOf } from '#simulator';
 import { runBundle } from '../config/load.ts';
 import type { Added } from './bundle.ts';
-import { type Answer, notify, type FaultEvent, type RunRequest, type Work } from './work.ts';
+import { type Answer, type FaultEvent, notify, type RunRequest, type Work } from './work.ts';
 
 const { bundle, port, signal } = workerData as Work & { readonly port: MessagePort };
 
@@ -36,7 +36,8 @@ async function execute({ plan, options, isRecorded }: RunRequest): Promise<Answe
     const faults: FaultEvent[] = [];
     const system = new ProgramsSystem(plan, loaded, options);
     const { world } = system;
-    const onFault = (...fault: FaultEvent['fault']): void => void faults.push({ at: world.now, fault });
+    const onFault = (...fault: FaultEvent['fault']): void =>
+      void faults.push({ at: world.now, fault });
     const range = rangeOf(options.record?.trace);
     const recorder = isRecorded || range !== null ? new ProgramRecorder(plan, system) : null;
     const witnesses = () => recorder?.observers() ?? [];

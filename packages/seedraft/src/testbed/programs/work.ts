@@ -16,7 +16,7 @@ export function notify(signal: Int32Array): void {
 
 export interface RunRequest {
   readonly plan: Plan;
-/** The options that can be sent to another thread. */
+  /** The options that can be sent to another thread. */
   readonly options: Pick<PlayOptions, 'record' | 'stopAt'>;
   readonly isRecorded: boolean;
 }

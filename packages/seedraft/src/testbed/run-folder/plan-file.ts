@@ -16,7 +16,7 @@ export function readPlan(value: unknown): PlanFile {
     return { ok: false, problem: 'expected an object' };
   }
 
-// Older plans have no `turn`.
+  // Older plans have no `turn`.
   const plan: Plan = { ...(value as Plan), turn: (value as Partial<Plan>).turn ?? 0 };
   if (plan.version !== 1) return { ok: false, problem: `version: expected 1` };
 

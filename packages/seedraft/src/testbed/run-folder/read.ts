@@ -28,7 +28,7 @@ import {
 export interface RecordedRun {
   readonly record: RunRecord;
   readonly plan: Plan;
-/** Describes the build that recorded it, or null if this build did. */
+  /** Describes the build that recorded it, or null if this build did. */
   readonly otherBuild: string | null;
 }
 
@@ -94,7 +94,7 @@ function readPart(folder: string, file: string): Buffer {
   throw refusal(
     folder,
     file,
-'is missing: the run folder is incomplete. Copy the folder again, or run its scenario and seed afresh',
+    'is missing: the run folder is incomplete. Copy the folder again, or run its scenario and seed afresh',
   );
 }
 

@@ -30,9 +30,9 @@ export interface RunRecord extends Pick<RunResult, 'verdict' | 'rule' | 'hash' |
   /** The scenario as given to `seedraft run`: a file, or the name of a shipped scenario. */
   readonly source: string;
   readonly seed: string;
-/** The hash of the bundled config, or null for the built-in system. */
+  /** The hash of the bundled config, or null for the built-in system. */
   readonly config: string | null;
-/** The version of Node that ran the programs. Absent if the run does not depend on it. */
+  /** The version of Node that ran the programs. Absent if the run does not depend on it. */
   readonly node?: string;
   readonly sentence: string | null;
   readonly simulatedMicros: number;

@@ -38,7 +38,7 @@ export interface KeptRun {
   readonly source: string;
   readonly plan: Plan;
   readonly result: RunResult;
-/** The bundled config, if there is one. */
+  /** The bundled config, if there is one. */
   readonly bundle?: Pick<Bundle, 'text' | 'hash'> | null;
 }
 

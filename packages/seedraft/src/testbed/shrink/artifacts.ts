@@ -21,9 +21,9 @@ import { ruleDefinition } from '../rules.ts';
 import { parseScenario } from '../scenario-file.ts';
 
 export interface Artifacts {
-/** The text of scenario.yaml. */
+  /** The text of scenario.yaml. */
   readonly scenario: string;
-/** A file name that Vitest picks up, such as `swarm-S11.test.ts`. */
+  /** A file name that Vitest picks up, such as `swarm-S11.test.ts`. */
   readonly testFile: string;
   readonly test: string;
 }

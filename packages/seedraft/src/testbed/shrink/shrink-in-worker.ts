@@ -1,6 +1,6 @@
 /**
- * Runs shrinking in a worker thread. Shrinking never yields, so in this thread it would block timers
- * and Ctrl-C.
+ * Runs shrinking in a worker thread. Shrinking never yields, so in this thread it would block
+ * timers and Ctrl-C.
  */
 import { Worker } from 'node:worker_threads';
 import type { ShrinkProgress } from 'seedraft/sim';
@@ -36,7 +36,10 @@ export async function shrinkInWorker(options: ShrinkInWorkerOptions): Promise<Sh
   }
 }
 
-function resultOf(worker: Worker, onProgress: ShrinkInWorkerOptions['onProgress']): Promise<ShrunkRun> {
+function resultOf(
+  worker: Worker,
+  onProgress: ShrinkInWorkerOptions['onProgress'],
+): Promise<ShrunkRun> {
   return new Promise((resolve, reject) => {
     worker.on('message', (message: ShrinkMessage) => {
       if ('shrunk' in message) resolve(message.shrunk);

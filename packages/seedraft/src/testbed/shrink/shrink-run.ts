@@ -33,7 +33,7 @@ export interface ShrunkRun {
   /** Number of events of the shrunk plan. `result` belongs to its schedule if that fails too. */
   readonly planEvents: number;
   readonly runs: number;
-/** False if the budget ran out before a minimum was reached. */
+  /** False if the budget ran out before a minimum was reached. */
   readonly finished: boolean;
   readonly story: readonly string[];
   readonly artifacts: Artifacts;
@@ -83,7 +83,9 @@ export function shrinkRun(plan: Plan, raw: RunResult, options: ShrinkRunOptions)
 const isUnschedulable = ({ workload: { kind } }: Plan): boolean =>
   isUsersSystem(kind) || isBuiltInSystem(kind);
 
-/** Shrinks a plan further as a schedule. Returns null unless that fails too, with no more events. */
+/**
+ * Shrinks a plan further as a schedule. Returns null unless that fails too, with no more events.
+ */
 function shrinkAsSchedule(
   { plan, events, runs }: PlanShrink,
   oracle: SameFailure,

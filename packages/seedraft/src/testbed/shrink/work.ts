@@ -9,7 +9,7 @@ export interface ShrinkWork {
   readonly plan: Plan;
   readonly raw: RunResult;
   readonly origin: Origin;
-/** Maximum number of runs. */
+  /** Maximum number of runs. */
   readonly runs: number;
   /** Shared memory: 1 means that the thread must stop and return its result. */
   readonly stop: Int32Array;

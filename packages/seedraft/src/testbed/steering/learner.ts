@@ -22,7 +22,7 @@ export class Learner {
   #best: readonly Measured[] = [];
   readonly #unranked = new Map<string, Measured>();
 
-/** Keeps up to `capacity` seeds, or as many as were learned before if that is more. */
+  /** Keeps up to `capacity` seeds, or as many as were learned before if that is more. */
   constructor(seeds: readonly string[], capacity: number, newSeed: NewSeed) {
     this.#newSeed = newSeed;
     this.#capacity = Math.max(capacity, seeds.length);
@@ -30,12 +30,12 @@ export class Learner {
     this.#notMeasured = new Set(seeds);
   }
 
-/** Returns the seed to run instead of `plain`, the default seed for this number. */
+  /** Returns the seed to run instead of `plain`, the default seed for this number. */
   next(number: number, plain: string): string {
     return this.#notStarted.shift() ?? this.#newSeed(this.seeds, number, plain);
   }
 
-/** Records the coverage of a run. Returns true if the seeds were ranked again. */
+  /** Records the coverage of a run. Returns true if the seeds were ranked again. */
   take(seed: string, coverage: Coverage): boolean {
     this.#notMeasured.delete(seed);
     this.#unranked.set(seed, { seed, coverage });
@@ -51,7 +51,7 @@ export class Learner {
     this.#unranked.clear();
   }
 
-/** The seeds as last ranked, followed by old seeds that this campaign has not measured yet. */
+  /** The seeds as last ranked, followed by old seeds that this campaign has not measured yet. */
   get seeds(): string[] {
     return [...this.#best.map(({ seed }) => seed), ...this.#notMeasured];
   }

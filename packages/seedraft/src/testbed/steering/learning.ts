@@ -5,7 +5,7 @@ import { UsageError } from '../../support/exit-codes.ts';
 import { writeProblem } from '../../support/write-problem.ts';
 import type { Guide } from '../campaign/campaign.ts';
 import type { Coverage } from '../campaign/coverage.ts';
-import { splitUnit, seedOf } from '../campaign/runner.ts';
+import { seedOf, splitUnit } from '../campaign/runner.ts';
 import type { CampaignWork } from '../campaign/task.ts';
 import type { UnitResult } from '../campaign/unit.ts';
 import { loadScenario } from '../scenarios.ts';
@@ -26,7 +26,7 @@ export class Learning implements Guide {
   readonly #learners = new Map<string, Learner>();
   /** The seeds of units that have begun and not ended. */
   readonly #running = new Map<number, string>();
-/** Why the last write failed, or null if it succeeded. */
+  /** Why the last write failed, or null if it succeeded. */
   problem: string | null = null;
 
   /** Throws UsageError if the file has other contents, or cannot be written. */
@@ -45,7 +45,10 @@ export class Learning implements Guide {
     const capacity = Math.max(MIN_PER_SCENARIO, Math.floor(TOTAL_SEEDS / work.scenarios.length));
     for (const scenario of scenarios) {
       const seeds = this.#known.get(scenario.name) ?? [];
-      this.#learners.set(scenario.name, new Learner(seeds, capacity, newSeedsOf(scenario, options)));
+      this.#learners.set(
+        scenario.name,
+        new Learner(seeds, capacity, newSeedsOf(scenario, options)),
+      );
     }
 
     this.#save();

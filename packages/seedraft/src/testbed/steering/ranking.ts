@@ -1,7 +1,7 @@
 /**
- * Orders runs so that a bug at an unknown code position is found with the least work. The model: each
- * coverage level at that position halves the chance that a run misses the bug. Greedily picks the run
- * with the best chance, per unit of work, of finding a bug that all earlier runs missed.
+ * Orders runs so that a bug at an unknown code position is found with the least work. The model:
+ * each coverage level at that position halves the chance that a run misses the bug. Greedily picks
+ * the run with the best chance, per unit of work, of finding a bug that all earlier runs missed.
  */
 import { type Coverage, TOP_LEVEL } from '../campaign/coverage.ts';
 
@@ -10,7 +10,7 @@ const MISSED = Array.from({ length: TOP_LEVEL + 1 }, (_, level) => 2 ** -level);
 interface Candidate<Run> {
   readonly run: Run;
   readonly levels: Uint8Array;
-/** Chance per unit of work. It never rises, so a stale value is an upper bound. */
+  /** Chance per unit of work. It never rises, so a stale value is an upper bound. */
   score: number;
 }
 

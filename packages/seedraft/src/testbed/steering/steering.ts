@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import type { PlanOptions } from 'seedraft/sim';
 import { UsageError } from '../../support/exit-codes.ts';
 import type { Guide } from '../campaign/campaign.ts';
-import { splitUnit, seedOf } from '../campaign/runner.ts';
+import { seedOf, splitUnit } from '../campaign/runner.ts';
 import type { CampaignWork } from '../campaign/task.ts';
 import { loadScenario } from '../scenarios.ts';
 import { type NewSeed, newSeedsOf } from './new-seeds.ts';
@@ -15,7 +15,7 @@ import { readSeedsFile } from './seeds-file.ts';
 const REMEDY = 'Learn seeds first, with --learn in place of --steer, and without --results.';
 
 export class Steering implements Guide {
-/** The learned seeds, by scenario index. */
+  /** The learned seeds, by scenario index. */
   readonly learned: readonly (readonly string[])[];
   readonly #work: CampaignWork;
   readonly #newSeeds: readonly NewSeed[];

@@ -1,14 +1,14 @@
 /**
- * A fast-check arbitrary for small scenarios. They are plain data, and shrink to fewer faults, fewer
- * members and a reliable network.
+ * A fast-check arbitrary for small scenarios. They are plain data, and shrink to fewer faults,
+ * fewer members and a reliable network.
  */
 import * as fc from 'fast-check';
 import type { ScenarioInput } from 'seedraft/sim';
 
 export interface ScenarioConstraints {
-/** Maximum number of voters. Default 5. */
+  /** Maximum number of voters. Default 5. */
   readonly maxVoters?: number;
-/** Maximum number of faults. Default 6. */
+  /** Maximum number of faults. Default 6. */
   readonly maxFaults?: number;
   /** Simulated duration of the workload, in seconds; at least 2. Default 6. */
   readonly seconds?: number;

@@ -1,6 +1,7 @@
 /**
- * Describes a run for a test runner: what went wrong, the rule, the events before it, and the commands
- * that reproduce it. These plain functions work with any runner; matchers.ts wraps them for Vitest.
+ * Describes a run for a test runner: what went wrong, the rule, the events before it, and the
+ * commands that reproduce it. These plain functions work with any runner; matchers.ts wraps them
+ * for Vitest.
  */
 import { explain, type Model, type Verdict } from 'seedraft/check';
 import type { RunResult } from 'seedraft/sim';
@@ -31,7 +32,8 @@ export interface FailureDetails {
 /** Describes the result of a run in a few lines. */
 export function describeRun(result: RunResult, details: FailureDetails = {}): string {
   const { verdict, sentence, reason, events, rules } = result;
-  const which = details.scenario === undefined ? 'the run' : `${details.scenario}, seed ${details.seed}`;
+  const which =
+    details.scenario === undefined ? 'the run' : `${details.scenario}, seed ${details.seed}`;
   if (verdict === 'pass') {
     const checks = Object.values(rules).reduce((sum, count) => sum + count, 0);
     const { acknowledged } = result.operations;

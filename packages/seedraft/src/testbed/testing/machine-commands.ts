@@ -20,7 +20,7 @@ export type MachineCommand =
 export interface CommandConstraints {
   /** Number of clients. Default 3. */
   readonly clients?: number;
-/** Maximum number of commands. Default 40. */
+  /** Maximum number of commands. Default 40. */
   readonly maxLength?: number;
 }
 
@@ -83,14 +83,14 @@ function execute(machine: StateMachine, operation: OwnOperation, index: number, 
   const what = `the ${command === undefined ? 'query' : 'command'} of ${f}`;
   const bytes = encodeChecked(what, command ?? query);
 
-// As in a cluster, the machine gets a decoded copy, so it cannot change the history.
+  // As in a cluster, the machine gets a decoded copy, so it cannot change the history.
   const given = decodeOrThrow(bytes);
   const context: ApplyContext = { index, time: index, sessionId: 1 + client };
   const answer =
     command === undefined ? machine.query(given, context) : machine.apply(given, context);
   assertUnchanged(what, bytes, given);
 
-// A client receives undefined as null.
+  // A client receives undefined as null.
   encodeChecked(`the answer to ${f}`, answer ?? null);
   const input = operation.input === undefined ? (query ?? command) : operation.input;
   const output = operation.output === undefined ? (answer ?? null) : operation.output(answer);
@@ -134,8 +134,8 @@ const UNITS = 0x1_0000;
 const KEYS = 3;
 
 /**
- * Draws from a list of numbers, and draws 0 once it is used up. So shrinking the list simplifies the
- * operation.
+ * Draws from a list of numbers, and draws 0 once it is used up. So shrinking the list simplifies
+ * the operation.
  */
 class ListDraw implements OwnDraw {
   readonly id: number;

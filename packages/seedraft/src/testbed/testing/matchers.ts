@@ -13,7 +13,7 @@ interface Matched {
 
 /** The three matchers. `seedraft/vitest` has already registered them. */
 export const matchers = {
-/** Matches a result of `simulate` or `run` whose verdict is pass. */
+  /** Matches a result of `simulate` or `run` whose verdict is pass. */
   toPass(this: { readonly isNot?: boolean }, result: RunResult): Matched {
     const isDecided = result.verdict !== 'inconclusive';
     const pass = isDecided ? result.verdict === 'pass' : this.isNot === true;
@@ -34,7 +34,7 @@ export const matchers = {
     };
   },
 
-/** Matches a history that is linearizable with respect to the model. */
+  /** Matches a history that is linearizable with respect to the model. */
   toBeLinearizable(
     this: { readonly isNot?: boolean },
     history: readonly Operation[],
@@ -48,7 +48,7 @@ export const matchers = {
 
 /** The types of the matchers, for Vitest's `expect`. */
 export interface SimulationMatchers<R = unknown> {
-/** The run's verdict is pass. */
+  /** The run's verdict is pass. */
   toPass(): R;
   /** The run breaks this rule: S1..S29, L1..L7, LIN or a sub-id. */
   toBreak(rule: string): R;

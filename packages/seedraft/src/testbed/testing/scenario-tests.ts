@@ -1,6 +1,6 @@
 /**
- * Turns a scenario and a range of seeds into tests for any runner. Each seed is its own test, so that
- * it can be named, filtered and repeated. For thousands of seeds, use `fuzz`.
+ * Turns a scenario and a range of seeds into tests for any runner. Each seed is its own test, so
+ * that it can be named, filtered and repeated. For thousands of seeds, use `fuzz`.
  */
 import { type RunResult, run, type ScenarioInput, scenarioToPlan } from 'seedraft/sim';
 import { UsageError } from '../../support/exit-codes.ts';
@@ -15,7 +15,7 @@ import { assertPass, type FailureDetails } from './failure-message.ts';
 export interface ScenarioRunOptions {
   /** Number of seeds (`20` means 1 to 20), or a range (`100..120`). Default 10. */
   readonly seeds?: number | string;
-/** A salt for the seeds, like `fuzz --root`. Default: none. */
+  /** A salt for the seeds, like `fuzz --root`. Default: none. */
   readonly root?: string;
   /** The system to test. Default: the built-in key-value store. */
   readonly config?: Config;
@@ -100,7 +100,7 @@ function rangeOf(seeds: number | string): SeedRange {
 function sourcesOf(scenario: string | ScenarioInput, config?: Config): ScenarioSource[] {
   const isNamed = typeof scenario === 'string';
   const scenarios = isNamed ? (config?.scenarios ?? []) : [scenario];
-// Inline scenarios are looked up in a config, so a stub is needed if there is none.
+  // Inline scenarios are looked up in a config, so a stub is needed if there is none.
   const holder = { ...(config ?? ({} as Config)), scenarios };
   const activeConfig = { config: config || !isNamed ? holder : null, bundle: null, words: [] };
   return findScenarios([isNamed ? scenario : scenario.name], activeConfig);

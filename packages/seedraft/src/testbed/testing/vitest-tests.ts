@@ -1,5 +1,6 @@
 /**
- * Scenarios as Vitest tests. An inconclusive run shows as skipped, and too many of them fail the suite.
+ * Scenarios as Vitest tests. An inconclusive run shows as skipped, and too many of them fail the
+ * suite.
  */
 import type { ScenarioInput } from 'seedraft/sim';
 import { afterAll, describe, test } from 'vitest';
@@ -52,6 +53,8 @@ function declareTests(runs: readonly SeedRun[], timeout: number): void {
 
   afterAll(() => {
     if (completed === 0 || undecided / completed <= MAX_UNDECIDED_SHARE) return;
-    throw new Error(`${undecided} of ${completed} seeds could not be decided; at most 5 % are allowed.`);
+    throw new Error(
+      `${undecided} of ${completed} seeds could not be decided; at most 5 % are allowed.`,
+    );
   });
 }
