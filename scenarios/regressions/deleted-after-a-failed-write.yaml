@@ -1,6 +1,7 @@
 # A failed write leaves half a record, just before the member discards an old snapshot. The store
 # must not write the deletions after that half: a torn record followed by intact ones counts as
-# damage, and would start a needless repair (S11). Seed 1 builds this situation.
+# damage, and would start a needless repair (S11).
+# Seeds: 1
 name: deleted after a failed write
 story: A write fails while old snapshots are being deleted. The member must stop without writing again, and find its disk intact.
 cluster:

@@ -1,7 +1,8 @@
 # The heartbeat interval is only slightly shorter than the election timeout, so a heartbeat that is
 # slower than the previous one deposes the leader (the timing requirement, section 5.6). Healing
 # must divide that margin among clocks, network and turns (L3). This matters only if a follower
-# draws one of the shortest timeouts, as under seed 14.
+# draws one of the shortest timeouts.
+# Seeds: 14
 name: late beside tight timeouts
 story: The heartbeat is nearly as long as the election timeout, and messages are slow. Once latency is within the margin of the timeouts, the leader must be stable.
 cluster:

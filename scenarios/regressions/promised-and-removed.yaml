@@ -1,5 +1,6 @@
 # A member asks its leader for a read index, and is removed before the entries up to that index
-# reach it. It must not leave its client waiting for ever (L7). Seed 9 builds this situation.
+# reach it. It must not leave its client waiting for ever (L7).
+# Seeds: 9
 name: promised and removed
 story: A member gets a read index from its leader, and is removed before it reaches that index. Its client must still be answered.
 cluster:
