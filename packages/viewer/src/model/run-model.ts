@@ -41,8 +41,8 @@ export interface RunModel {
   /** Messages, by the event that sent them. */
   readonly sent: ReadonlyMap<EventNumber, readonly RecordedMessage[]>;
   /**
-   * The event that broke the rule, or the last one if the rule is checked at the end. Null if no rule
-   * was broken.
+   * The event that broke the rule, or the last one if the rule is checked at the end. Null if no
+   * rule was broken.
    */
   readonly violation: Position | null;
   /** The violation and its causal past. */
@@ -53,7 +53,9 @@ export interface RunModel {
   readonly interesting: ReadonlySet<Position>;
   /** Returns the position of an event number, or null if the event was left out. */
   positionOf(event: EventNumber): Position | null;
-  /** Returns the position of the first event at or after this time, or else the number of events. */
+  /**
+   * Returns the position of the first event at or after this time, or else the number of events.
+   */
   positionAt(micros: number): Position;
 }
 

@@ -25,7 +25,9 @@ export class StateTimeline {
     }
   }
 
-  /** Returns the states after `event` (-1 for the start). Members that have not booted are absent. */
+  /**
+   * Returns the states after `event` (-1 for the start). Members that have not booted are absent.
+   */
   at(event: EventNumber): States {
     const until = countWhile(this.#changes, (change) => change.event <= event);
     const nearest = Math.min(Math.floor(until / STRIDE), this.#snapshots.length - 1);

@@ -147,8 +147,8 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
   };
 
   /**
-   * Runs a task on the pool. If its worker dies (out of memory), the task is repeated unit by unit to
-   * find the culprit.
+   * Runs a task on the pool. If its worker dies (out of memory), the task is repeated unit by unit
+   * to find the culprit.
    */
   const runTask = async (task: CampaignTask): Promise<readonly MeasuredResult[]> => {
     if (signal.aborted) return [];

@@ -10,7 +10,9 @@ import type { RunResult } from 'seedraft/sim';
 export interface Coverage {
   /** Code positions, ascending. */
   readonly places: Float64Array;
-  /** Bucketed hit counts: level 0 is never, and 1 to TOP_LEVEL are at least 1, 4, 16 and 64 times. */
+  /**
+   * Bucketed hit counts: level 0 is never, and 1 to TOP_LEVEL are at least 1, 4, 16 and 64 times.
+   */
   readonly levels: Uint8Array;
   /**
    * Roughly proportional to the CPU time of the run, but independent of the load of the machine.
