@@ -26,18 +26,14 @@ export function errorAnswer(type: string, code: string, message: string): Answer
  * The error for a request that cannot be parsed exactly, in the format of its type if that is
  * known.
  */
-export function unreadable({
-  code,
-  message: sentence,
-  readable,
-}: Exclude<ParsedJson, { ok: true }>): Answer {
+export function unreadable({ code, message, readable }: Exclude<ParsedJson, { ok: true }>): Answer {
   const type = (readable as Fields | undefined)?.type;
-  if (type === 'put') return { ...errorAnswer(type, code, sentence), success: false, data: false };
+  if (type === 'put') return { ...errorAnswer(type, code, message), success: false, data: false };
   const isKnown =
     type === 'get' || type === 'delete' || ownEntry(SKETCHES, `${type}`) !== undefined;
   return isKnown
-    ? { ...errorAnswer(`${type}`, code, sentence), data: null }
-    : errorAnswer('error', code, sentence);
+    ? { ...errorAnswer(`${type}`, code, message), data: null }
+    : errorAnswer('error', code, message);
 }
 
 /** Executes a request. Never rejects, whatever the client sent. */

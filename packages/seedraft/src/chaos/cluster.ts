@@ -6,8 +6,9 @@
 
 import { createWriteStream, mkdirSync, readFileSync, type WriteStream } from 'node:fs';
 import path from 'node:path';
+import { timerDelay } from 'seedraft/codec';
 import type { Plan } from 'seedraft/sim';
-import { type MemberStatus, timerDelay } from 'seedraft/wire';
+import type { MemberStatus } from 'seedraft/wire';
 import { LocalCluster, type LocalMember } from '../server/local-cluster/local-cluster.ts';
 import type { LogRecord } from '../server/local-cluster/log-record.ts';
 import type { Exit } from '../server/local-cluster/process-member.ts';

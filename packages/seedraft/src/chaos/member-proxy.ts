@@ -58,9 +58,9 @@ export class MemberProxy {
     const received: Buffer[] = [];
     const readHandshake = (chunk: Buffer): void => {
       received.push(chunk);
-      const { frames, flaw } = decoder.push(chunk);
+      const { frames, error } = decoder.push(chunk);
       const [first] = frames;
-      if (first === undefined && flaw === null) return;
+      if (first === undefined && error === null) return;
       socket.off('data', readHandshake);
       const handshake = first === undefined ? null : readHandshakeFrame(first);
       if (handshake === null || !handshake.ok) {

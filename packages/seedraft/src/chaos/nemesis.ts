@@ -4,6 +4,7 @@
  * joining member gets its id from the cluster, so the operator makes all membership changes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { timerDelay } from 'seedraft/codec';
 import {
   type Draw,
   type FaultPlan,
@@ -12,7 +13,6 @@ import {
   Randomness,
   resolveTarget,
 } from 'seedraft/sim';
-import { timerDelay } from 'seedraft/wire';
 import type { ChaosCluster } from './cluster.ts';
 import type { ChaosMember } from './member.ts';
 import type { ChaosWorld } from './world.ts';

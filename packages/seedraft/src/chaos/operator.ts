@@ -8,8 +8,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, SeedraftError } from 'seedraft/client';
+import { timerDelay } from 'seedraft/codec';
 import type { Configuration } from 'seedraft/core';
-import { timerDelay } from 'seedraft/wire';
 import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { ChaosMember } from './member.ts';

@@ -10,7 +10,7 @@
  * Bytes are never reordered, and nothing follows a lost byte: the connection ends instead.
  */
 import { connect, type Socket } from 'node:net';
-import { timerDelay } from 'seedraft/wire';
+import { timerDelay } from 'seedraft/codec';
 import type { LinkState } from './link-rules.ts';
 
 export interface ProxyConnectionOptions {

@@ -5,6 +5,7 @@
  * that is a bug.
  */
 import { openBackup } from 'seedraft/client';
+import { timerDelay } from 'seedraft/codec';
 import type { MemberId } from 'seedraft/core';
 import type { ClientRequest } from 'seedraft/replica';
 import {
@@ -14,7 +15,6 @@ import {
   type Plan,
   type RaftFaultWorld,
 } from 'seedraft/sim';
-import { timerDelay } from 'seedraft/wire';
 import { tryConnect } from './clients/native.ts';
 import type { ChaosCluster } from './cluster.ts';
 import type { Operator } from './operator.ts';

@@ -15,7 +15,7 @@ local function readonly(members)
   return setmetatable({}, { __index = members, __newindex = refuse, __metatable = false })
 end
 
--- Estimates backtracking: the ways to divide the text among the pattern's repetitions, from any start.
+-- Estimates backtracking: the ways to divide the text among the pattern's repetitions.
 local function isTooSlow(text, pattern)
   local _, marks = gsub(gsub(gsub(pattern, '%%.', 'x'), '%b[]', 'x'), '[*+?-]', '')
   local ways = 1
@@ -36,7 +36,7 @@ string.rep = function(text, times) return text == '' and '' or rep(text, times) 
 table.insert = function(list, ...)
   local position = ...
   if select('#', ...) > 1 and type(position) == 'number' and position < 1 then
-    error('position out of bounds: it must be 1 or more', 2)
+    error('a place in a list is 1 or more', 2)
   end
   return insert(list, ...)
 end
@@ -54,7 +54,7 @@ string.dump = nil
 getmetatable('').__metatable = false
 
 local function load(source, name)
-  if source:byte() == 27 then return nil, 'bytecode is not accepted' end
+  if source:byte() == 27 then return nil, 'bytecode is not taken' end
   return loadstring(source, name)
 end
 

@@ -136,12 +136,13 @@ async function mirror(kv: Kv): Promise<void> {
       revisions = new Map(event.items.map(({ key, revision }) => [key, revision]));
       count = Number(event.items.find(({ key }) => key === COUNTER)?.value ?? 0);
     } else if (event.type === 'delete') {
-      if (!revisions.delete(event.key)) throw new Error(`a watch never heard of ${event.key}`);
+      if (!revisions.delete(event.key))
+        throw new Error(`a watch reported the deletion of ${event.key}, but not its creation`);
     } else {
       const { key, revision, value } = event.item;
       revisions.set(key, revision);
       if (key === COUNTER && Number(value) !== ++count) {
-        throw new Error(`a watch heard the count ${value} after ${count - 1}`);
+        throw new Error(`a watch reported the count ${value} after ${count - 1}`);
       }
     }
     expose('mirror', listed(revisions));

@@ -116,7 +116,7 @@ export const GUARANTEES: Readonly<Record<string, () => Promise<void>>> = {
 
   'a client that expects TLS is told at once that there is none': async () => {
     const code = await withClient(MEMBERS, TIMEOUT, async () => {}, { tls: {} }).catch(codeOf);
-    if (code !== 'TLS_UNSUPPORTED') throw new Error(`it was told ${code}`);
+    if (code !== 'TLS_UNSUPPORTED') throw new Error(`it got ${code}`);
   },
 
   'one address has one member': () =>

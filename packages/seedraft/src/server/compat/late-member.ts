@@ -32,8 +32,8 @@ export class LateMember implements GatewayHost {
   }
 
   request(request: ClientRequest): Promise<ClientReply> {
-    const nobody = { type: 'Refused', code: 'NOT_READY', leader: 0 } as const;
-    return this.#node?.request(request) ?? Promise.resolve(nobody);
+    const notReady = { type: 'Refused', code: 'NOT_READY', leader: 0 } as const;
+    return this.#node?.request(request) ?? Promise.resolve(notReady);
   }
 
   watch(...watch: Parameters<RunningNode['watch']>): (() => void) | null {

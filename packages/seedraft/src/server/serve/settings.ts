@@ -275,7 +275,7 @@ export function mergeSettings(sources: Sources): MergedSettings {
     if (value === undefined) {
       // Credentials in a URL are not echoed.
       const shown = JSON.stringify(found.text.replace(/\/\/.*@/, '//...@'));
-      throw new UsageError(`${found.place}: ${shown} is not ${kind.expected}.`);
+      throw new UsageError(`${found.source}: ${shown} is not ${kind.expected}.`);
     }
     values[name] = value;
     given.add(name as SettingName);
@@ -292,12 +292,12 @@ export function settingsOfEnvironment(names: readonly SettingName[]): MergedSett
 
 function find(name: string, { flags, environment, file }: Sources) {
   const flag = flags[name];
-  if (flag !== undefined) return { text: flag, place: `--${name}` };
+  if (flag !== undefined) return { text: flag, source: `--${name}` };
   const variable = environment[environmentName(name)];
-  if (variable !== undefined) return { text: variable, place: environmentName(name) };
+  if (variable !== undefined) return { text: variable, source: environmentName(name) };
   const key = file?.keys.get(name);
   if (key === undefined) return null;
-  return { text: key, place: `${file!.name}, ${name}`, converted: file!.converted?.get(name) };
+  return { text: key, source: `${file!.name}, ${name}`, converted: file!.converted?.get(name) };
 }
 
 function refuseUnknownVariables(environment: Sources['environment']): void {

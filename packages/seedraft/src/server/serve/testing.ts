@@ -8,9 +8,9 @@ import type { RunningNode } from 'seedraft/node';
 /** `node` returns null while there is no member. */
 export function testingControls(node: () => RunningNode | null): TestingControls {
   let isUp = true;
-  const take = async (part: boolean): Promise<void> => {
-    isUp = part;
-    node()?.takePart(part);
+  const setUp = async (up: boolean): Promise<void> => {
+    isUp = up;
+    node()?.setIsolated(!up);
   };
-  return { stop: () => take(false), start: () => take(true), isUp: () => isUp };
+  return { stop: () => setUp(false), start: () => setUp(true), isUp: () => isUp };
 }
