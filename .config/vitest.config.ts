@@ -18,6 +18,20 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** A `runs` folder holds the tests that shrinking wrote for local failures. */
 const EXCLUDED = ['**/node_modules/**', '**/runs/**'];
 
+/** The options of every tier. With `extends: true`, a tier would also ignore `--maxWorkers`. */
+const SHARED = {
+  // CI services ask for colours, and tests read the output of processes.
+  env: { NO_COLOR: '1' },
+  setupFiles: path.join(root, '.config/vitest.setup.ts'),
+  pool: 'threads',
+  // Modules hold no state, so files share them. Importing them anew would double the run time.
+  isolate: false,
+  // These limits only end what hangs. A busy machine is many times slower than an idle one.
+  testTimeout: 240_000,
+  hookTimeout: 240_000,
+  expect: { poll: { timeout: 60_000, interval: 20 } },
+};
+
 /** A tier that imports the package from its sources. */
 function sourceTier(
   name: string,
@@ -25,9 +39,9 @@ function sourceTier(
   exclude: string[] = [],
 ): TestProjectInlineConfiguration {
   return {
-    extends: true,
+    root,
     ssr: { resolve: { conditions: ['@seedraft/source', 'node'] } },
-    test: { name, include: [include], exclude: [...EXCLUDED, ...exclude] },
+    test: { ...SHARED, name, include: [include], exclude: [...EXCLUDED, ...exclude] },
   };
 }
 
@@ -50,9 +64,10 @@ const importsFromDist = {
  */
 function compiledTier(name: string, include: string[]): TestProjectInlineConfiguration {
   return {
-    extends: true,
+    root,
     plugins: [importsFromDist],
     test: {
+      ...SHARED,
       name,
       include,
       exclude: EXCLUDED,
@@ -80,18 +95,8 @@ export default defineConfig({
       compiledTier('sim', ['test/**/*.sim.test.ts', 'examples/**/*.test.ts']),
       compiledTier('system', ['test/**/*.system.test.ts']),
     ],
-    // CI services ask for colours, and tests read the output of processes.
-    env: { NO_COLOR: '1' },
-    setupFiles: path.join(root, '.config/vitest.setup.ts'),
     sequence: { sequencer: SlowTiersFirst },
-    pool: 'threads',
-    // Modules hold no state, so files share them. Importing them anew would double the run time.
-    isolate: false,
     // More workers than cores: files wait for processes, elections and disks a third of the time.
     maxWorkers: Math.ceil(1.5 * availableParallelism()),
-    // These limits only end what hangs. A busy machine is many times slower than an idle one.
-    testTimeout: 240_000,
-    hookTimeout: 240_000,
-    expect: { poll: { timeout: 60_000, interval: 20 } },
   },
 });

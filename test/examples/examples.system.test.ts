@@ -105,7 +105,7 @@ describe('two-phase commit, which is not Raft', () => {
       expect(count, rule).toBeGreaterThanOrEqual(8);
   });
 
-  test('a decision that is told before it is durable is found and shrunk by one command', async () => {
+  test('a decision that is told before it is durable is found and shrunk', async () => {
     const folder = path.join(place, 'forgetful');
     cpSync(EXAMPLE, folder, { recursive: true });
     const file = path.join(folder, 'two-phase-commit.ts');
@@ -114,15 +114,26 @@ describe('two-phase commit, which is not Raft', () => {
     const [, wrong] =
       /```ts\n\s*(return .*)\n```/.exec(readFileSync(path.join(folder, 'README.md'), 'utf8')) ?? [];
     writeFileSync(file, text.replace(right ?? 'nothing', wrong ?? 'nothing'));
-    const args = ['fuzz', '--seeds', '13..13', '--workers', '1', '--shrink'];
+    const args = ['fuzz', '--seeds', '13..13', '--workers', '1'];
     const failed = await seedraft(folder, ...args);
     expect(failed.code, failed.text).toBe(10);
     expect(failed.text).toMatch(/SAFETY VIOLATION: swarm, seed 13/);
     expect(failed.text).toMatch(/^atomicity: No participant is told to commit what another/m);
+
+    // A number of runs, unlike the default time limit, gives the same result on a busy machine.
+    const small = await seedraft(
+      folder,
+      'shrink',
+      'runs/swarm-seed-13',
+      '--runs',
+      '200',
+      '--for',
+      '1h',
+    );
     const [, shrunk, whole] =
-      /^atomicity, in (\d+) events \(before: (\d+)\)$/m.exec(failed.text) ?? [];
+      /^atomicity, in (\d+) events \(before: (\d+)\)$/m.exec(small.text) ?? [];
     expect(Number(shrunk)).toBeLessThan(Number(whole) / 10);
-    expect(failed.text).toMatch(/^\d members, \d+ clients?, 1 fault; /m);
+    expect(small.text).toMatch(/^\d members, \d+ clients?, 1 fault; /m);
     const replayed = await seedraft(folder, 'replay', 'runs/swarm-seed-13/shrunk');
     expect([replayed.code, replayed.text]).toEqual([
       10,

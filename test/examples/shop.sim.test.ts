@@ -11,11 +11,21 @@ const folder = new TempProject('examples/shop');
 afterAll(() => folder.remove());
 
 test('a double charge is found, shrunk to one fault, and explained', async () => {
-  const found = await folder.seedraft(['fuzz', '--seeds', '2', '--shrink']);
+  const found = await folder.seedraft(['fuzz', '--seeds', '2..2']);
   expect(found.text).toMatch(/SAFETY VIOLATION.*\n.* order \d-\d+ was charged 2 times/);
-  expect(found.text).toMatch(/3 machines, \d clients?, 1 fault/);
   expect(found.code).toBe(10);
-  const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(found.text) ?? [];
+
+  // A number of runs, unlike the default time limit, gives the same result on a busy machine.
+  const small = await folder.seedraft([
+    'shrink',
+    'runs/swarm-seed-2',
+    '--runs',
+    '30',
+    '--for',
+    '1h',
+  ]);
+  expect(small.text).toMatch(/3 machines, \d clients?, 1 fault/);
+  const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
   const { text } = await folder.seedraft(['explain', shrunk]);
   const told = text.replace(/\s+/g, ' ');
   expect(told).toMatch(/4 machines\. At .* client-\d begins operation \d+ \(order/);

@@ -53,11 +53,15 @@ describe('a bank whose client repeats a charge', () => {
   });
 
   test('is found by fuzzing, shrunk to one fault, and replayed from its folder alone', async () => {
-    const found = await folder.seedraft(['fuzz', '--seeds', `${seed}..${seed}`, '--shrink']);
+    const found = await folder.seedraft(['fuzz', '--seeds', `${seed}..${seed}`]);
     expect(found.text).toContain('nobody is charged twice');
     expect(found.code).toBe(10);
-    const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(found.text) ?? [];
-    expect(found.text).toMatch(/1 machine, \d clients?, [01] faults?/);
+
+    // A number of runs, unlike the default time limit, gives the same result on a busy machine.
+    const limits = ['--runs', '40', '--for', '1h'];
+    const small = await folder.seedraft(['shrink', `runs/swarm-seed-${seed}`, ...limits]);
+    const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
+    expect(small.text).toMatch(/1 machine, \d clients?, [01] faults?/);
     writeFileSync(path.join(folder.path, 'bank.ts'), 'throw new Error("changed")');
     const kept = path.join(shrunk, 'config.mjs');
     const { code, text } = await folder.seedraft(['replay', shrunk, '--config', kept]);
