@@ -135,8 +135,8 @@ export interface CreateNodeOptions {
  */
 export class NodeStartError extends Error {
   readonly code: StartCode;
-  constructor(code: StartCode, message: string) {
-    super(withLocalCommands(message));
+  constructor(code: StartCode, message: string, options?: ErrorOptions) {
+    super(withLocalCommands(message), options);
     this.name = 'NodeStartError';
     this.code = code;
   }
@@ -224,7 +224,10 @@ async function start(options: ReadOptions): Promise<NodeHandle> {
   // LevelDB is loaded when the directory is opened.
   if (!started.ok && started.code === 'INTERNAL_ERROR' && isBundled)
     throw invalid(KEEP_OUTSIDE_BUNDLE);
-  if (!started.ok) throw new NodeStartError(started.code, started.sentence);
+  if (!started.ok) {
+    const { code, sentence, cause } = started;
+    throw new NodeStartError(code, sentence, cause && { cause });
+  }
   await checkTicket(started.node, options);
 
   const origins = options.apiOrigins ?? [];
