@@ -44,6 +44,7 @@ const resultOf = (seed: number): UnitResult =>
     seed: String(seed),
     verdict: VERDICTS[(seed * 7) % 5]!,
     sentence: `s${seed % 3}`,
+    check: 'S22.frame',
   });
 
 /** The lines that a machine writes for these seeds. */

@@ -30,7 +30,7 @@ export function addDebugNode(debug: CliCommand): void {
 
 /** Formats a member's status as text. */
 export function statusText(status: MemberStatus): string {
-  const follows = status.leader === 0 ? 'nobody it knows of' : `member ${status.leader}`;
+  const follows = status.leader === 0 ? 'unknown' : `member ${status.leader}`;
   const leader =
     status.role === 'leader' ? 'itself' : `${follows} ${status.leaderAddress}`.trimEnd();
   const problems = problemsOf(status);

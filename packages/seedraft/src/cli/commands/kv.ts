@@ -196,7 +196,7 @@ function scan(prefix: string, flags: KvFlags): Action {
       else if (page.items.length > 0) out(page.items.map(lineOf).join('\n'));
       if (outputClosed.aborted) return { text: '', json: null };
       if (page.more && left > 0) continue;
-      if (page.more) note(`there are more: --after ${shellWord(after!)} goes on from here`);
+      if (page.more) note(`more keys follow: continue with --after ${shellWord(after!)}`);
       return { text: '', json: { items, more: page.more, index: page.index } };
     }
   };

@@ -61,7 +61,7 @@ export function addMember(program: CliCommand): void {
     .runs((old: string, learner: string, flags: ConnectFlags) =>
       withClient(
         flags,
-        changeAction(`member ${learner} has taken the place of member ${old}`, (client) =>
+        changeAction(`member ${learner} has replaced member ${old}`, (client) =>
           client.members.replace(idOf(old), idOf(learner)),
         ),
       ),
@@ -82,8 +82,7 @@ async function list(client: Client) {
   const note = outgoing === null ? '' : `\n(joint: leaving the voters ${outgoing.join(', ')})`;
   return {
     text:
-      table(['id', 'name', 'role', 'members reach it at', 'clients at', 'incarnation'], rows) +
-      note,
+      table(['id', 'name', 'role', 'peer address', 'client address', 'incarnation'], rows) + note,
     json: { members, outgoing },
   };
 }
@@ -128,7 +127,7 @@ function update(id: number, flags: UpdateFlags) {
   const { peer, client: clients, name } = flags;
   assertValidAddresses(flags);
   if ((peer ?? clients ?? name) === undefined) {
-    throw new UsageError('Say what is to change: --peer, --client or --name.');
+    throw new UsageError('Nothing to change: give --peer, --client or --name.');
   }
   return async (client: Client): Promise<void> => {
     const { members } = await client.members.configuration();

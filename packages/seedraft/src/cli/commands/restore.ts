@@ -117,7 +117,7 @@ async function restoreFrom(
       ...(others.length > 0
         ? [`Make the directories of members ${others.join(', ')} with the same file and --members.`]
         : []),
-      'Start it, with your settings for security:',
+      'Start it, with your security settings:',
       `  ${start}`,
     ].join('\n'),
   );

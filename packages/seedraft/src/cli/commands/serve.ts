@@ -190,7 +190,7 @@ async function startAndRun(
 
   const code = await run(started.node, serving, http, requested);
   if (code !== 'damaged') return code;
-  logger.warn('starts again without the damaged state, which the other members have');
+  logger.warn('restarting without the damaged state; the other members will replace it');
   return startAndRun(options, serving, http, { signal, requested });
 }
 

@@ -42,7 +42,7 @@ export async function runLocked(
   on(lock.signal, () => {
     job.terminate();
     after(ttl * KILL_AFTER, () => job.kill());
-    note(`${(lock.signal.reason as Error).message}: ends ${command[0]}`);
+    note(`${(lock.signal.reason as Error).message}: stopping ${command[0]}`);
   });
 
   try {

@@ -98,7 +98,7 @@ function foundLines(exploration: Exploration, found: Found): string[] {
   });
 
   return [
-    pc.red(pc.bold(`SAFETY VIOLATION after ${lines.length} steps, and after no fewer`)),
+    pc.red(pc.bold(`SAFETY VIOLATION after ${lines.length} steps (the shortest counterexample)`)),
     found.sentence,
     '',
     ...(definition === undefined
