@@ -204,7 +204,7 @@ describe('a line', () => {
     writeFileSync(file, `${JSON.stringify(campaign)}\n{"corpus":2,"type":"se`);
     new CorpusRecorder(file, campaign);
     const lines = readFileSync(file, 'utf8').trimEnd().split('\n');
-    expect(lines.map((text) => 'wrong' in parseLine(text))).toEqual([false, true, false]);
+    expect(lines.map((text) => 'error' in parseLine(text))).toEqual([false, true, false]);
   });
 
   const [line] = recorded('line', 1, 5) as [SeedsLine];
