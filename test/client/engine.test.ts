@@ -42,7 +42,7 @@ function engineOn(cluster: ModelCluster, sessionTimeout: number | null): Engine 
     name: 'test',
     token: '',
     random: cluster.random,
-    patience: { dial: 500, silence: 300 },
+    timeouts: { dial: 500, silence: 300 },
     backoff: { initial: 10, max: 300 },
     sessionTimeout,
     maxCalls: 10_000,

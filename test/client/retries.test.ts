@@ -362,11 +362,11 @@ describe('connections', () => {
 });
 
 describe('a member that falls silent', () => {
-  const patience = { dial: 2000, silence: 1000 };
+  const timeouts = { dial: 2000, silence: 1000 };
   const read = { type: 'query', mode: 'linearizable', query: 'q' } as const;
 
   test('another one is asked after half a second, and it is given up after three', () => {
-    const s = new Script({ patience });
+    const s = new Script({ timeouts });
     const silent = s.withSession();
     s.silent.add(silent);
     const asked = [s.command('x'), s.ask(read)];
@@ -391,7 +391,7 @@ describe('a member that falls silent', () => {
   });
 
   test('members that cannot be reached cost half a second together, not each', () => {
-    const s = new Script({ patience, endpoints: ['a:1', 'b:1', 'c:1', 'd:1', 'e:1'] });
+    const s = new Script({ timeouts, endpoints: ['a:1', 'b:1', 'c:1', 'd:1', 'e:1'] });
     s.withSession();
     s.command('x');
     s.refuse(s.next(), 'NO_LEADER');
@@ -405,7 +405,7 @@ describe('a member that falls silent', () => {
   });
 
   test('it was only slow: its answers count, and nothing is sent to it twice', () => {
-    const s = new Script({ patience });
+    const s = new Script({ timeouts });
     const slow = s.withSession();
     s.silent.add(slow);
     const asked = [s.command('x'), s.command('y')];
@@ -428,7 +428,7 @@ describe('a member that falls silent', () => {
   });
 
   test('what must not be sent twice waits for it', () => {
-    const s = new Script({ patience });
+    const s = new Script({ timeouts });
     const silent = s.withSession();
     s.silent.add(silent);
     const request = { type: 'TransferLeadership', target: 2 } as const;
@@ -441,7 +441,7 @@ describe('a member that falls silent', () => {
   });
 
   test('a large request is given the time that it needs to arrive', () => {
-    const s = new Script({ patience, maxRequestBytes: 8_000_000 });
+    const s = new Script({ timeouts, maxRequestBytes: 8_000_000 });
     s.silent.add(s.withSession());
     s.command('x'.repeat(4_096_000));
     s.wait(2400);
@@ -451,7 +451,7 @@ describe('a member that falls silent', () => {
   });
 
   test('one that cannot be reached delays a new client by half a second, and may still be the first to answer', () => {
-    const s = new Script({ patience });
+    const s = new Script({ timeouts });
     const asked = s.ask({ type: 'greeting' });
     s.wait(500);
     expect([...s.dialed.values()]).toEqual(['a:1', 'b:1']);
@@ -463,7 +463,7 @@ describe('a member that falls silent', () => {
   });
 
   test('a watch on it is lost after four seconds', () => {
-    const s = new Script({ patience });
+    const s = new Script({ timeouts });
     const connection = s.withSession();
     const asked = s.ask({ type: 'watch', query: 'w', onEvent: () => {} });
     s.tell(connection, { type: 'event', requestId: s.next().requestId, index: 4, value: null });

@@ -53,7 +53,7 @@ export class Script {
         name: 'test',
         token: '',
         random: () => 0,
-        patience: { dial: 500, silence: 300 },
+        timeouts: { dial: 500, silence: 300 },
         backoff: { initial: 10, max: 300 },
         sessionTimeout: 60_000,
         maxCalls: 100,

@@ -4,28 +4,28 @@
  */
 import type { Member } from 'seedraft/core';
 import { expect, test } from 'vitest';
-import { Leaderless, type Seen } from '../../packages/node/src/health/leaderless.ts';
+import { type ClusterView, Leaderless } from '../../packages/node/src/health/leaderless.ts';
 
 const members = [1, 2, 3].map(
   (id) => ({ id, name: `n${id}`, peerAddress: `h:${id}`, role: 'voter' }) as Member,
 );
 const configuration = { members, outgoing: null, autoLeave: false, highestId: 3 };
-const seen: Seen = { now: 0, id: 1, leader: 0, configuration, connected: new Set() };
+const seen: ClusterView = { now: 0, id: 1, leader: 0, configuration, connected: new Set() };
 
 test('not during an election, and anew after each leader', () => {
   const leaderless = new Leaderless(100);
-  expect(leaderless.look({ ...seen, now: 0 })).toBe(null);
-  expect(leaderless.look({ ...seen, now: 499 })).toBe(null);
-  expect(leaderless.look({ ...seen, now: 500 })).toMatch(/^no leader is known/);
-  expect(leaderless.look({ ...seen, now: 600, leader: 2 })).toBe(null);
-  expect(leaderless.look({ ...seen, now: 700 })).toBe(null);
-  expect(leaderless.look({ ...seen, now: 1199 })).toBe(null);
+  expect(leaderless.check({ ...seen, now: 0 })).toBe(null);
+  expect(leaderless.check({ ...seen, now: 499 })).toBe(null);
+  expect(leaderless.check({ ...seen, now: 500 })).toMatch(/^no leader is known/);
+  expect(leaderless.check({ ...seen, now: 600, leader: 2 })).toBe(null);
+  expect(leaderless.check({ ...seen, now: 700 })).toBe(null);
+  expect(leaderless.check({ ...seen, now: 1199 })).toBe(null);
 });
 
 test('missing members are named where they keep a majority away, and only there', () => {
   const sayOf = (connected: readonly number[]): string => {
     const leaderless = new Leaderless(0);
-    return leaderless.look({ ...seen, connected: new Set(connected) })!;
+    return leaderless.check({ ...seen, connected: new Set(connected) })!;
   };
   expect(sayOf([])).toMatch(/start the members that are missing.*\(n2 at h:2, n3 at h:3\)/);
   expect(sayOf([])).toMatch(/start this one with --peers 2=HOST:PORT,3=HOST:PORT$/);

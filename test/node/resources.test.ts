@@ -112,7 +112,7 @@ test('a state may take a part of the heap, and fits into the memory that there i
 
 test('clients may connect until only the reserve of file descriptors is left', () => {
   const limit = new ConnectionLimit({ limit: 80, open: 30 });
-  const { mostConnections } = limit.figures;
+  const { mostConnections } = limit.metrics;
   expect(mostConnections).toBe(30);
   const sockets = Array.from({ length: mostConnections }, () => new Socket());
   for (const socket of sockets) expect(limit.admit(socket)).toBe(true);
@@ -122,7 +122,7 @@ test('clients may connect until only the reserve of file descriptors is left', (
   expect(limit.problem()).toMatch(/30 connections are open.*80 files.*LimitNOFILE/s);
   sockets[0]!.emit('close');
   expect(limit.admit(new Socket())).toBe(true);
-  expect(limit.figures).toMatchObject({ connections: 30, refusedTotal: 1 });
+  expect(limit.metrics).toMatchObject({ connections: 30, refusedTotal: 1 });
   for (const socket of sockets) socket.destroy();
-  expect(new ConnectionLimit(null).figures.mostConnections).toBe(Infinity);
+  expect(new ConnectionLimit(null).metrics.mostConnections).toBe(Infinity);
 });

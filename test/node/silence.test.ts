@@ -24,7 +24,7 @@ test('an answer ends the patience that earlier silences had earned', () => {
   }
   onSilent.mockClear();
   ask();
-  silence.heard();
+  silence.onMessage();
   ask();
   vi.advanceTimersByTime(SILENCE_MS);
   expect(onSilent).toHaveBeenCalledOnce();

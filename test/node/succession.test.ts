@@ -5,7 +5,7 @@
 import type { Member } from 'seedraft/core';
 import { firstConfiguration } from 'seedraft/core';
 import { expect, test } from 'vitest';
-import { heirsAt, predecessorOf } from '../../packages/node/src/peers/succession.ts';
+import { predecessorOf, successorsAt } from '../../packages/node/src/peers/succession.ts';
 
 const member = (id: number, peerAddress: string, more: Partial<Member> = {}): Member => ({
   id,
@@ -25,10 +25,10 @@ test('by address, and only once both are bound to their directories', () => {
   expect(predecessorOf(configuration, 4)?.id).toBe(3);
   for (const id of [1, 2, 3]) expect(predecessorOf(configuration, id)).toBeNull();
   const heirs = (id: number, address: string) =>
-    heirsAt(configuration, id, address).map((heir) => heir.id);
+    successorsAt(configuration, id, address).map((heir) => heir.id);
   expect([heirs(3, 'c:1'), heirs(4, 'c:1')]).toEqual([[4], []]);
   expect(heirs(1, 'b:1')).toEqual([2]);
   expect(heirs(1, 'a:1')).toEqual([]);
   const unbound = firstConfiguration(members.map((one) => ({ ...one, incarnation: '' })));
-  expect([heirsAt(unbound, 3, 'c:1'), predecessorOf(unbound, 4)]).toEqual([[], null]);
+  expect([successorsAt(unbound, 3, 'c:1'), predecessorOf(unbound, 4)]).toEqual([[], null]);
 });

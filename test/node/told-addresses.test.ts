@@ -1,7 +1,7 @@
 /** What a member's settings say of it, against what the log says: which of the two holds. */
 import { firstConfiguration, type Member } from 'seedraft/core';
 import { expect, test } from 'vitest';
-import { factsOf } from '../../packages/node/src/join/advertised-addresses.ts';
+import { announcedFacts } from '../../packages/node/src/join/advertised-addresses.ts';
 import { corrections } from '../../packages/node/src/join/moved-members.ts';
 
 const logged: Member = {
@@ -17,7 +17,7 @@ const existing = { start: { how: 'existing' } } as const;
 
 /** `now`: in the log when the leader looks; `at`: where the member listens. */
 function changed(options: object, at: Partial<Member>, movedTo = '', now = logged, before = now) {
-  const facts = factsOf({ ...existing, ...options }, { ...logged, ...at }, before);
+  const facts = announcedFacts({ ...existing, ...options }, { ...logged, ...at }, before);
   const [change] = corrections(firstConfiguration([now]), () => ({ facts, movedTo }));
   if (change === undefined || !('member' in change)) return {};
   const { member } = change;

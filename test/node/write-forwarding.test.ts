@@ -7,7 +7,7 @@ import { WriteForwarding } from '../../packages/node/src/clients/write-forwardin
 
 const asked = (...writes: readonly (readonly [now: number, leader: number])[]) => {
   const forwarding = new WriteForwarding();
-  return writes.map(([now, leader]) => forwarding.isDue(now, leader));
+  return writes.map(([now, leader]) => forwarding.shouldForward(now, leader));
 };
 
 test('after half a second of coming back in vain, and then at any time', () => {

@@ -196,7 +196,7 @@ describe('the founding of a cluster', () => {
     expect(one!.writing).not.toBeNull();
     one!.writing = null;
     one!.founding.refused();
-    expect(one!.founding.heldTo(2)).toBe(incarnationOf(2));
+    expect(one!.founding.recordedIncarnation(2)).toBe(incarnationOf(2));
     one!.founding.introduce(SPACING);
     expect(one!.writing).not.toBeNull();
     meeting.settle();

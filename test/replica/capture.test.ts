@@ -129,6 +129,6 @@ test('released, or a snapshot that failed: the machine hears that nobody reads o
   own.begin(state);
   own.failed('0-0-b-1');
   own.begin(state);
-  own.giveUp();
+  own.abandon();
   expect(ended).toBe(4);
 });

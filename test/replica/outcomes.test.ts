@@ -4,7 +4,7 @@
  */
 import type { Entry } from 'seedraft/core';
 import { describe, expect, test } from 'vitest';
-import { Requests } from '../../packages/replica/src/clients/proposals.ts';
+import { Proposals } from '../../packages/replica/src/clients/proposals.ts';
 import { ClusterTime } from '../../packages/replica/src/sessions/cluster-time.ts';
 import { TickEntries } from '../../packages/replica/src/sessions/tick-entries.ts';
 
@@ -21,8 +21,8 @@ const APPLIED = 10;
 const COMMITTED = 12;
 const LEADER = 2;
 
-function decide(result: Parameters<Requests['decided']>[1], forwarded = -1) {
-  const requests = new Requests();
+function decide(result: Parameters<Proposals['decided']>[1], forwarded = -1) {
+  const requests = new Proposals();
   requests.open(1, 100, forwarded);
   return { requests, answer: requests.decided(1, result, APPLIED, COMMITTED, LEADER) };
 }
@@ -63,7 +63,7 @@ describe('outcomes', () => {
   test('a forwarded proposal already applied is answered from what its entry came to, if that was kept', () => {
     const committed = { outcome: 'committed', index: 9, term: 2 } as const;
     expect(decide(committed, 8).answer?.reply).toEqual({ type: 'Unknown', index: 9, term: 2 });
-    const requests = new Requests();
+    const requests = new Proposals();
     requests.open(1, 100, 8);
     // However many entries follow before the leader's answer arrives.
     for (let index = 9; index < 2000; index += 1) {

@@ -41,7 +41,7 @@ const received: SnapshotMetadata = {
 test('given up while being written, its bytes go at once', () => {
   const { log, own, state } = setUp();
   own.begin(state);
-  expect(own.giveUp()).toBe(true);
+  expect(own.abandon()).toBe(true);
   expect(log.at(-1)).toBe('drop 0-0-b-1');
   own.written('0-0-b-1');
   expect(log.filter((line) => line.startsWith('write'))).toHaveLength(1);
@@ -52,7 +52,7 @@ test('given up while being sealed, its bytes go when the store has answered, and
   own.begin(state);
   own.written('0-0-b-1');
   expect(log.at(-1)).toBe('seal 0-0-b-1');
-  own.giveUp();
+  own.abandon();
   own.installed(received, 0);
   expect(log.at(-1)).toBe('seal 0-0-b-1');
   expect(own.sealed('0-0-b-1', 0)).toBeNull();

@@ -6,14 +6,14 @@ import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { expect, test } from 'vitest';
 import { BATCH } from '../../packages/replica/src/contract/envelope.ts';
-import { Lookahead } from '../../packages/replica/src/rows/prefetch.ts';
+import { Prefetcher } from '../../packages/replica/src/rows/prefetch.ts';
 import { MachineOnRows } from '../kv/rows.ts';
 
 /** Entry n has 100 commands, which name the rows `n/0` to `n/99`. */
 function looking(misses: number, keys = (command) => [command]) {
   const read: string[] = [];
   const rows = { takeMisses: () => misses, prefetch: (names) => read.push(...names) };
-  const lookahead = new Lookahead({ keys } as never, rows as never, 12);
+  const lookahead = new Prefetcher({ keys } as never, rows as never, 12);
   const entryOf = (index: number) => {
     const commands = Array.from({ length: 100 }, (_, at) => `${index}/${at}`);
     return { kind: 'command', data: encode([1, BATCH, 0, 0, 0, 0, commands]) };

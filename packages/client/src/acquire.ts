@@ -1,5 +1,6 @@
 /** Waits for a lock in its queue, through outages, and takes it. */
 import { randomUUID } from 'node:crypto';
+import { timerDelay } from 'seedraft/codec';
 import type { KvValue } from 'seedraft/kv';
 import {
   keepLock,
@@ -9,13 +10,12 @@ import {
   tokenOf,
   whileHeld,
 } from 'seedraft/kv/lock';
-import { timerDelay } from 'seedraft/wire';
 import type { CallOptions, Driver } from './driver.ts';
 import { failure, SeedraftError } from './error.ts';
 import { followKey, LOCKS } from './holders.ts';
 import { answeredAs, resultsOf, unlessMissing } from './kv-answers.ts';
 import { isFresh, Lock, transact } from './lock.ts';
-import { QueuePlace, WAITERS } from './lock-queue.ts';
+import { QueueEntry, WAITERS } from './lock-queue.ts';
 
 export interface LockOptions extends CallOptions {
   /** Time in ms until the lock expires once its holder is gone. Default 15 000; at least 1000. */
@@ -27,11 +27,11 @@ export interface LockOptions extends CallOptions {
 }
 
 const DEFAULT_TTL = 15_000;
-const SHORTEST_TTL = 1000;
+const MIN_TTL = 1000;
 /** A shorter timeout, such as 0, still allows one attempt with the timeout of a call. */
-const SHORTEST_WAIT = 1000;
+const MIN_WAIT = 1000;
 /** A failed wait is reported once it has left the queue, or after this many ms. */
-const LEAVE_WITHIN = 250;
+const LEAVE_TIMEOUT_MS = 250;
 /** Codes with which a write's outcome is unknown, and another attempt may succeed. */
 const RETRIED: readonly unknown[] = ['SESSION_EXPIRED', 'CONNECTION_LOST', 'UNKNOWN_OUTCOME'];
 
@@ -41,7 +41,7 @@ const TAKEN = answeredAs('stored', 'conflict');
 /** Waits until the lock is free, and takes it. Throws LOCK_HELD after the timeout. */
 export async function acquire(driver: Driver, name: string, options: LockOptions): Promise<Lock> {
   const { ttl = DEFAULT_TTL } = options;
-  if (!(ttl >= SHORTEST_TTL)) throw new TypeError(`ttl: at least ${SHORTEST_TTL} ms, not ${ttl}`);
+  if (!(ttl >= MIN_TTL)) throw new TypeError(`ttl: at least ${MIN_TTL} ms, not ${ttl}`);
   return new Waiter(driver, name, ttl, options).wait();
 }
 
@@ -51,7 +51,7 @@ class Waiter {
   readonly #ttl: number;
   readonly #timeout: number;
   readonly #signal: AbortSignal | undefined;
-  readonly #place: QueuePlace;
+  readonly #entry: QueueEntry;
   readonly #began = performance.now();
   /** True once another process was seen to hold the lock or wait for it. */
   #isContended = false;
@@ -63,22 +63,24 @@ class Waiter {
     this.#ttl = ttl;
     this.#timeout = timeoutOf(options, driver.timeout);
     this.#signal = options.signal;
-    this.#place = new QueuePlace(driver, namespace, name, ttl);
+    this.#entry = new QueueEntry(driver, namespace, name, ttl);
   }
 
   async wait(): Promise<Lock> {
-    const stopListening = this.#driver.beforeClose(() => void this.#place.leave());
+    const stopListening = this.#driver.beforeClose(() => void this.#entry.leave());
     try {
       for (;;) {
         const lock = await this.#step().catch((error: unknown) => this.#retry(error));
         if (lock !== null) return lock;
-        if (this.#remaining <= 0) throw this.#late();
+        if (this.#remaining <= 0) throw this.#timeoutError();
       }
     } catch (error) {
-      await within(LEAVE_WITHIN, this.#place.leave());
+      await within(LEAVE_TIMEOUT_MS, this.#entry.leave());
       if (!this.#isContended) throw error;
       this.#signal?.throwIfAborted();
-      throw error instanceof SeedraftError && error.code === 'TIMEOUT' ? this.#late() : error;
+      throw error instanceof SeedraftError && error.code === 'TIMEOUT'
+        ? this.#timeoutError()
+        : error;
     } finally {
       stopListening();
     }
@@ -86,7 +88,7 @@ class Waiter {
 
   /** The time left, in ms. */
   get #remaining(): number {
-    const isOnlyAttempt = this.#timeout < SHORTEST_WAIT && !this.#isContended;
+    const isOnlyAttempt = this.#timeout < MIN_WAIT && !this.#isContended;
     const limit = isOnlyAttempt ? Math.max(this.#timeout, this.#driver.timeout) : this.#timeout;
     return this.#began + limit - performance.now();
   }
@@ -99,17 +101,17 @@ class Waiter {
   /** Takes the lock if it is this waiter's turn; otherwise waits for a change, and returns null. */
   async #step(): Promise<Lock | null> {
     const { namespace, name } = this.#lock;
-    const place = this.#place;
+    const entry = this.#entry;
     const query = ['describe', namespace, name];
     const [predecessor, held] = await Promise.all([
-      place.predecessor(this.#options),
+      entry.predecessor(this.#options),
       this.#driver.ask({ type: 'query', mode: 'linearizable', query }, this.#options, DESCRIBED),
     ]);
     if (predecessor === null && held === null) return this.#take();
 
     this.#isContended = true;
     if (this.#remaining <= 0) return null;
-    if (performance.now() >= place.renewAt) await place.renew(this.#options);
+    if (performance.now() >= entry.renewAt) await entry.renew(this.#options);
     // The next step reads the queue again, since an earlier waiter may have returned to it.
     await (predecessor === null
       ? this.#untilGone(namespace, name)
@@ -121,7 +123,7 @@ class Waiter {
   async #untilGone(namespace: string, key: string): Promise<void> {
     const stop = new AbortController();
     const abort = (): void => stop.abort();
-    const delay = Math.min(this.#place.renewAt - performance.now(), this.#remaining);
+    const delay = Math.min(this.#entry.renewAt - performance.now(), this.#remaining);
     const timer = setTimeout(abort, timerDelay(Math.ceil(delay)));
     this.#signal?.addEventListener('abort', abort);
     if (this.#signal?.aborted) abort();
@@ -141,9 +143,9 @@ class Waiter {
    * mistaken for it.
    */
   async #take(): Promise<Lock | null> {
-    const place = this.#place;
+    const entry = this.#entry;
     const claim: LockClaim = { ...this.#lock, holder: randomUUID() };
-    const commands = [place.enter(), takeLock(claim, this.#ttl), whileHeld(claim, [place.removal])];
+    const commands = [entry.enter(), takeLock(claim, this.#ttl), whileHeld(claim, [entry.removal])];
     const askedAt = performance.now();
 
     try {
@@ -155,8 +157,8 @@ class Waiter {
         return null;
       }
 
-      place.isQueued = false;
-      place.forget();
+      entry.isQueued = false;
+      entry.forget();
       return await this.#confirmed(claim, token, askedAt);
     } catch (error) {
       // The lock may have been taken anyway. Release it, so that nobody waits for it to expire.
@@ -181,11 +183,11 @@ class Waiter {
 
   #retry(error: unknown): null {
     if (!(error instanceof SeedraftError && RETRIED.includes(error.code))) throw error;
-    this.#place.forget();
+    this.#entry.forget();
     return null;
   }
 
-  #late(): SeedraftError {
+  #timeoutError(): SeedraftError {
     const { name } = this.#lock;
     if (this.#isContended) {
       const why = `others have held ${name}, or waited for it, for ${this.#timeout} ms`;

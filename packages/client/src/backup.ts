@@ -5,7 +5,7 @@
  * stores a chunk, nothing more is read from the socket, and the member waits.
  */
 import type { Socket } from 'node:net';
-import { crc32c } from 'seedraft/codec';
+import { crc32c, timerDelay } from 'seedraft/codec';
 import type { BackupHeader, ReadMode } from 'seedraft/replica';
 import {
   type ClientFrame,
@@ -18,12 +18,11 @@ import {
   readBackupEnd,
   readBackupHeader,
   readClientFrame,
-  timerDelay,
   WIRE_VERSION,
 } from 'seedraft/wire';
 import { assertAddress, rejectionOf, verdictOn, wrongPort } from './engine/index.ts';
 import { failure, SeedraftError } from './error.ts';
-import { lastingFailure } from './lasting-failure.ts';
+import { permanentFailure } from './lasting-failure.ts';
 import { openSocket, type TlsOptions } from './socket.ts';
 
 export interface BackupOptions {
@@ -63,7 +62,7 @@ export interface Backup {
 }
 
 /** An error that another member, or a later attempt, may not have. */
-class Elsewhere extends Error {}
+class RetryElsewhere extends Error {}
 
 const PAUSE_MS = 200;
 /** Time limit for a member's welcome. */
@@ -84,7 +83,7 @@ export async function openBackup(options: BackupOptions): Promise<Backup> {
       try {
         return await begin(address, options, left);
       } catch (error) {
-        if (!(error instanceof Elsewhere)) throw error;
+        if (!(error instanceof RetryElsewhere)) throw error;
         reason = `${address}: ${error.message}`;
       }
     }
@@ -103,9 +102,9 @@ async function begin(address: string, options: BackupOptions, within: number): P
   socket.once('close', () => signal?.removeEventListener('abort', abort));
 
   const frames = framesFrom(socket, address);
-  const next = async (patience: number): Promise<ClientFrame> => {
+  const next = async (timeout: number): Promise<ClientFrame> => {
     const giveUp = (): void => void socket.destroy(new Error('the member does not answer'));
-    const timer = setTimeout(giveUp, timerDelay(patience));
+    const timer = setTimeout(giveUp, timerDelay(timeout));
     try {
       return (await frames.next()).value;
     } finally {
@@ -117,12 +116,12 @@ async function begin(address: string, options: BackupOptions, within: number): P
     const client = 'seedraft backup';
     socket.write(encodeClient({ type: 'hello', version: WIRE_VERSION, clusterId, client, token }));
     const welcome = await next(Math.min(within, DIAL_MS));
-    if (welcome.type !== 'welcome') throw outOfTurn(welcome);
+    if (welcome.type !== 'welcome') throw unexpectedFrame(welcome);
 
     const request = { type: 'Backup', mode } as const;
     socket.write(encodeClient({ type: 'request', requestId: 1, request }));
     const first = await next(within);
-    if (first.type !== 'event') throw outOfTurn(first);
+    if (first.type !== 'event') throw unexpectedFrame(first);
 
     const header = readBackupHeader(first.value);
     if (!header.ok) throw failure('BAD_REPLY', header.reason);
@@ -130,10 +129,10 @@ async function begin(address: string, options: BackupOptions, within: number): P
     return { about: header.message, address, chunks, close };
   } catch (error) {
     close();
-    if (error instanceof SeedraftError || error instanceof Elsewhere) throw error;
-    const rejection = lastingFailure(address, error as Error);
+    if (error instanceof SeedraftError || error instanceof RetryElsewhere) throw error;
+    const rejection = permanentFailure(address, error as Error);
     if (rejection !== null) throw failure(rejection.code, rejection.reason);
-    throw new Elsewhere((error as Error).message);
+    throw new RetryElsewhere((error as Error).message);
   }
 }
 
@@ -148,8 +147,8 @@ async function* chunksFrom(
     for (;;) {
       const frame = await next();
       if (frame.type === 'reply') {
-        if (frame.reply.type !== 'Ok') throw outOfTurn(frame);
-        assertWhole(frame.reply.value, size, checksum);
+        if (frame.reply.type !== 'Ok') throw unexpectedFrame(frame);
+        assertComplete(frame.reply.value, size, checksum);
         return;
       }
       const chunk = chunkOf(frame);
@@ -173,38 +172,38 @@ async function* chunksFrom(
  */
 async function* framesFrom(socket: Socket, address: string): AsyncGenerator<ClientFrame, never> {
   const decoder = new FrameDecoder();
-  const flawed = ({ reason }: FrameError, came: Frame | FrameError): SeedraftError => {
-    const rejection = wrongPort(address, came);
+  const frameError = ({ reason }: FrameError, received: Frame | FrameError): SeedraftError => {
+    const rejection = wrongPort(address, received);
     return failure(rejection?.code ?? 'BAD_REPLY', rejection?.reason ?? reason);
   };
 
   for await (const bytes of socket as AsyncIterable<Uint8Array>) {
-    const { frames, flaw } = decoder.push(bytes);
+    const { frames, error } = decoder.push(bytes);
     for (const frame of frames) {
       const read = readClientFrame(frame);
-      if (!read.ok) throw flawed(read, frame);
+      if (!read.ok) throw frameError(read, frame);
       const { message } = read;
-      if (message.type === 'goodbye') throw farewell(address, message);
+      if (message.type === 'goodbye') throw goodbyeError(address, message);
       if (message.type !== 'cluster' && message.type !== 'credit') yield message;
     }
-    if (flaw !== null) throw flawed(flaw, flaw);
+    if (error !== null) throw frameError(error, error);
   }
   throw new Error('the member closed the connection');
 }
 
-function farewell(address: string, goodbye: Goodbye): Error {
+function goodbyeError(address: string, goodbye: Goodbye): Error {
   const rejection = rejectionOf(address, goodbye);
   if (rejection !== null) return failure(rejection.code, rejection.reason);
-  return new Elsewhere(`${goodbye.code}: ${goodbye.reason}`);
+  return new RetryElsewhere(`${goodbye.code}: ${goodbye.reason}`);
 }
 
 function chunkOf(frame: ClientFrame): Uint8Array {
   const value = (frame as Partial<EventFrame>).value;
   if (frame.type === 'event' && value instanceof Uint8Array) return value;
-  throw outOfTurn(frame);
+  throw unexpectedFrame(frame);
 }
 
-function assertWhole(value: unknown, size: number, checksum: number): void {
+function assertComplete(value: unknown, size: number, checksum: number): void {
   const end = readBackupEnd(value);
   if (!end.ok) throw failure('BAD_REPLY', end.reason);
   if (end.message.size === size && end.message.checksum === checksum) return;
@@ -212,7 +211,7 @@ function assertWhole(value: unknown, size: number, checksum: number): void {
 }
 
 /** The error for an unexpected frame: a refusal, or an invalid reply. */
-function outOfTurn(frame: ClientFrame): Error {
+function unexpectedFrame(frame: ClientFrame): Error {
   if (frame.type !== 'reply' || frame.reply.type !== 'Refused') {
     return failure('BAD_REPLY', `received an unexpected ${frame.type} frame`);
   }
@@ -220,6 +219,6 @@ function outOfTurn(frame: ClientFrame): Error {
   const verdict = verdictOn(code);
   const reason = `${code}: ${frame.reason}`;
   return verdict === 'elsewhere' || verdict === 'later'
-    ? new Elsewhere(reason)
+    ? new RetryElsewhere(reason)
     : failure(code, frame.reason);
 }

@@ -185,8 +185,8 @@ export class Members {
    * running there.
    */
   requestId(peerAddress: string, options: ReserveOptions = {}): Promise<Ticket> {
-    const patience = new Deadline(options, this.#driver.timeout);
-    return requestId(this.#desk(options), peerAddress, options, patience);
+    const deadline = new Deadline(options, this.#driver.timeout);
+    return requestId(this.#desk(options), peerAddress, options, deadline);
   }
 
   /**
@@ -194,8 +194,8 @@ export class Members {
    * caught up. Waits for that, and fails with LAGGING after the timeout.
    */
   join(tickets: readonly Pick<Ticket, 'reservedId'>[], options: JoinOptions = {}): Promise<void> {
-    const patience = new Deadline(options, this.#driver.timeout);
-    return join(this.#desk(options), tickets, options, patience);
+    const deadline = new Deadline(options, this.#driver.timeout);
+    return join(this.#desk(options), tickets, options, deadline);
   }
 
   /**

@@ -80,7 +80,7 @@ export async function connect(options: ConnectOptions): Promise<Client> {
       name: options.name ?? 'seedraft-client',
       token: options.token ?? '',
       random: Math.random,
-      patience: { dial, silence },
+      timeouts: { dial, silence },
       backoff: { initial: backoff.initial ?? 10, max: backoff.max ?? 100 },
       sessionTimeout: options.exactlyOnce === false ? null : (timeouts.session ?? 60_000),
       maxCalls: options.maxCalls ?? 16_384,

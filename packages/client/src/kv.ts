@@ -363,15 +363,15 @@ export class Kv {
   }
 
   async *#events(prefix: string, changes: Watcher): AsyncGenerator<KvEvent, undefined> {
-    const whole = await this.#whole(prefix);
-    yield { type: 'reset', items: whole.items, index: whole.index };
+    const readAll = await this.#readAll(prefix);
+    yield { type: 'reset', items: readAll.items, index: readAll.index };
     for await (const { index, value } of changes) {
       const { kind, key, item } = value as KvChange;
       if (kind === 'flush') {
-        yield { type: 'reset', items: whole.since(index), index };
+        yield { type: 'reset', items: readAll.since(index), index };
         continue;
       }
-      if (index <= whole.index && whole.covers(key, index)) continue;
+      if (index <= readAll.index && readAll.covers(key, index)) continue;
       yield item === null ? { type: 'delete', key, index } : { type: 'put', item, index };
     }
   }
@@ -380,7 +380,7 @@ export class Kv {
    * Reads all items in pages, each at its own index. `covers` tells whether a change is already
    * included; `since` returns the items that were read at this index or later.
    */
-  async #whole(prefix: string) {
+  async #readAll(prefix: string) {
     const items: KvItem[] = [];
     const pages: { readonly last: string; readonly index: number }[] = [];
     let after: string | null = null;

@@ -13,14 +13,16 @@ const UNTRUSTED: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns the rejection for a permanent error, or null if the error may be temporary. */
-export function lastingFailure(address: string, error: NodeJS.ErrnoException): Rejection | null {
+export function permanentFailure(address: string, error: NodeJS.ErrnoException): Rejection | null {
   const { code = '', message } = error;
   if (/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/.test(code) || /wrong version/.test(message)) {
     const reason = `${address} does not speak TLS; leave the CA out (--tls-ca), or check the port`;
     return { code: 'TLS_UNSUPPORTED', reason };
   }
-  const flaw = describeCertificateError(code, message);
-  return flaw === null ? null : { code: 'CERTIFICATE_REFUSED', reason: `${address}: ${flaw}` };
+  const problem = describeCertificateError(code, message);
+  return problem === null
+    ? null
+    : { code: 'CERTIFICATE_REFUSED', reason: `${address}: ${problem}` };
 }
 
 function describeCertificateError(code: string, message: string): string | null {

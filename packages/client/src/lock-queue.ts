@@ -22,7 +22,7 @@ const STORED = answeredAs('stored');
 /** Counts the waiters of each client, which orders those that arrive together. */
 const arrivals = new WeakMap<Driver, number>();
 
-export class QueuePlace {
+export class QueueEntry {
   readonly #driver: Driver;
   readonly #name: string;
   readonly #ttl: number;

@@ -4,9 +4,10 @@
  * paused may not know that yet: `signal` and `isHeld` depend on its own clock, and the systems that
  * it writes to can refuse the lower `token`.
  */
+
+import { timerDelay } from 'seedraft/codec';
 import type { KvResult } from 'seedraft/kv';
 import { keepLock, type LockClaim, releaseLock, whileHeld } from 'seedraft/kv/lock';
-import { timerDelay } from 'seedraft/wire';
 import type { CallOptions, Driver } from './driver.ts';
 import { failure, type SeedraftError } from './error.ts';
 import { answeredAs, type KvDone, type KvStep, type KvUnmet } from './kv-answers.ts';

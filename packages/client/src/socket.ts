@@ -19,7 +19,7 @@ import {
   type Unsendable,
   wrongPort,
 } from './engine/index.ts';
-import { lastingFailure } from './lasting-failure.ts';
+import { permanentFailure } from './lasting-failure.ts';
 
 /** TLS settings for verifying members and for this client's own certificate. All in PEM. */
 export interface TlsOptions {
@@ -36,7 +36,7 @@ interface Link {
   readonly socket: net.Socket;
   readonly decoder: FrameDecoder;
   /** True once a member has answered, so the port does not serve another protocol. */
-  isMembers: boolean;
+  isMember: boolean;
   unsent: Uint8Array[];
 }
 
@@ -62,7 +62,7 @@ export class Sockets implements DrivenPort {
 
   dial(connection: number, address: string): void {
     const socket = openSocket(address, this.#tls);
-    const link = { address, socket, decoder: new FrameDecoder(), isMembers: false, unsent: [] };
+    const link = { address, socket, decoder: new FrameDecoder(), isMember: false, unsent: [] };
     this.#links.set(connection, link);
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
@@ -71,7 +71,7 @@ export class Sockets implements DrivenPort {
     let rejection: Rejection | null = null;
     socket.on('error', (error: NodeJS.ErrnoException) => {
       reason = error.message === '' ? (error.code ?? 'the connection failed') : error.message;
-      rejection = lastingFailure(address, error);
+      rejection = permanentFailure(address, error);
     });
 
     socket.on(this.#tls === null ? 'connect' : 'secureConnect', () => {
@@ -118,27 +118,27 @@ export class Sockets implements DrivenPort {
 
   #received(connection: number, link: Link, bytes: Uint8Array): void {
     this.#events.heard(connection);
-    const { frames, flaw } = link.decoder.push(bytes);
+    const { frames, error } = link.decoder.push(bytes);
     for (const frame of frames) {
       const read = readClientFrame(frame);
       if (read.ok) {
-        link.isMembers = true;
+        link.isMember = true;
         this.#events.received(connection, read.message);
       } else this.#refuse(connection, link, read, frame);
       // A frame may end the connection; the data after it is ignored.
       if (!this.#links.has(connection)) return;
     }
-    if (flaw !== null) this.#refuse(connection, link, flaw, flaw);
+    if (error !== null) this.#refuse(connection, link, error, error);
   }
 
   #refuse(
     connection: number,
     link: Link,
     { code, reason }: FrameError,
-    came: Frame | FrameError,
+    received: Frame | FrameError,
   ): void {
     this.hangUp(connection);
-    const rejection = link.isMembers ? null : wrongPort(link.address, came);
+    const rejection = link.isMember ? null : wrongPort(link.address, received);
     this.#events.closed(connection, `${code}: ${reason}`, rejection);
   }
 

@@ -63,10 +63,10 @@ export async function requestId(
   desk: TicketDesk,
   peerAddress: string,
   { name, lostDisk = false }: ReserveOptions,
-  patience: Deadline,
+  deadline: Deadline,
 ): Promise<Ticket> {
-  refuseFlawed({ peerAddress, ...(name !== undefined && { name }) });
-  return await patience.until(async (within) => {
+  assertValid({ peerAddress, ...(name !== undefined && { name }) });
+  return await deadline.until(async (within) => {
     const status = await desk.status(within);
     if (!isConfigurationCommitted(status)) return undefined;
 
@@ -74,14 +74,14 @@ export async function requestId(
     const known = members.findLast((member) => isAt(member, peerAddress));
     // A member of the first configuration votes before its directory is recorded.
     const isTaken = known !== undefined && (known.incarnation !== '' || known.role === 'voter');
-    if (isTaken && known.role === 'voter') await refuseRunning(desk, known, within);
+    if (isTaken && known.role === 'voter') await assertNotRunning(desk, known, within);
     if (known !== undefined && !(isTaken && lostDisk)) {
       return ticketOf(status, known.id, peerAddress);
     }
 
     const id = highestId + 1;
     const member = newcomer(id, name ?? `n${id}`, peerAddress);
-    await desk.change([{ type: 'add', member }], 'single', patience.left());
+    await desk.change([{ type: 'add', member }], 'single', deadline.left());
     return ticketOf(status, id, peerAddress);
   });
 }
@@ -106,19 +106,19 @@ export interface NewMember {
 export async function addMember(
   desk: TicketDesk,
   added: NewMember,
-  patience: Deadline,
+  deadline: Deadline,
 ): Promise<MemberId> {
-  refuseFlawed(added);
-  const configuration = await patience.until(async (within) => {
+  assertValid(added);
+  const configuration = await deadline.until(async (within) => {
     const status = await desk.status(within);
     return isConfigurationCommitted(status) ? status.configuration : undefined;
   });
-  refuseTaken(configuration, added);
+  assertAddressesFree(configuration, added);
   const id = added.id ?? configuration.highestId + 1;
   const { name = `n${id}`, peerAddress, clientAddress } = added;
   const { incarnation = '', role = 'learner', priority = 0 } = added;
   const member = { id, incarnation, name, peerAddress, clientAddress, role, priority };
-  await desk.change([{ type: 'add', member }], 'single', patience.left());
+  await desk.change([{ type: 'add', member }], 'single', deadline.left());
   return id;
 }
 
@@ -129,26 +129,26 @@ export async function join(
   desk: TicketDesk,
   tickets: readonly Pick<Ticket, 'reservedId'>[],
   { stayJoint = false }: JoinOptions,
-  patience: Deadline,
+  deadline: Deadline,
 ): Promise<void> {
   const ids = tickets.map(({ reservedId }) => reservedId);
-  await patience.until(async (within): Promise<true | undefined> => {
+  await deadline.until(async (within): Promise<true | undefined> => {
     const status = await desk.status(within);
     if (!isConfigurationCommitted(status)) return undefined;
 
     const { configuration } = status;
-    refuseRemoved(configuration, ids);
-    const places = configuration.members.filter(({ id }) => ids.includes(id));
-    if (places.length < new Set(ids).size) {
-      await refuseUnknown(desk, status, ids, within);
+    assertNotRemoved(configuration, ids);
+    const reserved = configuration.members.filter(({ id }) => ids.includes(id));
+    if (reserved.length < new Set(ids).size) {
+      await assertKnown(desk, status, ids, within);
       return undefined;
     }
 
-    const learners = places.filter(({ role }) => role === 'learner');
+    const learners = reserved.filter(({ role }) => role === 'learner');
     if (learners.length === 0) return stayJoint || isLeft(configuration) ? true : undefined;
     const promotions = learners.map(({ id }) => ({ type: 'promote', id }) as const);
-    const changes = [...promotions, ...oldPlaces(configuration, learners)];
-    await desk.change(changes, stayJoint ? 'explicit' : 'joint', patience.left());
+    const changes = [...promotions, ...replacedMembers(configuration, learners)];
+    await desk.change(changes, stayJoint ? 'explicit' : 'joint', deadline.left());
     return stayJoint ? true : undefined;
   });
 }
@@ -162,8 +162,8 @@ function isLeft({ outgoing }: Configuration): boolean {
 }
 
 function newcomer(id: MemberId, name: string, peerAddress: string): Member {
-  const nobody = { incarnation: '', clientAddress: '', role: 'learner', priority: 0 } as const;
-  return { id, name, peerAddress, ...nobody };
+  const unbound = { incarnation: '', clientAddress: '', role: 'learner', priority: 0 } as const;
+  return { id, name, peerAddress, ...unbound };
 }
 
 function ticketOf(
@@ -176,15 +176,17 @@ function ticketOf(
 }
 
 /** How long to wait for a member's status, in ms. A running member answers sooner. */
-const LONGEST_LOOK = 1000;
+const PROBE_TIMEOUT_MS = 1000;
 
 /**
  * Throws if the member is running, and so still has its disk. An unreachable one may have lost it.
  */
-async function refuseRunning(desk: TicketDesk, member: Member, within: number): Promise<void> {
+async function assertNotRunning(desk: TicketDesk, member: Member, within: number): Promise<void> {
   const { id, name, peerAddress, clientAddress, incarnation } = member;
   if (clientAddress === '') return;
-  const status = await desk.status(Math.min(within, LONGEST_LOOK), clientAddress).catch(() => null);
+  const status = await desk
+    .status(Math.min(within, PROBE_TIMEOUT_MS), clientAddress)
+    .catch(() => null);
   if (status?.id !== id || !['', status.incarnation].includes(incarnation)) return;
   const reason = `member ${id} (${name}) runs at ${peerAddress} and votes already. For one more member give another address; to replace this one, stop it first.`;
   throw failure('ADDRESS_IN_USE', reason);
@@ -193,7 +195,7 @@ async function refuseRunning(desk: TicketDesk, member: Member, within: number): 
 /**
  * Throws if a member already has one of these addresses, since connections would reach that one.
  */
-function refuseTaken(
+function assertAddressesFree(
   { members }: Configuration,
   wanted: Pick<Member, 'peerAddress' | 'clientAddress'>,
 ): void {
@@ -210,30 +212,32 @@ function refuseTaken(
   }
 }
 
-const LONGEST_NAME = 256;
+const MAX_NAME_LENGTH = 256;
 
 /** Throws for values that would stay in the log and can never work. */
-function refuseFlawed(member: Partial<Pick<Member, 'name' | 'peerAddress'>>): void {
+function assertValid(member: Partial<Pick<Member, 'name' | 'peerAddress'>>): void {
   const { name, peerAddress } = member;
   if (peerAddress !== undefined && parseAddress(peerAddress) === null) {
     const reason = `${JSON.stringify(peerAddress)} is not an address: write host:port, where members will reach it.`;
     throw failure('INVALID_CHANGE', reason);
   }
   if (name !== undefined && !isName(name)) {
-    const reason = `${JSON.stringify(name)} is not a valid name: give 1 to ${LONGEST_NAME} printable characters, without spaces around them.`;
+    const reason = `${JSON.stringify(name)} is not a valid name: give 1 to ${MAX_NAME_LENGTH} printable characters, without spaces around them.`;
     throw failure('INVALID_CHANGE', reason);
   }
 }
 
 function isName(text: string): boolean {
-  return text.trim() === text && text !== '' && text.length <= LONGEST_NAME && !/\p{C}/u.test(text);
+  return (
+    text.trim() === text && text !== '' && text.length <= MAX_NAME_LENGTH && !/\p{C}/u.test(text)
+  );
 }
 
 /**
  * Throws if a ticket's member was removed. An id is assigned by the entry that adds its member, so
  * a missing member with an assigned id must have been.
  */
-function refuseRemoved({ members, highestId }: Configuration, ids: readonly MemberId[]): void {
+function assertNotRemoved({ members, highestId }: Configuration, ids: readonly MemberId[]): void {
   const gone = ids.find((id) => id <= highestId && !members.some((member) => member.id === id));
   if (gone === undefined) return;
   const reason = `member ${gone} was removed, and its ticket with it: request another id.`;
@@ -244,7 +248,7 @@ function refuseRemoved({ members, highestId }: Configuration, ids: readonly Memb
  * Throws if the leader does not know one of the ids. Its log contains every assigned id, whereas
  * other members may lag.
  */
-async function refuseUnknown(
+async function assertKnown(
   desk: TicketDesk,
   { role, leaderAddress, configuration: seen }: MemberStatus,
   ids: readonly MemberId[],
@@ -264,7 +268,7 @@ async function refuseUnknown(
  * Returns the removals of replaced members. Where two have the same address, the earlier one has
  * lost its disk.
  */
-function oldPlaces(
+function replacedMembers(
   { members }: Configuration,
   joining: readonly Member[],
 ): readonly MemberChange[] {
@@ -289,7 +293,7 @@ class NoSuchMember extends SeedraftError {
  * Errors that the next attempt may not have: a concurrent change, a learner that lags, a lost
  * answer, an outdated view of the members.
  */
-const PASSING: ReadonlySet<SeedraftErrorCode> = new Set<SeedraftErrorCode>([
+const TRANSIENT: ReadonlySet<SeedraftErrorCode> = new Set<SeedraftErrorCode>([
   'CHANGE_IN_FLIGHT',
   'LAGGING',
   'INVALID_CHANGE',
@@ -299,7 +303,7 @@ const PASSING: ReadonlySet<SeedraftErrorCode> = new Set<SeedraftErrorCode>([
 ]);
 
 const PAUSE_MS = 50;
-const LAST_CALL_MS = 1000;
+const MIN_CALL_MS = 1000;
 
 /** The time limit of one operation, including all attempts and pauses. */
 export class Deadline {
@@ -316,7 +320,7 @@ export class Deadline {
    * worth overrunning the deadline.
    */
   left(): number {
-    return Math.max(LAST_CALL_MS, this.#until - performance.now());
+    return Math.max(MIN_CALL_MS, this.#until - performance.now());
   }
 
   /**
@@ -335,7 +339,7 @@ export class Deadline {
         if (found !== undefined) return found;
       } catch (error) {
         if (error instanceof NoSuchMember) throw error;
-        if (!(error instanceof SeedraftError) || !PASSING.has(error.code)) throw error;
+        if (!(error instanceof SeedraftError) || !TRANSIENT.has(error.code)) throw error;
         last = error;
       }
       if (this.#signal?.aborted === true)

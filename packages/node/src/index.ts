@@ -8,7 +8,11 @@
 
 export type { NodeMetrics } from './health/status.ts';
 export { type Address, formatAddress, parseAddress } from './net/address.ts';
-export { connectionLimit, connectionLimit as places } from './net/connection-limit.ts';
+export {
+  connectionLimit,
+  /** @deprecated Use `connectionLimit`. */
+  connectionLimit as places,
+} from './net/connection-limit.ts';
 export { type ListenRefusal, listeningFailed, turnAway } from './net/frame-socket.ts';
 export {
   expiryOf,

@@ -28,8 +28,8 @@ import type { Storage, StorageRefusal } from './storage/storage.ts';
 
 const TLS_PORT = 'this port speaks TLS';
 const CLIENT_GOODBYE = encodeClient({ type: 'goodbye', code: 'TLS_REQUIRED', reason: TLS_PORT });
-const peerGoodbye = (sentence: string): Uint8Array =>
-  encodeRefusal({ code: 'UNAUTHENTICATED', sentence });
+const peerGoodbye = (message: string): Uint8Array =>
+  encodeRefusal({ code: 'UNAUTHENTICATED', sentence: message });
 
 function emptyMetrics(): SocketMetrics {
   return { bytesReceived: 0, bytesSent: 0, framesReceived: 0, framesSent: 0, writes: 0 };
@@ -55,7 +55,7 @@ export class NodeEnvironment {
   peerListener: Listener | null = null;
   clientListener: Listener | null = null;
   #isListening = false;
-  readonly #endRenewals: () => void;
+  readonly #unsubscribe: () => void;
   onPeer: (socket: Socket) => void = (socket) => socket.destroy();
   onClient: (socket: Socket) => void = (socket) => socket.destroy();
 
@@ -67,7 +67,7 @@ export class NodeEnvironment {
     this.problems = new Problems(this.clock, this.log);
     const { directory, durability = 'default', state = 'memory' } = options;
     this.storage = options.storage ?? levelStorage(directory, durability, state);
-    this.#endRenewals = settings.credentials.onReplaced(() => this.#renew());
+    this.#unsubscribe = settings.credentials.onReplaced(() => this.#renew());
   }
 
   get peerAddress(): string {
@@ -82,8 +82,8 @@ export class NodeEnvironment {
     return options.advertise?.client ?? (listened === null ? '' : formatAddress(listened));
   }
 
-  socketContext(figures: SocketMetrics) {
-    return { turn: this.turn, clock: this.clock, figures };
+  socketContext(metrics: SocketMetrics) {
+    return { turn: this.turn, clock: this.clock, metrics };
   }
 
   /** Opens both ports, once. Connections are refused until the member runs. */
@@ -104,14 +104,14 @@ export class NodeEnvironment {
 
     if (options.clientListen === null) return null;
     const tls = clientTls && { material: clientTls, ...this.#refusals('client') };
-    const most = Math.min(
+    const maxConnections = Math.min(
       limits.maxClientConnections + 1024,
-      connectionLimit().figures.mostConnections + 1,
+      connectionLimit().metrics.mostConnections + 1,
     );
     const onClient = (socket: Socket): void => {
       if (connectionLimit().admit(socket)) this.onClient(socket);
     };
-    const clients = await listen(options.clientListen, tls, most, onClient);
+    const clients = await listen(options.clientListen, tls, maxConnections, onClient);
     if (!clients.ok) return { ...clients, outcome: 'refused' };
     this.clientListener = clients.listener;
     return null;
@@ -140,8 +140,8 @@ export class NodeEnvironment {
       onPlain: (socket) =>
         refuse(socket, 'it does not speak TLS', isPeer ? peerGoodbye(TLS_PORT) : CLIENT_GOODBYE),
       ...(isPeer && {
-        onUntrusted: (socket, flaw) => {
-          const reason = `its certificate is not accepted: ${flaw}`;
+        onUntrusted: (socket, error) => {
+          const reason = `its certificate is not accepted: ${error}`;
           refuse(socket, reason, peerGoodbye(`refused by ${this.peerAddress}: ${reason}`));
         },
       }),
@@ -157,14 +157,14 @@ export class NodeEnvironment {
 
   close(): void {
     this.problems.stop();
-    this.#endRenewals();
+    this.#unsubscribe();
     this.clock.stop();
     this.peerListener?.close();
     this.clientListener?.close();
   }
 }
 
-const ASK_WITHIN_MS = 5000;
+const REQUEST_TIMEOUT_MS = 5000;
 
 export function joiningOf(environment: NodeEnvironment): Joining {
   const { options, settings, clock, log, storage } = environment;
@@ -192,7 +192,7 @@ export function joiningOf(environment: NodeEnvironment): Joining {
           token: requested.token ?? credentials.adminToken,
           tls: credentials.clientTls,
           socketContext,
-          within: ASK_WITHIN_MS,
+          within: REQUEST_TIMEOUT_MS,
         },
         request,
       ),

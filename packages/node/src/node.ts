@@ -123,7 +123,8 @@ export class Member implements RunningNode {
       whyNoLeader: () => this.#describeBootstrap() ?? this.#resources.whyFull(),
       onPeerDown: () => {
         const { peers } = this.#wiring;
-        if (!otherVoters(this.#replica.raft).some(({ id }) => peers.isHeard(id))) this.#onAlone();
+        if (!otherVoters(this.#replica.raft).some(({ id }) => peers.isConnected(id)))
+          this.#onAlone();
       },
       onRefused: (by, refusal) => {
         const reason = expulsion.note(this.#replica.raft, by, refusal);
@@ -150,7 +151,7 @@ export class Member implements RunningNode {
       role: () => memberOf(raft.configuration, this.id)?.role ?? null,
       predecessor: () => {
         const old = predecessorOf(raft.configuration, this.id);
-        return old === null || peers.isHeard(old.id) ? null : old.id;
+        return old === null || peers.isConnected(old.id) ? null : old.id;
       },
       leaderAddress: () => driver.clientAddressOf(raft.leader),
       isStopped: () => this.#isStopped || this.#stopping !== null,
@@ -191,10 +192,10 @@ export class Member implements RunningNode {
       peers,
       peerSockets,
       clientSockets,
-      clients: clients.figures,
+      clients: clients.metrics,
       damaged: this.#describeDamage(),
       problems: problems.list(),
-      resources: this.#resources.figures(),
+      resources: this.#resources.metrics(),
       diskBytes,
       uptime: clock.now() - this.#startedAt,
     });

@@ -10,7 +10,7 @@ import { Member } from './node.ts';
 import { joiningOf, NodeEnvironment } from './node-environment.ts';
 import type { RunningNode } from './running-node.ts';
 import { stopReasonOf } from './runtime/fatal-error.ts';
-import { type NodeOptions, type Settings, settle } from './settings/options.ts';
+import { type NodeOptions, resolveOptions, type Settings } from './settings/options.ts';
 import type { OpenedStorage, StartCode, StorageRefusal } from './storage/storage.ts';
 
 export type Starting =
@@ -18,7 +18,7 @@ export type Starting =
   | ({ readonly ok: false } & Omit<StorageRefusal, 'outcome'>);
 
 export async function startNode(options: NodeOptions): Promise<Starting> {
-  const settings = settle(options);
+  const settings = resolveOptions(options);
   if (Array.isArray(settings)) {
     return { ok: false, code: 'INVALID_OPTIONS', sentence: settings.join(' ') };
   }
@@ -84,9 +84,9 @@ class StartingNode {
     if (state === 'disk' || opened.recovered.rows === undefined) return null;
 
     // The state was on disk. Whether it fits into memory becomes known only while it is read.
-    const ending = await Promise.race([node.loaded, node.stopped]);
-    if (ending?.code !== 'STATE_TOO_LARGE') return null;
-    return { outcome: 'refused', code: ending.code, sentence: ending.sentence };
+    const stopReason = await Promise.race([node.loaded, node.stopped]);
+    if (stopReason?.code !== 'STATE_TOO_LARGE') return null;
+    return { outcome: 'refused', code: stopReason.code, sentence: stopReason.sentence };
   }
 
   #open(): Promise<OpenedStorage | StorageRefusal> {
@@ -94,13 +94,13 @@ class StartingNode {
     const { directory, start } = options;
     return openMember({
       directory,
-      flaw: validateNewMember(options),
+      addressError: validateNewMember(options),
       start,
       storage,
       inbox,
-      onFailure: (sentence, code = 'STORE_FAILED') => {
-        this.#failed = sentence;
-        this.node?.fail({ code, sentence }, null);
+      onFailure: (message, code = 'STORE_FAILED') => {
+        this.#failed = message;
+        this.node?.fail({ code, sentence: message }, null);
       },
       joining: () => this.#joining(),
       findCluster: () => findCluster(joiningOf(this.#environment)),
@@ -140,6 +140,6 @@ const INTERRUPTED: StorageRefusal = {
   sentence: 'Stopped by a signal during the start. It can be started again with the same command.',
 };
 
-function storeFailed(sentence: string): StorageRefusal {
-  return { outcome: 'refused', code: 'STORE_FAILED', sentence };
+function storeFailed(message: string): StorageRefusal {
+  return { outcome: 'refused', code: 'STORE_FAILED', sentence: message };
 }

@@ -7,7 +7,7 @@ import type { MemberStatus, PeerRefusal } from 'seedraft/wire';
 import { ClientConnections } from './clients/clients.ts';
 import { ReplicaDriver } from './driver/driver.ts';
 import { entriesOf } from './health/status.ts';
-import { addressesOf, factsOf } from './join/advertised-addresses.ts';
+import { addressesOf, announcedFacts } from './join/advertised-addresses.ts';
 import type { NodeEnvironment } from './node-environment.ts';
 import { Prover } from './peers/peer-handshake.ts';
 import { Peers } from './peers/peers.ts';
@@ -99,7 +99,7 @@ export class Wiring {
       socketContext: environment.socketContext(clientSockets),
       log,
       leader: () => this.driver.replica.raft.leader,
-      hearsLeader: () =>
+      isLeaderAlive: () =>
         this.driver.replica.raft.status().electionElapsed < 2 * settings.raft.heartbeatInterval,
       clientAddressOf: (member) => this.driver.clientAddressOf(member),
       clientAddresses: () => this.driver.clientAddresses(),
@@ -128,13 +128,13 @@ export class Wiring {
         },
         onConfiguration: () => {
           this.peers.reconfigure();
-          this.clients.tellNews();
+          this.clients.broadcastCluster();
           context.onChange(this.driver.replica.raft.role);
         },
         onRole: context.onChange,
-        onLeader: () => this.clients.tellNews(),
+        onLeader: () => this.clients.broadcastCluster(),
         onRestored: context.onRestored,
-        onDeath: context.onFatalError,
+        onFatalError: context.onFatalError,
       },
     });
   }
@@ -167,7 +167,7 @@ function replicaOptions(context: WiringContext): Omit<ReplicaOptions, 'at' | 'tr
         bytes: encodableLimit(settings.maxStateBytes),
         heapBytes: encodableLimit(isOnDisk ? Infinity : settings.maxHeapBytes),
       },
-      ...factsOf(options, environment, memberOf(configuration, identity.id)),
+      ...announcedFacts(options, environment, memberOf(configuration, identity.id)),
     }),
   };
 }

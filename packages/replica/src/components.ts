@@ -141,6 +141,7 @@ function createSnapshots(options: ReplicaOptions, member: Member, jump: IndexJum
   const snapshots = new Snapshots(member, options.snapshot, boot, recovered.core.snapshot, jump);
 
   const saved = recovered.rows?.saved ?? null;
-  if (rows?.isUsed === false && saved !== null) snapshots.turn(rows.store, machine.disk!, saved);
+  if (rows?.isUsed === false && saved !== null)
+    snapshots.moveToMemory(rows.store, machine.disk!, saved);
   return snapshots;
 }

@@ -121,7 +121,7 @@ export class Loop {
       return;
     }
     this.#step(input);
-    tasks.doDue(input.at);
+    tasks.runDue(input.at);
   }
 
   /**

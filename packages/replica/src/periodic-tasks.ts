@@ -27,7 +27,7 @@ export class PeriodicTasks {
   constructor(
     member: Member,
     snapshots: Snapshots,
-    founding: Bootstrap,
+    bootstrap: Bootstrap,
     incarnation: string,
     raiseLevel: RaiseLevel,
     jump: IndexJump,
@@ -39,7 +39,7 @@ export class PeriodicTasks {
     this.#jump = jump;
     this.writes = new Writes(store, config.heartbeatInterval);
     this.incarnations = new Incarnations(id, incarnation, config.heartbeatInterval, (other) =>
-      founding.heldTo(other),
+      bootstrap.recordedIncarnation(other),
     );
     this.#tickEntries = new TickEntries(state.time, config.heartbeatInterval);
   }
@@ -53,7 +53,7 @@ export class PeriodicTasks {
     return Math.min(dueAt, this.#tickEntries.dueAt, this.incarnations.dueAt, this.raiseLevel.dueAt);
   }
 
-  doDue(at: number): void {
+  runDue(at: number): void {
     if (this.writes.dueAt <= at) this.writes.retry();
     if (this.#snapshots.dueAt <= at) this.#snapshots.retry();
 

@@ -117,7 +117,7 @@ export class Replica {
     const { bootstrap, limits, raiseLevel, tasks } = this.#components;
     if (message.type === 'About') {
       this.peers.note(incarnation, message);
-      limits.heard(message.from, at);
+      limits.noteAlive(message.from, at);
       limits.announced(message.from);
       raiseLevel.reconsider(at);
       return;
@@ -130,7 +130,7 @@ export class Replica {
     // Members that have already bootstrapped do not need this one's vote.
     if (bootstrap.isUnderWay) return;
     if (!tasks.incarnations.admit(message, incarnation, this.raft.configuration)) return;
-    limits.heard(message.from, at);
+    limits.noteAlive(message.from, at);
     this.#loop.enter({ type: 'Receive', at, rpc: message });
   }
 

@@ -10,15 +10,15 @@ import type { Store } from './contract/ports.ts';
 export class Writes {
   readonly #store: Store;
   /** Milliseconds between two attempts on a full disk. */
-  readonly #spacing: number;
+  readonly #retryInterval: number;
   /** Unfinished writes, by seq. */
   readonly #outstanding: Persist[] = [];
   /** When to retry, on the local clock; Infinity unless the disk is known to be full. */
   #retryAt = Infinity;
 
-  constructor(store: Store, spacing: number) {
+  constructor(store: Store, retryInterval: number) {
     this.#store = store;
-    this.#spacing = spacing;
+    this.#retryInterval = retryInterval;
   }
 
   get dueAt(): number {
@@ -41,7 +41,7 @@ export class Writes {
    * counts.
    */
   failed(at: number): void {
-    if (this.#retryAt === Infinity) this.#retryAt = at + this.#spacing;
+    if (this.#retryAt === Infinity) this.#retryAt = at + this.#retryInterval;
   }
 
   retry(): void {

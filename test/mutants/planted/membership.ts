@@ -58,9 +58,9 @@ export const membership: readonly Mutant[] = [
     id: 'M32',
     title: 'a member that lost its disk is listened to under its old id',
     file: 'packages/replica/src/membership/incarnations.ts',
-    find: "    return bound === '' ? this.#holdToFirst(message.from, incarnation) : bound === incarnation;",
+    find: "    return bound === '' ? this.#matchesFirstSeen(message.from, incarnation) : bound === incarnation;",
     replace:
-      "    return bound === '' ? this.#holdToFirst(message.from, incarnation) : bound !== '';",
+      "    return bound === '' ? this.#matchesFirstSeen(message.from, incarnation) : bound !== '';",
     expectedRule: 'S15',
     scenarios: ['membership/back-without-memory'],
     source:
@@ -80,9 +80,9 @@ export const membership: readonly Mutant[] = [
     id: 'FOUNDING-LAST',
     title: 'a first member holds the others to the disk it heard last, not first',
     file: 'packages/replica/src/membership/bootstrap.ts',
-    find: "    if (this.heldTo(from) === '') this.#heard = bound(this.#heard, from, incarnation);",
+    find: "    if (this.recordedIncarnation(from) === '')\n      this.#pending = withIncarnation(this.#pending, from, incarnation);",
     replace:
-      '    if (this.heldTo(from) !== incarnation) this.#heard = bound(this.#heard, from, incarnation);',
+      '    if (this.recordedIncarnation(from) !== incarnation) this.#pending = withIncarnation(this.#pending, from, incarnation);',
     expectedRule: 'S15',
     scenarios: ['regressions/founder-forgotten'],
     source: 'as M32, while the cluster is being founded',

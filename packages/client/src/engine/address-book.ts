@@ -12,12 +12,12 @@ import type { Rejection } from './rejection.ts';
  * A leader's address that has just failed is ignored for this long, since followers continue to
  * name a failed leader until the next election.
  */
-const DISTRUST_MS = 200;
+const IGNORE_FAILED_MS = 200;
 
 export class AddressBook {
   readonly #given: readonly string[];
   #addresses: string[];
-  #turn: number;
+  #position: number;
   #hint: string | null = null;
   readonly #failedAt = new Map<string, number>();
   /** Members that reject this client, with the reason. */
@@ -28,10 +28,10 @@ export class AddressBook {
    * `start` is the position of the first address to try, so that clients that start together do not
    * all connect to the same member.
    */
-  constructor(given: readonly string[], turn: number) {
+  constructor(given: readonly string[], position: number) {
     this.#given = given;
     this.#addresses = [...new Set(given)];
-    this.#turn = turn % this.#addresses.length;
+    this.#position = position % this.#addresses.length;
   }
 
   get size(): number {
@@ -42,11 +42,11 @@ export class AddressBook {
    * Replaces the learned addresses with those of the configuration. Port 0, which a member that
    * listens on any free port may report, is skipped.
    */
-  learn(told: readonly string[]): void {
-    const dialable = told.filter((address) => parseAddress(address) !== null);
+  learn(reported: readonly string[]): void {
+    const dialable = reported.filter((address) => parseAddress(address) !== null);
     const known = new Set([...this.#given, ...dialable]);
     this.#addresses = [...known];
-    this.#turn %= this.#addresses.length;
+    this.#position %= this.#addresses.length;
     for (const address of this.#failedAt.keys()) {
       if (!known.has(address)) this.#failedAt.delete(address);
     }
@@ -56,7 +56,7 @@ export class AddressBook {
   suggest(at: number, address: string): boolean {
     if (parseAddress(address) === null) return false;
     const failedAt = this.#failedAt.get(address);
-    if (failedAt !== undefined && at - failedAt < DISTRUST_MS) return false;
+    if (failedAt !== undefined && at - failedAt < IGNORE_FAILED_MS) return false;
     this.#hint = address;
     return true;
   }
@@ -68,12 +68,12 @@ export class AddressBook {
   /** Returns the next address to try. */
   take(): string {
     if (this.#hint !== null) {
-      const place = this.#addresses.indexOf(this.#hint);
-      if (place >= 0) this.#turn = (place + 1) % this.#addresses.length;
+      const found = this.#addresses.indexOf(this.#hint);
+      if (found >= 0) this.#position = (found + 1) % this.#addresses.length;
       return this.#hint;
     }
-    const address = this.#addresses[this.#turn]!;
-    this.#turn = (this.#turn + 1) % this.#addresses.length;
+    const address = this.#addresses[this.#position]!;
+    this.#position = (this.#position + 1) % this.#addresses.length;
     return address;
   }
 

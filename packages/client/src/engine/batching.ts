@@ -29,16 +29,16 @@ export function nextGroup(waiting: Fifo<Call>, { maxCommands, maxBytes }: Batchi
   const apart = apartOf(first);
   if (apart === null || maxCommands <= 1) return group;
 
-  const met = new Set([apart]);
+  const errors = new Set([apart]);
   let bytes = sizeOf(first);
   for (dropSettled(waiting); group.length < maxCommands; dropSettled(waiting)) {
     const next = waiting.first();
     if (next === undefined) break;
     const key = apartOf(next);
-    if (key === null || met.has(key)) break;
+    if (key === null || errors.has(key)) break;
     bytes += sizeOf(next);
     if (bytes > maxBytes) break;
-    met.add(key);
+    errors.add(key);
     group.push(next);
     waiting.shift();
   }

@@ -27,7 +27,7 @@ const WATCHING_FACTOR = 2;
  * A large request takes time to arrive. This is the assumed minimum bandwidth, bytes per
  * millisecond.
  */
-const SLOWEST_LINK = 4096;
+const MIN_BANDWIDTH = 4096;
 
 export class Connection {
   readonly id: number;
@@ -139,7 +139,7 @@ export class Connection {
     const short = Math.ceil(silence / 4);
     if (this.state !== 'ready') return this.startedAt + (this.isSilent ? dial : 2 * short);
     if (this.open.size === 0) return Infinity;
-    const transfer = Math.floor(this.#unheardBytes / SLOWEST_LINK);
+    const transfer = Math.floor(this.#unheardBytes / MIN_BANDWIDTH);
     if (this.#probedAt < 0) {
       const isWatching = this.open.size === this.#watches;
       return this.quietSince + transfer + (isWatching ? WATCHING_FACTOR * silence : short);
@@ -152,8 +152,8 @@ export class Connection {
    * Returns what to do now, each verdict once: on `probe` send a Status request, on `silent` ask
    * other members too, and on `dead` close the connection.
    */
-  check(at: number, patience: ConnectionTimeouts): 'fine' | 'probe' | 'silent' | 'dead' {
-    if (at < this.deadline(patience)) return 'fine';
+  check(at: number, timeouts: ConnectionTimeouts): 'fine' | 'probe' | 'silent' | 'dead' {
+    if (at < this.deadline(timeouts)) return 'fine';
     if (this.isSilent) return 'dead';
     if (this.state !== 'ready' || this.#probedAt >= 0) {
       this.isSilent = true;

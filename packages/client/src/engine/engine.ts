@@ -20,7 +20,7 @@ import type {
 import { AddressBook } from './address-book.ts';
 import type { Batching } from './batching.ts';
 import type { Call, LocalCode } from './call.ts';
-import type { Connection } from './connection.ts';
+import type { Connection, ConnectionTimeouts } from './connection.ts';
 import { Ledger } from './ledger.ts';
 import { type LinkOptions, Links } from './links.ts';
 import { Outbox } from './outbox.ts';
@@ -30,7 +30,11 @@ import { SessionKeeper } from './session-keeper.ts';
 import { Unit } from './unit.ts';
 import { verdictOn } from './verdict.ts';
 
-export interface EngineOptions extends LinkOptions {
+export interface EngineOptions extends Omit<LinkOptions, 'timeouts'> {
+  /** Required, unless the deprecated `patience` is given. */
+  readonly timeouts?: ConnectionTimeouts;
+  /** @deprecated Use `timeouts`. */
+  readonly patience?: ConnectionTimeouts;
   /** At least one, `host:port`. */
   readonly endpoints: readonly string[];
   /**
@@ -52,7 +56,7 @@ const SWEEP_AT = 1024;
 
 export class Engine {
   readonly #port: Port;
-  readonly #options: EngineOptions;
+  readonly #options: EngineOptions & LinkOptions;
   readonly #book: AddressBook;
   readonly #links: Links;
   readonly #sessions: SessionKeeper;
@@ -63,12 +67,15 @@ export class Engine {
   #isEnded = false;
 
   constructor(port: Port, options: EngineOptions) {
-    const { endpoints, random, patience, sessionTimeout, window } = options;
+    const { endpoints, random, sessionTimeout, window } = options;
+    const timeouts = options.timeouts ?? options.patience;
+    if (timeouts === undefined) throw new TypeError('timeouts: give { dial, silence } in ms');
+
     this.#port = port;
-    this.#options = options;
+    this.#options = { ...options, timeouts };
     this.#book = new AddressBook(endpoints, Math.floor(random() * endpoints.length));
-    this.#links = new Links(port, this.#book, options);
-    this.#sessions = new SessionKeeper(sessionTimeout, 3 * patience.silence, window);
+    this.#links = new Links(port, this.#book, this.#options);
+    this.#sessions = new SessionKeeper(sessionTimeout, 3 * timeouts.silence, window);
     this.#outbox = new Outbox(port, this.#links, this.#sessions, this.#ledger, options.batching);
   }
 
@@ -141,7 +148,7 @@ export class Engine {
   tick(at: number): void {
     if (this.#ledger.expire(at, (call) => this.#giveUp(call, 'TIMEOUT'))) this.#outbox.sweep();
     for (const connection of this.#links.all) {
-      const state = connection.check(at, this.#options.patience);
+      const state = connection.check(at, this.#options.timeouts);
       if (state === 'dead') this.#hangUp(at, connection, 'the member does not answer');
       else if (state === 'silent') this.#onSilent(at, connection);
       else if (state === 'probe') this.#probe(at, connection);
@@ -183,14 +190,14 @@ export class Engine {
     } else if (frame.type === 'reply' && isGreeted) this.#onReply(at, connection, frame);
     else if (frame.type === 'event' && isGreeted) this.#onEvent(connection, frame);
     else if (frame.type === 'credit' && isGreeted) connection.credits += frame.change;
-    else if (frame.type === 'cluster' && isGreeted) this.#onNews(at, frame);
+    else if (frame.type === 'cluster' && isGreeted) this.#onClusterUpdate(at, frame);
     else this.#hangUp(at, connection, `received an unexpected ${frame.type} frame`);
   }
 
   #onGoodbye(at: number, connection: Connection, goodbye: Goodbye): void {
     const { code, reason } = goodbye;
-    const said = reason === '' ? code : `${code}: ${reason}`;
-    this.#hangUp(at, connection, said, rejectionOf(connection.address, goodbye));
+    const message = reason === '' ? code : `${code}: ${reason}`;
+    this.#hangUp(at, connection, message, rejectionOf(connection.address, goodbye));
   }
 
   #hangUp(at: number, lost: Connection, reason: string, rejection: Rejection | null = null): void {
@@ -241,7 +248,7 @@ export class Engine {
       const [call] = calls;
       if (!isWatching || call?.ask.type !== 'watch' || call.ask.needsLeader !== true) continue;
       this.#giveUp(call, 'WATCH_LOST');
-      connection.unfitUntil = at + this.#options.patience.silence;
+      connection.unfitUntil = at + this.#options.timeouts.silence;
       this.#links.silent(at, connection);
     }
   }
@@ -266,8 +273,8 @@ export class Engine {
     const { reply } = frame;
     if (unit === undefined) this.#hangUp(at, connection, 'received a reply to an unknown request');
     else if (reply.type === 'Ok') {
-      const isLeaders = !unit.isLocal && unit.kind !== 'probe' && unit.address === null;
-      if (isLatest && isLeaders) this.#links.progress();
+      const isFromLeader = !unit.isLocal && unit.kind !== 'probe' && unit.address === null;
+      if (isLatest && isFromLeader) this.#links.progress();
       this.#onOk(at, unit, reply.index, reply.value);
       if (unit.kind === 'probe' && knowsNoLeader(reply.value)) this.#onLeaderless(at, connection);
     }
@@ -312,7 +319,7 @@ export class Engine {
       for (let i = 0; i < calls.length; i += 1) {
         const call = calls[i]!;
         const isRetried = call.ask.type === 'command' && call.ask.retryAlone?.(value[i]) === true;
-        if (isRetried) this.#outbox.place(at, new Unit('write', [call]));
+        if (isRetried) this.#outbox.enqueue(at, new Unit('write', [call]));
         else this.#ledger.answer(call, index, value[i]);
       }
     } else {
@@ -329,8 +336,8 @@ export class Engine {
     { reason, leaderAddress }: ReplyFrame,
   ): void {
     const verdict = verdictOn(code);
-    const isLeaders = verdict !== 'elsewhere' && verdict !== 'later';
-    if (isLeaders && !unit.isLocal && unit.address === null) this.#links.progress();
+    const isFromLeader = verdict !== 'elsewhere' && verdict !== 'later';
+    if (isFromLeader && !unit.isLocal && unit.address === null) this.#links.progress();
     if (unit.kind !== 'probe') this.#ledger.note(connection.address, `${code}: ${reason}`);
     if (unit.address !== null || verdict === 'final') this.#onFinal(at, unit, code, reason);
     else if (verdict === 'session') this.#onSessionGone(at, unit, reason);
@@ -365,7 +372,7 @@ export class Engine {
   #again(at: number, unit: Unit): void {
     if (unit.kind === 'open session') this.#sessions.notOpened(unit);
     else if (unit.kind === 'keep alive') this.#sessions.keptAlive(at, unit, false);
-    else if (unit.calls.length > 0) this.#outbox.place(at, unit);
+    else if (unit.calls.length > 0) this.#outbox.enqueue(at, unit);
   }
 
   /**
@@ -396,9 +403,9 @@ export class Engine {
    * Takes a member's update about leader and addresses. An unreachable leader's address is soon
    * ignored, so a stale update from an isolated member does little harm.
    */
-  #onNews(at: number, { leaderAddress, addresses }: ClusterNews): void {
+  #onClusterUpdate(at: number, { leaderAddress, addresses }: ClusterNews): void {
     if (addresses.length > 0) this.#book.learn(addresses);
-    if (leaderAddress !== '') this.#links.heard(at, leaderAddress);
+    if (leaderAddress !== '') this.#links.onLeaderHint(at, leaderAddress);
   }
 
   #learn(value: unknown): void {

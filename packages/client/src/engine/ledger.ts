@@ -43,7 +43,7 @@ export class Ledger {
   /**
    * The last error at each address since the last answer, for the message of calls that time out.
    */
-  readonly #troubles = new Map<string, string>();
+  readonly #lastErrors = new Map<string, string>();
 
   get size(): number {
     return this.#open.size;
@@ -62,20 +62,20 @@ export class Ledger {
     if (call.deadline < this.#nextDeadline) this.#nextDeadline = call.deadline;
   }
 
-  note(address: string, trouble: string): void {
-    this.#troubles.delete(address);
-    this.#troubles.set(address, trouble);
+  note(address: string, error: string): void {
+    this.#lastErrors.delete(address);
+    this.#lastErrors.set(address, error);
   }
 
   /** Notes that a member is silent, unless an earlier and more specific error is recorded. */
   noteSilence(address: string): void {
-    if (!this.#troubles.has(address)) this.#troubles.set(address, 'the member is silent');
+    if (!this.#lastErrors.has(address)) this.#lastErrors.set(address, 'the member is silent');
   }
 
   answer(call: Call, index: number, value: unknown): void {
     if (!call.open) return;
     this.#open.delete(call);
-    this.#troubles.clear();
+    this.#lastErrors.clear();
     call.settle({ ok: true, index, value });
   }
 
@@ -87,19 +87,19 @@ export class Ledger {
     call.settle({
       ok: false,
       code,
-      reason: reason === '' ? this.#sentence(code, call) : reason,
+      reason: reason === '' ? this.#defaultMessage(code, call) : reason,
       outcome,
     });
   }
 
-  #sentence(code: FailureCode, { ask }: Call): string {
+  #defaultMessage(code: FailureCode, { ask }: Call): string {
     if (code === 'TIMEOUT' && 'address' in ask && ask.address !== null) {
       return `${ask.address} gave no answer in time; check that this member runs and is reachable, or allow more time.`;
     }
     const own = MESSAGES[code as keyof typeof MESSAGES] ?? `The member replied ${code}.`;
-    if (code !== 'TIMEOUT' || this.#troubles.size === 0) return own;
-    const met = [...this.#troubles].map(([address, trouble]) => `${address}: ${trouble}`);
-    return `${own} Last errors: ${met.join('; ')}`;
+    if (code !== 'TIMEOUT' || this.#lastErrors.size === 0) return own;
+    const errors = [...this.#lastErrors].map(([address, error]) => `${address}: ${error}`);
+    return `${own} Last errors: ${errors.join('; ')}`;
   }
 
   /**

@@ -28,17 +28,16 @@ export interface LinkOptions {
   readonly clusterId: string;
   readonly name: string;
   readonly token: string;
-  /** Returns a number in [0, 1), for jitter and to choose the initial member. */
+  /** Returns a number in [0, 1), for jitter and to choose the first member. */
   readonly random: () => number;
-  /** The connection timeouts. */
-  readonly patience: ConnectionTimeouts;
+  readonly timeouts: ConnectionTimeouts;
   readonly backoff: Backoff;
   /** An unused connection is closed after this time, ms. Default: 30 s. */
   readonly idle?: number;
 }
 
 /** The number of switches without a delay. */
-const IMMEDIATE = 3;
+const IMMEDIATE_SWITCHES = 3;
 const IDLE_MS = 30_000;
 
 export class Links {
@@ -163,7 +162,7 @@ export class Links {
     if (this.current !== null && this.current.state !== 'ready') this.current = connection;
     const { id, leader, leaderAddress } = welcome;
     if (connection === this.current && leader !== 0 && leader !== id && leaderAddress !== '') {
-      if (this.#suggest(at, leaderAddress)) this.#turn(at);
+      if (this.#suggest(at, leaderAddress)) this.#switchMember(at);
     }
     return true;
   }
@@ -172,7 +171,7 @@ export class Links {
    * Takes a member's unsolicited report of the leader, which ends a search and its backoff. It is
    * ignored while the client's leader answers, so an isolated member cannot draw clients away.
    */
-  heard(at: number, leaderAddress: string): void {
+  onLeaderHint(at: number, leaderAddress: string): void {
     if (!this.isSearching || !this.#suggest(at, leaderAddress)) return;
     this.#blockedUntil = -Infinity;
     if (this.current === null || this.current.address === leaderAddress) return;
@@ -196,13 +195,13 @@ export class Links {
     if (leaderAddress !== '' && leaderAddress !== connection.address) {
       this.#suggest(at, leaderAddress);
     }
-    if (connection === this.current) this.#turn(at);
+    if (connection === this.current) this.#switchMember(at);
   }
 
   /** Moves on from a silent member until it responds again. */
   silent(at: number, connection: Connection): void {
     this.#book.forget(connection.address);
-    if (connection === this.current) this.#turn(at);
+    if (connection === this.current) this.#switchMember(at);
   }
 
   /** Backs off from a member that is the right one but must be asked later. */
@@ -210,7 +209,7 @@ export class Links {
     if (unit.isLocal) connection.unfitUntil = at + this.#options.backoff.initial;
     if (unit.epoch !== this.epoch) return;
     this.epoch += 1;
-    this.#failures = Math.max(this.#failures, IMMEDIATE) + 1;
+    this.#failures = Math.max(this.#failures, IMMEDIATE_SWITCHES) + 1;
     this.#block(at);
   }
 
@@ -220,7 +219,7 @@ export class Links {
   gone(at: number, connection: Connection): { open: readonly Unit[]; pinned: readonly Unit[] } {
     this.#remove(connection);
     this.#book.failed(at, connection.address);
-    if (connection === this.current) this.#turn(at);
+    if (connection === this.current) this.#switchMember(at);
     return { open: connection.drop(), pinned: connection.pinned.splice(0) };
   }
 
@@ -241,7 +240,7 @@ export class Links {
     for (const connection of this.#connections.values()) {
       first = Math.min(
         first,
-        connection.deadline(this.#options.patience),
+        connection.deadline(this.#options.timeouts),
         this.#idleAt(connection),
       );
     }
@@ -259,7 +258,7 @@ export class Links {
     return this.#byAddress.get(address)?.isSilent !== true && this.#book.suggest(at, address);
   }
 
-  #turn(at: number): void {
+  #switchMember(at: number): void {
     this.current = null;
     this.epoch += 1;
     this.#failures += 1;
@@ -267,7 +266,7 @@ export class Links {
   }
 
   #block(at: number): void {
-    const waits = this.#failures - IMMEDIATE;
+    const waits = this.#failures - IMMEDIATE_SWITCHES;
     if (waits <= 0) return;
     const { initial, max } = this.#options.backoff;
     const longest = Math.min(max, initial * (1 << Math.min(waits - 1, 20)));

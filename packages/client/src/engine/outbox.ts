@@ -38,7 +38,7 @@ export class Outbox {
    * During the search for a leader only this one request is sent, since the others would be refused
    * with it.
    */
-  #scout: Unit | null = null;
+  #searchRequest: Unit | null = null;
 
   constructor(
     port: Port,
@@ -81,11 +81,11 @@ export class Outbox {
     const { type } = call.ask;
     if (type === 'command' || type === 'batch') this.#writes.push(call);
     else if (type === 'greeting') this.#greetings.push(call);
-    else this.place(at, new Unit(type, [call]));
+    else this.enqueue(at, new Unit(type, [call]));
   }
 
   /** Queues a unit until its next submission. Drops it if no caller waits for it. */
-  place(at: number, unit: Unit): void {
+  enqueue(at: number, unit: Unit): void {
     if (!unit.isWanted) this.retire(unit);
     else if (unit.address !== null) this.#links.to(at, unit.address).pinned.push(unit);
     else if (unit.isLocal) this.#locals.push(unit);
@@ -111,7 +111,7 @@ export class Outbox {
 
   /** Stops waiting for this unit's reply, so that it holds nothing back. */
   abandon(unit: Unit): void {
-    if (this.#scout === unit) this.#scout = null;
+    if (this.#searchRequest === unit) this.#searchRequest = null;
   }
 
   /**
@@ -119,10 +119,10 @@ export class Outbox {
    * may be the cause, each is retried alone.
    */
   refuse(at: number, unit: Unit, code: FailureCode, reason: string): void {
-    const isCompany = unit.kind === 'write' && unit.calls.length > 1 && !unit.doubt;
-    if (isCompany && OF_ONE_COMMAND.has(code)) {
+    const isShared = unit.kind === 'write' && unit.calls.length > 1 && !unit.doubt;
+    if (isShared && OF_ONE_COMMAND.has(code)) {
       this.retire(unit);
-      for (const call of unit.calls) if (call.open) this.place(at, new Unit('write', [call]));
+      for (const call of unit.calls) if (call.open) this.enqueue(at, new Unit('write', [call]));
     } else {
       this.fail(unit, code, reason);
     }
@@ -208,17 +208,17 @@ export class Outbox {
     }
     // Commands that have to be sent alone may have been queued meanwhile.
     this.#resumeAll(at, connection);
-    const sign = this.#mayAsk(connection) ? this.#sessions.due(at) : null;
-    if (sign !== null) this.#askLeader(at, connection, sign);
+    const keepAlive = this.#mayAsk(connection) ? this.#sessions.due(at) : null;
+    if (keepAlive !== null) this.#askLeader(at, connection, keepAlive);
   }
 
   #mayAsk(connection: Connection): boolean {
-    if (this.#links.isSearching && this.#scout?.connection === connection) return false;
+    if (this.#links.isSearching && this.#searchRequest?.connection === connection) return false;
     return connection.hasCredit;
   }
 
   #askLeader(at: number, connection: Connection, unit: Unit): void {
-    this.#scout = unit;
+    this.#searchRequest = unit;
     this.submit(at, connection, unit);
   }
 

@@ -24,9 +24,9 @@ export function rejectionOf(address: string, { code, reason }: Goodbye): Rejecti
  * Returns the rejection for a first reply that belongs to the peer protocol or to a foreign one,
  * and null for any other.
  */
-export function wrongPort(address: string, came: Frame | FrameError): Rejection | null {
-  const isPeers = came.ok && came.kind < FRAME_KIND.hello;
-  const protocol = came.ok ? undefined : came.protocol;
+export function wrongPort(address: string, received: Frame | FrameError): Rejection | null {
+  const isPeers = received.ok && received.kind < FRAME_KIND.hello;
+  const protocol = received.ok ? undefined : received.protocol;
   if (!isPeers && protocol === undefined) return null;
   const use = isPeers ? 'the port for members' : `a port for ${protocol}`;
   const reason = `${address} is ${use}; give the client address of a member (--client-listen)`;

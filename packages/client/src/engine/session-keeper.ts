@@ -17,7 +17,7 @@ export class SessionKeeper {
    */
   readonly timeout: number | null;
   /** Time limit for the answer to OpenSession, ms. */
-  readonly #patience: number;
+  readonly #openTimeout: number;
   readonly #window: number | undefined;
   /** The open session, according to the last answers. */
   session: Session | null = null;
@@ -28,16 +28,16 @@ export class SessionKeeper {
   /** After a failed keep-alive, the next one is not sent before this time. */
   #notBefore = 0;
 
-  constructor(timeout: number | null, patience: number, window?: number) {
+  constructor(timeout: number | null, openTimeout: number, window?: number) {
     this.timeout = timeout;
-    this.#patience = patience;
+    this.#openTimeout = openTimeout;
     this.#window = window;
   }
 
   /** Creates the request that opens a session. Returns null if one is already in progress. */
   open(at: number): Unit | null {
     if (this.#opening !== null) return null;
-    this.#overdueAt = at + this.#patience;
+    this.#overdueAt = at + this.#openTimeout;
     this.#opening = new Unit('open session', []);
     this.#opening.session = new Session(this.timeout!, this.#window);
     return this.#opening;

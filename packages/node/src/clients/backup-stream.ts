@@ -18,7 +18,7 @@ export interface BackupTarget {
   readonly stall: number;
   send(frame: ClientFrame): void;
   reply(reply: ClientReply): void;
-  giveUp(): void;
+  disconnect(): void;
   /** Called once, whatever the outcome. */
   ended(): void;
 }
@@ -46,13 +46,13 @@ export class BackupStream implements Asker {
   }
 
   /** Sends the next chunk. Called when the kernel has accepted everything sent so far. */
-  proceed(): void {
+  sendNext(): void {
     const capture = this.#capture;
     if (capture === null) return;
 
-    const chunk = pulled(capture);
+    const chunk = nextChunk(capture);
     if (chunk === undefined) {
-      capture.more(() => this.proceed());
+      capture.more(() => this.sendNext());
       return;
     }
     if (chunk instanceof Uint8Array) {
@@ -79,7 +79,7 @@ export class BackupStream implements Asker {
     const { requestId, clock, stall } = this.#target;
     const index = this.#capture!.about.index;
     this.#cancelStall();
-    this.#cancelStall = clock.after(stall, () => this.#target.giveUp());
+    this.#cancelStall = clock.after(stall, () => this.#target.disconnect());
     this.#target.send({ type: 'event', requestId, index, value });
   }
 
@@ -94,7 +94,7 @@ export class BackupStream implements Asker {
  * refusal if the state machine threw or produced a value that cannot be encoded; the state is
  * unaffected.
  */
-function pulled(capture: Capture): Uint8Array | null | undefined | ClientReply {
+function nextChunk(capture: Capture): Uint8Array | null | undefined | ClientReply {
   try {
     return capture.next();
   } catch {

@@ -30,7 +30,7 @@ import type { Asker } from '../driver/driver.ts';
 import { FrameSocket, type SocketOwner } from '../net/frame-socket.ts';
 import type { Cancel } from '../runtime/clock.ts';
 import { VERSION } from '../runtime/version.ts';
-import { mayAsk } from '../settings/client-roles.ts';
+import { isAllowed } from '../settings/client-roles.ts';
 import type { ClientRole } from '../settings/options.ts';
 import { BackupStream } from './backup-stream.ts';
 import type { ClientContext } from './clients.ts';
@@ -53,7 +53,7 @@ export class ClientConnection implements SocketOwner, Asker {
   #role: ClientRole | 'none' = 'none';
   #token = '';
   #name = '';
-  #isWelcome = false;
+  #isEstablished = false;
   #isDraining = false;
   readonly #forwarding = new WriteForwarding();
   #reason = '';
@@ -82,7 +82,7 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   /** Looks up the client's role again after the tokens were replaced. */
-  checkAgain(): void {
+  reauthorize(): void {
     this.#role = this.#context.credentials.roleOf(this.#token);
     if (this.#role === 'none') this.goodbye('UNAUTHORIZED', refusalMessage('UNAUTHORIZED'));
   }
@@ -94,7 +94,7 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   /** Sends an encoded frame that goes to all clients. */
-  tell(frame: Uint8Array): void {
+  sendEncoded(frame: Uint8Array): void {
     if (!this.#socket.isClosing) this.#deliver(frame);
   }
 
@@ -103,14 +103,18 @@ export class ClientConnection implements SocketOwner, Asker {
     if (type === undefined || this.#socket.isClosing) return;
     this.#open.delete(requestId);
     const isRead = type === 'Query' || type === 'Backup';
-    this.#reply(requestId, reply, isRead ? this.#refused('MACHINE_ERROR') : unsaid(reply));
+    this.#reply(requestId, reply, isRead ? this.#refused('MACHINE_ERROR') : unknownOutcome(reply));
     if (this.#isDraining) this.#endIfDrained();
   }
 
   // --- socket events
 
   onFrame(frame: Frame): void {
-    if (!this.#isWelcome && frame.kind !== FRAME_KIND.hello && frame.kind !== FRAME_KIND.goodbye) {
+    if (
+      !this.#isEstablished &&
+      frame.kind !== FRAME_KIND.hello &&
+      frame.kind !== FRAME_KIND.goodbye
+    ) {
       this.#refuse('BAD_FRAME', 'the first frame of a client must be a hello');
       return;
     }
@@ -120,14 +124,14 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   onFrameError({ code, reason }: FrameError): void {
-    this.#context.figures.badFrames += 1;
+    this.#context.metrics.badFrames += 1;
     const address = this.#socket.remoteAddress;
     this.#context.log({ type: 'BadFrame', from: 'client', address, code, reason });
     this.goodbye(code === 'BAD_VERSION' ? 'VERSION' : 'BAD_FRAME', reason);
   }
 
   onDrained(): void {
-    this.#backup?.proceed();
+    this.#backup?.sendNext();
   }
 
   onClosed(error: string): void {
@@ -136,7 +140,7 @@ export class ClientConnection implements SocketOwner, Asker {
     this.#open.clear();
     this.#backup?.end();
     this.#context.closed(this);
-    if (!this.#isWelcome) return;
+    if (!this.#isEstablished) return;
     const address = this.#socket.remoteAddress;
     const reason = this.#reason || error || 'it closed the connection';
     this.#context.log({ type: 'ClientDisconnected', client: this.#name, address, reason });
@@ -151,7 +155,7 @@ export class ClientConnection implements SocketOwner, Asker {
         this.#watches.cancel(message.requestId);
         break;
       case 'hello':
-        if (this.#isWelcome) this.#refuse('BAD_FRAME', 'the client sent a second hello');
+        if (this.#isEstablished) this.#refuse('BAD_FRAME', 'the client sent a second hello');
         else this.#onHello(message);
         break;
       case 'goodbye':
@@ -181,11 +185,11 @@ export class ClientConnection implements SocketOwner, Asker {
 
     this.#role = role;
     this.#token = hello.token;
-    this.#name = start(hello.client, 128);
-    this.#isWelcome = true;
+    this.#name = copyPrefix(hello.client, 128);
+    this.#isEstablished = true;
     this.#socket.trust(limits.maxClientFrame);
     this.#cancelHello();
-    this.#context.welcomed(this);
+    this.#context.onEstablished(this);
 
     const leader = this.#context.leader();
     const leaderAddress = this.#context.clientAddressOf(leader);
@@ -208,11 +212,12 @@ export class ClientConnection implements SocketOwner, Asker {
       return;
     }
 
-    if (request.type === 'Status') this.#tellOf(requestId, this.#context.status());
-    else if (request.type === 'Entries') this.#tellOf(requestId, this.#context.entries(request));
+    if (request.type === 'Status') this.#replyLocally(requestId, this.#context.status());
+    else if (request.type === 'Entries')
+      this.#replyLocally(requestId, this.#context.entries(request));
     else if (request.type === 'Watch') this.#watches.begin(requestId, request.query);
     else if (request.type === 'Backup') this.#beginBackup(requestId, request.mode);
-    else if (this.#isForLeader(request.type)) {
+    else if (this.#mustRedirect(request.type)) {
       this.#reply(requestId, this.#refused('NOT_LEADER'));
     } else {
       this.#open.set(requestId, request.type);
@@ -221,21 +226,21 @@ export class ClientConnection implements SocketOwner, Asker {
   }
 
   /** Whether to redirect a write to the leader instead of forwarding it. */
-  #isForLeader(type: RequestFrame['request']['type']): boolean {
+  #mustRedirect(type: RequestFrame['request']['type']): boolean {
     const { id, clock } = this.#context;
     const leader = this.#context.leader();
     if (leader === 0 || leader === id || !WRITES.includes(type)) return false;
-    return !this.#forwarding.isDue(clock.now(), leader) || !this.#context.hearsLeader();
+    return !this.#forwarding.shouldForward(clock.now(), leader) || !this.#context.isLeaderAlive();
   }
 
   #refusalOf(type: RequestFrame['request']['type']): ClientRefusalCode | null {
-    if (this.#role === 'none' || !mayAsk(this.#role, type)) return 'UNAUTHORIZED';
+    if (this.#role === 'none' || !isAllowed(this.#role, type)) return 'UNAUTHORIZED';
     if (this.#isDraining) return 'NOT_READY';
     return this.#open.size >= this.#context.limits.credits ? 'OVERLOADED' : null;
   }
 
   /** Replies with this member's local data, without going through the replica. */
-  #tellOf(requestId: number, value: unknown): void {
+  #replyLocally(requestId: number, value: unknown): void {
     this.#reply(requestId, { type: 'Ok', index: this.#context.replica().appliedIndex, value });
   }
 
@@ -254,7 +259,7 @@ export class ClientConnection implements SocketOwner, Asker {
       stall: limits.stall,
       send: (frame) => this.#send(frame),
       reply: (reply) => this.answered(requestId, reply),
-      giveUp: () => this.#cutOff(),
+      disconnect: () => this.#disconnectSlow(),
       ended: () => {
         this.#backup = null;
         this.#context.endBackup();
@@ -291,10 +296,10 @@ export class ClientConnection implements SocketOwner, Asker {
   #reply(
     requestId: number,
     reply: ClientReply,
-    instead: ClientReply = this.#refused('MACHINE_ERROR'),
+    fallback: ClientReply = this.#refused('MACHINE_ERROR'),
   ): void {
     const frame = encodeOrNull(this.#frameOf(requestId, reply));
-    this.#deliver(frame ?? encodeClient(this.#frameOf(requestId, instead)));
+    this.#deliver(frame ?? encodeClient(this.#frameOf(requestId, fallback)));
   }
 
   #frameOf(requestId: number, reply: ClientReply): ClientFrame {
@@ -318,11 +323,12 @@ export class ClientConnection implements SocketOwner, Asker {
   #deliver(frame: Uint8Array): void {
     this.#socket.send(frame);
     const { clientQueueBytes, stall } = this.#context.limits;
-    if (this.#socket.backlog > clientQueueBytes || this.#socket.stalledFor > stall) this.#cutOff();
+    if (this.#socket.backlog > clientQueueBytes || this.#socket.stalledFor > stall)
+      this.#disconnectSlow();
   }
 
-  #cutOff(): void {
-    this.#context.figures.slowClients += 1;
+  #disconnectSlow(): void {
+    this.#context.metrics.slowClients += 1;
     this.#reason = 'the client does not read its replies';
     this.#socket.destroy();
   }
@@ -340,7 +346,7 @@ export class ClientConnection implements SocketOwner, Asker {
 }
 
 /** Copies the first characters; a slice would keep the whole text in memory. */
-function start(text: string, length: number): string {
+function copyPrefix(text: string, length: number): string {
   return Buffer.from(text.slice(0, length)).toString();
 }
 
@@ -348,7 +354,7 @@ function start(text: string, length: number): string {
  * The reply to a command that was applied but whose result cannot be sent. It must not be a
  * refusal, which would mean that the command had no effect.
  */
-function unsaid(reply: ClientReply): ClientReply {
+function unknownOutcome(reply: ClientReply): ClientReply {
   return { type: 'Unknown', index: reply.type === 'Refused' ? 0 : reply.index, term: 0 };
 }
 

@@ -23,11 +23,11 @@ export interface ClientContext {
   readonly credentials: Credentials;
   readonly clock: HostClock;
   readonly socketContext: SocketContext;
-  readonly figures: ClientMetrics;
+  readonly metrics: ClientMetrics;
   readonly log: EventLog;
   leader(): MemberId;
   /** Whether the leader sent a message within the last two heartbeat intervals. */
-  hearsLeader(): boolean;
+  isLeaderAlive(): boolean;
   clientAddressOf(id: MemberId): string;
   clientAddresses(): readonly string[];
   replica(): Replica;
@@ -39,7 +39,7 @@ export interface ClientContext {
   ask(request: AskedRequest['request'], asker: Asker, tag: number): void;
   beginBackup(): boolean;
   endBackup(): void;
-  welcomed(connection: ClientConnection): void;
+  onEstablished(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;
 }
 
@@ -51,14 +51,14 @@ export interface ClientMetrics {
   slowClients: number;
 }
 
-type Own = 'figures' | 'welcomed' | 'closed' | 'beginBackup' | 'endBackup';
+type OwnFields = 'metrics' | 'onEstablished' | 'closed' | 'beginBackup' | 'endBackup';
 
 export class ClientConnections {
   readonly #context: ClientContext;
-  readonly #welcome = new Set<ClientConnection>();
-  readonly #strangers = new Set<ClientConnection>();
-  readonly #endRenewals: () => void;
-  readonly figures: ClientMetrics = {
+  readonly #established = new Set<ClientConnection>();
+  readonly #handshaking = new Set<ClientConnection>();
+  readonly #unsubscribe: () => void;
+  readonly metrics: ClientMetrics = {
     connections: 0,
     accepted: 0,
     refused: 0,
@@ -70,21 +70,21 @@ export class ClientConnections {
   #isBackingUp = false;
   #onEmpty: () => void = () => {};
 
-  constructor(parts: Omit<ClientContext, Own>) {
+  constructor(parts: Omit<ClientContext, OwnFields>) {
     this.#context = {
       ...parts,
-      figures: this.figures,
-      welcomed: (connection) => {
-        this.#strangers.delete(connection);
-        this.#welcome.add(connection);
+      metrics: this.metrics,
+      onEstablished: (connection) => {
+        this.#handshaking.delete(connection);
+        this.#established.add(connection);
         if (this.#isDraining) connection.drain();
       },
       closed: (connection) => this.#onClosed(connection),
       beginBackup: () => this.beginBackup(),
       endBackup: () => this.endBackup(),
     };
-    this.#endRenewals = parts.credentials.onReplaced(() => {
-      for (const connection of this.#welcome) connection.checkAgain();
+    this.#unsubscribe = parts.credentials.onReplaced(() => {
+      for (const connection of this.#established) connection.reauthorize();
     });
   }
 
@@ -105,10 +105,10 @@ export class ClientConnections {
   accept(socket: Socket): void {
     const { limits, log } = this.#context;
     const isFull =
-      this.#welcome.size >= limits.maxClientConnections ||
-      this.#strangers.size >= limits.maxHandshakes * 4;
+      this.#established.size >= limits.maxClientConnections ||
+      this.#handshaking.size >= limits.maxHandshakes * 4;
     if (isFull) {
-      this.figures.refused += 1;
+      this.metrics.refused += 1;
       const address = `${socket.remoteAddress ?? '?'}:${socket.remotePort ?? 0}`;
       const reason = 'too many connections';
       log({ type: 'ConnectionRefused', from: 'client', address, reason });
@@ -116,47 +116,47 @@ export class ClientConnections {
       return;
     }
 
-    this.figures.accepted += 1;
-    this.figures.connections += 1;
-    this.#strangers.add(new ClientConnection(socket, this.#context));
+    this.metrics.accepted += 1;
+    this.metrics.connections += 1;
+    this.#handshaking.add(new ClientConnection(socket, this.#context));
   }
 
   /**
    * Sends all clients the current leader and the members' client addresses, so that they need not
    * search for the leader.
    */
-  tellNews(): void {
-    if (this.#welcome.size === 0) return;
+  broadcastCluster(): void {
+    if (this.#established.size === 0) return;
     const leader = this.#context.leader();
     const leaderAddress = this.#context.clientAddressOf(leader);
     const addresses = this.#context.clientAddresses();
     const frame = encodeClient({ type: 'cluster', leader, leaderAddress, addresses });
-    for (const connection of this.#welcome) connection.tell(frame);
+    for (const connection of this.#established) connection.sendEncoded(frame);
   }
 
   /** Stops taking requests, and resolves when the last connection has closed. */
   drain(): Promise<void> {
     this.#isDraining = true;
-    for (const connection of this.#strangers)
+    for (const connection of this.#handshaking)
       connection.goodbye('STOPPING', 'this member is stopping; ask another one');
-    for (const connection of this.#welcome) connection.drain();
-    if (this.#welcome.size + this.#strangers.size === 0) return Promise.resolve();
+    for (const connection of this.#established) connection.drain();
+    if (this.#established.size + this.#handshaking.size === 0) return Promise.resolve();
     return new Promise((resolve) => {
       this.#onEmpty = resolve;
     });
   }
 
   close(code: string, reason: string): void {
-    this.#endRenewals();
-    for (const connection of [...this.#welcome, ...this.#strangers]) {
+    this.#unsubscribe();
+    for (const connection of [...this.#established, ...this.#handshaking]) {
       connection.goodbye(code, reason);
     }
   }
 
   #onClosed(connection: ClientConnection): void {
-    this.#welcome.delete(connection);
-    this.#strangers.delete(connection);
-    this.figures.connections -= 1;
-    if (this.#welcome.size + this.#strangers.size === 0) this.#onEmpty();
+    this.#established.delete(connection);
+    this.#handshaking.delete(connection);
+    this.metrics.connections -= 1;
+    if (this.#established.size + this.#handshaking.size === 0) this.#onEmpty();
   }
 }

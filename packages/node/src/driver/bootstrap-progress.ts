@@ -7,20 +7,20 @@ import type { BootstrapStatus } from 'seedraft/replica';
 
 /** Returns null if this member has finished bootstrapping or is not an initial member. */
 export function describeBootstrap(
-  founding: BootstrapStatus | null,
+  bootstrap: BootstrapStatus | null,
   { members }: Configuration,
 ): string | null {
-  if (founding === null) return null;
+  if (bootstrap === null) return null;
 
   const nameOf = (id: MemberId): string => {
     const member = members.find((one) => one.id === id);
     return `${member?.name || `member ${id}`} at ${member?.peerAddress ?? 'an unknown address'}`;
   };
 
-  const { waitingFor, refusedBy } = founding;
+  const { waitingFor, refusedBy } = bootstrap;
   if (refusedBy.length > 0) {
     return (
-      `when the cluster was founded, ${refusedBy.map(nameOf).join(' and ')} saw this id with another data directory. The data in that one is lost, so this member ` +
+      `when the cluster was bootstrapped, ${refusedBy.map(nameOf).join(' and ')} saw this id with another data directory. The data in that one is lost, so this member ` +
       'never votes. Remove the member and let an empty directory join; if the cluster has not served any client yet, empty the data directories of all members and bootstrap again'
     );
   }

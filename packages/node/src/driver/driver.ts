@@ -42,7 +42,7 @@ export interface ReplicaDriverHost {
   /** Called with each role that the member takes, even if it has lost it by the end of the turn. */
   onRole(role: MemberRole): void;
   /** The replica threw an error, and must not be used any more. */
-  onDeath(thrown: unknown): void;
+  onFatalError(thrown: unknown): void;
 }
 
 interface Pending {
@@ -70,7 +70,7 @@ export type ReplicaDriverOptions = Omit<ReplicaOptions, 'at' | 'transport' | 'tr
 export class ReplicaDriver implements Transport, Tracer {
   readonly replica: Replica;
   readonly recorder = new FlightRecorder();
-  readonly figures: DriverMetrics = {
+  readonly metrics: DriverMetrics = {
     turns: 0,
     steps: 0,
     requests: 0,
@@ -94,11 +94,11 @@ export class ReplicaDriver implements Transport, Tracer {
   #leader: MemberId = 0;
   #isFollowing = false;
   /** The last logged progress of the bootstrap, or null if none is in progress. */
-  #founding: string | null = null;
+  #bootstrap: string | null = null;
   #isConfigurationNew = true;
   #isConfigurationCommitted = false;
   #isStopped = false;
-  #turnBegan = 0;
+  #turnStartedAt = 0;
 
   constructor(options: ReplicaDriverOptions) {
     const { clock, inbox, host, log, wake } = options;
@@ -158,15 +158,15 @@ export class ReplicaDriver implements Transport, Tracer {
    */
   turn(): void {
     if (this.#isStopped) return;
-    this.#turnBegan = performance.now();
-    this.figures.turns += 1;
+    this.#turnStartedAt = performance.now();
+    this.metrics.turns += 1;
     try {
-      this.#carryOut(this.#inbox.take());
+      this.#deliver(this.#inbox.take());
       this.#notePersisted(this.#inbox.persistedSeq);
       const messages = this.#messages;
       this.#messages = [];
-      this.#carryOut(messages);
-      this.#ask();
+      this.#deliver(messages);
+      this.#deliverRequests();
       if (this.replica.deadline <= this.#clock.now()) this.replica.tick(this.#clock.now());
 
       this.#noteBootstrap();
@@ -174,7 +174,7 @@ export class ReplicaDriver implements Transport, Tracer {
       this.#noteLeader();
       this.#clock.arm(this.replica.deadline);
     } catch (thrown) {
-      this.#die(thrown);
+      this.#fail(thrown);
     }
   }
 
@@ -184,14 +184,14 @@ export class ReplicaDriver implements Transport, Tracer {
     try {
       this.#disk.flush();
     } catch (thrown) {
-      this.#die(thrown);
+      this.#fail(thrown);
     }
-    this.turnTimes.add(performance.now() - this.#turnBegan);
+    this.turnTimes.add(performance.now() - this.#turnStartedAt);
   }
 
-  #die(thrown: unknown): void {
+  #fail(thrown: unknown): void {
     this.#isStopped = true;
-    this.#host.onDeath(thrown);
+    this.#host.onFatalError(thrown);
   }
 
   /** Stops the driver. Further inputs are ignored. */
@@ -216,11 +216,11 @@ export class ReplicaDriver implements Transport, Tracer {
   /** Logs the progress of the bootstrap, and its end. */
   #noteBootstrap(): void {
     const { bootstrap, raft } = this.replica;
-    if (bootstrap === null && this.#founding === null) return;
-    const sentence = describeBootstrap(bootstrap, raft.configuration);
-    if (sentence === this.#founding) return;
-    this.#founding = sentence;
-    this.#log(sentence === null ? { type: 'Founded' } : { type: 'Founding', sentence });
+    if (bootstrap === null && this.#bootstrap === null) return;
+    const message = describeBootstrap(bootstrap, raft.configuration);
+    if (message === this.#bootstrap) return;
+    this.#bootstrap = message;
+    this.#log(message === null ? { type: 'Founded' } : { type: 'Founding', sentence: message });
   }
 
   #noteLeader(): void {
@@ -231,15 +231,15 @@ export class ReplicaDriver implements Transport, Tracer {
     this.#host.onLeader();
   }
 
-  #ask(): void {
+  #deliverRequests(): void {
     if (this.#requests.length === 0) return;
     const requests = this.#requests;
     this.#requests = [];
-    this.figures.requests += requests.length;
+    this.metrics.requests += requests.length;
     this.replica.requestAll(this.#clock.now(), requests);
   }
 
-  #carryOut(inputs: readonly Input[]): void {
+  #deliver(inputs: readonly Input[]): void {
     for (const input of inputs) input(this.replica, this.#clock.now());
   }
 
@@ -266,8 +266,8 @@ export class ReplicaDriver implements Transport, Tracer {
   }
 
   onStep(message: Message, effects: Effects): void {
-    this.figures.steps += 1;
-    this.figures.commits += effects.commits.length;
+    this.metrics.steps += 1;
+    this.metrics.commits += effects.commits.length;
     this.recorder.note(message, effects);
     if (effects.persist !== null) {
       this.#issued.push({ seq: effects.persist.seq, at: performance.now() });
@@ -275,7 +275,7 @@ export class ReplicaDriver implements Transport, Tracer {
 
     for (const event of effects.events) {
       if (event.type === 'BecameRole') {
-        if (event.role === 'candidate') this.figures.elections += 1;
+        if (event.role === 'candidate') this.metrics.elections += 1;
         this.#host.onRole(event.role);
       }
       if (event.type === 'ConfigurationInForce') this.#isConfigurationNew = true;

@@ -8,15 +8,22 @@ export function expiringCertificate(
   { peerTls, clientTls }: Pick<Credentials, 'peerTls' | 'clientTls'>,
   now = Date.now(),
 ): string | null {
-  const sentences = [ending('members', peerTls, now), ending('clients', clientTls, now)];
-  const told = sentences.filter((one) => one !== null);
-  return told.length === 0 ? null : `${told.join('; ')}: renew it, then send SIGHUP`;
+  const messages = [
+    describeExpiry('members', peerTls, now),
+    describeExpiry('clients', clientTls, now),
+  ];
+  const warnings = messages.filter((one) => one !== null);
+  return warnings.length === 0 ? null : `${warnings.join('; ')}: renew it, then send SIGHUP`;
 }
 
-function ending(whom: string, material: TlsMaterial | null, now: number): string | null {
+function describeExpiry(
+  audience: string,
+  material: TlsMaterial | null,
+  now: number,
+): string | null {
   const expiry = material === null ? null : expiryOf(material);
   if (expiry === null || now < expiry.soon.getTime()) return null;
   const day = expiry.end.toISOString().slice(0, 10);
-  const isOver = now >= expiry.end.getTime();
-  return `the certificate for ${whom} ${isOver ? 'expired' : 'expires'} on ${day}`;
+  const hasExpired = now >= expiry.end.getTime();
+  return `the certificate for ${audience} ${hasExpired ? 'expired' : 'expires'} on ${day}`;
 }

@@ -5,8 +5,8 @@
 
 import type { Event, MemberId } from 'seedraft/core';
 import type { ClientReply, ClientRequest, Replica } from 'seedraft/replica';
-import { doubtfulAddresses, newPlaceOf } from '../join/advertised-addresses.ts';
-import { keepCorrect, type Seen } from '../join/moved-members.ts';
+import { doubtfulAddresses, newSoleAddress } from '../join/advertised-addresses.ts';
+import { type Observation, startCorrections } from '../join/moved-members.ts';
 import type { NodeEnvironment } from '../node-environment.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { Cancel } from '../runtime/clock.ts';
@@ -43,20 +43,20 @@ export class Monitor {
     const { problems, clock, settings, options, peerAddress } = environment;
     const { raft } = replica;
     this.#context = context;
-    this.#soleAddress = newPlaceOf(options, peerAddress, raft.configuration);
+    this.#soleAddress = newSoleAddress(options, peerAddress, raft.configuration);
     this.#commits = new CommitMemory(options.directory, incarnation, raft.log.lastIndex);
 
     const leaderless = new Leaderless(settings.raft.electionTimeoutMax);
     problems.watch('COMMITTED_DROPPED', () => this.#dropped);
-    problems.watch('NO_LEADER', () => leaderless.look(this.#clusterView()));
+    problems.watch('NO_LEADER', () => leaderless.check(this.#clusterView()));
     problems.watch('ADDRESS_DOUBTFUL', () => doubtfulAddresses(raft.configuration));
     problems.watch('MEMBER_TOO_OLD', () => describeTooOld(replica));
     problems.watch('CERTIFICATE_ENDS', () => expiringCertificate(settings.credentials));
 
     this.#scheduleCheckpoint();
-    this.#stopCorrections = keepCorrect(clock, {
+    this.#stopCorrections = startCorrections(clock, {
       configuration: () => (raft.role === 'leader' ? raft.configuration : null),
-      seen: (id) => this.#observe(id),
+      observe: (id) => this.#observe(id),
       change: async (changes) => {
         await request({ type: 'ChangeMembership', changes, mode: 'single' });
         this.#checkpoint();
@@ -93,14 +93,14 @@ export class Monitor {
     if (raft.commitIndex >= this.#configurationAt) peers.recorded();
   }
 
-  #clusterView(): Parameters<Leaderless['look']>[0] {
+  #clusterView(): Parameters<Leaderless['check']>[0] {
     const { environment, replica, peers } = this.#context;
     const { id, leader, configuration } = replica.raft;
     const connected = new Set(peers.status().flatMap((one) => (one.connected ? [one.id] : [])));
     return { now: environment.clock.now(), id, leader, configuration, connected };
   }
 
-  #observe(id: MemberId): Seen | undefined {
+  #observe(id: MemberId): Observation | undefined {
     const { replica, peers } = this.#context;
     const { raft } = replica;
     const facts = id === raft.id ? replica.peers.introduction(id) : replica.peers.get(id);

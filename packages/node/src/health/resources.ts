@@ -34,15 +34,15 @@ export interface Resources {
 
 const MIB = 1024 * 1024;
 /** DISK_LOW is raised when less than this is free beyond the reserve and the size of a snapshot. */
-const FORESEEN = 192 * MIB;
+const LOW_SPACE_MARGIN = 192 * MIB;
 /** Time after which a write counts as slow, ms. */
-const SLOW_WRITE = 5000;
+const SLOW_WRITE_MS = 5000;
 /**
  * A problem is cleared only after it has been absent for this long, in ms, so that a flapping one
  * is reported once.
  */
-const CALM = 10_000;
-const NEAR = 0.85;
+const CLEAR_AFTER_MS = 10_000;
+const NEAR_LIMIT_SHARE = 0.85;
 
 /** Current use and limits. */
 export interface ResourceMetrics {
@@ -57,7 +57,7 @@ export interface ResourceMetrics {
 export interface ResourceWatch {
   /** Explains why writes are refused. Returns null if the disk has enough space. */
   whyFull(): string | null;
-  figures(): ResourceMetrics;
+  metrics(): ResourceMetrics;
 }
 
 export function watchResources(
@@ -78,29 +78,29 @@ export function watchResources(
 
   return {
     whyFull: () => diskFull(space()),
-    figures: () => ({
+    metrics: () => ({
       diskFreeBytes: space()?.freeBytes ?? null,
       maxStateBytes: settings.maxStateBytes,
       stateHeapBytes: machine.heapBytes?.() ?? 0,
       maxStateHeapBytes: settings.maxHeapBytes,
-      places: connectionLimit().figures,
+      places: connectionLimit().metrics,
     }),
   };
 }
 
 export function watchAll(problems: Problems, resources: Resources): void {
   const { clock } = resources;
-  const looks = {
-    DISK_FULL: withFirstFigures(() => diskFull(resources.space())),
-    DISK_LOW: withFirstFigures(() => diskLow(resources.space(), resources.stateBytes())),
+  const checks = {
+    DISK_FULL: withFirstMessage(() => diskFull(resources.space())),
+    DISK_LOW: withFirstMessage(() => diskLow(resources.space(), resources.stateBytes())),
     DISK_SLOW: () => diskSlow(resources.space(), resources.writeAge()),
     STATE_LIMIT: () => stateAtLimit(resources),
     STATE_NEAR_LIMIT: () => stateNearLimit(resources),
     CLIENTS_REFUSED: () => resources.refusesClients(),
   };
 
-  for (const [code, look] of Object.entries(looks)) {
-    problems.watch(code as keyof typeof looks, calmed(clock, look));
+  for (const [code, check] of Object.entries(checks)) {
+    problems.watch(code as keyof typeof checks, debounced(clock, check));
   }
 }
 
@@ -136,7 +136,7 @@ function diskFull(space: DiskSpace | null): string | null {
 
 function diskLow(space: DiskSpace | null, stateBytes: number): string | null {
   if (space === null || space.freeBytes < RESERVE_BYTES) return null;
-  if (space.freeBytes >= RESERVE_BYTES + FORESEEN + stateBytes) return null;
+  if (space.freeBytes >= RESERVE_BYTES + LOW_SPACE_MARGIN + stateBytes) return null;
   return (
     `The disk is nearly full: the volume of ${space.directory} has ${mebibytes(space.freeBytes)} free. Below ${mebibytes(RESERVE_BYTES)} this member accepts no ` +
     'writes, and a snapshot needs space for the whole state. Free space or enlarge the volume.'
@@ -145,9 +145,9 @@ function diskLow(space: DiskSpace | null, stateBytes: number): string | null {
 
 function diskSlow(space: DiskSpace | null, age: number): string | null {
   const isFull = space !== null && space.freeBytes < RESERVE_BYTES;
-  if (isFull || age < SLOW_WRITE) return null;
+  if (isFull || age < SLOW_WRITE_MS) return null;
   return (
-    `The disk is slow: writes have been waiting for more than ${SLOW_WRITE / 1000} s. Until they are done, this member neither leads nor acknowledges entries. ` +
+    `The disk is slow: writes have been waiting for more than ${SLOW_WRITE_MS / 1000} s. Until they are done, this member neither leads nor acknowledges entries. ` +
     'Check the volume, and which other processes use it.'
   );
 }
@@ -161,10 +161,10 @@ function stateAtLimit(resources: Resources): string | null {
 }
 
 function stateNearLimit(resources: Resources): string | null {
-  const limit = limitBeyond(resources, NEAR);
+  const limit = limitBeyond(resources, NEAR_LIMIT_SHARE);
   if (limit === null || limitBeyond(resources, 1) !== null) return null;
   return (
-    `The state has passed ${NEAR * 100} % of ${limit.name}, beyond which only reads and deletions are accepted. Delete data, ` +
+    `The state has passed ${NEAR_LIMIT_SHARE * 100} % of ${limit.name}, beyond which only reads and deletions are accepted. Delete data, ` +
     `or ${limit.remedy}.`
   );
 }
@@ -189,29 +189,29 @@ function limitBeyond(
  * Keeps a problem's first message while it lasts. Free space changes constantly, and each new
  * message would be logged.
  */
-function withFirstFigures(look: () => string | null): () => string | null {
-  let said: string | null = null;
+function withFirstMessage(check: () => string | null): () => string | null {
+  let message: string | null = null;
   return () => {
-    const found = look();
-    said = found === null ? null : (said ?? found);
-    return said;
+    const found = check();
+    message = found === null ? null : (message ?? found);
+    return message;
   };
 }
 
 /** Debounces a check: the problem is cleared only after it has been absent for a while. */
-function calmed(clock: HostClock, look: () => string | null): () => string | null {
-  let said: string | null = null;
+function debounced(clock: HostClock, check: () => string | null): () => string | null {
+  let message: string | null = null;
   let seenAt = 0;
   return () => {
-    const found = look();
+    const found = check();
     const now = clock.now();
     if (found !== null) {
-      said = found;
+      message = found;
       seenAt = now;
-    } else if (now - seenAt >= CALM) {
-      said = null;
+    } else if (now - seenAt >= CLEAR_AFTER_MS) {
+      message = null;
     }
-    return said;
+    return message;
   };
 }
 

@@ -87,7 +87,7 @@ export function entriesOf(
   return found;
 }
 
-export interface Measured {
+export interface MetricSources {
   readonly driver: ReplicaDriver;
   readonly machine: StateMachine;
   readonly peers: Peers;
@@ -104,15 +104,15 @@ export interface Measured {
 /** Metrics at one moment. Names contain their units; counters end in `Total`. */
 export type NodeMetrics = Readonly<ReturnType<typeof metricsOf>>;
 
-export function metricsOf(measured: Measured) {
-  const { driver, peers, damaged, problems, resources, diskBytes } = measured;
+export function metricsOf(sources: MetricSources) {
+  const { driver, peers, damaged, problems, resources, diskBytes } = sources;
   const { rss, heapUsed, external } = process.memoryUsage();
   const { user, system } = process.cpuUsage();
 
   return {
     problems,
     resources,
-    raft: raftMetrics(measured),
+    raft: raftMetrics(sources),
     store: {
       persist: driver.persistTimes.snapshot(),
       isDamaged: damaged !== null,
@@ -124,26 +124,26 @@ export function metricsOf(measured: Measured) {
         isConnected: connected,
         waitingBytes,
       })),
-      peerSockets: { ...measured.peerSockets },
-      clientSockets: { ...measured.clientSockets },
-      peerMessages: { ...peers.figures },
-      clients: { ...measured.clients },
+      peerSockets: { ...sources.peerSockets },
+      clientSockets: { ...sources.clientSockets },
+      peerMessages: { ...peers.metrics },
+      clients: { ...sources.clients },
     },
     process: {
-      uptimeMilliseconds: measured.uptime,
+      uptimeMilliseconds: sources.uptime,
       residentBytes: rss,
       heapUsedBytes: heapUsed,
       externalBytes: external,
       cpuUserMicroseconds: user,
       cpuSystemMicroseconds: system,
-      turnsTotal: driver.figures.turns,
+      turnsTotal: driver.metrics.turns,
       turn: driver.turnTimes.snapshot(),
     },
   };
 }
 
-function raftMetrics({ driver, machine }: Measured) {
-  const { replica, figures } = driver;
+function raftMetrics({ driver, machine }: MetricSources) {
+  const { replica, metrics } = driver;
   const raft = replica.raft.status();
   const roles = raft.configuration.members.map(({ role }) => role);
   const lags = raft.followers.map(({ matchIndex }) => raft.lastIndex - matchIndex);
@@ -163,10 +163,10 @@ function raftMetrics({ driver, machine }: Measured) {
     uncommittedBytes: raft.uncommittedBytes,
     voters: roles.filter((role) => role === 'voter').length,
     learners: roles.filter((role) => role === 'learner').length,
-    stepsTotal: figures.steps,
-    commitsTotal: figures.commits,
-    electionsTotal: figures.elections,
-    requestsTotal: figures.requests,
+    stepsTotal: metrics.steps,
+    commitsTotal: metrics.commits,
+    electionsTotal: metrics.elections,
+    requestsTotal: metrics.requests,
     openRequests: driver.openRequests,
     refusedPeerMessagesTotal: replica.refusedMessages,
     stateBytes: machine.size?.() ?? 0,

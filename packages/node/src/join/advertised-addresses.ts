@@ -7,12 +7,12 @@ import { formatAddress, isLoopback, isWildcard, parseAddress } from '../net/addr
 import type { FirstMember, NodeOptions } from '../settings/options.ts';
 import type { Facts } from './moved-members.ts';
 
-type Reached = Pick<NodeOptions, 'advertise' | 'peerListen' | 'clientListen' | 'start'>;
+type AddressOptions = Pick<NodeOptions, 'advertise' | 'peerListen' | 'clientListen' | 'start'>;
 
 /**
  * Checks that other members can use a new member's addresses. Returns an error message, or null.
  */
-export function validateNewMember({ advertise, ...options }: Reached): string | null {
+export function validateNewMember({ advertise, ...options }: AddressOptions): string | null {
   const members = options.start.how === 'bootstrap' ? options.start.members : [];
   for (const { id, peerAddress, clientAddress } of members) {
     if (typeof peerAddress === 'string' && typeof clientAddress === 'string') continue;
@@ -20,10 +20,10 @@ export function validateNewMember({ advertise, ...options }: Reached): string | 
   }
 
   const first = firstMemberOf(options);
-  const said = (listen: NodeOptions['peerListen']) =>
+  const format = (listen: NodeOptions['peerListen']) =>
     listen === null ? '' : formatAddress(listen);
-  const peer = first?.peerAddress ?? advertise?.peer ?? said(options.peerListen);
-  const client = first?.clientAddress ?? advertise?.client ?? said(options.clientListen);
+  const peer = first?.peerAddress ?? advertise?.peer ?? format(options.peerListen);
+  const client = first?.clientAddress ?? advertise?.client ?? format(options.clientListen);
   const wildcard = [peer, client].find(isWildcard);
   if (wildcard === undefined) return null;
   return (
@@ -52,7 +52,7 @@ export function addressesOf({ start, peers = [] }: NodeOptions): ReadonlyMap<Mem
  * trusted. A mere listen address is not, since clients may reach it through another address, unless
  * it differs from the logged one only in its port.
  */
-export function factsOf(
+export function announcedFacts(
   options: Pick<NodeOptions, 'advertise' | 'start' | 'name'>,
   listened: Pick<Member, 'peerAddress' | 'clientAddress'>,
   logged: Member | undefined,
@@ -61,12 +61,12 @@ export function factsOf(
   const hostOf = (address = ''): string | undefined => parseAddress(address)?.host;
   const chosen = advertise?.client ?? firstMemberOf(options)?.clientAddress;
   const clientAddress = chosen ?? listened.clientAddress;
-  const isNews = clientAddress !== logged?.clientAddress;
+  const isChanged = clientAddress !== logged?.clientAddress;
   const isCertain = chosen !== undefined || hostOf(clientAddress) === hostOf(logged?.clientAddress);
   return {
     name: name === logged?.name ? '' : name,
-    peerAddress: isNews && !isCertain ? listened.peerAddress : '',
-    clientAddress: isNews ? clientAddress : '',
+    peerAddress: isChanged && !isCertain ? listened.peerAddress : '',
+    clientAddress: isChanged ? clientAddress : '',
   };
 }
 
@@ -74,41 +74,43 @@ export function factsOf(
  * Returns the new address of a cluster's only member if its settings differ from the log, and ''
  * otherwise.
  */
-export function newPlaceOf(
+export function newSoleAddress(
   options: Pick<NodeOptions, 'start'>,
   peerAddress: string,
   { members }: Configuration,
 ): string {
-  const place = firstMemberOf(options)?.peerAddress ?? peerAddress;
+  const address = firstMemberOf(options)?.peerAddress ?? peerAddress;
   const [only, ...others] = members;
-  const isOne = !isWildcard(place) && parseAddress(place)?.port !== 0;
-  return others.length > 0 || place === only?.peerAddress || !isOne ? '' : place;
+  const isDialable = !isWildcard(address) && parseAddress(address)?.port !== 0;
+  return others.length > 0 || address === only?.peerAddress || !isDialable ? '' : address;
 }
 
-/** Describes the initial member address that looks wrong. Returns null if all look right. */
+/** Describes the first member address that looks wrong. Returns null if all look right. */
 export function doubtfulAddresses({ members }: Configuration): string | null {
-  const isSpread = members.some(({ peerAddress }) => !isLoopback(peerAddress));
+  const isMultiHost = members.some(({ peerAddress }) => !isLoopback(peerAddress));
   for (const { id, peerAddress, clientAddress } of members) {
     const wildcard = [peerAddress, clientAddress].find(isWildcard);
-    if (wildcard !== undefined) return doubt(id, wildcard, 'is a wildcard that others cannot dial');
-    if (isSpread && isLoopback(peerAddress)) return doubt(id, peerAddress, LOCAL);
+    if (wildcard !== undefined)
+      return describeAddress(id, wildcard, 'is a wildcard that others cannot dial');
+    if (isMultiHost && isLoopback(peerAddress)) return describeAddress(id, peerAddress, LOCAL);
 
     const later = members.filter((other) => other.id > id);
-    const heir = later.find((other) => other.peerAddress === peerAddress);
-    if (heir !== undefined) {
-      return `members ${id} and ${heir.id} have the same address, ${peerAddress}: if the disk of member ${id} is lost, remove it: \`npx seedraft member remove ${id}\``;
+    const successor = later.find((other) => other.peerAddress === peerAddress);
+    if (successor !== undefined) {
+      return `members ${id} and ${successor.id} have the same address, ${peerAddress}: if the disk of member ${id} is lost, remove it: \`npx seedraft member remove ${id}\``;
     }
 
     // Members on one host have different ports. Equal loopback addresses occur when several hosts
     // forward the same port to a container.
     const isShared = later.some((other) => other.clientAddress === clientAddress);
-    if (isSpread && isShared && isLoopback(clientAddress)) return doubt(id, clientAddress, LOCAL);
+    if (isMultiHost && isShared && isLoopback(clientAddress))
+      return describeAddress(id, clientAddress, LOCAL);
   }
   return null;
 }
 
 const LOCAL = 'can be reached only from its own machine';
 
-function doubt(id: MemberId, address: string, why: string): string {
+function describeAddress(id: MemberId, address: string, why: string): string {
   return `member ${id} has the address ${address}, which ${why}: start it with --peer-advertise and --client-advertise`;
 }

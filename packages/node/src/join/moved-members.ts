@@ -9,7 +9,7 @@ import { isWildcard } from '../net/address.ts';
 import type { Cancel, HostClock } from '../runtime/clock.ts';
 
 /** What is known about one member that the log may lack. */
-export interface Seen {
+export interface Observation {
   /** The member's current address if the logged one no longer reaches it, and '' otherwise. */
   readonly movedTo: string;
   readonly facts: Facts;
@@ -24,50 +24,53 @@ export type Facts = Pick<ProcessFacts, 'name' | 'peerAddress' | 'clientAddress'>
 /** Returns the changes that correct the log. There are none during a joint configuration. */
 export function corrections(
   { members, outgoing }: Configuration,
-  seen: (id: MemberId) => Seen | undefined,
+  observe: (id: MemberId) => Observation | undefined,
 ): readonly MemberChange[] {
   if (outgoing !== null) return [];
   return members.flatMap((member) => {
-    const known = seen(member.id);
+    const known = observe(member.id);
     const change = known === undefined ? {} : differences(member, known);
     if (Object.keys(change).length === 0) return [];
     return [{ type: 'update', member: { ...member, ...change } } as const];
   });
 }
 
-function differences(member: Member, { movedTo, facts }: Seen): Partial<Member> {
+function differences(member: Member, { movedTo, facts }: Observation): Partial<Member> {
   const { name, clientAddress } = facts;
   const isCertain = movedTo !== '' || facts.peerAddress === '';
-  const isClients = isCertain && clientAddress !== '' && !isWildcard(clientAddress);
+  const isUsable = isCertain && clientAddress !== '' && !isWildcard(clientAddress);
   return {
     ...(name !== '' && name !== member.name && { name }),
     ...(movedTo !== '' && movedTo !== member.peerAddress && { peerAddress: movedTo }),
-    ...(isClients && clientAddress !== member.clientAddress && { clientAddress }),
+    ...(isUsable && clientAddress !== member.clientAddress && { clientAddress }),
   };
 }
 
-const LOOK_EVERY_MS = 500;
+const CHECK_INTERVAL_MS = 500;
 
-export interface Corrected {
+export interface CorrectionContext {
   /** Returns the configuration while this member leads, and null otherwise. */
   configuration(): Configuration | null;
-  seen(id: MemberId): Seen | undefined;
+  observe(id: MemberId): Observation | undefined;
   /** Resolves when the change was committed or refused. */
   change(changes: readonly MemberChange[]): Promise<unknown>;
 }
 
 /** Periodically corrects the log while this member leads. Returns a function that stops this. */
-export function keepCorrect(clock: HostClock, { configuration, seen, change }: Corrected): Cancel {
+export function startCorrections(
+  clock: HostClock,
+  { configuration, observe: seen, change }: CorrectionContext,
+): Cancel {
   let isOver = false;
   let cancel: Cancel = () => {};
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     const current = configuration();
     const changes = current === null ? [] : corrections(current, seen);
     if (changes.length > 0) await change(changes);
     if (!isOver) later();
   };
   const later = (): void => {
-    cancel = clock.after(LOOK_EVERY_MS, () => void look());
+    cancel = clock.after(CHECK_INTERVAL_MS, () => void check());
   };
   later();
   return () => {

@@ -18,7 +18,7 @@ import { type FoundCluster, type Joining, join, type PendingIdentity } from './j
 export interface OpeningContext {
   readonly directory: string;
   /** Why no new member can be created with these options, or null if one can. */
-  readonly flaw: string | null;
+  readonly addressError: string | null;
   readonly start: Start;
   readonly storage: Storage;
   readonly inbox: StoreInbox;
@@ -35,16 +35,18 @@ export async function openMember(context: OpeningContext): Promise<OpenedStorage
     case 'refused':
       return opening;
     case 'open':
-      return isMeant(context, opening);
+      return checkIdentity(context, opening);
     case 'joining':
-      return context.flaw === null ? joinAndOpen(context, opening.identity) : badAddress(context);
+      return context.addressError === null
+        ? joinAndOpen(context, opening.identity)
+        : badAddress(context);
     case 'empty':
-      return context.flaw === null ? makeAndOpen(context) : badAddress(context);
+      return context.addressError === null ? createAndOpen(context) : badAddress(context);
   }
 }
 
-function badAddress({ flaw }: OpeningContext): StorageRefusal {
-  return refused('INVALID_OPTIONS', flaw ?? '');
+function badAddress({ addressError }: OpeningContext): StorageRefusal {
+  return refused('INVALID_OPTIONS', addressError ?? '');
 }
 
 function open({ storage, inbox, onFailure }: OpeningContext): Promise<Opening> {
@@ -55,7 +57,7 @@ function open({ storage, inbox, onFailure }: OpeningContext): Promise<Opening> {
  * Checks that the member found in the directory belongs to the cluster that the options name. If
  * so, `bootstrap` and `join` simply start it.
  */
-async function isMeant(
+async function checkIdentity(
   context: OpeningContext,
   opened: OpenedStorage,
 ): Promise<OpenedStorage | StorageRefusal> {
@@ -65,9 +67,9 @@ async function isMeant(
 
   // A member that was allowed to join may have received a different id than it had as an initial
   // member.
-  const isIt =
+  const isExpected =
     start.how !== 'bootstrap' || (clusterId === start.clusterId && (id === start.id || mayJoin));
-  if (!isIt) {
+  if (!isExpected) {
     await opened.close();
     return refused(
       'IDENTITY_MISMATCH',
@@ -76,23 +78,23 @@ async function isMeant(
   }
 
   const asking = mayJoin ? context.findCluster() : Promise.resolve(null);
-  const there = await asking.catch(async (thrown: unknown) => {
+  const cluster = await asking.catch(async (thrown: unknown) => {
     await opened.close();
     throw thrown;
   });
-  if (there === null) return opened;
+  if (cluster === null) return opened;
 
-  if (there.clusterId !== clusterId) {
+  if (cluster.clusterId !== clusterId) {
     await opened.close();
     return refused(
       'IDENTITY_MISMATCH',
-      `${directory} belongs to member ${id} of cluster "${clusterId}", and the cluster at ${there.address} is "${there.clusterId}". ` +
-        `Leave out --join to start that member, or give --data an empty directory to join "${there.clusterId}".`,
+      `${directory} belongs to member ${id} of cluster "${clusterId}", and the cluster at ${cluster.address} is "${cluster.clusterId}". ` +
+        `Leave out --join to start that member, or give --data an empty directory to join "${cluster.clusterId}".`,
     );
   }
 
-  const isMember = there.members.some((member) => member.incarnation === incarnation);
-  if (isMember || !there.hasBegun || !needsBootstrap(opened)) return opened;
+  const isMember = cluster.members.some((member) => member.incarnation === incarnation);
+  if (isMember || !cluster.hasBegun || !needsBootstrap(opened)) return opened;
   await opened.close();
   return joinAndOpen(context, null, incarnation);
 }
@@ -127,7 +129,7 @@ async function joinAndOpen(
   return joined.outcome === 'refused' ? joined : reopen(context);
 }
 
-async function makeAndOpen(context: OpeningContext): Promise<OpenedStorage | StorageRefusal> {
+async function createAndOpen(context: OpeningContext): Promise<OpenedStorage | StorageRefusal> {
   const { start, directory, storage } = context;
   if (start.how === 'join') return joinAndOpen(context, null);
   if (start.how === 'existing') {
@@ -167,6 +169,6 @@ async function reopen(context: OpeningContext): Promise<OpenedStorage | StorageR
   );
 }
 
-function refused(code: StartCode, sentence: string): StorageRefusal {
-  return { outcome: 'refused', code, sentence };
+function refused(code: StartCode, message: string): StorageRefusal {
+  return { outcome: 'refused', code, sentence: message };
 }

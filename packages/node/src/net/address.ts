@@ -5,7 +5,7 @@ export interface Address {
   readonly port: number;
 }
 
-/** Parses `host:port` or `[v6]:port`. Returns null if the text is neither. */
+/** Parses `host:port` or `[v6]:port`. Returns null if the text is neither. Unlike the client's parser, it accepts port 0, since it also reads addresses to listen on. */
 export function parseAddress(text: string): Address | null {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:\s[\]]+)):(\d{1,5})$/.exec(text);
   if (match === null) return null;
@@ -44,6 +44,6 @@ export function isLoopbackHost(host: string): boolean {
 /**
  * Whether `address`, announced by a peer that connected from `host`, reaches that peer from here.
  */
-export function isTrueFrom(address: string, host: string): boolean {
+export function isReachableFrom(address: string, host: string): boolean {
   return !isWildcard(address) && (!isLoopback(address) || isLoopbackHost(host));
 }

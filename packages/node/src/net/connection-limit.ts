@@ -10,7 +10,7 @@ import type { Socket } from 'node:net';
 const RESERVED_SHARE = 0.4;
 const MAX_RESERVED = 256;
 /** How long a refusal is reported as a problem, ms. */
-const NEWS = 10_000;
+const PROBLEM_MS = 10_000;
 
 export interface OpenFiles {
   readonly limit: number;
@@ -26,7 +26,7 @@ export interface ConnectionMetrics {
 
 export class ConnectionLimit {
   readonly #limit: number;
-  readonly #most: number;
+  readonly #maxConnections: number;
   #taken = 0;
   #refused = 0;
   #refusedAt = -Infinity;
@@ -35,12 +35,15 @@ export class ConnectionLimit {
   constructor(files: OpenFiles | null) {
     this.#limit = files?.limit ?? Infinity;
     const left = this.#limit - (files?.open ?? 0);
-    this.#most = Math.max(1, Math.floor(left - Math.min(left * RESERVED_SHARE, MAX_RESERVED)));
+    this.#maxConnections = Math.max(
+      1,
+      Math.floor(left - Math.min(left * RESERVED_SHARE, MAX_RESERVED)),
+    );
   }
 
   /** Counts a new connection. If the limit is reached, closes it and returns false. */
   admit(socket: Socket): boolean {
-    if (this.#taken >= this.#most) {
+    if (this.#taken >= this.#maxConnections) {
       this.#refused += 1;
       this.#refusedAt = performance.now();
       socket.on('error', () => {});
@@ -63,16 +66,16 @@ export class ConnectionLimit {
     return {
       openFilesLimit: this.#limit,
       connections: this.#taken,
-      mostConnections: this.#most,
+      mostConnections: this.#maxConnections,
       refusedTotal: this.#refused,
     };
   }
 
   /** Describes recent refusals for an operator. Returns null if there were none. */
   problem(): string | null {
-    if (performance.now() - this.#refusedAt > NEWS) return null;
+    if (performance.now() - this.#refusedAt > PROBLEM_MS) return null;
     return (
-      `New clients are refused: ${this.#most} connections are open, and the rest of the ${this.#limit} files that this process may open is reserved for ` +
+      `New clients are refused: ${this.#maxConnections} connections are open, and the rest of the ${this.#limit} files that this process may open is reserved for ` +
       'its disk, its peers and /metrics. Close unused connections, or raise the limit (LimitNOFILE= of systemd, ulimits of Docker, ulimit -n).'
     );
   }

@@ -43,6 +43,6 @@ export function describeFailure(code: string, host: string): string {
 function describeAlert(code: string): string | null {
   const [, alert] = /^ERR_SSL_.*?_ALERT_(\w+)$/.exec(code) ?? [];
   if (alert === undefined) return null;
-  const said = alert.toLowerCase().replaceAll('_', ' ');
-  return `it does not accept the certificate of this member (${said}): check that it is valid, and that all members have certificates of the same CA`;
+  const description = alert.toLowerCase().replaceAll('_', ' ');
+  return `it does not accept the certificate of this member (${description}): check that it is valid, and that all members have certificates of the same CA`;
 }

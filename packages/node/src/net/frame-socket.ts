@@ -17,7 +17,7 @@ export type { TlsMaterial } from './secure-context.ts';
 export interface SocketOwner {
   onFrame(frame: Frame): void;
   /** Invalid bytes were received; the connection is closed after this call. */
-  onFrameError(flaw: FrameError): void;
+  onFrameError(error: FrameError): void;
   /** The kernel has accepted everything sent so far. */
   onDrained(): void;
   /** Called once, whichever side closed the connection. `error` is the error code, or ''. */
@@ -30,7 +30,7 @@ const LINGER_MS = 1000;
  * The payload limit before authentication; a handshake needs a few hundred bytes. Unauthenticated
  * peers can make this member buffer at most this much per connection, and their number is limited.
  */
-const STRANGER_BYTES = 64 * 1024;
+const UNAUTHENTICATED_BYTES = 64 * 1024;
 /**
  * Frames up to this total size are copied into one buffer; larger ones are written separately with
  * a corked socket.
@@ -49,7 +49,7 @@ export class FrameSocket implements Flushable {
   readonly #socket: Socket;
   readonly #turn: Turn;
   readonly #clock: HostClock;
-  readonly #figures: SocketMetrics;
+  readonly #metrics: SocketMetrics;
   readonly #decoder: FrameDecoder;
   #owner: SocketOwner;
   #frames: Uint8Array[] = [];
@@ -61,13 +61,13 @@ export class FrameSocket implements Flushable {
   #progressAt: number;
 
   /** Until `trust` is called, payloads are limited to the size of a handshake. */
-  constructor(socket: Socket, owner: SocketOwner, { turn, clock, figures }: SocketContext) {
+  constructor(socket: Socket, owner: SocketOwner, { turn, clock, metrics }: SocketContext) {
     this.#socket = socket;
     this.#turn = turn;
     this.#clock = clock;
-    this.#figures = figures;
+    this.#metrics = metrics;
     this.#owner = owner;
-    this.#decoder = new FrameDecoder(STRANGER_BYTES);
+    this.#decoder = new FrameDecoder(UNAUTHENTICATED_BYTES);
     this.#progressAt = clock.now();
 
     socket.setNoDelay(true);
@@ -128,9 +128,9 @@ export class FrameSocket implements Flushable {
     this.#frames = [];
     this.#frameBytes = 0;
 
-    this.#figures.writes += 1;
-    this.#figures.framesSent += frames.length;
-    this.#figures.bytesSent += bytes;
+    this.#metrics.writes += 1;
+    this.#metrics.framesSent += frames.length;
+    this.#metrics.bytesSent += bytes;
     if (this.#socket.writableLength === 0) this.#progressAt = this.#clock.now();
 
     if (frames.length === 1) {
@@ -169,17 +169,17 @@ export class FrameSocket implements Flushable {
 
   #read(chunk: Uint8Array): void {
     if (this.#isClosing) return;
-    this.#figures.bytesReceived += chunk.length;
-    const { frames, flaw } = this.#decoder.push(chunk);
-    this.#figures.framesReceived += frames.length;
+    this.#metrics.bytesReceived += chunk.length;
+    const { frames, error } = this.#decoder.push(chunk);
+    this.#metrics.framesReceived += frames.length;
 
     for (const frame of frames) {
       this.#owner.onFrame(frame);
       if (this.#isClosing) return;
     }
 
-    if (flaw === null) return;
-    this.#owner.onFrameError(flaw);
+    if (error === null) return;
+    this.#owner.onFrameError(error);
     if (!this.#isClosing) this.destroy();
   }
 }
@@ -194,7 +194,7 @@ export function turnAway(socket: Socket, last: Uint8Array): void {
 export interface SocketContext {
   readonly turn: Turn;
   readonly clock: HostClock;
-  readonly figures: SocketMetrics;
+  readonly metrics: SocketMetrics;
 }
 
 /**

@@ -54,7 +54,7 @@ export interface Expiry {
   readonly soon: Date;
 }
 
-const LONGEST_NOTICE_MS = 14 * 86_400_000;
+const MAX_NOTICE_MS = 14 * 86_400_000;
 
 /** Returns when the certificate expires, or null if it cannot be read. */
 export function expiryOf({ cert, ca }: TlsMaterial): Expiry | null {
@@ -63,7 +63,7 @@ export function expiryOf({ cert, ca }: TlsMaterial): Expiry | null {
   const issuers = (certificatesIn(ca) ?? []).filter((one) => own.checkIssued(one)).map(endOf);
   const end = Math.min(endOf(own), issuers.length === 0 ? endOf(own) : Math.max(...issuers));
   // Short-lived certificates are renewed every few hours, so the notice scales with the lifetime.
-  const notice = Math.min(LONGEST_NOTICE_MS, (end - Date.parse(own.validFrom)) / 5);
+  const notice = Math.min(MAX_NOTICE_MS, (end - Date.parse(own.validFrom)) / 5);
   return { end: new Date(end), soon: new Date(end - notice) };
 }
 

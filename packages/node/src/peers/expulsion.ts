@@ -18,8 +18,8 @@ export class Expulsion {
   /** Records an authenticated peer's refusal. Returns the reason to stop, or null to continue. */
   note(raft: Raft, by: MemberId, refusal: PeerRefusal): StopReason | null {
     const { code } = refusal;
-    const sentence = `Member ${by} says: ${refusal.sentence}.`;
-    if (code === 'TWO_PROCESSES') return { code, sentence };
+    const message = `Member ${by} says: ${refusal.sentence}.`;
+    if (code === 'TWO_PROCESSES') return { code, sentence: message };
     if (code !== 'MEMBER_WIPED' && code !== 'UNKNOWN_MEMBER') return null;
 
     this.#refusedBy.add(by);
@@ -27,7 +27,7 @@ export class Expulsion {
     const against = others.filter(({ id }) => this.#refusedBy.has(id)).length;
     const isFresh = raft.log.lastIndex === 0 && raft.snapshot === null;
     if (!isFresh && against * 2 <= others.length) return null;
-    return { code: code === 'MEMBER_WIPED' ? code : 'MEMBER_REMOVED', sentence };
+    return { code: code === 'MEMBER_WIPED' ? code : 'MEMBER_REMOVED', sentence: message };
   }
 }
 

@@ -32,9 +32,9 @@ export class IncomingPeer implements SocketOwner {
   /** Whether the peer's version accepts an About with a limit. 0.2.0 would close the connection. */
   readsLimit = false;
   /** True once messages from this connection are accepted. */
-  #isSettled = false;
+  #isEstablished = false;
   /** Called when the peer answers a liveness probe. */
-  onSign: () => void = () => {};
+  onProbeAnswered: () => void = () => {};
 
   constructor(socket: Socket, context: PeerContext, peers: Peers) {
     const { limits, socketContext, own, prover, clock } = context;
@@ -54,8 +54,8 @@ export class IncomingPeer implements SocketOwner {
     return this.#socket.isClosing;
   }
 
-  settle(): void {
-    this.#isSettled = true;
+  establish(): void {
+    this.#isEstablished = true;
     this.#cancel();
   }
 
@@ -64,8 +64,8 @@ export class IncomingPeer implements SocketOwner {
   }
 
   /** Checks the peer against a changed configuration, from which it may have been removed. */
-  checkAgain(): void {
-    const refusal = this.peer === null ? null : this.#context.judge(this.peer);
+  reauthorize(): void {
+    const refusal = this.peer === null ? null : this.#context.refusalFor(this.peer);
     if (refusal !== null) this.refuse(refusal);
   }
 
@@ -84,7 +84,7 @@ export class IncomingPeer implements SocketOwner {
       this.#onRefused(frame);
       return;
     }
-    if (frame.kind === FRAME_KIND.whereabouts) {
+    if (frame.kind === FRAME_KIND.addressUpdate) {
       this.#onAddressUpdate(frame);
       return;
     }
@@ -100,21 +100,21 @@ export class IncomingPeer implements SocketOwner {
     // A peer may send only in its own name.
     if (read.message.from === peer.id && read.message.to === this.#context.own.id) {
       if (read.message.type === 'About') this.#peers.introduced(this, peer, read.message);
-      else if (this.#isSettled) this.#peers.received(this, peer, read.message);
+      else if (this.#isEstablished) this.#peers.received(this, peer, read.message);
     } else {
       const { from, to } = read.message;
-      this.#flaw('BAD_MESSAGE', `member ${peer.id} sent a message from ${from} to ${to}`);
+      this.#error('BAD_MESSAGE', `member ${peer.id} sent a message from ${from} to ${to}`);
       this.#socket.destroy();
     }
   }
 
-  onFrameError(flaw: FrameError): void {
-    if (flaw.code === 'BAD_VERSION' && this.peer === null) {
-      const sentence = `member ${this.#context.own.id} cannot decode the handshake: ${flaw.reason}`;
-      this.#refuse({ code: 'VERSION', sentence }, 0);
+  onFrameError(error: FrameError): void {
+    if (error.code === 'BAD_VERSION' && this.peer === null) {
+      const message = `member ${this.#context.own.id} cannot decode the handshake: ${error.reason}`;
+      this.#refuse({ code: 'VERSION', sentence: message }, 0);
       return;
     }
-    this.#flaw(flaw.code, flaw.reason);
+    this.#error(error.code, error.reason);
   }
 
   onDrained(): void {}
@@ -141,18 +141,18 @@ export class IncomingPeer implements SocketOwner {
         this.#context.refused(step.id, this.#socket.remoteAddress, 'them', step.refusal, false);
         this.#socket.close();
         return;
-      case 'flaw':
-        this.onFrameError(step.flaw);
+      case 'error':
+        this.onFrameError(step.error);
         // A client at the wrong port learns from any frame of the peer protocol that this port is
         // for members.
-        if (step.flaw.code === 'WRONG_KIND') this.#socket.close(encodeRefusal(FOR_MEMBERS));
+        if (step.error.code === 'WRONG_KIND') this.#socket.close(encodeRefusal(FOR_MEMBERS));
         else if (!this.#socket.isClosing) this.#socket.destroy();
         return;
     }
   }
 
   #onIntroduced(peer: Handshake): void {
-    const refusal = this.#context.judge(peer);
+    const refusal = this.#context.refusalFor(peer);
     if (refusal !== null) {
       this.#refuse(refusal, peer.id);
       return;
@@ -172,8 +172,8 @@ export class IncomingPeer implements SocketOwner {
       this.#socket.destroy();
       return;
     }
-    if (!read.message.asks) this.onSign();
-    if (this.#isSettled) this.#peers.heardOf(this, read.message);
+    if (!read.message.asks) this.onProbeAnswered();
+    if (this.#isEstablished) this.#peers.onAddressUpdate(this, read.message);
   }
 
   /** Handles a refusal from an authenticated peer: this is not the member that it expected. */
@@ -195,8 +195,8 @@ export class IncomingPeer implements SocketOwner {
     this.#socket.close(encodeRefusal(refusal));
   }
 
-  #flaw(code: string, reason: string): void {
-    this.#context.figures.badFrames += 1;
+  #error(code: string, reason: string): void {
+    this.#context.metrics.badFrames += 1;
     const address = this.#socket.remoteAddress;
     this.#context.log({ type: 'BadFrame', from: 'peer', address, code, reason });
   }

@@ -5,7 +5,7 @@ import { type Authentication, proofInput } from 'seedraft/wire';
 import type { PeerSecurity } from '../settings/options.ts';
 
 /** The identity that a member sends in its handshake. */
-export interface Introduced {
+export interface OwnIdentity {
   readonly clusterId: string;
   readonly id: MemberId;
   readonly incarnation: string;

@@ -21,7 +21,7 @@ import {
   readProofFrame,
   readRefusalFrame,
 } from 'seedraft/wire';
-import type { Introduced, Prover } from './peer-handshake.ts';
+import type { OwnIdentity, Prover } from './peer-handshake.ts';
 
 /** What to do after a handshake frame. */
 export type Step =
@@ -33,16 +33,16 @@ export type Step =
   | { readonly to: 'refuse'; readonly refusal: PeerRefusal; readonly id: MemberId }
   /** The other member refuses this one. */
   | { readonly to: 'refused'; readonly refusal: PeerRefusal; readonly id: MemberId }
-  | { readonly to: 'flaw'; readonly flaw: FrameError };
+  | { readonly to: 'error'; readonly error: FrameError };
 
 abstract class Introduction {
-  protected readonly own: Introduced;
+  protected readonly own: OwnIdentity;
   protected readonly prover: Prover;
   protected ownFrame: Uint8Array = new Uint8Array(0);
   protected theirPayload: Uint8Array = new Uint8Array(0);
   protected peer: Handshake | null = null;
 
-  constructor(own: Introduced, prover: Prover) {
+  constructor(own: OwnIdentity, prover: Prover) {
     this.own = own;
     this.prover = prover;
   }
@@ -67,7 +67,7 @@ abstract class Introduction {
   receive(frame: Frame): Step {
     if (frame.kind === FRAME_KIND.refusal) {
       const read = readRefusalFrame(frame);
-      if (!read.ok) return { to: 'flaw', flaw: read };
+      if (!read.ok) return { to: 'error', error: read };
       return { to: 'refused', refusal: read.message, id: this.peerId };
     }
     return this.peer === null ? this.#onHandshake(frame) : this.#onProof(frame);
@@ -75,9 +75,9 @@ abstract class Introduction {
 
   #onHandshake(frame: Frame): Step {
     const read = readHandshakeFrame(frame);
-    if (!read.ok) return { to: 'flaw', flaw: read };
+    if (!read.ok) return { to: 'error', error: read };
     const peer = read.message;
-    const refusal = this.judge(peer);
+    const refusal = this.refusalFor(peer);
     if (refusal !== null) return { to: 'refuse', refusal, id: peer.id };
     this.peer = peer;
     this.theirPayload = frame.payload;
@@ -86,16 +86,16 @@ abstract class Introduction {
 
   #onProof(frame: Frame): Step {
     const read = readProofFrame(frame);
-    if (!read.ok) return { to: 'flaw', flaw: read };
+    if (!read.ok) return { to: 'error', error: read };
     const peer = this.peer!;
     if (timingSafeEqual(read.message, this.theirProof())) return this.onProven(peer);
-    const sentence = `member ${this.own.id} has another cluster secret: give all members the same file, byte for byte`;
-    return { to: 'refuse', refusal: { code: 'UNAUTHENTICATED', sentence }, id: peer.id };
+    const message = `member ${this.own.id} has another cluster secret: give all members the same file, byte for byte`;
+    return { to: 'refuse', refusal: { code: 'UNAUTHENTICATED', sentence: message }, id: peer.id };
   }
 
-  protected judge(peer: Handshake): PeerRefusal | null {
+  protected refusalFor(peer: Handshake): PeerRefusal | null {
     const { clusterId, id } = this.own;
-    if (!this.speaks(peer.version)) {
+    if (!this.acceptsVersion(peer.version)) {
       const versions = `${OLDEST_PEER_VERSION} to ${NEWEST_PEER_VERSION}`;
       return {
         code: 'VERSION',
@@ -121,7 +121,7 @@ abstract class Introduction {
    * Whether to accept this protocol version. The dialling side chooses it, and the reply must
    * match.
    */
-  protected abstract speaks(version: number): boolean;
+  protected abstract acceptsVersion(version: number): boolean;
   protected abstract onIntroduced(peer: Handshake): Step;
   protected abstract onProven(peer: Handshake): Step;
   protected abstract theirProof(): Uint8Array;
@@ -132,7 +132,7 @@ export class Dialling extends Introduction {
   readonly #expected: MemberId;
   readonly #version: number;
 
-  constructor(own: Introduced, prover: Prover, expected: MemberId, version: number) {
+  constructor(own: OwnIdentity, prover: Prover, expected: MemberId, version: number) {
     super(own, prover);
     this.#expected = expected;
     this.#version = version;
@@ -143,12 +143,12 @@ export class Dialling extends Introduction {
     return this.ownFrame;
   }
 
-  protected speaks(version: number): boolean {
+  protected acceptsVersion(version: number): boolean {
     return version === this.#version;
   }
 
-  protected override judge(peer: Handshake): PeerRefusal | null {
-    const refusal = super.judge(peer);
+  protected override refusalFor(peer: Handshake): PeerRefusal | null {
+    const refusal = super.refusalFor(peer);
     if (refusal !== null || peer.id === this.#expected) return refusal;
     const { id } = this.own;
     return {
@@ -177,7 +177,7 @@ export class Dialling extends Introduction {
  * peer's.
  */
 export class Accepting extends Introduction {
-  protected speaks(version: number): boolean {
+  protected acceptsVersion(version: number): boolean {
     return version >= OLDEST_PEER_VERSION && version <= NEWEST_PEER_VERSION;
   }
 

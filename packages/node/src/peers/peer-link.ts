@@ -35,15 +35,15 @@ const FIRST_PAUSE_MS = 20;
 /**
  * The delay after a broken connection. The next attempt shows whether the peer's process has ended.
  */
-const AT_ONCE_MS = 1;
+const IMMEDIATE_MS = 1;
 /**
  * A connection that breaks sooner than this counts as a failed attempt. Otherwise two members that
  * close each other's connections would do so a hundred times a second.
  */
-const SHORTEST_MS = 1000;
-const LONGEST_PAUSE_MS = 1000;
+const MIN_LIFETIME_MS = 1000;
+const MAX_PAUSE_MS = 1000;
 /** How many messages may be queued while the connection opens. */
-const WAITING_MESSAGES = 64;
+const MAX_WAITING_MESSAGES = 64;
 /**
  * Beyond this socket backlog, messages stay in the queue, where urgent ones can overtake others.
  */
@@ -79,7 +79,7 @@ export class PeerLink implements SocketOwner, Flushable {
   /** Addresses that failed since the peer was last reached; the others are tried first. */
   readonly #failed = new Set<string>();
   /** The logged address, if the peer was found at a different one, and '' otherwise. */
-  #left = '';
+  #staleAddress = '';
   /** The peer protocol version to use: the newest, until the peer refuses it. */
   #version = NEWEST_PEER_VERSION;
   /** True if the peer refused the version, so the previous one is tried at once. */
@@ -134,12 +134,14 @@ export class PeerLink implements SocketOwner, Flushable {
    * otherwise.
    */
   get movedTo(): string {
-    return this.#isOpen && this.#left !== '' && this.#left === this.#known[0] ? this.#address : '';
+    return this.#isOpen && this.#staleAddress !== '' && this.#staleAddress === this.#known[0]
+      ? this.#address
+      : '';
   }
 
   /** Notes that a message from the peer arrived, on any connection. */
-  heard(): void {
-    this.#silence.heard();
+  onMessage(): void {
+    this.#silence.onMessage();
   }
 
   /**
@@ -150,7 +152,7 @@ export class PeerLink implements SocketOwner, Flushable {
    * moved. `version` is the peer's protocol version, so that an upgraded peer is soon addressed in
    * the new one.
    */
-  returned(version: number): void {
+  onPeerConnected(version: number): void {
     // This does not count as an answer: if one of two members could not answer, they would
     // otherwise reconnect for ever.
     this.#silence.reset();
@@ -158,14 +160,14 @@ export class PeerLink implements SocketOwner, Flushable {
 
     if (version > this.#version) {
       this.#version = version;
-      this.#pause = AT_ONCE_MS;
+      this.#pause = IMMEDIATE_MS;
       if (this.#socket !== null) this.#fail(UPGRADED);
     }
 
-    const isElsewhere = this.#left === '' && this.#address !== this.#known[0];
+    const isElsewhere = this.#staleAddress === '' && this.#address !== this.#known[0];
     const isDoubtful = this.#isOpen ? isElsewhere || this.#age >= SILENCE_MS : !this.#isReached;
     if (this.#socket !== null && isDoubtful && this.#age >= FIRST_PAUSE_MS) {
-      this.#pause = AT_ONCE_MS;
+      this.#pause = IMMEDIATE_MS;
       this.#fail(SUPERSEDED);
     } else if (this.#socket === null && this.#cancel !== null) {
       this.#cancel();
@@ -201,7 +203,7 @@ export class PeerLink implements SocketOwner, Flushable {
     // The operating system repeats an unanswered attempt after 1, 3 and 7 s. A new attempt notices
     // sooner that the network is back.
     this.#cancel = clock.after(SILENCE_MS, () => {
-      this.#pause = AT_ONCE_MS;
+      this.#pause = IMMEDIATE_MS;
       this.#fail(NO_ANSWER);
     });
     stream.once('connect', () => {
@@ -215,16 +217,16 @@ export class PeerLink implements SocketOwner, Flushable {
     if (this.#socket === null) {
       this.connect();
       if (this.#socket === null) {
-        this.#context.figures.messagesDropped += 1;
+        this.#context.metrics.messagesDropped += 1;
         return;
       }
     }
-    if (!this.#isOpen && this.#queue.length >= WAITING_MESSAGES) {
-      this.#context.figures.messagesDropped += 1;
+    if (!this.#isOpen && this.#queue.length >= MAX_WAITING_MESSAGES) {
+      this.#context.metrics.messagesDropped += 1;
       return;
     }
     if (!this.#queue.push(message) || this.#isStalled()) {
-      this.#context.figures.slowPeers += 1;
+      this.#context.metrics.slowPeers += 1;
       this.#context.log({ type: 'PeerSlow', id: this.id, waitingBytes: this.waitingBytes });
       this.#fail({ reason: 'it does not read the messages sent to it' });
       return;
@@ -243,7 +245,7 @@ export class PeerLink implements SocketOwner, Flushable {
       if (message.type === 'About' && this.#version === 1) continue;
       socket.send(this.#context.encoder.encode(message, this.#version));
       this.#silence.sent(message);
-      this.#context.figures.messagesSent += 1;
+      this.#context.metrics.messagesSent += 1;
     }
 
     if (socket.backlog === 0) {
@@ -256,8 +258,8 @@ export class PeerLink implements SocketOwner, Flushable {
   }
 
   /** Sends an address update, if the connection's protocol version has them (2 or later). */
-  tell(whereabouts: AddressUpdate): void {
-    if (this.#isOpen && this.#version > 1) this.#socket?.send(encodeAddressUpdate(whereabouts));
+  sendAddressUpdate(update: AddressUpdate): void {
+    if (this.#isOpen && this.#version > 1) this.#socket?.send(encodeAddressUpdate(update));
   }
 
   stop(): void {
@@ -266,7 +268,7 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#silence.reset();
     this.flush();
     this.#socket?.close();
-    this.#complain(null);
+    this.#setProblem(null);
   }
 
   // --- socket events
@@ -297,17 +299,17 @@ export class PeerLink implements SocketOwner, Flushable {
         if (!this.#triesOlder) this.#onRefused(step.refusal, false);
         socket.close();
         break;
-      case 'flaw':
-        this.onFrameError(step.flaw);
+      case 'error':
+        this.onFrameError(step.error);
         socket.destroy();
         break;
     }
   }
 
-  onFrameError(flaw: FrameError): void {
-    this.#cause = { reason: `it sent bytes that are not a frame (${flaw.code})` };
-    const { code, reason } = flaw;
-    this.#context.figures.badFrames += 1;
+  onFrameError(error: FrameError): void {
+    this.#cause = { reason: `it sent bytes that are not a frame (${error.code})` };
+    const { code, reason } = error;
+    this.#context.metrics.badFrames += 1;
     this.#context.log({ type: 'BadFrame', from: 'peer', address: this.#address, code, reason });
   }
 
@@ -343,7 +345,7 @@ export class PeerLink implements SocketOwner, Flushable {
     if (wasOpen) {
       const address = this.#address;
       this.#context.log({ type: 'PeerDisconnected', id: this.id, address, reason: cause.reason });
-      if (this.#age >= SHORTEST_MS) this.#pause = AT_ONCE_MS;
+      if (this.#age >= MIN_LIFETIME_MS) this.#pause = IMMEDIATE_MS;
       this.#retryLater();
     } else if (cause.isRedial) this.#retryLater();
     else this.#onFailed(cause);
@@ -354,31 +356,31 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#failed.add(this.#address);
     const known = this.#known;
     if (known.some((one) => !this.#failed.has(one))) {
-      this.#retryLater(AT_ONCE_MS);
+      this.#retryLater(IMMEDIATE_MS);
       return;
     }
     const host = parseAddress(this.#address)?.host ?? '';
     const why = this.refusal === null && code !== undefined ? describeFailure(code, host) : reason;
-    this.#complain(`member ${this.id} cannot be reached at ${known.join(' or ')}: ${why}`);
-    if (this.refusal !== null) this.#pause = LONGEST_PAUSE_MS;
+    this.#setProblem(`member ${this.id} cannot be reached at ${known.join(' or ')}: ${why}`);
+    if (this.refusal !== null) this.#pause = MAX_PAUSE_MS;
     this.#retryLater();
   }
 
   /** Raises the problem for this peer, or clears it if `message` is null. */
-  #complain(sentence: string | null): void {
+  #setProblem(message: string | null): void {
     const { problems } = this.#context;
     const subject = String(this.id);
     // Refusals were already logged as PeerRefused.
     const isRefused = this.refusal !== null;
     for (const code of ['PEER_UNREACHABLE', 'PEER_REFUSED'] as const) {
-      const isIt = sentence !== null && isRefused === (code === 'PEER_REFUSED');
-      if (isIt) problems.raise(code, subject, sentence);
+      const matches = message !== null && isRefused === (code === 'PEER_REFUSED');
+      if (matches) problems.raise(code, subject, message);
       else problems.clear(code, subject);
     }
   }
 
   #onAccepted(socket: FrameSocket, peer: Handshake): void {
-    const refusal = this.#context.judge(peer);
+    const refusal = this.#context.refusalFor(peer);
     if (refusal !== null) {
       this.#refuse(socket, refusal);
       return;
@@ -388,7 +390,7 @@ export class PeerLink implements SocketOwner, Flushable {
     if (this.#address !== logged && !this.#failed.has(logged)) {
       // The peer has returned during this attempt. Only another failure at the address in the log
       // shows that it has moved.
-      this.#pause = AT_ONCE_MS;
+      this.#pause = IMMEDIATE_MS;
       this.#fail(SUPERSEDED);
       return;
     }
@@ -398,9 +400,9 @@ export class PeerLink implements SocketOwner, Flushable {
     this.#introduction = null;
     this.#isOpen = true;
     this.refusal = null;
-    this.#left = this.#failed.has(logged) ? logged : '';
+    this.#staleAddress = this.#failed.has(logged) ? logged : '';
 
-    this.#complain(null);
+    this.#setProblem(null);
     this.#context.log({ type: 'PeerConnected', id: this.id, address: this.#address });
     if (this.#version > 1) socket.send(encodePeer(this.#context.about(this.id), this.#version));
     this.#flushLater();
@@ -445,7 +447,7 @@ export class PeerLink implements SocketOwner, Flushable {
     if (this.#isStopped) return;
     const pause = shortly || this.#pause * (0.5 + Math.random());
     if (shortly === 0) {
-      this.#pause = Math.min(Math.max(this.#pause * 2, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);
+      this.#pause = Math.min(Math.max(this.#pause * 2, FIRST_PAUSE_MS), MAX_PAUSE_MS);
     }
     this.#cancel = this.#context.clock.after(pause, () => {
       this.#cancel = null;

@@ -10,25 +10,25 @@ import type { Socket } from 'node:net';
 import type { Configuration, MemberId } from 'seedraft/core';
 import type { About, MemberMessage } from 'seedraft/replica';
 import { type AddressUpdate, type Handshake, PeerEncoder, type PeerRefusal } from 'seedraft/wire';
-import { isTrueFrom } from '../net/address.ts';
+import { isReachableFrom } from '../net/address.ts';
 import type { SocketContext, TlsMaterial } from '../net/frame-socket.ts';
 import type { HostClock } from '../runtime/clock.ts';
 import type { EventLog } from '../runtime/events.ts';
 import type { Problems } from '../runtime/problems.ts';
 import type { NodeLimits } from '../settings/options.ts';
 import { IncomingPeer } from './incoming-peer.ts';
-import type { Introduced, Prover } from './peer-handshake.ts';
+import type { OwnIdentity, Prover } from './peer-handshake.ts';
 import { PeerLink } from './peer-link.ts';
-import { heirsAt } from './succession.ts';
+import { successorsAt } from './succession.ts';
 
 /** Shared by all connections to peers. */
 export interface PeerContext {
-  readonly own: Introduced;
+  readonly own: OwnIdentity;
   readonly prover: Prover;
   readonly limits: NodeLimits;
   readonly clock: HostClock;
   readonly socketContext: SocketContext;
-  readonly figures: PeerMetrics;
+  readonly metrics: PeerMetrics;
   readonly encoder: PeerEncoder;
   readonly log: EventLog;
   tls(): TlsMaterial | null;
@@ -41,7 +41,7 @@ export interface PeerContext {
   addressesOf(id: MemberId): readonly string[];
   down(id: MemberId): void;
   /** Returns why the peer is refused, or null if it is accepted. */
-  judge(peer: Handshake): PeerRefusal | null;
+  refusalFor(peer: Handshake): PeerRefusal | null;
   refused(
     id: MemberId,
     address: string,
@@ -78,25 +78,25 @@ export interface PeerHost {
 }
 
 /** How long a process has to answer when another one claims its identity. */
-const SIGN_OF_LIFE_MS = 1000;
+const PROBE_TIMEOUT_MS = 1000;
 /** An identical refusal of the same peer is logged again after this time. */
-const TOLD_AGAIN_MS = 60_000;
+const RELOG_AFTER_MS = 60_000;
 
 export class Peers {
   readonly #context: PeerContext;
   readonly #host: PeerHost;
   readonly #links = new Map<MemberId, PeerLink>();
   readonly #incoming = new Map<MemberId, IncomingPeer>();
-  readonly #strangers = new Set<IncomingPeer>();
+  readonly #handshaking = new Set<IncomingPeer>();
   /** Addresses that members announced about themselves. */
-  readonly #heardAddresses = new Map<MemberId, string>();
+  readonly #announcedAddresses = new Map<MemberId, string>();
   /** Addresses from other members, or from the settings of this one. */
-  readonly #toldAddresses: Map<MemberId, string>;
-  readonly #told = new Map<string, number>();
+  readonly #relayedAddresses: Map<MemberId, string>;
+  readonly #loggedAt = new Map<string, number>();
   /** The address at which others reached this member, and its logged address at that time. */
   #ownMove = { from: '', to: '' };
   readonly #limits: NodeLimits;
-  readonly figures: PeerMetrics = {
+  readonly metrics: PeerMetrics = {
     messagesSent: 0,
     messagesReceived: 0,
     messagesDropped: 0,
@@ -117,20 +117,20 @@ export class Peers {
   ) {
     this.#host = host;
     this.#limits = parts.limits;
-    this.#toldAddresses = new Map(parts.addresses);
+    this.#relayedAddresses = new Map(parts.addresses);
     this.#context = {
       ...parts,
-      figures: this.figures,
+      metrics: this.metrics,
       encoder: new PeerEncoder(),
       about: (to) => {
         const about = this.#host.about(to);
         const { limit: _, ...withoutLimit } = about;
         return this.#readsLimit(to) ? about : withoutLimit;
       },
-      opened: () => this.#tellMoved(),
+      opened: () => this.#shareMovedAddresses(),
       addressesOf: (id) => this.#addressesOf(id),
       down: (id) => this.#host.onDown(id),
-      judge: (peer) => this.#judge(peer),
+      refusalFor: (peer) => this.#refusalFor(peer),
       refused: (id, address, by, refusal, proven) =>
         this.#onRefused(id, address, by, refusal, proven),
     };
@@ -151,7 +151,7 @@ export class Peers {
       link.stop();
       this.#links.delete(id);
     }
-    for (const incoming of this.#incoming.values()) incoming.checkAgain();
+    for (const incoming of this.#incoming.values()) incoming.reauthorize();
   }
 
   #readsLimit(id: MemberId): boolean {
@@ -163,7 +163,7 @@ export class Peers {
     if (message.type === 'About' && !this.#readsLimit(message.to)) return;
     // The message is for a temporary peer that has disconnected, and whose address is unknown.
     if (!this.#links.has(message.to) && this.#addressesOf(message.to).length === 0) {
-      this.figures.messagesDropped += 1;
+      this.metrics.messagesDropped += 1;
       return;
     }
     this.#linkTo(message.to).send(message);
@@ -172,11 +172,11 @@ export class Peers {
   /** Accepts an incoming connection. */
   accept(socket: Socket): void {
     const incoming = new IncomingPeer(socket, this.#context, this);
-    if (this.#strangers.size >= this.#limits.maxHandshakes) {
+    if (this.#handshaking.size >= this.#limits.maxHandshakes) {
       incoming.drop('too many connections have not finished their handshake');
       return;
     }
-    this.#strangers.add(incoming);
+    this.#handshaking.add(incoming);
   }
 
   status(): readonly {
@@ -201,14 +201,14 @@ export class Peers {
   }
 
   /** Whether member `id` has an open connection to this one, and so is alive. */
-  isHeard(id: MemberId): boolean {
+  isConnected(id: MemberId): boolean {
     return this.#incoming.has(id);
   }
 
   stop(): void {
     for (const link of this.#links.values()) link.stop();
     for (const incoming of this.#incoming.values()) incoming.close();
-    for (const stranger of this.#strangers) stranger.close();
+    for (const incoming of this.#handshaking) incoming.close();
   }
 
   // --- incoming connections
@@ -220,14 +220,14 @@ export class Peers {
     incoming.process = about?.process ?? '';
     const before = this.#incoming.get(peer.id);
     if (about === null) {
-      if (!before?.process) this.#settle(incoming, peer, null);
+      if (!before?.process) this.#establish(incoming, peer, null);
       return;
     }
 
     const isOther = before !== undefined && before !== incoming && before.process !== about.process;
     if (isOther && before.process !== '' && about.process !== '') {
-      this.#decide(before, incoming, () => this.#settle(incoming, peer, about));
-    } else this.#settle(incoming, peer, about);
+      this.#resolveDuplicate(before, incoming, () => this.#establish(incoming, peer, about));
+    } else this.#establish(incoming, peer, about);
   }
 
   /**
@@ -235,28 +235,28 @@ export class Peers {
    * earlier process died with its host, which closes no connections. If the earlier one still
    * answers, the later one is refused.
    */
-  #decide(before: IncomingPeer, later: IncomingPeer, accept: () => void): void {
+  #resolveDuplicate(before: IncomingPeer, later: IncomingPeer, accept: () => void): void {
     const id = later.peer?.id ?? 0;
     let hasAnswered = false;
-    before.onSign = () => {
+    before.onProbeAnswered = () => {
       hasAnswered = true;
     };
-    this.#links.get(id)?.tell({ asks: true, moved: [] });
+    this.#links.get(id)?.sendAddressUpdate({ asks: true, moved: [] });
 
     // A killed process's host still delivers its buffered data, but then closes the connection.
-    this.#context.clock.after(SIGN_OF_LIFE_MS, () => {
-      before.onSign = () => {};
+    this.#context.clock.after(PROBE_TIMEOUT_MS, () => {
+      before.onProbeAnswered = () => {};
       if (later.isClosed) return;
       if (!hasAnswered || before.isClosed) {
         accept();
         return;
       }
-      const sentence = `two processes run as member ${id}; was its data directory copied? Stop one of them, and let an empty directory join in its place`;
-      later.refuse({ code: 'TWO_PROCESSES', sentence });
+      const message = `two processes run as member ${id}; was its data directory copied? Stop one of them, and let an empty directory join in its place`;
+      later.refuse({ code: 'TWO_PROCESSES', sentence: message });
     });
   }
 
-  #settle(incoming: IncomingPeer, peer: Handshake, about: About | null): void {
+  #establish(incoming: IncomingPeer, peer: Handshake, about: About | null): void {
     if (about !== null) this.#host.receive(peer.incarnation, about);
     if (about !== null && !incoming.readsLimit && hasLimits(about.version)) {
       incoming.readsLimit = true;
@@ -265,79 +265,81 @@ export class Peers {
       if (link?.isOpen) link.send(this.#host.about(peer.id));
     }
 
-    this.#strangers.delete(incoming);
+    this.#handshaking.delete(incoming);
     const before = this.#incoming.get(peer.id);
     if (before === incoming) return;
     before?.close();
     this.#incoming.set(peer.id, incoming);
-    incoming.settle();
+    incoming.establish();
 
-    if (isTrueFrom(peer.address, incoming.from)) this.#heardAddresses.set(peer.id, peer.address);
-    this.#linkTo(peer.id).returned(peer.version);
+    if (isReachableFrom(peer.address, incoming.from))
+      this.#announcedAddresses.set(peer.id, peer.address);
+    this.#linkTo(peer.id).onPeerConnected(peer.version);
   }
 
   received(incoming: IncomingPeer, peer: Handshake, message: MemberMessage): void {
-    if (message.type === 'Meet' && this.#beganWithout(peer.id)) {
+    if (message.type === 'Meet' && this.#bootstrappedWithout(peer.id)) {
       incoming.refuse(this.#tooLate(peer.id));
       return;
     }
-    this.figures.messagesReceived += 1;
-    this.#links.get(peer.id)?.heard();
+    this.metrics.messagesReceived += 1;
+    this.#links.get(peer.id)?.onMessage();
     this.#host.receive(peer.incarnation, message);
   }
 
   /**
    * Whether the sender was added to the list of initial members after the cluster had bootstrapped.
    */
-  #beganWithout(id: MemberId): boolean {
+  #bootstrappedWithout(id: MemberId): boolean {
     const { latest, committed } = this.#host.configuration();
-    const isFounded = (find(latest, this.#context.own.id)?.incarnation ?? '') !== '';
-    return isFounded && find(latest, id) === undefined && find(committed, id) === undefined;
+    const hasBootstrapped = (find(latest, this.#context.own.id)?.incarnation ?? '') !== '';
+    return hasBootstrapped && find(latest, id) === undefined && find(committed, id) === undefined;
   }
 
   #tooLate(id: MemberId): PeerRefusal {
     const { members } = this.#host.configuration().latest;
     const at = members.find(({ clientAddress }) => clientAddress !== '')?.clientAddress;
-    const sentence = `this cluster began without member ${id}: to let it join, start it with --join ${at ?? 'ADDRESS'} instead of --bootstrap, --cluster, --members and --id`;
-    return { code: 'UNKNOWN_MEMBER', sentence };
+    const message = `this cluster began without member ${id}: to let it join, start it with --join ${at ?? 'ADDRESS'} instead of --bootstrap, --cluster, --members and --id`;
+    return { code: 'UNKNOWN_MEMBER', sentence: message };
   }
 
-  heardOf(incoming: IncomingPeer, { asks, moved }: AddressUpdate): void {
+  onAddressUpdate(incoming: IncomingPeer, { asks, moved }: AddressUpdate): void {
     for (const { id, address } of moved) {
-      if (!isTrueFrom(address, incoming.from)) continue;
-      if (id !== this.#context.own.id) this.#toldAddresses.set(id, address);
+      if (!isReachableFrom(address, incoming.from)) continue;
+      if (id !== this.#context.own.id) this.#relayedAddresses.set(id, address);
       else this.#ownMove = { from: this.#loggedAddressOf(id), to: address };
     }
-    if (asks) this.#links.get(incoming.peer?.id ?? 0)?.tell({ asks: false, moved: [] });
+    if (asks)
+      this.#links.get(incoming.peer?.id ?? 0)?.sendAddressUpdate({ asks: false, moved: [] });
   }
 
   /** Shares new addresses. After all members have moved, each knows only those that reached it. */
-  #tellMoved(): void {
+  #shareMovedAddresses(): void {
     const links = [...this.#links.values()];
     const moved = links.flatMap(({ id, movedTo }) =>
       movedTo === '' ? [] : [{ id, address: movedTo }],
     );
     if (moved.length === 0) return;
-    for (const link of links) link.tell({ asks: false, moved });
+    for (const link of links) link.sendAddressUpdate({ asks: false, moved });
   }
 
   closed(incoming: IncomingPeer): void {
-    this.#strangers.delete(incoming);
+    this.#handshaking.delete(incoming);
     const { peer } = incoming;
     if (peer === null || this.#incoming.get(peer.id) !== incoming) return;
     this.#incoming.delete(peer.id);
     this.#host.onLeft(peer.id);
-    this.#forgetStranger(peer.id);
+    this.#forgetIfUnknown(peer.id);
   }
 
   /**
    * Forgets a disconnected peer that is in no configuration, which would otherwise be dialled for
    * ever.
    */
-  #forgetStranger(id: MemberId): void {
+  #forgetIfUnknown(id: MemberId): void {
     const { latest, committed } = this.#host.configuration();
     if (find(latest, id) !== undefined || find(committed, id) !== undefined) return;
-    this.#heardAddresses.delete(id);
+    this.#announcedAddresses.delete(id);
     this.#links.get(id)?.stop();
     this.#links.delete(id);
   }
@@ -359,8 +361,10 @@ export class Peers {
   }
 
   #addressesOf(id: MemberId): readonly string[] {
-    const heard = [this.#heardAddresses, this.#toldAddresses].map((said) => said.get(id) ?? '');
-    const all = [this.#loggedAddressOf(id), ...heard];
+    const others = [this.#announcedAddresses, this.#relayedAddresses].map(
+      (addresses) => addresses.get(id) ?? '',
+    );
+    const all = [this.#loggedAddressOf(id), ...others];
     return [...new Set(all)].filter((address) => address !== '' && !this.#isTaken(id, address));
   }
 
@@ -370,9 +374,9 @@ export class Peers {
    */
   #isTaken(id: MemberId, address: string): boolean {
     const { latest } = this.#host.configuration();
-    const isThere = (heir: MemberId): boolean =>
-      heir === this.#context.own.id || !this.#links.get(heir)?.refusal;
-    return heirsAt(latest, id, address).some((heir) => isThere(heir.id));
+    const answersThere = (successor: MemberId): boolean =>
+      successor === this.#context.own.id || !this.#links.get(successor)?.refusal;
+    return successorsAt(latest, id, address).some((successor) => answersThere(successor.id));
   }
 
   /**
@@ -380,14 +384,14 @@ export class Peers {
    * committed configuration was removed. An id above all known ones may belong to a member that is
    * newer than this log.
    */
-  #judge(peer: Handshake): PeerRefusal | null {
+  #refusalFor(peer: Handshake): PeerRefusal | null {
     const { latest, committed } = this.#host.configuration();
     const member = find(latest, peer.id) ?? find(committed, peer.id);
     const { own } = this.#context;
 
     if (peer.id === own.id) {
-      const sentence = `id ${own.id} is the id of the member that was dialled: two data directories must not share an id. Give each member its own, and check the addresses`;
-      return { code: 'MEMBER_WIPED', sentence };
+      const message = `id ${own.id} is the id of the member that was dialled: two data directories must not share an id. Give each member its own, and check the addresses`;
+      return { code: 'MEMBER_WIPED', sentence: message };
     }
 
     if (member !== undefined && member.incarnation !== '') {
@@ -416,13 +420,13 @@ export class Peers {
     refusal: PeerRefusal,
     proven: boolean,
   ): void {
-    this.figures.refusals += 1;
+    this.metrics.refusals += 1;
     const now = this.#context.clock.now();
     const key = `${id} ${by} ${refusal.code}`;
-    const toldAt = this.#told.get(key);
-    if (toldAt === undefined || now - toldAt >= TOLD_AGAIN_MS) {
-      if (this.#told.size > 1024) this.#told.clear();
-      this.#told.set(key, now);
+    const loggedAt = this.#loggedAt.get(key);
+    if (loggedAt === undefined || now - loggedAt >= RELOG_AFTER_MS) {
+      if (this.#loggedAt.size > 1024) this.#loggedAt.clear();
+      this.#loggedAt.set(key, now);
       this.#context.log({ type: 'PeerRefused', id, address, by, ...refusal });
     }
     if (by === 'them' && proven) this.#host.onRefused(id, refusal);

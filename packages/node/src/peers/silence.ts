@@ -12,14 +12,14 @@ export const SILENCE_MS = 2000;
  * If a peer accepts connections but never answers, the timeout grows up to this factor, so that it
  * is not reconnected constantly.
  */
-const MAX_TIMEOUT = 8;
+const MAX_TIMEOUT_FACTOR = 8;
 
 export class Silence {
   readonly #clock: HostClock;
   readonly #onSilent: () => void;
   /** When the first unanswered message was sent, or Infinity if there is none. */
   #askedAt = Infinity;
-  #patience = 1;
+  #timeoutFactor = 1;
   #cancel: Cancel | null = null;
 
   constructor(clock: HostClock, onSilent: () => void) {
@@ -30,13 +30,13 @@ export class Silence {
   sent(message: MemberMessage): void {
     if (this.#askedAt !== Infinity || !isAnsweredByAll(message)) return;
     this.#askedAt = this.#clock.now();
-    this.#cancel ??= this.#clock.after(SILENCE_MS * this.#patience, this.#look);
+    this.#cancel ??= this.#clock.after(SILENCE_MS * this.#timeoutFactor, this.#check);
   }
 
-  heard(): void {
+  onMessage(): void {
     this.#askedAt = Infinity;
-    if (this.#patience === 1) return;
-    this.#patience = 1;
+    if (this.#timeoutFactor === 1) return;
+    this.#timeoutFactor = 1;
     // The timer was set with the longer timeout, and would notice the next silence too late.
     this.#cancel?.();
     this.#cancel = null;
@@ -49,15 +49,15 @@ export class Silence {
     this.#cancel = null;
   }
 
-  readonly #look = (): void => {
+  readonly #check = (): void => {
     this.#cancel = null;
     if (this.#askedAt === Infinity) return;
-    const left = this.#askedAt + SILENCE_MS * this.#patience - this.#clock.now();
-    if (left > 0) {
-      this.#cancel = this.#clock.after(left, this.#look);
+    const staleAddress = this.#askedAt + SILENCE_MS * this.#timeoutFactor - this.#clock.now();
+    if (staleAddress > 0) {
+      this.#cancel = this.#clock.after(staleAddress, this.#check);
       return;
     }
-    this.#patience = Math.min(2 * this.#patience, MAX_TIMEOUT);
+    this.#timeoutFactor = Math.min(2 * this.#timeoutFactor, MAX_TIMEOUT_FACTOR);
     this.#onSilent();
   };
 }

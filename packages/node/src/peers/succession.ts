@@ -6,7 +6,7 @@
 import type { Configuration, Member, MemberId } from 'seedraft/core';
 
 /** Returns the members newer than `id` that have this address. */
-export function heirsAt(
+export function successorsAt(
   { members }: Configuration,
   id: MemberId,
   address: string,
@@ -18,9 +18,9 @@ export function heirsAt(
 export function predecessorOf({ members }: Configuration, id: MemberId): Member | null {
   const own = members.find((member) => member.id === id);
   if (own === undefined || own.incarnation === '') return null;
-  const isIt = (other: Member): boolean =>
+  const matches = (other: Member): boolean =>
     other.id < id && other.role === 'voter' && isBoundAt(other, own.peerAddress);
-  return members.find(isIt) ?? null;
+  return members.find(matches) ?? null;
 }
 
 function isBoundAt({ incarnation, peerAddress }: Member, address: string): boolean {

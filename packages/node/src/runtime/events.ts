@@ -6,7 +6,7 @@ import type { Event, MemberId } from 'seedraft/core';
 import type { PeerRefusalCode } from 'seedraft/wire';
 import { PROBLEMS, type ProblemCode } from './problems.ts';
 
-type Happening =
+type EventBody =
   /** The member listens and takes part in the cluster. */
   | {
       readonly type: 'Started';
@@ -98,9 +98,9 @@ type Happening =
       readonly report: string;
     };
 
-export type NodeEvent = Happening & { readonly level: 'debug' | 'info' | 'warn' | 'error' };
+export type NodeEvent = EventBody & { readonly level: 'debug' | 'info' | 'warn' | 'error' };
 
-const LEVELS: Readonly<Record<Exclude<Happening['type'], 'ProblemRaised'>, NodeEvent['level']>> = {
+const LEVELS: Readonly<Record<Exclude<EventBody['type'], 'ProblemRaised'>, NodeEvent['level']>> = {
   Started: 'info',
   StorageWarning: 'warn',
   StateMove: 'info',
@@ -122,13 +122,13 @@ const LEVELS: Readonly<Record<Exclude<Happening['type'], 'ProblemRaised'>, NodeE
 };
 
 export function eventLog(log: ((event: NodeEvent) => void) | undefined) {
-  return (event: Happening): void => {
+  return (event: EventBody): void => {
     if (log === undefined) return;
     log({ ...event, level: levelOf(event) });
   };
 }
 
-function levelOf(event: Happening): NodeEvent['level'] {
+function levelOf(event: EventBody): NodeEvent['level'] {
   if (event.type === 'ProblemRaised') return PROBLEMS[event.code].level;
   if (event.type === 'Stopped' && event.code === 'STOPPED') return 'info';
   if (event.type === 'Raft' && event.event.type === 'FollowerLost') return 'warn';

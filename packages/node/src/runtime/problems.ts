@@ -12,7 +12,7 @@ interface Kind {
   readonly level: NodeEvent['level'];
   /** What the code means in general. Each problem's own message is more specific. */
   readonly meaning: string;
-  /** It is logged only once it has lasted for this many ms. */
+  /** How long the problem must last before it is logged, in ms. */
   readonly patience?: number;
   /**
    * The code that this problem escalates to. While that lasts, this one is not logged as cleared.
@@ -26,7 +26,7 @@ interface Raised extends Problem {
   readonly logAt: number | null;
 }
 
-/** All codes. */
+/** All problem codes. */
 export const PROBLEMS = {
   // StorageWarning has already logged it.
   DAMAGED: { level: 'debug', meaning: 'the data directory lacks entries that it once held' },
@@ -88,11 +88,11 @@ export const PROBLEMS = {
 export type ProblemCode = keyof typeof PROBLEMS;
 
 /** Milliseconds between two checks of watched problems. */
-const LOOK_EVERY = 1000;
+const POLL_INTERVAL_MS = 1000;
 
 interface Watched {
   readonly code: ProblemCode;
-  readonly look: () => string | null;
+  readonly check: () => string | null;
 }
 
 export class Problems {
@@ -115,15 +115,15 @@ export class Problems {
    * and is '' if there can be only one. `message` names the cause, then the remedy. A problem is
    * logged again only if its message changes.
    */
-  raise(code: ProblemCode, subject: string, sentence: string): void {
+  raise(code: ProblemCode, subject: string, message: string): void {
     const key = `${code} ${subject}`;
     const known = this.#all.get(key);
-    if (known?.sentence === sentence) return;
-    const { patience = 0 }: Kind = PROBLEMS[code];
-    const logAt = known === undefined ? this.#clock.now() + patience : (known.logAt ?? 0);
+    if (known?.sentence === message) return;
+    const { patience: logDelay = 0 }: Kind = PROBLEMS[code];
+    const logAt = known === undefined ? this.#clock.now() + logDelay : (known.logAt ?? 0);
     const since = known?.since ?? Date.now();
     this.#ended.delete(key);
-    this.#all.set(key, { code, subject, sentence, since, logAt });
+    this.#all.set(key, { code, subject, sentence: message, since, logAt });
     this.#logDue();
   }
 
@@ -149,14 +149,14 @@ export class Problems {
    * Polls `check` about once a second and whenever the list is read. It returns the problem's
    * message, or null if there is no problem.
    */
-  watch(code: ProblemCode, look: () => string | null): void {
-    this.#watched.push({ code, look });
-    if (this.#watched.length === 1) this.#lookLater();
+  watch(code: ProblemCode, check: () => string | null): void {
+    this.#watched.push({ code, check });
+    if (this.#watched.length === 1) this.#schedulePoll();
   }
 
   /** Returns the current problems, oldest first. */
   list(): readonly Problem[] {
-    this.#look();
+    this.#check();
     return [...this.#all.values()].map(({ logAt: _, ...problem }) => problem);
   }
 
@@ -165,18 +165,18 @@ export class Problems {
     this.#cancel();
   }
 
-  #lookLater(): void {
-    this.#cancel = this.#clock.after(LOOK_EVERY, () => {
-      this.#look();
-      this.#lookLater();
+  #schedulePoll(): void {
+    this.#cancel = this.#clock.after(POLL_INTERVAL_MS, () => {
+      this.#check();
+      this.#schedulePoll();
     });
   }
 
-  #look(): void {
-    for (const { code, look } of this.#watched) {
-      const sentence = look();
-      if (sentence === null) this.clear(code, '');
-      else this.raise(code, '', sentence);
+  #check(): void {
+    for (const { code, check } of this.#watched) {
+      const message = check();
+      if (message === null) this.clear(code, '');
+      else this.raise(code, '', message);
     }
     this.#logDue();
   }

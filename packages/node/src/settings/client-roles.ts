@@ -30,7 +30,7 @@ const NEEDED: Readonly<Record<RequestFrame['request']['type'], ClientRole>> = {
   Entries: 'admin',
 };
 
-export function mayAsk(role: ClientRole, request: RequestFrame['request']['type']): boolean {
+export function isAllowed(role: ClientRole, request: RequestFrame['request']['type']): boolean {
   return RANK[role] >= RANK[NEEDED[request]];
 }
 

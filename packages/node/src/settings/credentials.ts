@@ -63,8 +63,8 @@ export class Credentials {
   }
 
   /** Records that a replacement could not be read. */
-  refuse(sentence: string): void {
-    this.#refusal = sentence;
+  refuse(message: string): void {
+    this.#refusal = message;
   }
 
   roleOf(token: string): ClientRole | 'none' {
@@ -77,8 +77,8 @@ export class Credentials {
    */
   replace({ peers, clients, tokens }: Renewal): void {
     for (const [name, material] of Object.entries({ peers, clients })) {
-      const flaw = material === undefined ? null : validateTls(material);
-      if (flaw !== null) throw new TypeError(`${name}.${flaw.part} ${flaw.sentence}`);
+      const error = material === undefined ? null : validateTls(material);
+      if (error !== null) throw new TypeError(`${name}.${error.part} ${error.sentence}`);
     }
 
     if (peers !== undefined && this.#peers.kind === 'tls') this.#peers = { kind: 'tls', ...peers };

@@ -9,14 +9,14 @@ import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 
 const MIB = 1024 * 1024;
-const BESIDE_STATE = 128 * MIB;
-const SHARE = 0.6;
+const HEAP_RESERVE = 128 * MIB;
+const HEAP_SHARE = 0.6;
 /**
  * A member's memory peaks during its start, when it holds both the snapshot and the state read from
  * it. This is the peak as a multiple of the state's size, measured with values of 1 kB and 100 kB.
  */
-const STATES_AT_START = 2.5;
-const MEMBER_ITSELF = 200 * MIB;
+const START_PEAK_FACTOR = 2.5;
+const BASE_MEMORY = 200 * MIB;
 /**
  * A start reads the whole log, which takes up to three times its size in memory, and about 10 s per
  * gigabyte.
@@ -39,11 +39,11 @@ export function stateLimits(
   heapLimit = getHeapStatistics().heap_size_limit,
   memory = memoryOfProcess(),
 ): StateLimits {
-  const room = Math.max(heapLimit - BESIDE_STATE, heapLimit / 4);
-  const beside = Math.max(memory - MEMBER_ITSELF, memory / 4) / STATES_AT_START;
+  const heapAvailable = Math.max(heapLimit - HEAP_RESERVE, heapLimit / 4);
+  const memoryAvailable = Math.max(memory - BASE_MEMORY, memory / 4) / START_PEAK_FACTOR;
   return {
-    maxStateBytes: Math.floor(Math.min(heapLimit, beside)),
-    maxHeapBytes: Math.floor(room * SHARE),
+    maxStateBytes: Math.floor(Math.min(heapLimit, memoryAvailable)),
+    maxHeapBytes: Math.floor(heapAvailable * HEAP_SHARE),
     storedBytes: Math.max(MIN_STORED, Math.floor(memory * STORED_SHARE)),
   };
 }
@@ -56,7 +56,7 @@ export function stateCapacity(): { readonly bytes: number; readonly heapBytes: n
   const heapLimit = getHeapStatistics().heap_size_limit;
   return {
     bytes: Math.min(memoryOfProcess() / 2, constants.MAX_LENGTH),
-    heapBytes: Math.max(heapLimit - BESIDE_STATE, heapLimit / 3),
+    heapBytes: Math.max(heapLimit - HEAP_RESERVE, heapLimit / 3),
   };
 }
 

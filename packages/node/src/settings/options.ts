@@ -203,10 +203,10 @@ export interface Settings {
   readonly raiseLevelAfter: number;
 }
 
-const SHORTEST_SECRET = 16;
+const MIN_SECRET_LENGTH = 16;
 
 /** Applies the defaults. Returns the settings, or one message for each invalid option. */
-export function settle(options: NodeOptions): Settings | readonly string[] {
+export function resolveOptions(options: NodeOptions): Settings | readonly string[] {
   const raft = { ...defaultConfig, ...options.raft };
   const fallback = stateLimits();
   const snapshot = {
@@ -221,18 +221,18 @@ export function settle(options: NodeOptions): Settings | readonly string[] {
   const limits = { ...defaultLimits, ...options.limits };
   const credentials = options.credentials ?? new Credentials(options.security);
 
-  const wrong = [...validateConfig(raft), ...flawsOf(options, credentials, limits)];
+  const errors = [...validateConfig(raft), ...validate(options, credentials, limits)];
   if (raft.snapshotChunkBytes > limits.maxPeerFrame / 2) {
-    wrong.push('snapshotChunkBytes must be at most half of maxPeerFrame.');
+    errors.push('snapshotChunkBytes must be at most half of maxPeerFrame.');
   }
   if (raft.maxEntryBytes + raft.maxAppendBytes > limits.maxPeerFrame) {
-    wrong.push('maxEntryBytes and maxAppendBytes together must fit into maxPeerFrame.');
+    errors.push('maxEntryBytes and maxAppendBytes together must fit into maxPeerFrame.');
   }
-  if (wrong.length > 0) return wrong;
+  if (errors.length > 0) return errors;
 
   const { state, stateCacheBytes = 128 * 1024 * 1024 } = options;
-  const most = state === 'disk' ? Number.MAX_SAFE_INTEGER : fallback.maxStateBytes;
-  const maxStateBytes = options.maxStateBytes ?? most;
+  const defaultMaxState = state === 'disk' ? Number.MAX_SAFE_INTEGER : fallback.maxStateBytes;
+  const maxStateBytes = options.maxStateBytes ?? defaultMaxState;
   const { maxHeapBytes } = fallback;
   const { maxOpenRequests = 65_536, raiseLevelAfter = Infinity } = options;
   return {
@@ -248,30 +248,30 @@ export function settle(options: NodeOptions): Settings | readonly string[] {
   };
 }
 
-function flawsOf(options: NodeOptions, credentials: Credentials, limits: NodeLimits): string[] {
-  const wrong: string[] = [];
+function validate(options: NodeOptions, credentials: Credentials, limits: NodeLimits): string[] {
+  const errors: string[] = [];
   for (const [limit, value] of Object.entries(limits) as [string, number][]) {
     if (!Number.isSafeInteger(value) || value < 1) {
-      wrong.push(`limits.${limit} must be an integer of at least 1, not ${value}.`);
+      errors.push(`limits.${limit} must be an integer of at least 1, not ${value}.`);
     }
   }
 
   const { peers, peerTls, clientTls } = credentials;
   for (const [whose, material] of Object.entries({ peers: peerTls, 'clients.tls': clientTls })) {
-    const flaw = material === null ? null : validateTls(material);
+    const error = material === null ? null : validateTls(material);
     // An invalid CA trusts nobody, which matters only where other certificates are checked with it.
-    if (flaw !== null && flaw.part !== 'ca') {
-      wrong.push(`security.${whose}.${flaw.part} ${flaw.sentence}.`);
+    if (error !== null && error.part !== 'ca') {
+      errors.push(`security.${whose}.${error.part} ${error.sentence}.`);
     }
   }
 
-  if (peers.kind === 'secret' && peers.secret.length < SHORTEST_SECRET) {
-    wrong.push(
-      `The cluster secret must have at least ${SHORTEST_SECRET} characters: a short one can be guessed from one connection.`,
+  if (peers.kind === 'secret' && peers.secret.length < MIN_SECRET_LENGTH) {
+    errors.push(
+      `The cluster secret must have at least ${MIN_SECRET_LENGTH} characters: a short one can be guessed from one connection.`,
     );
   }
   if (options.peerListen === null && options.advertise?.peer === undefined) {
-    wrong.push(
+    errors.push(
       'Without a port for members (peerListen is null), advertise.peer must name the address that they dial.',
     );
   }
@@ -279,16 +279,16 @@ function flawsOf(options: NodeOptions, credentials: Credentials, limits: NodeLim
   const { start } = options;
   if (start.how === 'bootstrap') {
     const ids = start.members.map(({ id }) => id);
-    if (new Set(ids).size !== ids.length) wrong.push('Two first members have the same id.');
-    if (!ids.includes(start.id)) wrong.push(`Member ${start.id} is not among the first members.`);
+    if (new Set(ids).size !== ids.length) errors.push('Two first members have the same id.');
+    if (!ids.includes(start.id)) errors.push(`Member ${start.id} is not among the first members.`);
     if (ids.some((id) => !Number.isSafeInteger(id) || id < 1)) {
-      wrong.push('The ids of members must be integers of at least 1.');
+      errors.push('The ids of members must be integers of at least 1.');
     }
-    if (typeof start.clusterId !== 'string') wrong.push('The id of a cluster must be a string.');
-    if (start.clusterId === '') wrong.push('A cluster needs an id.');
+    if (typeof start.clusterId !== 'string') errors.push('The id of a cluster must be a string.');
+    if (start.clusterId === '') errors.push('A cluster needs an id.');
   }
   if (joinRequestOf(start)?.endpoints.length === 0) {
-    wrong.push('To join a cluster, name the client address of at least one member.');
+    errors.push('To join a cluster, name the client address of at least one member.');
   }
-  return wrong;
+  return errors;
 }

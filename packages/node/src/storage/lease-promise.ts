@@ -27,7 +27,7 @@ export class LeasePromise {
     const own = raft.leaseReads ? raft.electionTimeoutMin : 0;
     try {
       const known = promisesIn(directory);
-      if (own > 0 && !known.includes(own)) this.#writeDown(own);
+      if (own > 0 && !known.includes(own)) this.#record(own);
       this.raft = raft;
       this.#earlier = known.length === 0 ? undefined : Math.max(...known);
       const others = known.filter((ms) => ms !== own);
@@ -51,7 +51,7 @@ export class LeasePromise {
     this.#cancel();
   }
 
-  #writeDown(ms: number): void {
+  #record(ms: number): void {
     this.#files.write(this.#fileOf(ms), new Uint8Array(0));
     this.#files.syncDirectory(this.#directory);
   }

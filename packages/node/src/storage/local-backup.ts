@@ -3,7 +3,7 @@
  * The state is frozen at an index, then read in chunks at the reader's pace. The frozen state is
  * released however reading ends.
  */
-import { setImmediate as aTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { BackupHeader, Capture } from 'seedraft/replica';
 
 export type LocalBackup =
@@ -44,7 +44,7 @@ export function localBackup(
         }
         yield chunk;
         // Yields to the member's other work, however fast the reader is.
-        await aTurn();
+        await nextTurn();
       }
       throw new Error('the backup was closed before it was complete');
     } finally {

@@ -76,7 +76,7 @@ export interface Storage {
    * Opens the directory. `events` are reported on later turns. `onFailure` is called if the engine
    * fails; the member must then stop with `code` (default STORE_FAILED).
    */
-  open(events: StoreEvents, onFailure: (sentence: string, code?: string) => void): Promise<Opening>;
+  open(events: StoreEvents, onFailure: (message: string, code?: string) => void): Promise<Opening>;
   /**
    * Records that a join has begun. `over` is the incarnation of a member that is discarded for the
    * new one, or '' if the directory must be empty.

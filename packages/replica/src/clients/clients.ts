@@ -33,7 +33,7 @@ import { Capture } from '../state/capture.ts';
 import type { Outcome } from '../state/state.ts';
 import { whyInvalid } from './invalid-change.ts';
 import { whyMalformed } from './malformed-change.ts';
-import { Requests } from './proposals.ts';
+import { Proposals } from './proposals.ts';
 import { type OpenRead, Reads, WHOLE_STATE } from './reads.ts';
 import type { StateLimits } from './state-limits.ts';
 import type { Timestamps } from './timestamps.ts';
@@ -64,7 +64,7 @@ export class Clients {
   readonly #timestamps: Timestamps;
   readonly #stateLimits: StateLimits;
   readonly #jump: IndexJump;
-  readonly #proposals = new Requests();
+  readonly #proposals = new Proposals();
   /** Maps the id of a forwarded proposal to the voter whose limit may make the leader refuse it. */
   readonly #beyondLimitOf = new Map<number, MemberId>();
   readonly #reads = new Reads();
@@ -361,18 +361,18 @@ export class Clients {
     // There is no state that could be restored.
     if (isWhole && !state.isComplete) return this.#refusal('NOT_READY');
     if (!isWhole && state.disk !== null) {
-      const waits = this.#tried(() => (state.hasRowsFor(query) ? READY : null));
+      const waits = this.#catchQueryError(() => (state.hasRowsFor(query) ? READY : null));
       if (waits !== READY) return waits;
     }
 
     tracer?.onRead?.(requestId, mode, readIndex, state.index);
-    return this.#tried(() => {
+    return this.#catchQueryError(() => {
       const value = isWhole ? new Capture(state, config.snapshotChunkBytes) : state.query(query);
       return { type: 'Ok', index: state.index, value };
     });
   }
 
-  #tried(answer: () => ClientReply | null): ClientReply | null {
+  #catchQueryError(answer: () => ClientReply | null): ClientReply | null {
     try {
       return answer();
     } catch (thrown) {

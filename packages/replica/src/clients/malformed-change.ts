@@ -30,8 +30,8 @@ export function whyMalformed(changes: unknown, mode: unknown): string | null {
   if (!MODES.includes(mode)) return "The mode must be 'single', 'joint' or 'explicit'.";
   if (!Array.isArray(changes)) return 'The changes must be an array.';
   for (const [at, change] of changes.entries()) {
-    const wrong = wrongFieldOf(change ?? {});
-    if (wrong !== null) return `changes[${at}].${wrong}.`;
+    const error = wrongFieldOf(change ?? {});
+    if (error !== null) return `changes[${at}].${error}.`;
   }
   return null;
 }

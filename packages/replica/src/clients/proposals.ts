@@ -43,7 +43,7 @@ export interface Answer {
 const MIN_PRUNED = 256;
 const NONE: readonly Answer[] = Object.freeze([]);
 
-export class Requests {
+export class Proposals {
   /** Proposals in the core, by proposal id. */
   readonly #proposed = new Map<number, OpenProposal>();
   /** Committed proposals that are not applied here yet. */

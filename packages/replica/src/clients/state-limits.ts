@@ -13,7 +13,7 @@ import type { KnownPeers } from '../membership/known-peers.ts';
  * How long a silent voter's limit stays in force, in ms: across a restart, but not for a dead
  * voter.
  */
-const SILENCE = 5000;
+const SILENT_VOTER_MS = 5000;
 
 export class StateLimits {
   readonly #member: Member;
@@ -21,7 +21,7 @@ export class StateLimits {
   readonly #own: StateLimit;
   /** What the driver announced at the start. */
   readonly #announced: StateLimit | undefined;
-  readonly #heardAt = new Map<MemberId, number>();
+  readonly #lastSeenAt = new Map<MemberId, number>();
   /** The size of the state here when a member announced that it is full. */
   readonly #fullAt = new Map<MemberId, number>();
 
@@ -32,8 +32,8 @@ export class StateLimits {
     this.#announced = peers.limit;
   }
 
-  heard(id: MemberId, at: number): void {
-    this.#heardAt.set(id, at);
+  noteAlive(id: MemberId, at: number): void {
+    this.#lastSeenAt.set(id, at);
   }
 
   /** Handles a member's first or repeated announcement of its limit. */
@@ -46,7 +46,9 @@ export class StateLimits {
   get fullMember(): MemberId {
     const { id, isLeader, now, config } = this.#member;
     if (this.#exceeds(this.#own)) return id;
-    return isLeader ? this.fullVoter(now - Math.max(SILENCE, config.electionTimeoutMax)) : 0;
+    return isLeader
+      ? this.fullVoter(now - Math.max(SILENT_VOTER_MS, config.electionTimeoutMax))
+      : 0;
   }
 
   /** Returns another voter that is at its limit and has sent a message since `since`, or 0. */
@@ -58,7 +60,7 @@ export class StateLimits {
       if (limit === undefined) continue;
       const isFull = this.#exceeds(limit) || state.size >= (this.#fullAt.get(id) ?? Infinity);
       if (!isFull || !isVoterIn(configuration, id)) continue;
-      if ((this.#heardAt.get(id) ?? -Infinity) >= since) return id;
+      if ((this.#lastSeenAt.get(id) ?? -Infinity) >= since) return id;
     }
     return 0;
   }

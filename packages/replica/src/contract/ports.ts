@@ -69,7 +69,7 @@ export interface Store {
    * read. Without this method, followers that need compacted entries always get a snapshot.
    */
   readEntries?(from: Index, maxEntries: number, maxBytes: number): void;
-  /** Deletes the bytes of a snapshot that was replaced, or whose transfer was given up. */
+  /** Deletes the bytes of a snapshot that was replaced, or whose transfer was abandoned. */
   dropSnapshot(id: string): void;
   /**
    * Replaces the bootstrap configuration (index 0) durably; one call at a time. The driver answers
@@ -254,7 +254,7 @@ export interface Tracer {
     digest: { readonly hi: number; readonly lo: number },
   ): void;
   /**
-   * A snapshot that was replacing an empty state was given up, and the state is empty again. As
+   * A snapshot that was replacing an empty state was abandoned, and the state is empty again. As
    * after `onRestore`, the machine has no watchers.
    */
   onReset?(): void;

@@ -106,7 +106,7 @@ export class SnapshotWriter {
   }
 
   /** Ends the stream early. */
-  giveUp(): void {
+  abandon(): void {
     this.#pieces.return?.();
   }
 
@@ -121,15 +121,15 @@ export class SnapshotWriter {
     let used = 0;
     while (filled < chunk.length) {
       const piece = this.#buffered[used]!;
-      const room = chunk.length - filled;
-      if (piece.length <= room) {
+      const free = chunk.length - filled;
+      if (piece.length <= free) {
         chunk.set(piece, filled);
         used += 1;
         filled += piece.length;
       } else {
-        chunk.set(piece.subarray(0, room), filled);
-        this.#buffered[used] = piece.subarray(room);
-        filled += room;
+        chunk.set(piece.subarray(0, free), filled);
+        this.#buffered[used] = piece.subarray(free);
+        filled += free;
       }
     }
 

@@ -15,8 +15,8 @@ import type { Index, MemberId } from 'seedraft/core';
 export class MemberStopped extends Error {
   readonly code: string;
 
-  constructor(code: string, sentence: string, options?: { readonly cause: unknown }) {
-    super(sentence, options);
+  constructor(code: string, message: string, options?: { readonly cause: unknown }) {
+    super(message, options);
     this.name = 'MemberStopped';
     this.code = code;
   }
@@ -30,16 +30,16 @@ export class MachineError extends Error {
   /** The index of the entry being applied, or 0 in a query, a snapshot or a restore. */
   readonly index: number;
 
-  constructor(index: number, sentence: string, options?: { readonly cause: unknown }) {
-    super(index === 0 ? sentence : `entry ${index}: ${sentence}`, options);
+  constructor(index: number, message: string, options?: { readonly cause: unknown }) {
+    super(index === 0 ? message : `entry ${index}: ${message}`, options);
     this.name = 'MachineError';
     this.index = index;
   }
 }
 
-export function stoppedBefore(id: MemberId, death: unknown): MemberStopped {
+export function stoppedBefore(id: MemberId, cause: unknown): MemberStopped {
   return new MemberStopped('STOPPED', `member ${id} has stopped and answers no more`, {
-    cause: death,
+    cause: cause,
   });
 }
 

@@ -36,16 +36,16 @@ export class Bootstrap {
   readonly #store: Store;
   readonly #transport: Transport;
   /** Milliseconds between two rounds of introductions. */
-  readonly #spacing: number;
+  readonly #retryInterval: number;
   readonly #others: readonly MemberId[];
   /** The durable configuration. */
   #bootstrap: Configuration;
   /** The durable configuration plus the incarnations received since. */
-  #heard: Configuration;
+  #pending: Configuration;
   /** The configuration that is being written. */
   #writing: Configuration | null = null;
-  readonly #vouchers = new Set<MemberId>();
-  readonly #refusers = new Set<MemberId>();
+  readonly #confirmedBy = new Set<MemberId>();
+  readonly #refusedBy = new Set<MemberId>();
   /** Members that asked for their recorded incarnation, and are answered once it is durable. */
   readonly #askers = new Set<MemberId>();
   #isUnderWay: boolean;
@@ -54,7 +54,7 @@ export class Bootstrap {
   constructor(
     id: MemberId,
     recovered: RecoveredMember,
-    spacing: number,
+    retryInterval: number,
     at: number,
     ports: { readonly store: Store; readonly transport: Transport },
   ) {
@@ -63,9 +63,9 @@ export class Bootstrap {
     this.#incarnation = recovered.incarnation;
     this.#store = ports.store;
     this.#transport = ports.transport;
-    this.#spacing = spacing;
+    this.#retryInterval = retryInterval;
     this.#bootstrap = configuration;
-    this.#heard = configuration;
+    this.#pending = configuration;
     this.#others = configuration.members.map((member) => member.id).filter((one) => one !== id);
     this.#isUnderWay = needsBootstrap(id, recovered) && this.#others.length > 0;
     this.#dueAt = at;
@@ -79,13 +79,13 @@ export class Bootstrap {
   /** The progress, or null if this member has bootstrapped or is not an initial member. */
   get status(): BootstrapStatus | null {
     if (!this.#isUnderWay) return null;
-    const waitingFor = this.#others.filter((id) => !this.#vouchers.has(id));
-    return { waitingFor, refusedBy: [...this.#refusers] };
+    const waitingFor = this.#others.filter((id) => !this.#confirmedBy.has(id));
+    return { waitingFor, refusedBy: [...this.#refusedBy] };
   }
 
   /** Returns the incarnation recorded for an initial member, or ''. */
-  heldTo(id: MemberId): string {
-    return memberOf(this.#heard, id)?.incarnation ?? '';
+  recordedIncarnation(id: MemberId): string {
+    return memberOf(this.#pending, id)?.incarnation ?? '';
   }
 
   /** When `introduce` is next due, on the local clock in ms; Infinity if never. */
@@ -98,9 +98,9 @@ export class Bootstrap {
    * Repeated periodically, since messages may be lost.
    */
   introduce(at: number): void {
-    this.#dueAt = at + this.#spacing;
+    this.#dueAt = at + this.#retryInterval;
     for (const id of this.#others) {
-      if (!this.#vouchers.has(id) || this.heldTo(id) === '') this.#send(id, true);
+      if (!this.#confirmedBy.has(id) || this.recordedIncarnation(id) === '') this.#send(id, true);
     }
     // Repeats a write that failed for lack of disk space.
     this.#write();
@@ -109,11 +109,12 @@ export class Bootstrap {
   /** Handles an introduction. `incarnation` was proven by the connection. */
   receive(incarnation: string, { from, held, asks }: Meet): void {
     if (incarnation === '' || !this.#others.includes(from)) return;
-    if (held === this.#incarnation) this.#vouchers.add(from);
-    else if (held !== '') this.#refusers.add(from);
-    if (this.heldTo(from) === '') this.#heard = bound(this.#heard, from, incarnation);
+    if (held === this.#incarnation) this.#confirmedBy.add(from);
+    else if (held !== '') this.#refusedBy.add(from);
+    if (this.recordedIncarnation(from) === '')
+      this.#pending = withIncarnation(this.#pending, from, incarnation);
     if (asks) {
-      if (this.#durably(from) === '') this.#askers.add(from);
+      if (this.#durableIncarnation(from) === '') this.#askers.add(from);
       else this.#answer(from);
     }
     this.#write();
@@ -124,9 +125,9 @@ export class Bootstrap {
     if (this.#writing === null) return;
     this.#bootstrap = this.#writing;
     this.#writing = null;
-    if (this.#durably(this.#id) !== '') this.#isUnderWay = false;
+    if (this.#durableIncarnation(this.#id) !== '') this.#isUnderWay = false;
     for (const id of this.#askers) {
-      if (this.#durably(id) === '') continue;
+      if (this.#durableIncarnation(id) === '') continue;
       this.#askers.delete(id);
       this.#answer(id);
     }
@@ -140,13 +141,13 @@ export class Bootstrap {
 
   #write(): void {
     if (this.#writing !== null) return;
-    const isVouchedFor = this.#others.every((id) => this.#vouchers.has(id));
-    const isAllHeard = this.#others.every((id) => this.heldTo(id) !== '');
-    if (this.#isUnderWay && isVouchedFor && isAllHeard) {
-      this.#heard = bound(this.#heard, this.#id, this.#incarnation);
+    const isConfirmed = this.#others.every((id) => this.#confirmedBy.has(id));
+    const areAllKnown = this.#others.every((id) => this.recordedIncarnation(id) !== '');
+    if (this.#isUnderWay && isConfirmed && areAllKnown) {
+      this.#pending = withIncarnation(this.#pending, this.#id, this.#incarnation);
     }
-    if (this.#heard === this.#bootstrap) return;
-    this.#writing = this.#heard;
+    if (this.#pending === this.#bootstrap) return;
+    this.#writing = this.#pending;
     this.#store.writeBootstrap(this.#writing);
   }
 
@@ -155,16 +156,16 @@ export class Bootstrap {
    * answer each other for ever.
    */
   #answer(id: MemberId): void {
-    const isSettled = this.#vouchers.has(id) || this.#refusers.has(id);
+    const isSettled = this.#confirmedBy.has(id) || this.#refusedBy.has(id);
     this.#send(id, this.#isUnderWay && !isSettled);
   }
 
   #send(to: MemberId, asks: boolean): void {
-    const held = this.#durably(to);
+    const held = this.#durableIncarnation(to);
     this.#transport.send({ type: 'Meet', from: this.#id, to, term: 0, held, asks });
   }
 
-  #durably(id: MemberId): string {
+  #durableIncarnation(id: MemberId): string {
     return memberOf(this.#bootstrap, id)?.incarnation ?? '';
   }
 }
@@ -183,7 +184,11 @@ function needsBootstrap(id: MemberId, { core, incarnation }: RecoveredMember): b
   return isPristine && incarnation !== '' && memberOf(configuration, id)?.incarnation === '';
 }
 
-function bound(configuration: Configuration, id: MemberId, incarnation: string): Configuration {
+function withIncarnation(
+  configuration: Configuration,
+  id: MemberId,
+  incarnation: string,
+): Configuration {
   const members = configuration.members.map((member) =>
     member.id === id ? changedMember(member, { incarnation }) : member,
   );

@@ -26,28 +26,28 @@ import {
 export class Incarnations {
   /** Number of refused messages. */
   refused = 0;
-  readonly #heard = new Map<MemberId, string>();
+  readonly #firstSeen = new Map<MemberId, string>();
   /**
    * Milliseconds between two attempts to bind: only one configuration change can be in progress.
    */
-  readonly #spacing: number;
+  readonly #retryInterval: number;
   #inFlight = 0;
   #notBefore = 0;
   /** False once every member seen so far is known to be bound. */
   #unbound = true;
 
   /** Returns the incarnation recorded for an initial member, or ''. */
-  readonly #heldTo: (id: MemberId) => string;
+  readonly #recordedIncarnation: (id: MemberId) => string;
 
   constructor(
     id: MemberId,
     incarnation: string,
-    spacing: number,
-    heldTo: (id: MemberId) => string,
+    retryInterval: number,
+    recordedIncarnation: (id: MemberId) => string,
   ) {
-    if (incarnation !== '') this.#heard.set(id, incarnation);
-    this.#heldTo = heldTo;
-    this.#spacing = spacing;
+    if (incarnation !== '') this.#firstSeen.set(id, incarnation);
+    this.#recordedIncarnation = recordedIncarnation;
+    this.#retryInterval = retryInterval;
   }
 
   /** Whether to accept this message, whose connection proved `incarnation`. Counts refusals. */
@@ -72,14 +72,14 @@ export class Incarnations {
    * if there are none.
    */
   bind(at: number, id: number, configuration: Configuration): ChangeMembership | null {
-    this.#notBefore = at + this.#spacing;
+    this.#notBefore = at + this.#retryInterval;
     // A joint configuration accepts no other change, and ends soon.
     if (configuration.outgoing !== null) return null;
 
     const changes: MemberChange[] = [];
     for (const member of configuration.members) {
       if (member.incarnation !== '') continue;
-      const incarnation = this.#heldTo(member.id) || this.#heard.get(member.id);
+      const incarnation = this.#recordedIncarnation(member.id) || this.#firstSeen.get(member.id);
       if (incarnation === undefined) continue;
       changes.push({ type: 'update', member: changedMember(member, { incarnation }) });
     }
@@ -102,14 +102,14 @@ export class Incarnations {
   #isKnown(message: PeerMessage, incarnation: string, member: Member | undefined): boolean {
     if (member === undefined && isPromise(message)) return false;
     const bound = member?.incarnation ?? '';
-    return bound === '' ? this.#holdToFirst(message.from, incarnation) : bound === incarnation;
+    return bound === '' ? this.#matchesFirstSeen(message.from, incarnation) : bound === incarnation;
   }
 
-  #holdToFirst(from: MemberId, incarnation: string): boolean {
-    const first = this.#heard.get(from) ?? (this.#heldTo(from) || undefined);
+  #matchesFirstSeen(from: MemberId, incarnation: string): boolean {
+    const first = this.#firstSeen.get(from) ?? (this.#recordedIncarnation(from) || undefined);
     if (first !== undefined) return first === incarnation;
     if (incarnation !== '') {
-      this.#heard.set(from, incarnation);
+      this.#firstSeen.set(from, incarnation);
       this.#unbound = true;
     }
     return true;

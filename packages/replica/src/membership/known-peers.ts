@@ -26,7 +26,10 @@ export class KnownPeers {
   readonly highestLevel: number;
   #facts: ProcessFacts;
   readonly #configuration: () => Configuration;
-  readonly #heard = new Map<MemberId, { readonly incarnation: string; readonly about: About }>();
+  readonly #announcements = new Map<
+    MemberId,
+    { readonly incarnation: string; readonly about: About }
+  >();
   readonly #connected = new Set<MemberId>();
 
   constructor(
@@ -43,8 +46,10 @@ export class KnownPeers {
 
   /** The latest announcement of member `id` since this member started. */
   get(id: MemberId): About | undefined {
-    const heard = this.#heard.get(id);
-    return heard !== undefined && this.#isBound(id, heard.incarnation) ? heard.about : undefined;
+    const announcements = this.#announcements.get(id);
+    return announcements !== undefined && this.#isBound(id, announcements.incarnation)
+      ? announcements.about
+      : undefined;
   }
 
   /** The announcement of this member to another one. */
@@ -64,7 +69,7 @@ export class KnownPeers {
   /** Records an announcement. `incarnation` was proven by the connection. */
   note(incarnation: string, about: About): void {
     if (!this.#isBound(about.from, incarnation)) return;
-    this.#heard.set(about.from, { incarnation, about });
+    this.#announcements.set(about.from, { incarnation, about });
     this.#connected.add(about.from);
   }
 
@@ -73,9 +78,12 @@ export class KnownPeers {
    * committed.
    */
   recorded(): void {
-    this.#facts = this.#news(this.#id, this.#facts);
-    for (const [id, heard] of this.#heard) {
-      this.#heard.set(id, { ...heard, about: this.#news(id, heard.about) });
+    this.#facts = this.#withoutLogged(this.#id, this.#facts);
+    for (const [id, announcements] of this.#announcements) {
+      this.#announcements.set(id, {
+        ...announcements,
+        about: this.#withoutLogged(id, announcements.about),
+      });
     }
   }
 
@@ -92,7 +100,7 @@ export class KnownPeers {
    * Blanks the facts that the log already contains. If the log changes later, that was deliberate
    * and must not be undone.
    */
-  #news<F extends ProcessFacts>(id: MemberId, facts: F): F {
+  #withoutLogged<F extends ProcessFacts>(id: MemberId, facts: F): F {
     const logged = memberOf(this.#configuration(), id);
     return {
       ...facts,

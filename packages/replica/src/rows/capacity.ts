@@ -44,15 +44,15 @@ export class SnapshotMeter {
     );
   }
 
-  #tooLarge(room: string, more: string): MemberStopped {
+  #tooLarge(available: string, remedy: string): MemberStopped {
     const onDisk =
       this.#machine.disk === undefined
         ? ''
         : "with --state disk (state: 'disk' of createNode), or ";
     return new MemberStopped(
       'STATE_TOO_LARGE',
-      `The state does not fit into memory: it needs more than the ${room} that this member has for it. ` +
-        `No data is lost. Start the member ${onDisk}with ${more}.`,
+      `The state does not fit into memory: it needs more than the ${available} that this member has for it. ` +
+        `No data is lost. Start the member ${onDisk}with ${remedy}.`,
     );
   }
 }

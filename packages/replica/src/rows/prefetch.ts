@@ -11,32 +11,32 @@ import type { RowTable } from './row-table.ts';
 /** The maximum number of prefetched keys whose entries are not applied yet. */
 const MAX_KEYS = 2048;
 
-export class Lookahead {
+export class Prefetcher {
   readonly #machine: MachineOnDisk;
   readonly #rows: RowTable;
-  readonly #fewestKeys: number;
+  readonly #minKeys: number;
   /** Groups of entries that were inspected and are not applied yet. */
   readonly #groups: { readonly last: Index; readonly keys: number }[] = [];
   #keys = 0;
   #applied: Index = 0;
   #isNeeded = false;
 
-  constructor(machine: MachineOnDisk, rows: RowTable, fewestKeys: number) {
+  constructor(machine: MachineOnDisk, rows: RowTable, minKeys: number) {
     this.#machine = machine;
     this.#rows = rows;
-    this.#fewestKeys = fewestKeys;
+    this.#minKeys = minKeys;
   }
 
   advance(log: Raft['log'], applied: Index): void {
     if (this.#machine.keys === undefined) return;
     if (applied !== this.#applied) this.#moveTo(applied);
     const first = (this.#groups.at(-1)?.last ?? applied) + 1;
-    const room = MAX_KEYS - this.#keys;
-    if (!this.#isNeeded || first > log.lastIndex || room <= 0) return;
+    const budget = MAX_KEYS - this.#keys;
+    if (!this.#isNeeded || first > log.lastIndex || budget <= 0) return;
 
     const keys: string[] = [];
     let next = first;
-    for (; keys.length < room && next - first < room; next += 1) {
+    for (; keys.length < budget && next - first < budget; next += 1) {
       const entry = log.entryAt(next);
       if (entry === undefined) break;
       for (const command of commandsIn(entry)) {
@@ -47,7 +47,7 @@ export class Lookahead {
     if (next === first) return;
     this.#groups.push({ last: next - 1, keys: keys.length });
     this.#keys += keys.length;
-    if (keys.length >= this.#fewestKeys) this.#rows.prefetch(keys.slice(0, MAX_KEYS));
+    if (keys.length >= this.#minKeys) this.#rows.prefetch(keys.slice(0, MAX_KEYS));
   }
 
   #keysOf(command: unknown): readonly string[] {
@@ -62,7 +62,7 @@ export class Lookahead {
   #moveTo(applied: Index): void {
     this.#applied = applied;
     // Prefetching is skipped while rows are found in memory, so that entries are not decoded twice.
-    this.#isNeeded = this.#rows.takeMisses() >= this.#fewestKeys;
+    this.#isNeeded = this.#rows.takeMisses() >= this.#minKeys;
     while ((this.#groups[0]?.last ?? Infinity) <= applied) this.#keys -= this.#groups.shift()!.keys;
   }
 }

@@ -54,7 +54,7 @@ export class RowArea {
   /** Applies a later write. `row` is undefined for a deletion. */
   write(key: string, row: Row | undefined): void {
     if (key < this.from || key >= this.reached) return;
-    const at = this.#placeOf(key);
+    const at = this.#positionOf(key);
     const isThere = this.#rows[at]?.key === key;
     if (row === undefined) this.#rows.splice(at, isThere ? 1 : 0);
     else this.#rows.splice(at, isThere ? 1 : 0, row);
@@ -64,7 +64,7 @@ export class RowArea {
   range(range: RowRange): readonly Row[] | null {
     const found: Row[] = [];
     const count = new RowCount(range);
-    for (let at = this.#placeOf(range.from); !count.isFull; at += 1) {
+    for (let at = this.#positionOf(range.from); !count.isFull; at += 1) {
       const row = this.#rows[at];
       if (row === undefined || row.key >= range.before) {
         return range.before <= this.reached ? found : null;
@@ -76,7 +76,7 @@ export class RowArea {
   }
 
   /** Position of the first row with this key or a later one. */
-  #placeOf(key: string): number {
+  #positionOf(key: string): number {
     return firstFrom(this.#rows.length, (at) => this.#rows[at]!.key < key);
   }
 }

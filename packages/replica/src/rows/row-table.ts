@@ -33,7 +33,7 @@ export class RowTable implements Rows {
   #misses = 0;
   #unwritten = new RowWrites();
   /** The writes of the batch that is on its way to the disk. */
-  #flight = new RowWrites();
+  #inFlight = new RowWrites();
   /** Size of the unwritten rows. */
   bytes = 0;
   /** Name prefixes whose rows count as deleted. */
@@ -55,8 +55,8 @@ export class RowTable implements Rows {
   get(key: string): Uint8Array | undefined {
     const name = MACHINE_ROWS + key;
     if (this.#isDropped(name)) return undefined;
-    const own = this.#own(name);
-    if (own !== undefined) return own?.value;
+    const pending = this.#pending(name);
+    if (pending !== undefined) return pending?.value;
     const cached = this.#cache.get(name);
     if (cached !== undefined) return cached;
     if (name === this.#missing) return undefined;
@@ -70,8 +70,8 @@ export class RowTable implements Rows {
   content(key: string): Uint8Array | undefined {
     const name = MACHINE_ROWS + key;
     if (this.#isDropped(name)) return undefined;
-    const own = this.#own(name);
-    return own === undefined ? this.#store.content(name) : own?.content;
+    const pending = this.#pending(name);
+    return pending === undefined ? this.#store.content(name) : pending?.content;
   }
 
   put(key: string, value: Uint8Array, content?: Uint8Array): void {
@@ -174,7 +174,7 @@ export class RowTable implements Rows {
     const area = new RowArea(range);
     const before = MACHINE_ROWS + range.before;
     // The read may miss these writes, even if they reach the disk before it completes.
-    const writes = [this.#unwritten, this.#flight];
+    const writes = [this.#unwritten, this.#inFlight];
     let next = MACHINE_ROWS + range.from;
 
     const add = (name: string, row: Row | null): void => {
@@ -184,9 +184,9 @@ export class RowTable implements Rows {
     };
     const addWritesBefore = (end: string): void => {
       while (!area.isFull) {
-        const own = firstOf(writes, next);
-        if (own === undefined || own[0] >= end) return;
-        add(...own);
+        const pending = firstOf(writes, next);
+        if (pending === undefined || pending[0] >= end) return;
+        add(...pending);
       }
     };
 
@@ -206,9 +206,9 @@ export class RowTable implements Rows {
   }
 
   /** Returns a row that the database does not have yet, or null if its deletion is pending. */
-  #own(name: string): Row | null | undefined {
+  #pending(name: string): Row | null | undefined {
     const newest = this.#unwritten.get(name);
-    return newest === undefined ? this.#flight.get(name) : newest;
+    return newest === undefined ? this.#inFlight.get(name) : newest;
   }
 
   #isDropped(name: string): boolean {
@@ -217,12 +217,12 @@ export class RowTable implements Rows {
 
   /** Takes the unwritten rows for the next batch. The previous batch must be durable. */
   take(): Pick<RowBatch, 'deletes' | 'puts'> {
-    this.#flight = this.#unwritten;
+    this.#inFlight = this.#unwritten;
     this.#unwritten = new RowWrites();
     this.bytes = 0;
     const deletes: string[] = [];
     const puts: Row[] = [];
-    for (const [key, row] of this.#flight) {
+    for (const [key, row] of this.#inFlight) {
       if (row === null) deletes.push(key);
       else puts.push(row);
     }
@@ -232,18 +232,18 @@ export class RowTable implements Rows {
 
   /** Returns all changes that the database does not have yet, by name. A deleted row is null. */
   unsaved(): ReadonlyMap<string, Row | null> {
-    return new Map([...this.#flight, ...this.#unwritten]);
+    return new Map([...this.#inFlight, ...this.#unwritten]);
   }
 
   /** Called when the last batch is durable. */
   written(): void {
-    this.#flight = new RowWrites();
+    this.#inFlight = new RowWrites();
   }
 
   /** Discards everything, because the row store is being cleared. */
   clear(): void {
     this.#unwritten = new RowWrites();
-    this.#flight = new RowWrites();
+    this.#inFlight = new RowWrites();
     this.bytes = 0;
     this.#dropped = [];
     this.#areas = null;

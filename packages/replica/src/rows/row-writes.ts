@@ -18,7 +18,7 @@ export class RowWrites implements Iterable<RowWrite> {
 
   set(name: string, row: Row | null): void {
     if (this.#names !== null && !this.#rows.has(name)) {
-      this.#names.splice(placeIn(this.#names, name), 0, name);
+      this.#names.splice(positionIn(this.#names, name), 0, name);
     }
     this.#rows.set(name, row);
   }
@@ -38,7 +38,7 @@ export class RowWrites implements Iterable<RowWrite> {
   /** Returns the first write at or after `name`. */
   first(name: string): RowWrite | undefined {
     this.#names ??= [...this.#rows.keys()].sort();
-    const found = this.#names[placeIn(this.#names, name)];
+    const found = this.#names[positionIn(this.#names, name)];
     return found === undefined ? undefined : [found, this.#rows.get(found)!];
   }
 }
@@ -53,6 +53,6 @@ export function firstOf(all: readonly RowWrites[], name: string): RowWrite | und
   return first;
 }
 
-function placeIn(names: readonly string[], name: string): number {
+function positionIn(names: readonly string[], name: string): number {
   return firstFrom(names.length, (at) => names[at]! < name);
 }

@@ -11,7 +11,7 @@ import type { SnapshotMeter } from './capacity.ts';
 import { FrozenRows } from './frozen-rows.ts';
 import { RowReads } from './row-reads.ts';
 
-export class LeftRows {
+export class RowsToMemory {
   readonly #store: RowStore;
   readonly #reads: RowReads;
   readonly #pieces: FrozenRows;

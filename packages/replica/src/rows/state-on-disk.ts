@@ -20,7 +20,7 @@ import type { MachineOnDisk, Row } from '../contract/rows.ts';
 import { rowsUnreadable, writeFailed } from '../contract/stopped.ts';
 import type { Sessions } from '../sessions/sessions.ts';
 import { FrozenRows } from './frozen-rows.ts';
-import { Lookahead } from './prefetch.ts';
+import { Prefetcher } from './prefetch.ts';
 import { RowReads } from './row-reads.ts';
 import { RowSnapshot } from './row-snapshot.ts';
 import { RowTable, SESSION_ROWS } from './row-table.ts';
@@ -68,7 +68,7 @@ const nameOfSession = (id: number): string => SESSION_ROWS + id.toString(16).pad
 
 export class StateOnDisk {
   readonly rows: RowTable;
-  readonly lookahead: Lookahead;
+  readonly lookahead: Prefetcher;
   readonly #store: RowStore;
   readonly #reads: RowReads;
   readonly #machine: MachineOnDisk;
@@ -87,7 +87,7 @@ export class StateOnDisk {
   #dueAt = Infinity;
   #isSweeping = false;
   /** Size of the unwritten rows after the last input. */
-  #turnBegan = 0;
+  #bytesBeforeInput = 0;
   readonly #frozen = new Set<FrozenRows>();
 
   constructor(
@@ -101,7 +101,7 @@ export class StateOnDisk {
     this.#policy = { ...DEFAULTS, ...policy };
     this.#reads = new RowReads(store, this.#policy.pageRows);
     this.rows = new RowTable(store, this.#reads, this.#policy.cacheBytes, saved?.dropped ?? []);
-    this.lookahead = new Lookahead(machine, this.rows, this.#policy.fewestPrefetched);
+    this.lookahead = new Prefetcher(machine, this.rows, this.#policy.fewestPrefetched);
     this.saved = saved;
     machine.open(this.rows);
   }
@@ -119,7 +119,8 @@ export class StateOnDisk {
     const { batchBytes, mostBytes } = this.#policy;
     const { bytes } = this.rows;
     return (
-      bytes >= Math.min(this.#turnBegan + 2 * batchBytes, this.isWriting ? mostBytes : Infinity)
+      bytes >=
+      Math.min(this.#bytesBeforeInput + 2 * batchBytes, this.isWriting ? mostBytes : Infinity)
     );
   }
 
@@ -162,7 +163,7 @@ export class StateOnDisk {
    * the state there.
    */
   write(at: number, sessions: Sessions, describe: () => Omit<SavedState, 'dropped'>): void {
-    this.#turnBegan = this.isWriting ? this.rows.bytes : 0;
+    this.#bytesBeforeInput = this.isWriting ? this.rows.bytes : 0;
     if (this.isWriting || this.#isFilling || this.rows.isHeld) return;
     if (at < this.#dueAt && this.rows.bytes < this.#policy.batchBytes) return;
     this.#complete(sessions);

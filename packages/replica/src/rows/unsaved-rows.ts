@@ -27,7 +27,10 @@ export class UnsavedRows implements Pick<RowReads, 'read' | 'forget'> {
     const arrived = (page: readonly Row[], isLast: boolean): void => {
       const end = isLast ? before : `${page.at(-1)!.key}\0`;
       const rows = new Map(page.map((row) => [row.key, row]));
-      for (const [name, row] of this.#changes.slice(this.#placeOf(from), this.#placeOf(end))) {
+      for (const [name, row] of this.#changes.slice(
+        this.#positionOf(from),
+        this.#positionOf(end),
+      )) {
         if (row === null) rows.delete(name);
         else rows.set(name, row);
       }
@@ -44,7 +47,7 @@ export class UnsavedRows implements Pick<RowReads, 'read' | 'forget'> {
     this.#reads.forget(this.#token);
   }
 
-  #placeOf(name: string): number {
+  #positionOf(name: string): number {
     return firstFrom(this.#changes.length, (at) => this.#changes[at]![0] < name);
   }
 }

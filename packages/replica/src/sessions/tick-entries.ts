@@ -18,7 +18,7 @@ const MAX_INTERVAL = 1000;
 
 export class TickEntries {
   readonly #time: ClusterTime;
-  readonly #spacing: number;
+  readonly #retryInterval: number;
   /** Cluster time at which the next entry is due. */
   #deadline = Infinity;
   /** Doubles after a start, so that time also advances if no leader lasts for a second. */
@@ -26,10 +26,10 @@ export class TickEntries {
   #inFlight = 0;
   #notBefore = 0;
 
-  constructor(time: ClusterTime, spacing: number) {
+  constructor(time: ClusterTime, retryInterval: number) {
     this.#time = time;
-    this.#spacing = spacing;
-    this.#interval = Math.min(spacing, MAX_INTERVAL);
+    this.#retryInterval = retryInterval;
+    this.#interval = Math.min(retryInterval, MAX_INTERVAL);
   }
 
   /** Sets the earliest deadlines after entries were applied. */
@@ -49,7 +49,7 @@ export class TickEntries {
 
   propose(at: number, id: number): Propose {
     this.#inFlight = id;
-    this.#notBefore = at + this.#spacing;
+    this.#notBefore = at + this.#retryInterval;
     this.#interval = Math.min(2 * this.#interval, MAX_INTERVAL);
     const data = encodeEnvelope(TICK, this.#time.stamp(at), 0, 0, 0, null)!;
     return { type: 'Propose', at, proposals: [{ id, data, checksum: crc32c(data) }] };

@@ -39,7 +39,7 @@ export class ArrivingState {
     this.continue();
   }
 
-  giveUp(): void {
+  abandon(): void {
     if (this.#snapshot !== null) this.#empty(null);
   }
 
@@ -70,12 +70,12 @@ export class ArrivingState {
       this.#rows ??= state.refill(snapshot, now);
       this.#rows.take(data);
       if (end === snapshot.size) this.#rows.end();
-      else this.#tell(snapshot, end);
+      else this.#confirm(snapshot, end);
     }
-    if (disk.saved !== null) this.#tell(snapshot, snapshot.size);
+    if (disk.saved !== null) this.#confirm(snapshot, snapshot.size);
   }
 
-  #tell({ id }: SnapshotMetadata, offset: number): void {
+  #confirm({ id }: SnapshotMetadata, offset: number): void {
     this.#member.put({ type: 'SnapshotWritten', at: this.#member.now, id, offset });
   }
 

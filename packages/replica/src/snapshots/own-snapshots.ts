@@ -161,7 +161,7 @@ export class OwnSnapshots {
    */
   begin(state: ReplicatedState, keep = this.#policy.keep, hasBytes = true): void {
     this.#entries = 0;
-    const snapshot = state.disk?.saved?.snapshot ?? state.place;
+    const snapshot = state.disk?.saved?.snapshot ?? state.metadata;
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
     this.#marks.push({ index, bytes: this.#bytes });
 
@@ -221,7 +221,7 @@ export class OwnSnapshots {
    */
   failed(id: string): boolean {
     if (this.#taking?.id !== id) return false;
-    this.#taking.writer?.giveUp();
+    this.#taking.writer?.abandon();
     this.#taking.rows?.release();
     this.#taking = null;
     this.#store.dropSnapshot(id);
@@ -232,10 +232,10 @@ export class OwnSnapshots {
    * Abandons the snapshot being taken, because a received one is about to replace the state.
    * Returns false if there is none.
    */
-  giveUp(): boolean {
+  abandon(): boolean {
     const taking = this.#taking;
     if (taking === null) return false;
-    taking.writer?.giveUp();
+    taking.writer?.abandon();
     taking.rows?.release();
     this.#taking = null;
     // If it is being sealed, it is dropped when the store answers, since a drop could overtake the

@@ -23,7 +23,7 @@ import type { MachineOnDisk, Row } from '../contract/rows.ts';
 import { writeFailed } from '../contract/stopped.ts';
 import type { Member } from '../member.ts';
 import type { IndexJump } from '../membership/index-jump.ts';
-import { LeftRows } from '../rows/rows-to-memory.ts';
+import { RowsToMemory } from '../rows/rows-to-memory.ts';
 import type { ReplicatedState } from '../state/state.ts';
 import { ArrivingState } from './arriving-state.ts';
 import { OwnSnapshots, type SnapshotPolicy } from './own-snapshots.ts';
@@ -70,12 +70,12 @@ export class Snapshots {
    * The index up to which the rows must be saved before the next snapshot, or 0 (state on disk
    * only).
    */
-  #awaited: Index = 0;
+  #awaitedIndex: Index = 0;
   /** The ids of snapshots without bytes that followers are waiting for (state on disk only). */
-  readonly #asked = new Set<string>();
+  readonly #awaitedByFollowers = new Set<string>();
   /** Rows that are being moved into memory, or are not deleted yet. */
-  #left: LeftRows | null = null;
-  #isTurning = false;
+  #leftoverRows: RowsToMemory | null = null;
+  #isMoving = false;
 
   constructor(
     member: Member,
@@ -106,19 +106,19 @@ export class Snapshots {
   }
 
   /** Starts moving a state that was on disk into memory. */
-  turn(store: RowStore, machine: MachineOnDisk, saved: SavedState): void {
+  moveToMemory(store: RowStore, machine: MachineOnDisk, saved: SavedState): void {
     const member = this.#member;
-    this.#isTurning = true;
+    this.#isMoving = true;
     this.#hasLoaded = false;
     const { snapshotChunkBytes } = member.config;
-    this.#left = new LeftRows(
+    this.#leftoverRows = new RowsToMemory(
       store,
       machine,
       saved,
       snapshotChunkBytes,
       member.state.meter(),
       (bytes) => {
-        this.#isTurning = false;
+        this.#isMoving = false;
         member.state.restore(saved.snapshot, bytes, member.now);
         this.#noteRestored(saved.snapshot);
       },
@@ -127,13 +127,13 @@ export class Snapshots {
 
   /** Takes rows for a move into memory. Returns true if they complete it. */
   rowsRead(token: number, page: readonly Row[], isLast: boolean): boolean {
-    const wasTurning = this.#isTurning;
-    this.#left?.read(token, page, isLast);
-    return wasTurning && !this.#isTurning;
+    const wasMoving = this.#isMoving;
+    this.#leftoverRows?.read(token, page, isLast);
+    return wasMoving && !this.#isMoving;
   }
 
   get isReady(): boolean {
-    if (this.#isTurning || this.#arriving.isUnderWay) return false;
+    if (this.#isMoving || this.#arriving.isUnderWay) return false;
     return this.#installing === null && this.#reading === null;
   }
 
@@ -142,7 +142,7 @@ export class Snapshots {
   }
 
   get isTaking(): boolean {
-    return this.#own.isTaking || this.#awaited > 0;
+    return this.#own.isTaking || this.#awaitedIndex > 0;
   }
 
   /** The newest durable snapshot. */
@@ -167,15 +167,16 @@ export class Snapshots {
 
     if (this.#jump.isPending) {
       // A start knows by the entries that the jump is still to come, so they stay if they can.
-      if (isAheadOfLog || this.#asked.size > 0 || this.#wanted) this.take();
+      if (isAheadOfLog || this.#awaitedByFollowers.size > 0 || this.#wanted) this.take();
       return;
     }
 
-    const isNews = state.isComplete && state.index > (this.base?.lastIncludedIndex ?? 0);
+    const hasNewEntries = state.isComplete && state.index > (this.base?.lastIncludedIndex ?? 0);
     // The log is compacted to rows without writing the state.
     const isDue = this.#wanted || this.#own.isDue(state.disk === null ? state.size : 0);
-    const isNeeded = this.#asked.size > 0 || this.#left !== null || this.#isReplacedByRows;
-    if ((isNews && isDue) || isNeeded) this.take();
+    const isNeeded =
+      this.#awaitedByFollowers.size > 0 || this.#leftoverRows !== null || this.#isReplacedByRows;
+    if ((hasNewEntries && isDue) || isNeeded) this.take();
   }
 
   /**
@@ -245,7 +246,7 @@ export class Snapshots {
   take(): void {
     const { disk, index } = this.#member.state;
     if (disk !== null && !disk.isSaved(index)) {
-      this.#awaited = index;
+      this.#awaitedIndex = index;
       disk.hurry();
     } else this.#begin();
   }
@@ -253,7 +254,7 @@ export class Snapshots {
   #begin(): void {
     const { state } = this.#member;
     this.#keep = this.#entriesToKeep();
-    this.#own.begin(state, this.#keep, state.disk === null || this.#asked.size > 0);
+    this.#own.begin(state, this.#keep, state.disk === null || this.#awaitedByFollowers.size > 0);
   }
 
   /** Called when a write of rows is durable. */
@@ -261,12 +262,12 @@ export class Snapshots {
     this.#readNext();
     this.#arriving.continue();
     const disk = this.#member.state.disk!;
-    if (this.#awaited === 0 || disk.saved === null) return;
-    if (disk.saved.snapshot.lastIncludedIndex < this.#awaited) {
+    if (this.#awaitedIndex === 0 || disk.saved === null) return;
+    if (disk.saved.snapshot.lastIncludedIndex < this.#awaitedIndex) {
       disk.hurry();
       return;
     }
-    this.#awaited = 0;
+    this.#awaitedIndex = 0;
     this.#begin();
   }
 
@@ -276,10 +277,10 @@ export class Snapshots {
   install(seq: number, snapshot: SnapshotMetadata): boolean {
     this.#installing = { seq, snapshot };
     this.#incoming.installed();
-    this.#asked.clear();
-    const wasAwaited = this.#awaited > 0;
-    this.#awaited = 0;
-    return this.#own.giveUp() || wasAwaited;
+    this.#awaitedByFollowers.clear();
+    const wasAwaited = this.#awaitedIndex > 0;
+    this.#awaitedIndex = 0;
+    return this.#own.abandon() || wasAwaited;
   }
 
   /**
@@ -293,8 +294,8 @@ export class Snapshots {
     this.#wanted = false;
 
     // The rows hold an older state.
-    this.#left?.stopReading();
-    this.#isTurning = false;
+    this.#leftoverRows?.stopReading();
+    this.#isMoving = false;
     this.#own.installed(snapshot, this.#retainSince());
 
     // After a jump the state is there already.
@@ -320,7 +321,7 @@ export class Snapshots {
   /** Sends a chunk for the core, once its bytes have been read. */
   send(message: InstallSnapshot): void {
     if (message.snapshot.size === 0) {
-      this.#asked.add(message.snapshot.id);
+      this.#awaitedByFollowers.add(message.snapshot.id);
       this.takeIfDue();
       return;
     }
@@ -357,7 +358,7 @@ export class Snapshots {
    */
   #refuse(id: string): void {
     this.#incoming.abandon();
-    this.#tellUnavailable(id);
+    this.#reportUnavailable(id);
   }
 
   /**
@@ -370,8 +371,8 @@ export class Snapshots {
   written(id: string, offset: number): void {
     this.#own.written(id);
     const { now } = this.#member;
-    const told = this.#incoming.written(now, id, offset);
-    if (told !== null) this.#member.put(told);
+    const message = this.#incoming.written(now, id, offset);
+    if (message !== null) this.#member.put(message);
   }
 
   /**
@@ -392,10 +393,10 @@ export class Snapshots {
    * are deleted.
    */
   #replaceRows(): void {
-    for (const id of this.#asked) this.#tellUnavailable(id);
-    this.#asked.clear();
-    this.#left?.delete();
-    this.#left = null;
+    for (const id of this.#awaitedByFollowers) this.#reportUnavailable(id);
+    this.#awaitedByFollowers.clear();
+    this.#leftoverRows?.delete();
+    this.#leftoverRows = null;
   }
 
   #compact(snapshot: SnapshotMetadata, keep: number, unloadTo = 0): void {
@@ -435,10 +436,12 @@ export class Snapshots {
 
   /** Handles a failed write, seal or read. Returns true if it abandons the snapshot being taken. */
   failed(id: string, code: string): boolean {
-    if (this.#reading?.metadata.id === id) throw unreadable(this.#reading.metadata, code);
+    if (this.#reading?.metadata.id === id) {
+      throw unreadable(this.#reading.metadata, `the store reported ${code}`);
+    }
     if (this.#own.failed(id)) {
       this.#stopIfStoreEnded(code);
-      if (this.#wanted || this.#asked.size > 0 || this.#member.isAheadOfLog)
+      if (this.#wanted || this.#awaitedByFollowers.size > 0 || this.#member.isAheadOfLog)
         this.#retryAt = this.#member.now + this.#member.config.electionTimeoutMax;
       return true;
     }
@@ -450,7 +453,7 @@ export class Snapshots {
       // No follower can be brought up to date with a snapshot that cannot be read. The core will
       // ask for a new one, which is taken from memory.
       this.#own.forget(id);
-      this.#tellUnavailable(id);
+      this.#reportUnavailable(id);
     }
     return false;
   }
@@ -515,7 +518,7 @@ export class Snapshots {
     };
   }
 
-  #tellUnavailable(snapshotId: string): void {
+  #reportUnavailable(snapshotId: string): void {
     this.#member.put({ type: 'SnapshotUnavailable', at: this.#member.now, snapshotId });
   }
 

@@ -103,9 +103,9 @@ export class OutgoingEntries {
   #withinLimits(entries: readonly Entry[]): readonly Entry[] {
     const { maxAppendEntries, maxAppendBytes } = this.#limits;
     let bytes = 0;
-    const end = entries.findIndex((entry, place) => {
+    const end = entries.findIndex((entry, position) => {
       bytes += entrySize(entry);
-      return place > 0 && (bytes > maxAppendBytes || place === maxAppendEntries);
+      return position > 0 && (bytes > maxAppendBytes || position === maxAppendEntries);
     });
     return end === -1 ? entries : entries.slice(0, end);
   }
@@ -119,7 +119,7 @@ export class IncomingSnapshot {
   /** True if its bytes are loaded straight into the state instead of being stored. */
   #isState = false;
   /** Number of bytes given to the store, and their CRC32C. */
-  #handed = 0;
+  #storedBytes = 0;
   #checksum = 0;
   /** The end offsets of the chunks being written. */
   #ends: number[] = [];
@@ -141,9 +141,9 @@ export class IncomingSnapshot {
   store(chunk: SnapshotChunk): boolean {
     const { snapshot, offset, data } = chunk;
     if (offset === 0) this.#begin(snapshot);
-    if (this.#metadata?.id !== snapshot.id || offset !== this.#handed) return false;
-    this.#handed += data.length;
-    this.#ends.push(this.#handed);
+    if (this.#metadata?.id !== snapshot.id || offset !== this.#storedBytes) return false;
+    this.#storedBytes += data.length;
+    this.#ends.push(this.#storedBytes);
     this.#checksum = crc32c(data, this.#checksum);
     if (this.#isState) this.#state.write(chunk);
     else this.#store.writeSnapshot(snapshot.id, offset, data);
@@ -174,7 +174,7 @@ export class IncomingSnapshot {
   }
 
   abandon(): void {
-    if (this.#isState) this.#state.giveUp();
+    if (this.#isState) this.#state.abandon();
     else if (this.#metadata !== null) this.#store.dropSnapshot(this.#metadata.id);
     this.installed();
   }
@@ -183,7 +183,7 @@ export class IncomingSnapshot {
     if (this.#metadata?.id !== snapshot.id) this.abandon();
     this.#metadata = snapshot;
     this.#isState = this.#state.isPossible;
-    this.#handed = 0;
+    this.#storedBytes = 0;
     this.#ends = [];
     this.#checksum = 0;
   }
@@ -227,14 +227,15 @@ export class SnapshotReading {
    */
   add(bytes: Uint8Array, readOn: () => void): boolean {
     const offset = this.#offset;
-    const room = this.metadata.size - offset;
-    if (bytes.length === 0 || bytes.length > room) throw unreadable(this.metadata, 'its size');
+    const remaining = this.metadata.size - offset;
+    if (bytes.length === 0 || bytes.length > remaining)
+      throw unreadable(this.metadata, 'its size is not the recorded one');
 
     this.#isReading = false;
     this.#checksum = crc32c(bytes, this.#checksum);
-    const isWhole = bytes.length === room;
+    const isWhole = bytes.length === remaining;
     if (isWhole && this.#checksum !== this.metadata.checksum) {
-      throw unreadable(this.metadata, 'its checksum');
+      throw unreadable(this.metadata, 'its checksum is not the recorded one');
     }
 
     this.#offset += bytes.length;
@@ -255,10 +256,10 @@ export class SnapshotReading {
 /**
  * The error for an unreadable base snapshot. The log before it is gone, so the member cannot start.
  */
-export function unreadable(snapshot: SnapshotMetadata, what: string): MemberStopped {
+export function unreadable(snapshot: SnapshotMetadata, cause: string): MemberStopped {
   return new MemberStopped(
     'SNAPSHOT_UNREADABLE',
-    `snapshot ${snapshot.id}, which stands for entries 1..${snapshot.lastIncludedIndex}, cannot be read back: ${what} ` +
-      `is not the recorded one. Restore the disk, or rejoin this member under a new id`,
+    `snapshot ${snapshot.id}, which stands for entries 1..${snapshot.lastIncludedIndex}, cannot be read back: ${cause}. ` +
+      `Restore the disk, or rejoin this member under a new id`,
   );
 }

@@ -89,7 +89,7 @@ export class ReplicatedState {
    * Set while a state on disk is half changed: an entry waits for rows, or a snapshot is being
    * loaded. Holds the entry's results so far, and the digest from before the change.
    */
-  #begun: { readonly results: unknown[]; readonly digest: Digest } | null = null;
+  #partial: { readonly results: unknown[]; readonly digest: Digest } | null = null;
   /** The snapshot that the rows hold and that the log does not name yet. */
   #filled: SnapshotMetadata | null = null;
 
@@ -143,7 +143,7 @@ export class ReplicatedState {
   }
 
   digest(): Digest {
-    return this.#begun?.digest ?? this.#digest();
+    return this.#partial?.digest ?? this.#digest();
   }
 
   #digest(): Digest {
@@ -160,7 +160,7 @@ export class ReplicatedState {
    * or members would diverge.
    */
   get isHeld(): boolean {
-    return this.#begun !== null || this.disk?.rows.isLoading === true;
+    return this.#partial !== null || this.disk?.rows.isLoading === true;
   }
 
   /**
@@ -168,7 +168,7 @@ export class ReplicatedState {
    * entry or while the state is incomplete, since rows cannot be written then.
    */
   get isFull(): boolean {
-    return this.disk?.isFull === true && this.#begun === null && this.isComplete;
+    return this.disk?.isFull === true && this.#partial === null && this.isComplete;
   }
 
   /**
@@ -181,11 +181,11 @@ export class ReplicatedState {
 
     if (entry.kind === 'command') {
       const envelope = decodeEnvelope(entry, this.#highestLevel);
-      if (this.disk !== null) this.#begun ??= { results: [], digest: this.digest() };
+      if (this.disk !== null) this.#partial ??= { results: [], digest: this.digest() };
       this.time.advance(envelope.time, at, leading);
-      outcome = this.#expire(entry.index) ? this.#carryOut(envelope, entry.index) : null;
+      outcome = this.#expire(entry.index) ? this.#execute(envelope, entry.index) : null;
       if (outcome === null) return null;
-      this.#begun = null;
+      this.#partial = null;
       if (envelope.kind === JUMP) {
         this.index = envelope.body as Index;
         this.term = entry.term + TERM_JUMP;
@@ -263,7 +263,7 @@ export class ReplicatedState {
   /** Writes the rows that changed, if a batch is due. */
   save(at: number): void {
     this.disk?.retry(at);
-    if (this.#filled === null && (this.#begun !== null || !this.isComplete)) return;
+    if (this.#filled === null && (this.#partial !== null || !this.isComplete)) return;
     this.disk?.write(at, this.sessions, () => this.#describe());
   }
 
@@ -274,11 +274,16 @@ export class ReplicatedState {
 
   #describe(): Omit<SavedState, 'dropped'> {
     const { level, time } = this;
-    return { snapshot: this.place, clusterTime: time.now, level, digest: this.#digest() };
+    return { snapshot: this.metadata, clusterTime: time.now, level, digest: this.#digest() };
   }
 
-  /** Describes the present state as a snapshot without bytes. */
+  /** @deprecated Use `metadata`. */
   get place(): SnapshotMetadata {
+    return this.metadata;
+  }
+
+  /** Describes the current state as a snapshot without bytes. */
+  get metadata(): SnapshotMetadata {
     if (this.#filled !== null) return receivedRows(this.#filled);
     const { index, term, configuration, configurationIndex } = this;
     const at = { lastIncludedIndex: index, lastIncludedTerm: term };
@@ -297,7 +302,7 @@ export class ReplicatedState {
    * follow.
    */
   empty(isFilling = true): void {
-    this.#begun = { results: [], digest: this.digest() };
+    this.#partial = { results: [], digest: this.digest() };
     this.#filled = null;
     this.disk!.clear(isFilling);
   }
@@ -305,8 +310,8 @@ export class ReplicatedState {
   /** Starts again with empty rows, after a snapshot for an empty member was abandoned. */
   reset(at: number): void {
     this.#machine.disk!.restorer();
-    this.#restoreHead(this.place, { kind: HEADER, value: [1, 0] }, at);
-    this.#begun = null;
+    this.#restoreHead(this.metadata, { kind: HEADER, value: [1, 0] }, at);
+    this.#partial = null;
     this.watches.loseAll();
     this.#tracer?.onReset?.();
   }
@@ -335,7 +340,7 @@ export class ReplicatedState {
 
   /** Puts in force the snapshot with which the rows were filled. */
   adopt(snapshot: SnapshotMetadata): void {
-    this.#begun = null;
+    this.#partial = null;
     this.#filled = null;
     this.#settle(snapshot);
   }
@@ -405,7 +410,7 @@ export class ReplicatedState {
   }
 
   /** Executes an entry's command. Returns null if it waits for rows. */
-  #carryOut(envelope: Envelope, index: Index): Outcome | null {
+  #execute(envelope: Envelope, index: Index): Outcome | null {
     switch (envelope.kind) {
       case OPEN_SESSION:
         this.sessions.open(index, envelope.body as number, this.time.now);
@@ -459,7 +464,7 @@ export class ReplicatedState {
       sessionId: envelope.sessionId,
     };
     if (envelope.kind === COMMAND) return this.#applyCommand(envelope.body, context);
-    const results = this.#begun?.results ?? [];
+    const results = this.#partial?.results ?? [];
     for (const command of (envelope.body as unknown[]).slice(results.length)) {
       const result = this.#applyCommand(command, context);
       if (result === WAITS) return WAITS;
