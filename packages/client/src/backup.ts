@@ -22,7 +22,7 @@ import {
 } from 'seedraft/wire';
 import { assertAddress, rejectionOf, verdictOn, wrongPort } from './engine/index.ts';
 import { failure, SeedraftError } from './error.ts';
-import { permanentFailure } from './lasting-failure.ts';
+import { permanentFailure } from './permanent-failure.ts';
 import { openSocket, type TlsOptions } from './socket.ts';
 
 export interface BackupOptions {

@@ -19,7 +19,7 @@ import {
   type Unsendable,
   wrongPort,
 } from './engine/index.ts';
-import { permanentFailure } from './lasting-failure.ts';
+import { permanentFailure } from './permanent-failure.ts';
 
 /** TLS settings for verifying members and for this client's own certificate. All in PEM. */
 export interface TlsOptions {

@@ -172,8 +172,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'PATIENT-WITH-TLS',
     title: 'a client asks again and again where its own settings for TLS are wrong',
-    file: 'packages/client/src/lasting-failure.ts',
-    find: 'return problem === null ? null :',
+    file: 'packages/client/src/permanent-failure.ts',
+    find: 'return problem === null\n    ? null\n    :',
     replace: "return problem === null || code !== '' ? null :",
     test: {
       file: 'test/client/lasting-failures.system.test.ts',
@@ -435,12 +435,12 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'PATIENT-WITHOUT-TLS',
     title: 'a client asks again and again for TLS where there is none',
-    file: 'packages/client/src/lasting-failure.ts',
+    file: 'packages/client/src/permanent-failure.ts',
     find: '/wrong version/.test(message)) {',
     replace: '/wrong version!/.test(message)) {',
     also: [
       {
-        file: 'packages/client/src/lasting-failure.ts',
+        file: 'packages/client/src/permanent-failure.ts',
         find: '/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/',
         replace: '/WRONG_VERSION_NUMBER!/',
       },

@@ -5,7 +5,10 @@ export interface Address {
   readonly port: number;
 }
 
-/** Parses `host:port` or `[v6]:port`. Returns null if the text is neither. Unlike the client's parser, it accepts port 0, since it also reads addresses to listen on. */
+/**
+ * Parses `host:port` or `[v6]:port`. Returns null if the text is neither. Unlike the client's
+ * parser, it accepts port 0, since it also reads addresses to listen on.
+ */
 export function parseAddress(text: string): Address | null {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:\s[\]]+)):(\d{1,5})$/.exec(text);
   if (match === null) return null;
