@@ -9,7 +9,7 @@ import type { Duplex } from 'node:stream';
 import { HttpRequestQueue } from './http-request-queue.ts';
 import type { Dialect } from './listener.ts';
 import { corsHeaders, isPreflight, validateOrigin } from './origin.ts';
-import type { Access, ApiContext } from './protocol.ts';
+import type { Access, ProtocolContext } from './protocol.ts';
 
 export interface HttpRequest {
   readonly method: string;
@@ -65,7 +65,7 @@ const CHECK_EVERY_MS = 1000;
 const LINGER_MS = 1000;
 
 export class HttpDialect implements Dialect {
-  readonly #context: ApiContext;
+  readonly #context: ProtocolContext;
   readonly #service: HttpService;
   readonly #server: Server;
   readonly #queue = new HttpRequestQueue();
@@ -75,7 +75,7 @@ export class HttpDialect implements Dialect {
   #isDraining = false;
   #onEmpty: () => void = () => {};
 
-  constructor(context: ApiContext, service: HttpService) {
+  constructor(context: ProtocolContext, service: HttpService) {
     this.#context = context;
     this.#service = service;
     const { idle, stall } = context.limits;

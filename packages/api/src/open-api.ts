@@ -8,7 +8,7 @@ import { Directory } from './directory.ts';
 import type { Gateway } from './gateway.ts';
 import { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
 import { type ApiAddress, formatAddress, listen, type OpenGate } from './listener.ts';
-import type { Access, ApiContext, Membership, TestingControls } from './protocol.ts';
+import type { Access, ProtocolContext, Membership, TestingControls } from './protocol.ts';
 import { PROTOCOLS, type ProtocolName } from './protocols.ts';
 import { type NativeAccept, withSniffing } from './sniff.ts';
 
@@ -63,7 +63,7 @@ export async function openApi(options: ApiOptions): Promise<OpenedApi> {
   const limits = { ...defaultApiLimits, ...options.limits };
   const directory = new Directory(gateway, protocol);
   let ownAddress = '';
-  const context: ApiContext = {
+  const context: ProtocolContext = {
     gateway,
     door: gateway,
     limits,

@@ -7,7 +7,7 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** The entry of `ApiContext.origins` that allows all pages. */
+/** The entry of `ProtocolContext.origins` that allows all pages. */
 export const ANY_ORIGIN = '*';
 
 /**

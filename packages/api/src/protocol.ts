@@ -13,7 +13,8 @@ import type { Reason } from './reason.ts';
 export type Access = 'none' | 'read' | 'write' | 'admin';
 
 export interface ApiContext {
-  readonly gateway: Gateway;
+  /** Default: `door`. */
+  readonly gateway?: Gateway;
   /** @deprecated Use `gateway`. */
   readonly door: Gateway;
   readonly limits: ApiLimits;
@@ -74,4 +75,9 @@ export function mayDo(access: Access, needed: Access): boolean {
 /** The error message for an HTTP client that lacks a role. */
 export function roleNeeded(needed: Access): string {
   return `This request needs the role ${needed}: send "Authorization: Bearer" with a token of that role.`;
+}
+
+/** The context as the protocols of this package get it (protocols.ts). */
+export interface ProtocolContext extends ApiContext {
+  readonly gateway: Gateway;
 }

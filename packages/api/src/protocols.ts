@@ -2,7 +2,8 @@
  * All protocols by name. Each is loaded when a port for it is opened, so that members start without
  * the others.
  */
-import type { Protocol } from './protocol.ts';
+import type { Dialect } from './listener.ts';
+import type { Protocol, ProtocolContext } from './protocol.ts';
 
 export const PROTOCOLS = {
   raftnode: async () => acceptDoor((await import('./raftnode/index.ts')).raftnode),
@@ -14,6 +15,6 @@ export const PROTOCOLS = {
 export type ProtocolName = keyof typeof PROTOCOLS;
 
 /** Lets a protocol take a context that has the gateway only under its deprecated name. */
-function acceptDoor(protocol: Protocol): Protocol {
-  return (context) => protocol(context.gateway ? context : { ...context, gateway: context.door });
+function acceptDoor(protocol: (context: ProtocolContext) => Dialect): Protocol {
+  return (context) => protocol({ ...context, gateway: context.gateway ?? context.door });
 }

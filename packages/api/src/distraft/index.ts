@@ -11,11 +11,11 @@ import { areEscapesUtf8, type HttpAnswer, HttpDialect, type HttpRequest, json } 
 import { jsonOf } from '../json-out.ts';
 import type { Dialect } from '../listener.ts';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
-import { type Access, type ApiContext, mayDo, roleNeeded } from '../protocol.ts';
+import { type Access, type ProtocolContext, mayDo, roleNeeded } from '../protocol.ts';
 import { reasonOf } from '../reason.ts';
 import { distraftStatus } from './status.ts';
 
-export function distraft(context: ApiContext): Dialect {
+export function distraft(context: ProtocolContext): Dialect {
   return new HttpDialect(context, {
     answer: (request) => answer(request, context),
     error: (status, code, message) => json(status, { ok: false, error: message, code }),
@@ -24,7 +24,7 @@ export function distraft(context: ApiContext): Dialect {
 
 const NO_LEADER = json(503, { ok: false, error: 'no leader' });
 
-async function answer(request: HttpRequest, context: ApiContext): Promise<HttpAnswer> {
+async function answer(request: HttpRequest, context: ProtocolContext): Promise<HttpAnswer> {
   const { method, segments } = request;
   const isRead = method === 'GET' || method === 'HEAD';
   if (!isRead && method !== 'POST') return notAllowed();
@@ -49,7 +49,7 @@ async function answer(request: HttpRequest, context: ApiContext): Promise<HttpAn
   return isRead ? await read(key, request, context) : await write(key, request, context);
 }
 
-async function read(key: string, request: HttpRequest, context: ApiContext): Promise<HttpAnswer> {
+async function read(key: string, request: HttpRequest, context: ProtocolContext): Promise<HttpAnswer> {
   if (key === '') return json(503, { ok: false, error: 'empty key' });
   const isStale = request.query.has('stale');
   const redirection = isStale ? null : await redirect(302, request, context);
@@ -63,7 +63,7 @@ async function read(key: string, request: HttpRequest, context: ApiContext): Pro
   });
 }
 
-async function write(key: string, request: HttpRequest, context: ApiContext): Promise<HttpAnswer> {
+async function write(key: string, request: HttpRequest, context: ProtocolContext): Promise<HttpAnswer> {
   const value = await formValue(request);
   if (value === null) {
     const error = 'the value is not UTF-8: send binary values as base64';
@@ -83,7 +83,7 @@ async function write(key: string, request: HttpRequest, context: ApiContext): Pr
 async function redirect(
   status: 302 | 307,
   { scheme, target }: HttpRequest,
-  context: ApiContext,
+  context: ProtocolContext,
 ): Promise<HttpAnswer | null> {
   const { id, leader } = context.gateway.status();
   if (leader === 0 || context.testing?.isUp() === false) return NO_LEADER;
@@ -97,7 +97,7 @@ async function redirect(
 
 async function ask(
   request: GatewayRequest,
-  context: ApiContext,
+  context: ProtocolContext,
   format: (result: KvResult) => HttpAnswer,
 ): Promise<HttpAnswer> {
   const reply = await context.gateway.ask(request);

@@ -1,5 +1,5 @@
 /** A member's status in distraft's format: members by name, addresses as pairs of host and port. */
-import type { ApiContext } from '../protocol.ts';
+import type { ProtocolContext } from '../protocol.ts';
 
 const STATES = {
   follower: 'Follower',
@@ -11,7 +11,7 @@ const STATES = {
 type Endpoint = readonly [host: string, port: number];
 
 export async function distraftStatus(
-  context: ApiContext,
+  context: ProtocolContext,
 ): Promise<Readonly<Record<string, unknown>>> {
   const status = context.gateway.status();
   const addresses = await context.addresses();

@@ -10,11 +10,11 @@ import { type HttpAnswer, HttpDialect, type HttpRequest, json } from '../http.ts
 import { jsonOf } from '../json-out.ts';
 import type { Dialect } from '../listener.ts';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
-import type { ApiContext } from '../protocol.ts';
+import type { ProtocolContext } from '../protocol.ts';
 import { type Reason, reasonOf } from '../reason.ts';
 import { type Handler, type Operands, type Routes, router } from '../routes.ts';
 
-export function raftify(context: ApiContext): Dialect {
+export function raftify(context: ProtocolContext): Dialect {
   return new HttpDialect(context, {
     answer: (request) => answer(request, context),
     error: (status, code, message) => text(status, `${code}: ${message}`),
@@ -27,7 +27,7 @@ function text(status: number, body: string): HttpAnswer {
 
 const OK = text(200, 'OK');
 
-const ROUTES: Routes<ApiContext> = {
+const ROUTES: Routes<ProtocolContext> = {
   read: {
     'GET /store/:key': read,
     'GET /leader': async (_, { gateway }) => {
@@ -68,12 +68,12 @@ function transferTo(operand: string): GatewayRequest | 'bad' {
   return target < 0 ? 'bad' : { type: 'TransferLeadership', target };
 }
 
-type Status = ReturnType<ApiContext['gateway']['status']>;
+type Status = ReturnType<ProtocolContext['gateway']['status']>;
 
 /** Builds the handler of an admin route. `request` returns null if there is nothing to do. */
 function adminRoute(
   request: (operands: Operands, status: Status) => GatewayRequest | 'bad' | null,
-): Handler<ApiContext> {
+): Handler<ProtocolContext> {
   return async (operands, { gateway }) => {
     const built = request(operands, gateway.status());
     if (built === null) return OK;
@@ -83,7 +83,7 @@ function adminRoute(
   };
 }
 
-async function store([key, value]: Operands, { gateway }: ApiContext): Promise<HttpAnswer> {
+async function store([key, value]: Operands, { gateway }: ProtocolContext): Promise<HttpAnswer> {
   const command = put(DEFAULT_NAMESPACE, key, value);
   const reply = await gateway.ask({ type: 'Command', command });
   if (reply.type !== 'Ok') return failed(reasonOf(reply, gateway.status()));
@@ -93,7 +93,7 @@ async function store([key, value]: Operands, { gateway }: ApiContext): Promise<H
 
 async function read(
   [key]: Operands,
-  { gateway }: ApiContext,
+  { gateway }: ProtocolContext,
   { query }: HttpRequest,
 ): Promise<HttpAnswer> {
   const mode = query.has('stale') ? 'stale' : 'linearizable';
@@ -106,7 +106,7 @@ async function read(
   return text(200, typeof value === 'string' ? value : JSON.stringify(value));
 }
 
-async function peers(_: Operands, context: ApiContext): Promise<HttpAnswer> {
+async function peers(_: Operands, context: ProtocolContext): Promise<HttpAnswer> {
   const addresses = await context.addresses();
   const { members } = context.gateway.status().configuration;
   const entries = members.map(({ id, peerAddress, role }) => {

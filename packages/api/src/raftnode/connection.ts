@@ -10,7 +10,7 @@ import type { KvValue } from 'seedraft/kv';
 import { waitForDrain } from '../backpressure.ts';
 import { ByteQueue } from '../byte-queue.ts';
 import { type ParsedJson, parseJsonBytes } from '../json-value.ts';
-import type { ApiContext } from '../protocol.ts';
+import type { ProtocolContext } from '../protocol.ts';
 import { JsonScanner } from './json-scanner.ts';
 import { type Answer, answer, errorAnswer, unreadable } from './requests.ts';
 
@@ -23,7 +23,7 @@ const NEWLINE = 0x0a;
 
 export class RaftnodeConnection {
   readonly #socket: Socket;
-  readonly #context: ApiContext;
+  readonly #context: ProtocolContext;
   readonly #scanner = new JsonScanner();
   readonly #unread = new ByteQueue();
   /** Number of bytes of #unread that were scanned. */
@@ -34,7 +34,7 @@ export class RaftnodeConnection {
   #isClosing = false;
   #hasInputEnded = false;
 
-  constructor(socket: Socket, context: ApiContext, onClosed: () => void) {
+  constructor(socket: Socket, context: ProtocolContext, onClosed: () => void) {
     this.#socket = socket;
     this.#context = context;
     const { firstRequest } = context.limits;

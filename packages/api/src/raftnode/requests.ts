@@ -11,7 +11,7 @@ import { jsonOf } from '../json-out.ts';
 import type { ParsedJson } from '../json-value.ts';
 import { DEFAULT_NAMESPACE, isReserved } from '../namespace.ts';
 import { ownEntry } from '../own-entry.ts';
-import { type Access, type ApiContext, mayDo } from '../protocol.ts';
+import { type Access, type ProtocolContext, mayDo } from '../protocol.ts';
 import { type Reason, reasonOf, refusalReason } from '../reason.ts';
 import { SKETCHES, type SketchHandler } from './sketches.ts';
 
@@ -37,7 +37,7 @@ export function unreadable({ code, message, readable }: Exclude<ParsedJson, { ok
 }
 
 /** Executes a request. Never rejects, whatever the client sent. */
-export async function answer(request: Fields, context: ApiContext): Promise<Answer> {
+export async function answer(request: Fields, context: ProtocolContext): Promise<Answer> {
   const { type } = request;
   switch (type) {
     case 'put':
@@ -63,7 +63,7 @@ export async function answer(request: Fields, context: ApiContext): Promise<Answ
   }
 }
 
-async function answerPut(request: Fields, context: ApiContext): Promise<Answer> {
+async function answerPut(request: Fields, context: ProtocolContext): Promise<Answer> {
   const error = unauthorized(request, context, 'write') ?? validateFields(request, true);
   if (error !== null) return { ...error, success: false, data: false };
 
@@ -75,7 +75,7 @@ async function answerPut(request: Fields, context: ApiContext): Promise<Answer> 
   return { type: 'put', success, data: success, code: result.code, error: result.sentence };
 }
 
-async function answerGet(request: Fields, context: ApiContext): Promise<Answer> {
+async function answerGet(request: Fields, context: ProtocolContext): Promise<Answer> {
   const error = unauthorized(request, context, 'read') ?? validateFields(request, false);
   if (error !== null) return { ...error, data: null };
 
@@ -91,7 +91,7 @@ async function answerGet(request: Fields, context: ApiContext): Promise<Answer> 
   return { type: 'get', data: { ...echo, value } };
 }
 
-async function answerDelete(request: Fields, context: ApiContext): Promise<Answer> {
+async function answerDelete(request: Fields, context: ProtocolContext): Promise<Answer> {
   const error = unauthorized(request, context, 'write') ?? validateFields(request, false);
   if (error !== null) return { ...error, data: null };
 
@@ -104,7 +104,7 @@ async function answerDelete(request: Fields, context: ApiContext): Promise<Answe
 async function answerSketch(
   { needs, request: read, data }: SketchHandler,
   request: Fields,
-  context: ApiContext,
+  context: ProtocolContext,
 ): Promise<Answer> {
   const type = request.type as string;
   const error =
@@ -122,7 +122,7 @@ async function answerSketch(
  * All members but the leader, as the leader would list them. Members that do not serve this
  * protocol are left out.
  */
-async function answerPeers(context: ApiContext): Promise<Answer> {
+async function answerPeers(context: ProtocolContext): Promise<Answer> {
   const { leader, configuration } = context.gateway.status();
   const addresses = await context.addresses();
   const others = configuration.members.filter(({ id }) => id !== leader);
@@ -131,7 +131,7 @@ async function answerPeers(context: ApiContext): Promise<Answer> {
 
 async function ask(
   request: GatewayRequest,
-  context: ApiContext,
+  context: ProtocolContext,
 ): Promise<Exclude<KvResult, { status: 'refused' }> | Reason> {
   const reply = await context.gateway.ask(request);
   if (reply.type !== 'Ok') return reasonOf(reply, context.gateway.status());
@@ -139,7 +139,7 @@ async function ask(
   return result.status === 'refused' ? refusalReason(result) : result;
 }
 
-function unauthorized(request: Fields, context: ApiContext, needed: Access): Answer | null {
+function unauthorized(request: Fields, context: ProtocolContext, needed: Access): Answer | null {
   const token = typeof request.token === 'string' ? request.token : '';
   if (mayDo(context.access(token), needed)) return null;
   const message = `This request needs the role ${needed}: send a "token" of that role.`;

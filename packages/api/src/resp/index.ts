@@ -1,13 +1,13 @@
 /** The Redis protocol, RESP2 and RESP3. */
 import { overConnections } from '../connections.ts';
 import type { Dialect } from '../listener.ts';
-import type { ApiContext } from '../protocol.ts';
+import type { ProtocolContext } from '../protocol.ts';
 import { RedisConnection } from './connection.ts';
 import { OptimisticTransaction } from './optimistic/transaction.ts';
 import { Scripts } from './scripts/scripts.ts';
 import type { RedisServer } from './session.ts';
 
-export function redis(context: ApiContext): Dialect {
+export function redis(context: ProtocolContext): Dialect {
   const transaction = new OptimisticTransaction(context.gateway);
   const server: RedisServer = {
     context,

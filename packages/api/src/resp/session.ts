@@ -5,7 +5,7 @@
  */
 import type { KvGuard } from 'seedraft/kv';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
-import type { Access, ApiContext } from '../protocol.ts';
+import type { Access, ProtocolContext } from '../protocol.ts';
 import type { RespVersion } from './codec/reply.ts';
 import type { OptimisticTransaction } from './optimistic/transaction.ts';
 import type { Plan } from './plan.ts';
@@ -24,7 +24,7 @@ export interface Queue {
 
 /** Shared by all connections of one port. */
 export interface RedisServer {
-  readonly context: ApiContext;
+  readonly context: ProtocolContext;
   readonly sessions: Set<RedisSession>;
   readonly optimistic: OptimisticTransaction;
   readonly scripts: Scripts;

@@ -20,7 +20,7 @@ import {
 } from 'seedraft/kv';
 import type { GatewayRequest } from '../gateway.ts';
 import { DEFAULT_NAMESPACE, RING_NAMESPACE } from '../namespace.ts';
-import type { ApiContext } from '../protocol.ts';
+import type { ProtocolContext } from '../protocol.ts';
 import { reasonOf, refusalReason } from '../reason.ts';
 import { badRequest, failed, type Outcome, outcome } from './outcome.ts';
 import { numberOf } from './status.ts';
@@ -30,9 +30,9 @@ const RING = 'mring';
 type Accepted = Exclude<KvResult, { status: 'refused' }>;
 
 export class UringCommands {
-  readonly #context: ApiContext;
+  readonly #context: ProtocolContext;
 
-  constructor(context: ApiContext) {
+  constructor(context: ProtocolContext) {
     this.#context = context;
   }
 

@@ -4,12 +4,12 @@ import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { HttpDialect, json } from '../http.ts';
 import type { Dialect } from '../listener.ts';
-import type { ApiContext } from '../protocol.ts';
+import type { ProtocolContext } from '../protocol.ts';
 import { UringCommands } from './commands.ts';
 import { answerRest } from './rest.ts';
 import { UringSocket } from './socket.ts';
 
-export function uring(context: ApiContext): Dialect {
+export function uring(context: ProtocolContext): Dialect {
   const commands = new UringCommands(context);
   const sockets = new Set<UringSocket>();
   const { maxRequestBytes: maxPayload, idle } = context.limits;

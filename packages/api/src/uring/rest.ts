@@ -5,7 +5,7 @@
 import type { KvValue } from 'seedraft/kv';
 import { type HttpAnswer, type HttpRequest, json } from '../http.ts';
 import { parseJsonBytes } from '../json-value.ts';
-import type { ApiContext } from '../protocol.ts';
+import type { ProtocolContext } from '../protocol.ts';
 import { type Handler, type Operands, type Routes, router } from '../routes.ts';
 import type { UringCommands } from './commands.ts';
 import { badRequest, failed, type Outcome } from './outcome.ts';
@@ -15,7 +15,7 @@ type Fields = { readonly [name: string]: KvValue };
 
 interface Uring {
   readonly commands: UringCommands;
-  readonly context: ApiContext;
+  readonly context: ProtocolContext;
 }
 
 export function answerRest(request: HttpRequest, uring: Uring): Promise<HttpAnswer> {

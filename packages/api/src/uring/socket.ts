@@ -11,7 +11,7 @@ import type { RawData, WebSocket } from 'ws';
 import { waitForDrain } from '../backpressure.ts';
 import { parseJson } from '../json-value.ts';
 import { ownEntry } from '../own-entry.ts';
-import { type Access, type ApiContext, mayDo } from '../protocol.ts';
+import { type Access, type ProtocolContext, mayDo } from '../protocol.ts';
 import { CHANNELS, type Channel, subscribe } from './channels.ts';
 import type { UringCommands } from './commands.ts';
 import { badRequest, type Outcome, outcome } from './outcome.ts';
@@ -26,7 +26,7 @@ type UringProtocol = (typeof PROTOCOLS)[number];
 const MAX_WAITING = 64;
 
 export interface UringSocketOptions {
-  readonly context: ApiContext;
+  readonly context: ProtocolContext;
   readonly commands: UringCommands;
   readonly access: Access;
 }
@@ -35,7 +35,7 @@ export class UringSocket {
   readonly #socket: WebSocket;
   /** The TCP connection under the WebSocket. */
   readonly #tcp: Socket;
-  readonly #context: ApiContext;
+  readonly #context: ProtocolContext;
   readonly #commands: UringCommands;
   readonly #access: Access;
   readonly #address: string;
@@ -243,7 +243,7 @@ function ridOf(value: KvValue | undefined): KvValue {
 
 interface Command {
   readonly needs: Access;
-  run(fields: Fields, commands: UringCommands, context: ApiContext): Promise<Outcome>;
+  run(fields: Fields, commands: UringCommands, context: ProtocolContext): Promise<Outcome>;
 }
 
 /** Defines a command on a key. `operand` names a further required field. */

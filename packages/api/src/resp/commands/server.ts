@@ -3,7 +3,7 @@
  * look for, under Redis's names.
  */
 import { count } from 'seedraft/kv';
-import type { ApiContext } from '../../protocol.ts';
+import type { ProtocolContext } from '../../protocol.ts';
 import { arityFailure, excerpt, failure, upperCase } from '../codec/arguments.ts';
 import { matches } from '../codec/glob.ts';
 import { type Reply, Verbatim } from '../codec/reply.ts';
@@ -61,7 +61,7 @@ function planInfo(args: Arguments, session: RedisSession): Plan {
 }
 
 function infoSections(
-  { gateway, ownAddress }: ApiContext,
+  { gateway, ownAddress }: ProtocolContext,
   clients: number,
 ): (readonly [string, readonly string[]])[] {
   const status = gateway.status();
@@ -150,7 +150,7 @@ function docsOf({ summary, group }: RedisCommand): Reply {
 }
 
 /** The settings that benchmarks and clients read. */
-const CONFIG: Readonly<Record<string, (context: ApiContext) => string>> = {
+const CONFIG: Readonly<Record<string, (context: ProtocolContext) => string>> = {
   appendonly: () => 'yes',
   databases: () => String(DATABASES),
   maxclients: ({ limits }) => String(limits.maxConnections),
