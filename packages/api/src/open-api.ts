@@ -8,7 +8,7 @@ import { Directory } from './directory.ts';
 import type { Gateway } from './gateway.ts';
 import { type ApiLimits, defaultApiLimits, RateGate } from './limits.ts';
 import { type ApiAddress, formatAddress, listen, type OpenGate } from './listener.ts';
-import type { Access, ProtocolContext, Membership, TestingControls } from './protocol.ts';
+import type { Access, Membership, ProtocolContext, TestingControls } from './protocol.ts';
 import { PROTOCOLS, type ProtocolName } from './protocols.ts';
 import { type NativeAccept, withSniffing } from './sniff.ts';
 

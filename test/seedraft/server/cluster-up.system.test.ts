@@ -209,7 +209,7 @@ test('ports that are taken are all named before anything starts, with who has th
   const who = process.platform === 'linux' ? ` by process ${second!.pid} \\(node .*seedraft` : '';
   expect(stderr).toMatch(new RegExp(`127.0.0.1:${at} \\(redis at n1\\) is taken${who}`));
   expect(stderr).toMatch(/Give --api other ports/);
-  expect(stderr).not.toMatch(/go on|exit code/);
+  expect(stderr).not.toMatch(/are left|exit code/);
   // The third port of a member is for its metrics.
   const one = await runSeedraft(
     { cwd: elsewhere },
@@ -227,7 +227,7 @@ test('ports that are taken are all named before anything starts, with who has th
 test('of a member that was killed, status says what is known and how it is started again; and so it is', async () => {
   const [first] = runningMembers();
   process.kill(first!.pid, 'SIGKILL');
-  await said(/n1 was ended by SIGKILL; 2 of 3 go on, a majority\. Start it again/);
+  await said(/n1 was ended by SIGKILL; 2 of 3 are left, a majority\. Start it again/);
   await expect.poll(async () => (await command('status')).code).toBe(0);
   const { stdout } = await command('status');
   expect(stdout).toMatch(/^1 +n1 +no answer +voter( +\?){7} +127\.0\.0\.1:\d+$/m);

@@ -11,7 +11,7 @@ import { areEscapesUtf8, type HttpAnswer, HttpDialect, type HttpRequest, json } 
 import { jsonOf } from '../json-out.ts';
 import type { Dialect } from '../listener.ts';
 import { DEFAULT_NAMESPACE } from '../namespace.ts';
-import { type Access, type ProtocolContext, mayDo, roleNeeded } from '../protocol.ts';
+import { type Access, mayDo, type ProtocolContext, roleNeeded } from '../protocol.ts';
 import { reasonOf } from '../reason.ts';
 import { distraftStatus } from './status.ts';
 
@@ -49,7 +49,11 @@ async function answer(request: HttpRequest, context: ProtocolContext): Promise<H
   return isRead ? await read(key, request, context) : await write(key, request, context);
 }
 
-async function read(key: string, request: HttpRequest, context: ProtocolContext): Promise<HttpAnswer> {
+async function read(
+  key: string,
+  request: HttpRequest,
+  context: ProtocolContext,
+): Promise<HttpAnswer> {
   if (key === '') return json(503, { ok: false, error: 'empty key' });
   const isStale = request.query.has('stale');
   const redirection = isStale ? null : await redirect(302, request, context);
@@ -63,7 +67,11 @@ async function read(key: string, request: HttpRequest, context: ProtocolContext)
   });
 }
 
-async function write(key: string, request: HttpRequest, context: ProtocolContext): Promise<HttpAnswer> {
+async function write(
+  key: string,
+  request: HttpRequest,
+  context: ProtocolContext,
+): Promise<HttpAnswer> {
   const value = await formValue(request);
   if (value === null) {
     const error = 'the value is not UTF-8: send binary values as base64';

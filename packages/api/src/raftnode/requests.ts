@@ -11,7 +11,7 @@ import { jsonOf } from '../json-out.ts';
 import type { ParsedJson } from '../json-value.ts';
 import { DEFAULT_NAMESPACE, isReserved } from '../namespace.ts';
 import { ownEntry } from '../own-entry.ts';
-import { type Access, type ProtocolContext, mayDo } from '../protocol.ts';
+import { type Access, mayDo, type ProtocolContext } from '../protocol.ts';
 import { type Reason, reasonOf, refusalReason } from '../reason.ts';
 import { SKETCHES, type SketchHandler } from './sketches.ts';
 

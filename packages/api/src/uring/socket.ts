@@ -11,7 +11,7 @@ import type { RawData, WebSocket } from 'ws';
 import { waitForDrain } from '../backpressure.ts';
 import { parseJson } from '../json-value.ts';
 import { ownEntry } from '../own-entry.ts';
-import { type Access, type ProtocolContext, mayDo } from '../protocol.ts';
+import { type Access, mayDo, type ProtocolContext } from '../protocol.ts';
 import { CHANNELS, type Channel, subscribe } from './channels.ts';
 import type { UringCommands } from './commands.ts';
 import { badRequest, type Outcome, outcome } from './outcome.ts';

@@ -35,11 +35,6 @@ const JOIN_ATTEMPTS = 3;
 const STATUS_TIMEOUT_MS = 400;
 /** Members must exit within 10 s of SIGTERM. The rest is an allowance for a busy machine. */
 const STOP_TIMEOUT_MS = 30_000;
-/**
- * While a member was down, another process may have taken its port. It is started again, and this
- * is not a finding.
- */
-const PORT_LOST = /PORT_TAKEN|EADDRINUSE/;
 
 export class ChaosCluster {
   readonly rules = new LinkRules();
@@ -52,8 +47,11 @@ export class ChaosCluster {
   readonly #options: ClusterOptions;
   readonly #logs = new Map<LocalMember, WriteStream>();
   readonly #proxies: MemberProxy[] = [];
-  /** The last line of each member, after its error code if it has one. */
-  readonly #lastLines = new Map<LocalMember, string>();
+  /**
+   * Members whose port another process took while they were down. They exit and are started again,
+   * which is not a finding.
+   */
+  readonly #withPortTaken = new Set<LocalMember>();
   #local!: LocalCluster;
   #isStopping = false;
 
@@ -314,7 +312,7 @@ export class ChaosCluster {
   // --- output of processes
 
   #onLine(local: LocalMember, line: string, record: LogRecord | null): void {
-    this.#lastLines.set(local, `${record?.code ?? ''} ${line}`);
+    if (record?.code === 'PORT_TAKEN') this.#withPortTaken.add(local);
     let log = this.#logs.get(local);
     if (log === undefined) {
       log = createWriteStream(path.join(this.#options.logs, `${local.name}.log`), { flags: 'a' });
@@ -330,13 +328,14 @@ export class ChaosCluster {
   }
 
   #onExit(local: LocalMember, exit: Exit): void {
+    const wasPortTaken = this.#withPortTaken.delete(local);
     const member = this.members.find((one) => one.local === local);
     if (member === undefined || member.isExitExpected || this.#isStopping) return;
     member.status = 'down';
     member.lastStatus = null;
     member.shouldRun = false;
     if (member.isLeaving) return;
-    if (!PORT_LOST.test(this.#lastLines.get(local) ?? '')) {
+    if (!wasPortTaken) {
       this.#addFinding(`${local.name} ended by itself: ${describeExit(local, exit)}`);
     }
     const timer = setTimeout(() => this.restart(member), SUPERVISION_MS);

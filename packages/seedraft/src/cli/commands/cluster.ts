@@ -322,7 +322,7 @@ function describeExit(cluster: LocalCluster, member: LocalMember, { code, signal
     left === 0
       ? 'none is left'
       : quorumSize(all) <= left
-        ? `${left} of ${all} go on, a majority`
+        ? `${left} of ${all} are left, a majority`
         : `${left} of ${all} ${left === 1 ? 'is' : 'are'} left, no majority: nothing can be read or written until another one is back`;
   const line = commandLine('serve', ...cluster.describe(member).start!);
   return `${how}; ${rest}. Start it again with the data it had, from another terminal:\n  ${line}`;

@@ -256,7 +256,8 @@ async function httpListener({
     );
     return listener;
   } catch (error) {
-    logger.error(`--http-listen: ${(error as Error).message}. Give another, or off.`);
+    const { code, message } = error as Error & { readonly code?: string };
+    logger.error({ code }, `--http-listen: ${message}. Give another, or off.`);
     return 'failed';
   }
 }

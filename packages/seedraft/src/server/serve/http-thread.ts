@@ -23,7 +23,7 @@ export type ToThread =
 
 export type FromThread =
   | { readonly port: number }
-  | { readonly failure: string }
+  | { readonly failure: string; readonly code: string }
   | { readonly ask: string; readonly id: number }
   | { readonly closed: true };
 
@@ -142,7 +142,9 @@ parentPort!.on('message', (message: ToThread) => {
   }
 });
 
-server.on('error', ({ message }) => post({ failure: message }));
+server.on('error', ({ message, code }: NodeJS.ErrnoException) =>
+  post({ failure: message, code: code === 'EADDRINUSE' ? 'PORT_TAKEN' : 'LISTEN_FAILED' }),
+);
 const { host, port } = workerData as Address;
 server.listen({ host, port }, () => {
   post({ port: (server.address() as { port: number }).port });

@@ -31,7 +31,8 @@ export async function openHttpListener(
     thread.on('error', reject);
     thread.on('message', (message: FromThread) => {
       if ('port' in message) resolve(message.port);
-      else if ('failure' in message) reject(new Error(message.failure));
+      else if ('failure' in message)
+        reject(Object.assign(new Error(message.failure), { code: message.code }));
       else if ('closed' in message) onClosed();
       else
         void answerOrFailure(message.ask, member).then((a) => post({ id: message.id, answer: a }));
