@@ -240,7 +240,7 @@ test('members of a program speak other protocols over the built-in machine', asy
   await two!.stop();
   // A status that a program keeps does not change when a member is gone.
   const isPresent = () => isDeepStrictEqual(before.problems, one!.status().problems);
-  await expect.poll(isPresent, { timeout: 10_000 }).toBe(false);
+  await expect.poll(isPresent).toBe(false);
   await one!.stop();
   await expect(said(one!.apis.raftnode!, put)).rejects.toThrow(/ECONNREFUSED/);
 });

@@ -4,7 +4,6 @@
  * for every command and member, is in the environment. Lines for S3 are proved where there is a
  * store.
  */
-import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -12,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { isMissing, run as runProgram } from '../../api/redis-programs.ts';
 import { freePort, freePorts } from '../../node/free-ports.ts';
-import { BIN } from '../../tools/command.ts';
+import { runSeedraft } from '../../tools/command.ts';
 import { until } from '../../tools/until.ts';
 import { ServedMember } from './served-member.ts';
 
@@ -91,15 +90,13 @@ async function run(line: string): Promise<string> {
     members.set(host, new ServedMember(words.slice(1), folder, MEMBER));
     return '';
   }
-  return await new Promise((resolve, reject) => {
-    const options = { cwd: folder, env: { ...process.env, ...SHELL } };
-    // A script says so; at a terminal it asks.
-    const all = words[1] === 'force-configuration' ? [...words, '--yes'] : words;
-    execFile(process.execPath, [BIN, ...all], options, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout);
-      else reject(new Error(`${line}: ${stdout}${stderr}`));
-    });
-  });
+
+  // Without a terminal, the command needs --yes.
+  const args = words[1] === 'force-configuration' ? [...words, '--yes'] : words;
+  const { code, stdout, stderr } = await runSeedraft({ cwd: folder, env: SHELL }, ...args);
+  if (code === 0) return stdout;
+  const logs = [...members].map(([host, { output }]) => `\n${host}:\n${output.slice(-2000)}`);
+  throw new Error(`${line}: ${stdout}${stderr}`, { cause: logs.join('') });
 }
 
 /** The lines around the one that has this. */

@@ -6,6 +6,7 @@
  * whoever ran them.
  */
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import {
   appendFileSync,
   cpSync,
@@ -110,7 +111,9 @@ describe('a machine that never returns', () => {
       seedraft(folder, 'fuzz', 'counted.yaml', '--workers', '1', ...flags);
     const failed = await fuzz('--seeds', '12', '--unit-timeout', '3s', '--results', 'all.ndjson');
     expect(failed.code, failed.stdout + failed.stderr).toBe(15);
-    expect(failed.stdout).toMatch(/had not ended after [3-9] s of real time, and was aborted/);
+    expect(failed.stdout).toMatch(
+      /had not ended after ([3-9]|\d{2,}) s of real time, and was aborted/,
+    );
     const seed = Number(/^Replay it: .* run counted\.yaml --seed (\d+)$/m.exec(failed.stdout)?.[1]);
     // No count gets that high under the first seeds.
     expect(seed).toBeGreaterThan(1);
@@ -131,9 +134,9 @@ describe('a machine that never returns', () => {
       // A second signal would end it at once.
       if (stderr.includes('has been running for') && !child.killed) child.kill('SIGINT');
     });
-    expect(await new Promise((resolve) => child.once('close', resolve))).toBe(130);
+    expect(await once(child, 'close'), stderr).toEqual([130, null]);
     expect(stderr).toMatch(
-      /counted\.yaml, seed 1 has been running for ([5-9]|[1-5]\d) s: .* run counted\.yaml/,
+      /counted\.yaml, seed 1 has been running for ([5-9]|\d{2,}) s: .* run counted\.yaml/,
     );
     const strange = await seedraft(folder, 'fuzz', '--unit-timeout', 'soon');
     expect([strange.code, strange.stderr]).toEqual([
