@@ -165,7 +165,7 @@ test('patterns match as the slow twin says; a hostile one is no slower than patt
 });
 
 test('every command is in the manual', () => {
-  const page = readFileSync(new URL('../../docs/client-protocols.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/redis.md', import.meta.url), 'utf8');
   const missing = Object.keys(COMMANDS).filter(
     (name) => !page.includes(`\`${name.toUpperCase()}\``),
   );

@@ -1,124 +1,92 @@
 /**
- * docs/cli.md is what `seedraft --help` says of every command. After a change of the help write it
- * anew: `npx vitest run -c .config/vitest.config.ts test/docs/cli.test.ts -u`.
+ * The command reference is generated from the program's help. After changing the help, update it:
+ * `npx vitest run -c .config/vitest.config.ts test/docs/cli.test.ts -u`.
  */
-import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { program } from '../../packages/seedraft/src/cli/program.ts';
 
-test('docs/cli.md is current', async () => {
-  await expect(await page()).toMatchFileSnapshot('../../docs/cli.md');
+const TESTING = 'init fuzz run replay shrink explain report explore check corpus chaos'.split(' ');
+/** An option that this many commands have is listed once per page. */
+const MIN_SHARING = 3;
+
+const { commands } = await program(undefined);
+const testing = TESTING.map((name) => commands.find((command) => command.name() === name));
+const operating = commands.filter((command) => !testing.includes(command));
+
+test.each([
+  ['cli-testing.md', 'Commands for testing', testing],
+  ['cli-operating.md', 'Commands for operating', operating],
+])('docs/%s is current', async (file, title, listed) => {
+  await expect(page(title, listed)).toMatchFileSnapshot(`../../docs/${file}`);
 });
 
-async function page() {
-  const root = await program(undefined);
-  const groups = groupBy(root.commands, (verb) => verb.helpGroup());
-  const index = [...groups].map(([title, verbs]) =>
-    table(
-      [title.replace(':', ''), ''],
-      verbs.map((verb) => [link(verb), prose(verb.summary())]),
-    ),
-  );
-  const commands = root.commands.flatMap(withChildren).filter((one) => one.commands.length === 0);
-  const shared = sharedOptions(commands);
-  return [
-    '# Command line',
-    "Written from the program's own help: `seedraft COMMAND --help` shows the same.",
-    ...index,
-    '## Common options',
-    'Commands that ask a cluster, and commands that run simulations, share these options:',
-    optionTable([...shared.values()]),
-    'Every command ends with one of these [exit codes](testing.md#exit-codes).',
-    ...commands.flatMap((one) => sectionOf(one, shared)),
-  ]
-    .join('\n\n')
-    .concat('\n');
+function page(title, listed) {
+  const leaves = listed.flatMap(leavesOf);
+  const options = leaves.flatMap((command) => command.options);
+  const shared = [...groupBy(options, describeOption)]
+    .filter(([, same]) => same.length >= MIN_SHARING)
+    .map(([line]) => line);
+
+  const blocks = [
+    `# ${title}`,
+    'Generated from `seedraft COMMAND --help`, which also has examples. See also the [exit codes](testing.md#exit-codes).',
+    ...listed.flatMap((command) => [
+      `## seedraft ${command.name()}`,
+      ...leavesOf(command).flatMap((leaf) => describeCommand(leaf, shared)),
+    ]),
+    '## Shared options',
+    ...[...groupBy(shared, (line) => commandsWith(line, listed))].flatMap(([names, lines]) => [
+      `For ${names}:`,
+      lines.join('\n'),
+    ]),
+  ];
+  return `${blocks.join('\n\n')}\n`;
 }
 
-function withChildren(command) {
-  return [command, ...command.commands.flatMap(withChildren)];
-}
-
-const nameOf = (command) =>
-  command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`;
-
-function link(command) {
-  const first = withChildren(command).find((one) => one.commands.length === 0);
-  return `[\`${command.name()}\`](#${nameOf(first).replaceAll(' ', '-')})`;
-}
-
-/** Those that many commands have, word for word. */
-function sharedOptions(commands) {
-  const all = commands.flatMap((one) => one.options);
-  const alike = groupBy(all, keyOf);
-  return new Map(
-    [...alike].filter(([, same]) => same.length >= 5).map(([key, [one]]) => [key, one]),
-  );
-}
-
-/** Map.groupBy, which Node 20 lacks. */
-function groupBy(all, keyOfOne) {
-  const groups = new Map();
-  for (const one of all) groups.set(keyOfOne(one), [...(groups.get(keyOfOne(one)) ?? []), one]);
-  return groups;
-}
-
-const keyOf = ({ flags, description }) => `${flags} ${description}`;
-
-function sectionOf(command, shared) {
+function describeCommand(command, shared) {
   const help = command.createHelp();
-  const isShared = (option) => shared.has(keyOf(option));
-  const own = command.options.filter((option) => !isShared(option));
-  const common = command.options.filter(isShared).map(({ long }) => `\`${long}\``);
-  const operands = help.visibleArguments(command);
+  const usage = help.commandUsage(command).replace('seedraft ', '').replace(' [options]', '');
+  const operands = help
+    .visibleArguments(command)
+    .filter(({ description }) => description !== '')
+    .map((operand) => `- \`${operand.name()}\`: ${escaped(help.argumentDescription(operand))}`);
+  const options = command.options.map(describeOption).filter((line) => !shared.includes(line));
+
   return [
-    `## ${nameOf(command)}`,
-    prose(sentence(command.description() || command.summary())),
-    `\`\`\`text\n${help.commandUsage(command)}\n\`\`\``,
-    operands.length > 0 &&
-      table(
-        ['argument', ''],
-        operands.map((one) => [`\`${one.name()}\``, cell(help.argumentDescription(one))]),
-      ),
-    own.length > 0 && optionTable(own),
-    common.length > 0 && `[Common options](#common-options): ${common.join(' ')}`,
-    afterwards(command) && `\`\`\`text\n${afterwards(command)}\n\`\`\``,
+    `**\`${usage}\`**: ${escaped(command.description() || command.summary())}`,
+    [...operands, ...options].join('\n'),
   ].filter(Boolean);
 }
 
-/** Examples and the like, below the options. */
-function afterwards(command) {
-  let whole = '';
-  command.configureOutput({
-    writeOut: (text) => {
-      whole += text;
-    },
+function describeOption({ flags, description, defaultValue, defaultValueDescription }) {
+  const value = defaultValueDescription ?? defaultValue;
+  const hasDefault = value !== undefined && value !== '' && typeof value !== 'boolean';
+  return `- \`${flags}\`: ${escaped(hasDefault ? `${description} (default: ${value})` : description)}`;
+}
+
+/** Names the commands that have an option. A group stands for its subcommands if all have it. */
+function commandsWith(line, listed) {
+  const hasOption = (leaf) => leaf.options.map(describeOption).includes(line);
+  const names = listed.flatMap((command) => {
+    const leaves = leavesOf(command);
+    if (leaves.every(hasOption)) return [command.name()];
+    return leaves.filter(hasOption).map((leaf) => `${command.name()} ${leaf.name()}`);
   });
-  command.outputHelp();
-  return stripVTControlCharacters(whole).slice(command.helpInformation().length).trim();
+  return names.map((name) => `\`${name}\``).join(', ');
 }
 
-function optionTable(options) {
-  const help = options.map(({ flags, description, defaultValue, defaultValueDescription }) => {
-    // The number of CPUs is this machine's.
-    const usual = defaultValueDescription?.replace(/, here \d+/, '') ?? defaultValue;
-    const isSaid = usual === undefined || usual === '' || typeof usual === 'boolean';
-    return [
-      `\`${flags.replaceAll('|', '\\|')}\``,
-      `${cell(description)}${isSaid ? '' : ` (default: ${cell(String(usual))})`}`,
-    ];
-  });
-  return table(['option', ''], help);
+function leavesOf(command) {
+  return command.commands.length === 0 ? [command] : command.commands.flatMap(leavesOf);
 }
 
-function table(head, rows) {
-  return [head, head.map(() => '---'), ...rows]
-    .map((cells) => `| ${cells.join(' | ')} |`)
-    .join('\n');
+/** Map.groupBy, which Node 20 lacks. */
+function groupBy(items, keyOf) {
+  const groups = new Map();
+  for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item]);
+  return groups;
 }
 
-const sentence = (text) =>
-  /[.:]\)?$/.test(text) ? text : `${text[0].toUpperCase()}${text.slice(1)}.`;
-/** Operands in angle brackets are no tags. */
-const prose = (text) => text.replaceAll(/(?<!`)<[^<>`]+>/g, '`$&`').replaceAll('*', '\\*');
-const cell = (text) => prose(text).replaceAll('|', '\\|');
+/** Keeps Markdown from reading `<name>` as a tag, or `*` as emphasis. */
+function escaped(text) {
+  return text.replaceAll(/(?<!`)<[^<>`]+>/g, '`$&`').replaceAll('*', '\\*');
+}

@@ -1,7 +1,6 @@
 /**
- * Every page of the repository leads where it says: relative links to files and headings that are
- * there, `npm run` to scripts, paths within the repository to what is there, and a README's first
- * table of files to files below it.
+ * Checks every Markdown file of the repository: links, headings, `npm run` scripts, paths, and the
+ * files in a README's map must exist.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -37,7 +36,7 @@ describe.each(pages)('%s', (page) => {
     expect(paths.filter(isMissing)).toEqual([]);
   });
   test.runIf(path.basename(page) === 'README.md' && page !== 'README.md')('files', () => {
-    const [map = ''] = /^\| (?:file|room) .*\n(\|.*\n)*/m.exec(prose) ?? [];
+    const [map = ''] = /^\| (?:file|folder) .*\n(\|.*\n)*/m.exec(prose) ?? [];
     const cells = map.split('\n').map((line) => line.split(' | ')[0]);
     const files = cells
       .flatMap(codeIn)
@@ -59,8 +58,8 @@ test('pages that code names', () => {
 });
 
 test('a link to a heading that is not there is noticed', () => {
-  expect(isThere('README.md', 'docs/design.md#raft-core')).toBe(true);
-  expect(isThere('README.md', 'docs/design.md#raft')).toBe(false);
+  expect(isThere('README.md', 'docs/design.md#storage')).toBe(true);
+  expect(isThere('README.md', 'docs/design.md#stor')).toBe(false);
   expect(isThere('README.md', 'docs/nothing')).toBe(false);
 });
 

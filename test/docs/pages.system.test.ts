@@ -1,25 +1,25 @@
 /**
- * Every page of the manual does what it says. Its blocks run in their order, in a folder where
- * seedraft is installed:
+ * Runs the code blocks of every manual page in order, in a folder where seedraft is installed:
  *
- * - ```sh: a shell runs the lines. Each must succeed, or end in the comment `# exit 10`.
- * - ```sh terminal: in a terminal of its own, beside all that follows; stopped when the page ends.
- * - ```ts file.ts (any language, and a name): the file is written.
- * - ```text output: the commands have printed these lines, with other figures perhaps.
- * - ```text and any other block: for people only.
+ * - `sh`: each line must succeed, or end in a comment such as `# exit 10`.
+ * - `sh terminal`: runs in the background until the page ends.
+ * - `ts file.ts` (any language, with a name): writes the file.
+ * - `text output`: must equal the stdout of the command before it. `text output head` is only its
+ *   first paragraph, `text output tail` its last line. There are no wildcards, so show no wall
+ *   times or ports.
  *
- * Ports become free ones. One page alone: add `-t docs/testing.md`.
+ * Ports are replaced by free ones. `-u` rewrites the output blocks, and `-t docs/testing.md`
+ * selects one page.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { runPage, TOP } from './run-page.ts';
+import { OUTPUT_BLOCK, runPage, TOP } from './run-page.ts';
 
-/** Pages that need several hosts, certificates or a store, and who runs them. */
+/** Pages that need several hosts, certificates or an object store, and the tests that run them. */
 const ELSEWHERE = {
-  'docs/development.md': '.ci/run',
   'docs/deployment.md': 'test/seedraft/server/recipes.system.test.ts',
   'docs/disaster-recovery.md': 'test/seedraft/server/recipes.system.test.ts',
   'docs/operations.md': 'test/seedraft/server/recipes.system.test.ts',
@@ -27,53 +27,85 @@ const ELSEWHERE = {
   'docs/upgrades.md': 'test/released',
 };
 
-const place = mkdtempSync(path.join(tmpdir(), 'seedraft-pages-'));
-afterAll(() => rmSync(place, { recursive: true, force: true }));
+const root = mkdtempSync(path.join(tmpdir(), 'seedraft-pages-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-const textOf = (page) => readFileSync(path.join(TOP, page), 'utf8');
+const read = (page) => readFileSync(path.join(TOP, page), 'utf8');
+const folderOf = (page) => path.join(root, page.replaceAll('/', '-'));
+
 const docs = readdirSync(path.join(TOP, 'docs')).filter((name) => name.endsWith('.md'));
-const pages = ['README.md', ...docs.map((name) => `docs/${name}`)]
-  .filter((page) => !(page in ELSEWHERE))
-  .filter((page) => /^```sh/m.test(textOf(page)));
+const manual = ['README.md', ...docs.map((name) => `docs/${name}`)];
+const examples = readdirSync(path.join(TOP, 'examples'), { withFileTypes: true })
+  .filter((entry) => entry.isDirectory())
+  .map(({ name }) => `examples/${name}/README.md`);
 
-test.each(pages)('%s', async (page) => {
-  const folder = path.join(place, path.basename(page, '.md'));
-  const { code, output, neverPrinted } = await runPage(textOf(page), folder);
+const runnablePages = manual.filter((page) => !(page in ELSEWHERE) && /^```sh/m.test(read(page)));
+// Examples without output start servers, and are covered by test/examples.
+const runnable = [...runnablePages, ...examples.filter((page) => read(page).match(OUTPUT_BLOCK))];
+
+test.each(runnable)('%s', async (page) => {
+  if (examples.includes(page)) {
+    cpSync(path.join(TOP, path.dirname(page)), folderOf(page), { recursive: true });
+  }
+  const { code, output, updated } = await runPage(read(page), folderOf(page));
   expect(code, output).toBe(0);
-  expect(neverPrinted, output).toEqual([]);
+  await expect(updated).toMatchFileSnapshot(path.join(TOP, page));
 });
 
-test('what the pages write in TypeScript has the right types', () => {
-  const files = readdirSync(place).flatMap((page) =>
-    readdirSync(path.join(place, page))
-      .filter((name) => name.endsWith('.ts'))
-      .map((name) => path.join(page, name)),
+test('no page shows output that is not compared', () => {
+  const uncompared = [...manual, ...examples].filter((page) =>
+    hasPlainBlock(runnable.includes(page) ? read(page).replaceAll(OUTPUT_BLOCK, '') : read(page)),
   );
-  const flags = ['--noEmit', '--strict', '--skipLibCheck', '--allowImportingTsExtensions'];
+  expect(uncompared).toEqual([]);
+});
+
+test('the TypeScript samples compile under strict settings', () => {
+  const files = runnablePages.map(folderOf).flatMap((folder) =>
+    readdirSync(folder)
+      .filter((name) => name.endsWith('.ts'))
+      .map((name) => path.join(folder, name)),
+  );
+  const checks = ['--strict', '--noUncheckedIndexedAccess', '--skipLibCheck'];
+  const flags = ['--noEmit', '--allowImportingTsExtensions', ...checks];
   const target = ['--module', 'nodenext', '--target', 'es2023', '--types', 'node'];
   const tsc = path.join(TOP, 'node_modules/@typescript/native/bin/tsc');
   const roots = ['--typeRoots', path.join(TOP, 'node_modules/@types')];
-  const words = [tsc, ...flags, ...target, ...roots, ...files];
-  const { stdout } = spawnSync(process.execPath, words, { cwd: place, encoding: 'utf8' });
-  expect(stdout).toBe('');
+
+  const args = [tsc, ...flags, ...target, ...roots, ...files];
+  const { status, stdout } = spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
+  expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
 });
 
 test.each([
   [
-    'a command that fails',
+    'a failing command',
     '```sh\ntrue\nfalse\n```',
     { code: 1, output: 'page, line 3: exit code 1\n' },
   ],
   [
-    'another exit code',
+    'a different exit code',
     '```sh\ntrue # exit 3\n```',
     { code: 1, output: 'exit code 0; the page says 3\n' },
   ],
   [
-    'output that is not there',
-    '```sh\necho 2 cats\n```\n```text output\n3 cats\n1 dog\n```',
-    { code: 0, neverPrinted: ['1 dog'] },
+    'a different number in the output',
+    '```sh\necho 3 cats\necho 2 cats\n```\n```text output\n3 cats\n```',
+    { code: 0, updated: '```sh\necho 3 cats\necho 2 cats\n```\n```text output\n2 cats\n```' },
   ],
-])('%s is noticed', async (name, page, found) => {
-  expect(await runPage(page, path.join(place, name))).toMatchObject(found);
+])('%s is detected', async (name, page, expected) => {
+  expect(await runPage(page, folderOf(name))).toMatchObject(expected);
 });
+
+test('output outside an output block is detected', () => {
+  expect(['', 'text', 'console'].map((kind) => hasPlainBlock(`\`\`\`${kind}\nok\n\`\`\``))).toEqual(
+    [true, true, true],
+  );
+  expect(hasPlainBlock('```sh\ntrue\n```\n\n```ts a.ts\n```')).toBe(false);
+});
+
+/** Whether a page has a fenced block that is not source code or data, and thus is output. */
+function hasPlainBlock(text) {
+  return [...text.matchAll(/^```(\w*).*\n[\s\S]*?^```$/gm)].some(
+    ([, language]) => !['sh', 'ts', 'js', 'json', 'yaml', 'edn'].includes(language),
+  );
+}

@@ -1,6 +1,6 @@
 /**
- * A page of the manual as one shell script, run in a folder of its own. pages.test.ts says what its
- * blocks mean.
+ * Runs a page of the manual as one shell script, in its own folder. pages.system.test.ts defines
+ * what the blocks mean.
  */
 import { spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -10,30 +10,35 @@ import { freePorts } from '../node/free-ports.ts';
 
 export const TOP = fileURLToPath(new URL('../..', import.meta.url));
 
-/** Milliseconds. A page that hangs is ended, with all that it has started. */
-const LIMIT = 230_000;
+export const OUTPUT_BLOCK = /^(```text output(?: (head|tail))?)\n[\s\S]*?^```$/gm;
+/** The script prints these control characters before each command, and at each output block. */
+const COMMAND_MARK = '\x1e';
+const OUTPUT_MARK = '\x1f';
 
-/** vitest leaves installed packages as they are; of a linked one it must be told. */
+/** A page that hangs is killed after this time, with everything that it has started. */
+const TIMEOUT_MS = 230_000;
+
+/** vitest transforms linked packages, unlike installed ones, unless they are marked external. */
 const LINKED =
   'export default { test: { server: { deps: { external: [/\\/(packages\\/[a-z]+|sim)\\/dist\\//] } } } };\n';
 
 export interface PageRun {
   readonly code: number;
   readonly output: string;
-  /** Lines that the page shows as output, and that nothing printed. */
-  readonly neverPrinted: readonly string[];
+  /** The page with the actual output in its output blocks. */
+  readonly updated: string;
 }
 
-/** `page` is Markdown. The folder must not exist yet. */
+/** `page` is Markdown. The folder is created if needed. */
 export async function runPage(page: string, folder: string): Promise<PageRun> {
   const modules = path.join(folder, 'node_modules');
   const temporary = path.join(folder, '.tmp');
   mkdirSync(modules, { recursive: true });
   mkdirSync(temporary);
-  // A link for each package, so that what writes into node_modules writes into the page's own.
-  const house = path.join(TOP, 'node_modules');
-  for (const name of readdirSync(house)) {
-    symlinkSync(path.join(house, name), path.join(modules, name));
+  // Packages are linked one by one, so that writes into node_modules stay in the page's folder.
+  const installed = path.join(TOP, 'node_modules');
+  for (const name of readdirSync(installed)) {
+    symlinkSync(path.join(installed, name), path.join(modules, name));
   }
   writeFileSync(path.join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');
   writeFileSync(path.join(folder, 'vitest.config.js'), LINKED);
@@ -48,38 +53,43 @@ export async function runPage(page: string, folder: string): Promise<PageRun> {
       PAGE_FOLDER: folder,
       TMPDIR: temporary,
     },
-    // The last one is held by whatever runs beside the page, and closes when all of that has ended.
+    // Background processes inherit the last pipe, so it closes only when all of them have exited.
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
     detached: true,
-    timeout: LIMIT,
+    timeout: TIMEOUT_MS,
   });
+
   let output = '';
+  let stdout = '';
   for (const stream of [child.stdout, child.stderr]) {
     stream!.setEncoding('utf8').on('data', (piece: string) => {
-      output += piece;
+      output += piece.replaceAll(COMMAND_MARK, '').replaceAll(OUTPUT_MARK, '');
+      if (stream === child.stdout) stdout += piece;
     });
   }
   const closed = new Promise((resolve) => child.once('close', resolve));
   const code = await new Promise<number>((resolve) => {
     child.once('exit', (status) => resolve(status ?? -1));
   });
+
   try {
     process.kill(-child.pid!, 'SIGTERM');
   } catch {
-    // Nothing runs beside it.
+    // No background process is left.
   }
   await closed;
-  if (code === -1) output += `ended after ${LIMIT / 1000} s\n`;
-  return { code, output, neverPrinted: neverPrinted(page, output) };
+  if (code === -1) output += `ended after ${TIMEOUT_MS / 1000} s\n`;
+  return { code, output, updated: withOutput(page, stdout) };
 }
 
-/** Figures and hashes may differ. */
-function neverPrinted(page: string, output: string): string[] {
-  const words = (text: string) => text.replaceAll(/[0-9a-f]{16}|\d+/g, '0').replaceAll(/\s+/g, ' ');
-  const printed = words(output);
-  return [...page.matchAll(/^```text output\n([\s\S]*?)^```$/gm)]
-    .flatMap(([, block]) => block!.split('\n'))
-    .filter((line) => !printed.includes(words(line)));
+/** Replaces the contents of each output block by what the command before it printed. */
+function withOutput(page: string, stdout: string): string {
+  const outputs = stdout.split(OUTPUT_MARK).map((text) => text.split(COMMAND_MARK).at(-1)!.trim());
+  return page.replaceAll(OUTPUT_BLOCK, (_, fence: string, part: string | undefined) => {
+    const whole = outputs.shift() ?? '';
+    const parts = { head: whole.split('\n\n')[0], tail: whole.split('\n').at(-1) };
+    return `${fence}\n${part === undefined ? whole : parts[part as keyof typeof parts]}\n\`\`\``;
+  });
 }
 
 /**
@@ -96,13 +106,15 @@ function scriptOf(page: string): string {
     }
     if (block === 'text') return line;
     if (block === 'shell') {
-      return line.replace(/ +# exit (\d+)$/, ' && ended 0 $1 || ended $? $1');
+      const command = line.replace(/ +# exit (\d+)$/, ' && ended 0 $1 || ended $? $1');
+      return `printf '${COMMAND_MARK}'; ${command}`;
     }
     const [, language, name = ''] = /^```(\w+)(?: (.+))?$/.exec(line) ?? [];
     if (language === undefined) return `# ${line}`;
     block = language === 'sh' && name === '' ? 'shell' : 'text';
     if (block === 'shell') return '';
     if (language === 'sh') return `${name} <<'\`\`\`'`;
+    if (name.startsWith('output')) return `printf '${OUTPUT_MARK}' <<'\`\`\`'`;
     return name === '' || language === 'text' ? ": <<'```'" : `put ${name} <<'\`\`\`'`;
   });
   return lines.join('\n');
@@ -110,7 +122,9 @@ function scriptOf(page: string): string {
 
 const PORT = /(?<=(?:127\.0\.0\.1|localhost):|-p |--port |[a-z]=)\d{4,5}\b/g;
 
-/** Ports side by side stay so: what is given one port takes the next ones too. */
+/**
+ * Keeps consecutive ports consecutive, since `cluster up` also uses the ports after a given one.
+ */
 async function onFreePorts(page: string): Promise<string> {
   const named = [...new Set(page.match(PORT)?.map(Number))].toSorted((one, other) => one - other);
   const free = new Map<number, number>();

@@ -1,6 +1,7 @@
 /**
- * The promises of locks, elections and watches in docs/api.md, with the real client and three whole
- * members in virtual time: order and cost of waiting, dead waiters, and outages of any length.
+ * The promises of locks, elections and watches in docs/locks.md, with the real client and three
+ * whole members in virtual time: order and cost of waiting, dead waiters, and outages of any
+ * length.
  */
 import { describe, expect, test } from 'vitest';
 import { play } from './services.ts';

@@ -1,6 +1,6 @@
 /**
  * Proves: every message of the native client protocol survives the wire; ill-typed ones are refused
- * by name; and the test vectors printed in docs/wire-protocol.md are what this code speaks.
+ * by name; and the test vectors printed in packages/wire/PROTOCOL.md are what this code speaks.
  */
 import { createHmac, scryptSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -96,8 +96,8 @@ describe('client messages', () => {
   });
 });
 
-describe('the vectors in docs/wire-protocol.md', () => {
-  const page = readFileSync(new URL('../../docs/wire-protocol.md', import.meta.url), 'utf8');
+describe('the vectors in packages/wire/PROTOCOL.md', () => {
+  const page = readFileSync(new URL('../../packages/wire/PROTOCOL.md', import.meta.url), 'utf8');
   const block = /```vectors\n([\s\S]*?)```/.exec(page)?.[1] ?? '';
   const vectors = block
     .trim()

@@ -1,6 +1,6 @@
 /**
  * The handshake between two members: handshake frames, a proof of the shared secret, or a refusal.
- * The member that connected speaks first; docs/wire-protocol.md defines the order and who may
+ * The member that connected speaks first; packages/wire/PROTOCOL.md defines the order and who may
  * refuse when.
  *
  * A handshake names one data directory (id and incarnation) of one cluster. A proof covers both

@@ -1,8 +1,8 @@
 /**
  * The peer protocol: the fourteen messages of the core, and the replica's Meet and About, as tuples
  * [type, from, to, term, ...fields]. Each is one frame of kind `peer`, after the handshake
- * (handshake.ts). docs/wire-protocol.md lists all fields. Tuples take half the bytes of maps, and
- * two versions that disagree about one fail loudly.
+ * (handshake.ts). packages/wire/PROTOCOL.md lists all fields. Tuples take half the bytes of maps,
+ * and two versions that disagree about one fail loudly.
  *
  * Whatever the bytes, a decoded message is well-typed and possible: safe integers, ids > 0, entries
  * contiguous from prevLogIndex + 1, terms that never decrease, valid configurations. Whether a

@@ -1,6 +1,6 @@
 /**
  * `npm run mutants -- --generated`: draws small mistakes made by machine, and tells which of them
- * the swarm finds. See docs/development.md, Planted bugs.
+ * the swarm finds. See test/mutants/README.md.
  */
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

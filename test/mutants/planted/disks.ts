@@ -95,6 +95,6 @@ export const disks: readonly Mutant[] = [
     replace: '  return rows !== null && snapshot.size === 0;',
     expectedRule: 'S5',
     scenarios: ['disks/one-store-at-a-time'],
-    source: 'docs/formats.md: the log and the rows are two databases',
+    source: 'packages/store/FORMAT.md: the log and the rows are two databases',
   },
 ];

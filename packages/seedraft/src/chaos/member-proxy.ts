@@ -2,7 +2,7 @@
  * A proxy in front of one member's peer port. The member advertises the proxy's address, and each
  * connection is forwarded according to the rules of its link.
  *
- * The proxy learns who is dialing from the handshake (docs/wire-protocol.md, Handshake). There
+ * The proxy learns who is dialing from the handshake (packages/wire/PROTOCOL.md, Handshake). There
  * cannot be one proxy per link, because a configuration has one address per member, and the id of a
  * joining member is not known before it dials. So members in chaos runs use neither TLS nor a
  * secret.

@@ -1,7 +1,7 @@
 /**
  * Converts raftify's configuration to options of `createNode`, with raftify's defaults where they
- * differ. Returns a message for each key that has no meaning here. docs/client-protocols.md has
- * the table.
+ * differ. Returns a message for each key that has no meaning here. examples/raftify-steps/README.md
+ * has the table.
  */
 import type { CreateNodeOptions } from '../create-node.ts';
 
