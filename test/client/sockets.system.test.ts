@@ -218,6 +218,7 @@ describe('what goes wrong on the way', () => {
     const error = await failure(one.status({ address: gone.address }));
     expect(error).toMatchObject({ code: 'CONNECTION_LOST', outcome: 'not applied' });
     expect(error.message).toMatch(`${gone.address} could not be asked (connect ECONNREFUSED`);
+    expect(error.systemCode).toBe('ECONNREFUSED');
     const silent = await serve();
     silent.fault = () => 'silence';
     const late = await failure(one.status({ address: silent.address, timeout: 200 }));

@@ -25,7 +25,12 @@ export interface PortEvents {
   heard(connection: number): void;
   received(connection: number, frame: ClientFrame): void;
   /** The connection has ended. With a `rejection`, retrying does not help. */
-  closed(connection: number, reason: string, rejection: Rejection | null): void;
+  closed(
+    connection: number,
+    reason: string,
+    rejection: Rejection | null,
+    systemCode?: string,
+  ): void;
 }
 
 export interface DrivenPort extends Port {
@@ -63,8 +68,8 @@ export class Driver {
         this.#engine.received(now(), connection, frame);
         this.#schedule();
       },
-      closed: (connection, reason, rejection) => {
-        this.#engine.closed(now(), connection, reason, rejection);
+      closed: (connection, reason, rejection, systemCode) => {
+        this.#engine.closed(now(), connection, reason, rejection, systemCode);
         this.#schedule();
       },
     });

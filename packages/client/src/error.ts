@@ -27,11 +27,22 @@ export class SeedraftError extends Error {
   override readonly name = 'SeedraftError';
   readonly code: SeedraftErrorCode;
   readonly outcome: 'not applied' | 'unknown';
+  /**
+   * The socket error's code, such as ECONNREFUSED, if the call named a member that could not be
+   * reached.
+   */
+  declare readonly systemCode?: string;
 
-  constructor(code: SeedraftErrorCode, message: string, outcome: 'not applied' | 'unknown') {
+  constructor(
+    code: SeedraftErrorCode,
+    message: string,
+    outcome: 'not applied' | 'unknown',
+    systemCode?: string,
+  ) {
     super(message);
     this.code = code;
     this.outcome = outcome;
+    if (systemCode !== undefined) this.systemCode = systemCode;
   }
 }
 
@@ -40,6 +51,6 @@ export function failure(code: SeedraftErrorCode, reason: string): SeedraftError 
   return new SeedraftError(code, `${code}: ${reason}`, 'not applied');
 }
 
-export function errorOf({ code, reason, outcome }: Failure): SeedraftError {
-  return new SeedraftError(code, `${code}: ${reason}`, outcome);
+export function errorOf({ code, reason, outcome, systemCode }: Failure): SeedraftError {
+  return new SeedraftError(code, `${code}: ${reason}`, outcome, systemCode);
 }

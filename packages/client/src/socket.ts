@@ -68,9 +68,11 @@ export class Sockets implements DrivenPort {
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
 
     let reason: string | null = null;
+    let systemCode: string | undefined;
     let rejection: Rejection | null = null;
     socket.on('error', (error: NodeJS.ErrnoException) => {
       reason = error.message === '' ? (error.code ?? 'the connection failed') : error.message;
+      systemCode = error.code;
       rejection = permanentFailure(address, error);
     });
 
@@ -86,7 +88,7 @@ export class Sockets implements DrivenPort {
     socket.on('end', () => socket.end());
     socket.on('close', () => {
       if (this.#links.delete(connection))
-        this.#events.closed(connection, reason ?? SILENT_END, rejection);
+        this.#events.closed(connection, reason ?? SILENT_END, rejection, systemCode);
     });
   }
 

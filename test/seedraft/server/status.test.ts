@@ -45,7 +45,7 @@ function status(id: number, members: readonly Member[], more: Partial<MemberStat
 
 const refused = (address: string): Answer => {
   const why = `CONNECTION_LOST: ${address} could not be asked (connect ECONNREFUSED ${address}).`;
-  return { address, status: null, code: 'CONNECTION_LOST', why };
+  return { address, status: null, code: 'CONNECTION_LOST', systemCode: 'ECONNREFUSED', why };
 };
 const answers = (it: MemberStatus): Answer => ({ address: `h:1${it.id}`, status: it });
 const nobody = () => null;

@@ -99,6 +99,11 @@ export interface Failure {
    * `not applied`: the call had no effect and never will have one, which is always true of a read.
    */
   readonly outcome: 'not applied' | 'unknown';
+  /**
+   * The socket error's code, such as ECONNREFUSED, if the call named a member that could not be
+   * reached.
+   */
+  readonly systemCode?: string;
 }
 
 export type Outcome = Answered | Failure;

@@ -138,11 +138,18 @@ export class Engine {
 
   /**
    * Reports that a connection has ended or could not be established. `reason` is for display. A
-   * `rejection` means that the member will never accept this client.
+   * `rejection` means that the member will never accept this client. `systemCode` is the socket
+   * error's code, if there was one.
    */
-  closed(at: number, id: number, reason: string, rejection: Rejection | null = null): void {
+  closed(
+    at: number,
+    id: number,
+    reason: string,
+    rejection: Rejection | null = null,
+    systemCode?: string,
+  ): void {
     const connection = this.#links.get(id);
-    if (connection !== undefined) this.#onGone(at, connection, reason, rejection);
+    if (connection !== undefined) this.#onGone(at, connection, reason, rejection, systemCode);
   }
 
   tick(at: number): void {
@@ -205,13 +212,19 @@ export class Engine {
     this.#onGone(at, lost, reason, rejection);
   }
 
-  #onGone(at: number, connection: Connection, reason: string, rejection: Rejection | null): void {
+  #onGone(
+    at: number,
+    connection: Connection,
+    reason: string,
+    rejection: Rejection | null,
+    systemCode?: string,
+  ): void {
     this.#ledger.note(connection.address, reason);
     const { open, pinned } = this.#links.gone(at, connection);
     for (const unit of open) this.#inDoubt(at, unit, 'CONNECTION_LOST');
     for (const unit of pinned) {
-      const never = `${connection.address} could not be asked (${reason}). Check that this member runs, and that this is its address.`;
-      this.#outbox.fail(unit, 'CONNECTION_LOST', unit.doubt ? '' : never);
+      const message = `${connection.address} could not be asked (${reason}). Check that this member runs, and that this is its address.`;
+      this.#outbox.fail(unit, 'CONNECTION_LOST', unit.doubt ? '' : message, systemCode);
     }
 
     if (rejection !== null) this.#book.rejected(connection.address, rejection);

@@ -80,7 +80,7 @@ export class Ledger {
   }
 
   /** Fails a call. An empty `reason` selects the code's default message. */
-  fail(call: Call, code: FailureCode, reason = ''): void {
+  fail(call: Call, code: FailureCode, reason = '', systemCode?: string): void {
     if (!call.open) return;
     this.#open.delete(call);
     const outcome = outcomeOf(call);
@@ -89,6 +89,7 @@ export class Ledger {
       code,
       reason: reason === '' ? this.#defaultMessage(code, call) : reason,
       outcome,
+      ...(systemCode !== undefined && { systemCode }),
     });
   }
 

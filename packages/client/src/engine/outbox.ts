@@ -128,8 +128,8 @@ export class Outbox {
     }
   }
 
-  fail(unit: Unit, code: FailureCode, reason: string): void {
-    for (const call of unit.calls) this.#ledger.fail(call, code, reason);
+  fail(unit: Unit, code: FailureCode, reason: string, systemCode?: string): void {
+    for (const call of unit.calls) this.#ledger.fail(call, code, reason, systemCode);
     this.retire(unit);
   }
 

@@ -1,5 +1,5 @@
 /**
- * The handshake between members (docs/wire-protocol.md, Handshake) as a state machine for each
+ * The handshake between members (packages/wire/PROTOCOL.md, Handshake) as a state machine for each
  * side, without a socket. No other frame reaches the member before the sender is authenticated, and
  * a refusal that could stop this member is believed only from an authenticated one.
  */

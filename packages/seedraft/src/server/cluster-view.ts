@@ -17,6 +17,7 @@ export type Answer =
       readonly address: string;
       readonly status: null;
       readonly code: SeedraftErrorCode;
+      readonly systemCode?: string | undefined;
       readonly why: string;
     };
 
@@ -30,7 +31,8 @@ export async function ask(
     return { address, status: await (await client).status({ address, timeout: within }) };
   } catch (error) {
     if (!(error instanceof SeedraftError)) throw error;
-    return { address, status: null, code: error.code, why: error.message };
+    const { code, systemCode, message } = error;
+    return { address, status: null, code, systemCode, why: message };
   }
 }
 
@@ -45,6 +47,7 @@ export interface MemberRow {
   /** Null if it did not answer or could not be asked. */
   readonly status: MemberStatus | null;
   readonly code: SeedraftErrorCode | null;
+  readonly systemCode?: string | undefined;
   readonly why: string;
   /** False if its id is reserved, but no data directory uses it yet. */
   readonly isStarted: boolean;
@@ -143,6 +146,7 @@ function rowOf(
     address: answer?.address ?? address,
     status: answer?.status ?? null,
     code: isSilent ? answer.code : null,
+    systemCode: isSilent ? answer.systemCode : undefined,
     why: isSilent ? answer.why : 'It has not announced an address for clients.',
     isStarted: !isReserved || answer?.status != null,
   };
@@ -253,10 +257,10 @@ function isReportedElsewhere(
   return code === 'PEER_UNREACHABLE' && rows.some(isSilent);
 }
 
-function describeSilence({ code, why, address }: MemberRow): string {
+function describeSilence({ code, systemCode, why, address }: MemberRow): string {
   switch (code) {
     case 'CONNECTION_LOST':
-      return /ECONNREFUSED/.test(why)
+      return systemCode === 'ECONNREFUSED'
         ? `nothing listens at ${address}. If its process has ended, start it again with the same data directory and flags; nothing is lost. If it now runs elsewhere, use its new address.`
         : why;
     case 'TIMEOUT':
