@@ -53,7 +53,7 @@ const kvShapeFor = (address: fc.Arbitrary<object>): fc.Arbitrary<Shape> =>
 export const kvShape = kvShapeFor(fc.record({ key }));
 export const namespacedShape = kvShapeFor(fc.record({ namespace: key, key }));
 
-/** A counter whose increments commute and answer what they made of it, or nothing. */
+/** Operations of a counter whose increments commute and return the new value or nothing. */
 export const counterShape: fc.Arbitrary<Shape> = fc.oneof(
   fc.record({ f: fc.constant('read'), input: fc.constant(null), output: fc.nat(4) }),
   fc.record({ f: fc.constant('add'), input: fc.nat(2), output: fc.constant(null) }),

@@ -1,5 +1,5 @@
 /**
- * The slow, obvious twins of the black-box search: small enough to be seen to be right.
+ * Slow reference implementations of the black-box search, small enough to verify by reading.
  * - bruteForce: every subset of the crashed operations, every permutation (for up to 7 operations).
  * - plainSearch: Wing and Gong's search with a set of visited configurations as strings (for some
  *   dozens).
@@ -28,7 +28,7 @@ function permute<S>(left: readonly Operation[], state: S, model: Model<S>): bool
   });
 }
 
-/** The same question, answered with a memory of (operations placed, state). One partition. */
+/** The same check for one partition, with memoization on (operations placed, state). */
 export function plainSearch<S>(
   operations: readonly Operation[],
   model: Model<S>,

@@ -1,8 +1,4 @@
-/**
- * Proves that `seedraft check` passes no history because of something that it assumed: the order,
- * who is a client, what a value is, keys, and how it began. Each case was once a wrong verdict or
- * the refusal of an ordinary file.
- */
+/** Proves: `seedraft check` never passes a history because of an assumption about the order of events, the clients, the values, the keys or the initial state. Each case was once a wrong verdict or the refusal of an ordinary file. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -26,8 +22,8 @@ function fileOf(text) {
 async function check(text, model, assumed = {}) {
   const parsed = readHistory(fileOf(text));
   const { verdict, notes } = checkHistory(parsed, await chooseModel(model), assumed);
-  const said = verdict.verdict === 'unknown' ? [verdict.reason, ...notes] : notes;
-  return { verdict: verdict.verdict, said: said.join('\n'), leftOut: parsed.leftOut };
+  const explanation = verdict.verdict === 'unknown' ? [verdict.reason, ...notes] : notes;
+  return { verdict: verdict.verdict, explanation: explanation.join('\n'), leftOut: parsed.leftOut };
 }
 
 /** `process f input output [begun ended]`, one after the other, as JSON lines. */
@@ -56,10 +52,10 @@ describe('order', () => {
     [1, 'write', 'b', 'b', [300, 400]],
   ];
 
-  test('logs that were joined pass in neither order alone', async () => {
+  test('concatenated logs are undecided if line order and time order give different verdicts', async () => {
     const joined = operations(a, read, b);
-    const { verdict, said } = await check(joined, 'register');
-    expect([verdict, said]).toEqual(['unknown', expect.stringMatching(/line 4 .* line 5/)]);
+    const { verdict, explanation } = await check(joined, 'register');
+    expect([verdict, explanation]).toEqual(['unknown', expect.stringMatching(/line 4 .* line 5/)]);
     expect(await check(joined, 'register', { order: 'time' })).toMatchObject({
       verdict: 'illegal',
     });
@@ -67,19 +63,19 @@ describe('order', () => {
     expect(await check(operations(b, a, read), 'register')).toMatchObject({ verdict: 'unknown' });
   });
 
-  test('a contradiction that changes nothing is only said', async () => {
-    const { verdict, said } = await check(
+  test('a contradiction that does not affect the verdict is only reported', async () => {
+    const { verdict, explanation } = await check(
       operations(a, b, [2, 'read', null, 'b', [350, 390]]),
       'register',
     );
-    expect([verdict, said]).toEqual(['ok', expect.stringContaining('same in both orders')]);
+    expect([verdict, explanation]).toEqual(['ok', expect.stringContaining('same in both orders')]);
   });
 
   test('the newest line may come first', async () => {
     const lines = operations(a, b).split('\n').reverse().join('\n');
     expect(await check(lines, 'register')).toMatchObject({
       verdict: 'ok',
-      said: expect.stringContaining('order of the times was used'),
+      explanation: expect.stringContaining('order of the times was used'),
     });
   });
 
@@ -102,11 +98,11 @@ describe('order', () => {
     ['one is not understood', ['noon', 1], [2, 3], 1],
     ['a time of day and a date', ['14:03:07', '14:03:08'], ['2026-01-01T14:03:09Z', 1], 3],
   ])(
-    'times that cannot be compared are said, and refuse only --order time: %s',
+    'incomparable times are reported, and refused only with --order time: %s',
     async (_, wrote, read, line) => {
       const text = operations([0, 'write', 1, 1, wrote], [0, 'read', null, 1, read]);
-      const { verdict, said } = await check(text, 'register');
-      expect([verdict, said]).toEqual(['ok', expect.stringContaining(`Line ${line} has no time`)]);
+      const { verdict, explanation } = await check(text, 'register');
+      expect([verdict, explanation]).toEqual(['ok', expect.stringContaining(`Line ${line} has no time`)]);
       const refusal = `line ${line} has no time`;
       await expect(check(text, 'register', { order: 'time' })).rejects.toThrow(refusal);
     },
@@ -126,7 +122,7 @@ describe('clients', () => {
     expect(await check(text, 'register')).toMatchObject({ verdict: 'illegal', leftOut: {} });
   });
 
-  test('whoever has nothing but info is left out, and counted', async () => {
+  test('a process with only info events is skipped and counted', async () => {
     const text = edn(
       [':nemesis', 'info', 'start', 'nil'],
       [':killer', 'info', 'kill', '"n1"'],
@@ -185,7 +181,7 @@ describe('values', () => {
     expect(await check(written(format, wrote, read), 'register')).toMatchObject({ verdict: 'ok' });
   });
 
-  test('what is not judged may be anything', async () => {
+  test('fields that are not checked may hold anything', async () => {
     const text = `{:process 0 :type :invoke :f :read :value nil :index 99999999999999999999 :latency 1/3 :error {:a 1 :a 2}}
 {:process 0 :type :ok :f :read :value nil}`;
     expect(await check(text, 'register')).toMatchObject({ verdict: 'ok' });
@@ -193,7 +189,7 @@ describe('values', () => {
     expect(await check(json, 'register')).toMatchObject({ verdict: 'ok' });
   });
 
-  test('bytes that are no UTF-8 are refused with their place', () => {
+  test('invalid UTF-8 is refused with its position', () => {
     const file = fileOf(Buffer.from(operations([0, 'write', 'päte', 'päte']), 'latin1'));
     expect(() => readHistory(file)).toThrow(/:1:\d+: byte 0xe4 is not UTF-8.*Latin-1/);
   });
@@ -213,14 +209,14 @@ describe('keys', () => {
   test('in [key value] are seen by the reads', async () => {
     expect(await check(`${pairs}\n${read}`, 'cas-register')).toMatchObject({
       verdict: 'ok',
-      said: expect.stringContaining('checked by key (2)'),
+      explanation: expect.stringContaining('checked by key (2)'),
     });
   });
 
   test('without reads: the message says what --keyed would give', async () => {
     expect(await check(pairs, 'cas-register')).toMatchObject({
       verdict: 'illegal',
-      said: expect.stringContaining('give --keyed'),
+      explanation: expect.stringContaining('give --keyed'),
     });
     expect(await check(pairs, 'cas-register', { keyed: true })).toMatchObject({ verdict: 'ok' });
     await expect(
@@ -248,7 +244,7 @@ describe('keys', () => {
   });
 });
 
-describe('the beginning', () => {
+describe('the initial state', () => {
   test.each([
     ['cas-register', operations([0, 'cas', [0, 5], true]), '--initial 0.'],
     ['register', operations([0, 'read', null, 0]), '--initial 0.'],
@@ -264,47 +260,47 @@ describe('the beginning', () => {
       operations([0, 'txn', [['r', 'x', null]], [['r', 'x', 3]]]),
       `--initial '{"x":3}'.`,
     ],
-  ])('%s: an illegal history that another one explains', async (model, text, flag) => {
-    const { verdict, said } = await check(text, model);
-    expect([verdict, said]).toEqual(['illegal', expect.stringContaining(flag)]);
+  ])('%s: an illegal history that another initial state explains', async (model, text, flag) => {
+    const { verdict, explanation } = await check(text, model);
+    expect([verdict, explanation]).toEqual(['illegal', expect.stringContaining(flag)]);
     const initial = JSON.parse(flag.slice(10, -1).replaceAll("'", ''));
     expect(await check(text, model, { initial })).toMatchObject({ verdict: 'ok' });
   });
 
   test('a read of null may have learned nothing', async () => {
     const text = operations([0, 'write', 1, 1], [0, 'read', null, null]);
-    const { verdict, said } = await check(text, 'register');
-    expect([verdict, said]).toEqual([
+    const { verdict, explanation } = await check(text, 'register');
+    expect([verdict, explanation]).toEqual([
       'illegal',
       expect.stringContaining('record such reads as info'),
     ]);
   });
 
-  test('keys in the values and another beginning explain it together', async () => {
+  test('keys in the values and another initial state explain it together', async () => {
     const text = operations(
       [0, 'write', ['a', 1], null],
       [0, 'cas', ['b', [0, 5]], true],
       [0, 'cas', ['a', [1, 2]], true],
     );
-    const { verdict, said } = await check(text, 'cas-register');
-    const sentence =
+    const { verdict, explanation } = await check(text, 'cas-register');
+    const expectedMessage =
       'It is linearizable if each value is [key value] and the cas register began as 0. If so, give --keyed --initial 0.';
-    expect([verdict, said]).toEqual(['illegal', expect.stringContaining(sentence)]);
+    expect([verdict, explanation]).toEqual(['illegal', expect.stringContaining(expectedMessage)]);
     const assumed = { keyed: true, initial: 0 };
     expect(await check(text, 'cas-register', assumed)).toMatchObject({ verdict: 'ok' });
   });
 
-  test('a violation that no beginning explains', async () => {
-    const { verdict, said } = await check(
+  test('a violation that no initial state explains', async () => {
+    const { verdict, explanation } = await check(
       operations([0, 'write', 1, 1], [0, 'read', null, 2]),
       'register',
     );
-    expect([verdict, said]).toEqual(['illegal', expect.stringContaining('No other initial state')]);
+    expect([verdict, explanation]).toEqual(['illegal', expect.stringContaining('No other initial state')]);
   });
 });
 
 describe('models', () => {
-  test('a model of one’s own, from a file', async () => {
+  test('a custom model is loaded from a file', async () => {
     const file = path.join(place, 'lock.ts');
     writeFileSync(
       file,
@@ -322,8 +318,8 @@ export default defineModel<boolean>({
   });
 
   test('operations of another model: names the models that fit', async () => {
-    const { verdict, said } = await check(operations([0, 'enqueue', 1, 1]), 'kv');
-    expect([verdict, said]).toEqual(['unknown', expect.stringContaining('operations: queue.')]);
+    const { verdict, explanation } = await check(operations([0, 'enqueue', 1, 1]), 'kv');
+    expect([verdict, explanation]).toEqual(['unknown', expect.stringContaining('operations: queue.')]);
     await expect(chooseModel('serializable')).rejects.toThrow(/Elle/);
   });
 });
@@ -343,11 +339,11 @@ describe('files', () => {
     ],
     ['{:valid? true, :count 3}', /results\.edn; give history\.edn/],
     ['process,type,f,value\n0,invoke,read,\n', /table \(CSV\)/],
-  ])('%j', (text, sentence) => {
-    expect(() => readHistory(fileOf(text))).toThrow(sentence);
+  ])('%j', (text, expectedMessage) => {
+    expect(() => readHistory(fileOf(text))).toThrow(expectedMessage);
   });
 
-  test("of Jepsen's store the newest run is taken", () => {
+  test('the newest run in a Jepsen store is used', () => {
     const store = path.join(place, 'store');
     for (const run of [
       'etcd/20260101T000000.000Z',

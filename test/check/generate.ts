@@ -6,7 +6,7 @@
  */
 import type { HistoryEvent, Operation } from 'seedraft/check';
 
-/** A small seeded generator (mulberry32), so that a failing case is a number. */
+/** A small seeded generator (mulberry32), so that a seed identifies a failing case. */
 export function randomness(seed: number): (below: number) => number {
   let state = seed >>> 0;
   return (below) => {
@@ -21,7 +21,7 @@ export interface Workload {
   readonly seed: number;
   readonly clients: number;
   readonly operations: number;
-  /** Values written are drawn from so many; 0: every write is of its own. */
+  /** The number of distinct values to write. With 0, every write has a unique value. */
   readonly values: number;
   /** Share of operations whose end is never learned, per thousand. */
   readonly crashes: number;

@@ -1,7 +1,4 @@
-/**
- * Proves that the black-box check gives the verdict of a person on hand-made histories, and blames
- * the right operation.
- */
+/** Proves: the black-box check gives the expected verdict on the golden histories, and blames the right operation. */
 import {
   casRegister,
   checkLinearizability,

@@ -1,7 +1,4 @@
-/**
- * The golden histories: small stories with the verdict a person would give. Read by the tests and
- * by the mutants.
- */
+/** The golden histories: small examples with a known verdict. The tests and the mutants read them. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { HistoryFormat } from 'seedraft/check';
@@ -10,7 +7,7 @@ import { ROOT } from '../mutants/root.ts';
 export interface Golden {
   readonly name: string;
   readonly story: string;
-  /** As the model names itself. */
+  /** The name of the model. */
   readonly model: string;
   readonly expect: 'ok' | 'illegal';
   /** Event that invokes the blocking operation, where the file says so. */
@@ -19,7 +16,7 @@ export interface Golden {
   readonly format: HistoryFormat;
 }
 
-// From the sources: compiled programs read them too.
+// Resolved in the source tree, because compiled programs read these files too.
 const folder = path.join(ROOT, 'test/check/golden');
 
 export function readGoldens(): Golden[] {

@@ -1,7 +1,4 @@
-/**
- * Proves that the witness check accepts only linearizations (its ok implies the black-box ok),
- * accepts the true order of a real object, and names the pair that contradicts.
- */
+/** Proves: the check of a claimed linearization order accepts only linearizations (its ok implies the black-box ok), accepts the true order of a real object, and names the contradicting pair. */
 
 import fc from 'fast-check';
 import {
@@ -42,7 +39,7 @@ test('the true order is accepted: reads after the write at their index, before t
   expect(checkClaimedOrder(history, model)).toEqual({ verdict: 'ok', operations: 5 });
 });
 
-test('against real time: what returned first must be claimed first', () => {
+test('real-time order: an operation that returned first must be claimed first', () => {
   const early = operation('write', 1, [0, 1], 9);
   const late = operation('write', 2, [2, 3], 8);
   expect(checkClaimedOrder([early, late], model)).toMatchObject({
@@ -53,7 +50,7 @@ test('against real time: what returned first must be claimed first', () => {
   });
 });
 
-test('a read that returned before the write it claims to follow was invoked is against real time', () => {
+test('a read violates real-time order if it returned before the write that it claims to follow began', () => {
   const write = operation('write', 1, [2, 3], 5);
   const read = operation('read', 1, [0, 1], 5);
   expect(checkClaimedOrder([write, read], model)).toMatchObject({
@@ -77,7 +74,7 @@ test('a stale read is impossible in the state it claims, and the writer of that 
   });
 });
 
-test('a large state does not bury the sentence', () => {
+test('a large state is shortened in the message', () => {
   const write = operation('write', 'x'.repeat(10_000), [0, 1], 5);
   const verdict = checkClaimedOrder([write, operation('read', null, [2, 3], 6)], model);
   expect(verdict.state).toHaveLength(10_002);
@@ -93,12 +90,12 @@ test('two writes at one index', () => {
   });
 });
 
-describe('not decided, and never a pass', () => {
+describe('undecided, and never a pass', () => {
   test('when a completed operation claims nothing', () => {
     expect(checkClaimedOrder([operation('write', 1, [0, 1], null)], model).verdict).toBe('unknown');
   });
 
-  test('when an operation of unknown fate could explain the mismatch; invoked later it could not', () => {
+  test('when an operation with an unknown outcome could explain the mismatch, unless it was invoked later', () => {
     const read = operation('read', 1, [2, 3], 5);
     const before = operation('write', 1, [0, Infinity], null);
     const after = operation('write', 1, [4, Infinity], null);
@@ -107,7 +104,7 @@ describe('not decided, and never a pass', () => {
   });
 });
 
-test('an unfinished operation that claims a place took effect there', () => {
+test('an unfinished operation that claims a position took effect there', () => {
   const history = [operation('write', 1, [0, Infinity], 3), operation('read', 1, [5, 6], 3)];
   expect(checkClaimedOrder(history, model).verdict).toBe('ok');
 });

@@ -1,7 +1,4 @@
-/**
- * Proves the conventions of the shipped models, one by one, and that what they do not know is
- * refused.
- */
+/** Proves: each built-in model follows its conventions, and refuses operations that it does not know. */
 import {
   canonical,
   casRegister,
@@ -93,7 +90,7 @@ test('cas register: both spellings, and an echo of the input as success', () => 
   expect(states).toEqual(['2', '3', null, '5', '5']);
 });
 
-test('what a model does not know is refused with a sentence', () => {
+test('an operation that a model does not know is refused with a message', () => {
   expect(refused(kv() as Model, 'incr', { key: 'a' })).toContain(
     'no operation incr (it has get, put',
   );
@@ -132,7 +129,7 @@ test("a user's model: several keys in one operation, its own key and partition",
   expect(states).toEqual(['{"a":3,"b":7}', null, '{"a":3,"b":7}', '{"a":3,"b":7}']);
 });
 
-test('canonical texts tell apart what differs and nothing else', () => {
+test('canonical strings are equal exactly when the values are', () => {
   const values = [
     null,
     undefined,
@@ -157,7 +154,7 @@ test('canonical texts tell apart what differs and nothing else', () => {
   expect(() => canonical(() => 1)).toThrow(TypeError);
 });
 
-test('kv: increments count from nothing, and a transaction swaps as cas does', () => {
+test('kv: increments start from zero, and a transaction swaps like cas', () => {
   const states = run(kv() as Model, [
     ['increment', { key: 'n', by: 2 }, 2],
     ['increment', { key: 'n', by: -3 }, -1],
@@ -171,7 +168,7 @@ test('kv: increments count from nothing, and a transaction swaps as cas does', (
   expect(refused(kv() as Model, 'increment', { key: 'n' })).toMatch(/lacks by/);
 });
 
-test('kv with expiry: a key is there before its deadline and gone from it on, by the time of the place alone', () => {
+test('kv with expiry: a key exists until its deadline, by the time of the linearization point alone', () => {
   const at = (time: number, more: object = {}) => ({ key: 'a', time, ...more });
   const states = run(expiringKv() as Model, [
     ['left', at(0), null],
@@ -214,7 +211,7 @@ test('kv with expiry: a key is there before its deadline and gone from it on, by
   expect(refused(expiringKv() as Model, 'get', { key: 'a' })).toMatch(/lacks time/);
 });
 
-test('ring: who owns what, and what moved, is said exactly', () => {
+test('ring: owners and relocations must match exactly', () => {
   const name = { ring: 'r' };
   const three = [
     ['x', [0, 1, 2]],
@@ -250,7 +247,7 @@ test('ring: who owns what, and what moved, is said exactly', () => {
   expect(impossible).toEqual([3, 6, 9, 11]);
 });
 
-test('ring: nodes alone, of a system that tells no moves, are compared as exactly', () => {
+test('ring: for a system that reports no relocations, the nodes must match exactly', () => {
   const name = { ring: 'r' };
   const states = run(ring() as Model, [
     ['add', { ...name, node: 'x' }, []],
@@ -262,7 +259,7 @@ test('ring: nodes alone, of a system that tells no moves, are compared as exactl
   expect(states.map((state) => state === null)).toEqual([true, false, false, true, false]);
 });
 
-test('sketches: what is in the set is in every answer, and strangers, counts and changes stray only a little', () => {
+test('sketches: no false negatives, and bounded error in false positives, counts and changes', () => {
   const filters = run(sketches() as Model, [
     ['bfexists', { key: 'a', elements: ['x'] }, [false]],
     ['bfadd', { key: 'a', elements: ['x', 'y', 'x'] }, [true, true, false]],
@@ -395,8 +392,8 @@ test('set: a read gives each element once, in any order', () => {
   expect(model.show!(model.initial())).toBe('#{"a"}');
 });
 
-test("a mistake in a user's model is named, with the model and the operation", () => {
-  const judge = (apply: unknown, initial: unknown = false) => {
+test("a bug in a user's model is reported with the model and the operation", () => {
+  const checkWith = (apply: unknown, initial: unknown = false) => {
     const operations = { acquire: { apply: apply as never } };
     const model = defineModel({ name: 'lock', initial, operations });
     const acquire = (at: number) => ({
@@ -409,16 +406,18 @@ test("a mistake in a user's model is named, with the model and the operation", (
     });
     return checkLinearizability([acquire(0), acquire(1)], model).verdict;
   };
+
   const taken = { state: true, output: null };
-  expect(judge((held: boolean) => (held ? null : taken))).toBe('illegal');
+  expect(checkWith((held: boolean) => (held ? null : taken))).toBe('illegal');
   // An answer that is left out is null.
-  expect(judge(() => ({ state: true }))).toBe('ok');
-  expect(() => judge(() => {})).toThrow(/^model lock, operation acquire: apply returns nothing/);
-  expect(() => judge(async () => taken)).toThrow(/acquire: apply is asynchronous/);
-  expect(() => judge(() => true)).toThrow(/must return \{state, output\}/);
-  expect(() => judge((held: null) => held!.x, null)).toThrow(/acquire: it throws TypeError/);
-  expect(() => judge((held: number[]) => ({ state: held, output: held.push(1) }), [])).toThrow(
+  expect(checkWith(() => ({ state: true }))).toBe('ok');
+
+  expect(() => checkWith(() => {})).toThrow(/^model lock, operation acquire: apply returns nothing/);
+  expect(() => checkWith(async () => taken)).toThrow(/acquire: apply is asynchronous/);
+  expect(() => checkWith(() => true)).toThrow(/must return \{state, output\}/);
+  expect(() => checkWith((held: null) => held!.x, null)).toThrow(/acquire: it throws TypeError/);
+  expect(() => checkWith((held: number[]) => ({ state: held, output: held.push(1) }), [])).toThrow(
     /changes the state in place/,
   );
-  expect(() => judge(() => taken, new Map())).toThrow(/lock, its state: .*Map/);
+  expect(() => checkWith(() => taken, new Map())).toThrow(/lock, its state: .*Map/);
 });

@@ -1,7 +1,4 @@
-/**
- * Proves that the golden histories and claims would notice if the history checker were wrong, in
- * each of the ways listed in mutants.ts.
- */
+/** Proves: the golden histories and claims detect each bug of the history checker listed in mutants.ts. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

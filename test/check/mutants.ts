@@ -1,8 +1,4 @@
-/**
- * Ways for the checker itself to be wrong, as small patches of its source. Each must be caught by
- * at least one golden history: a judge that passes bad histories would make every other test in
- * this project worthless.
- */
+/** Bugs of the checker itself, as small patches of its source. At least one golden history must catch each: a checker that passes bad histories would make every other test in this project worthless. */
 import type { Planted } from '../mutants/mutant.ts';
 
 export const CHECKERS: readonly Planted[] = [
@@ -50,7 +46,7 @@ export const CHECKERS: readonly Planted[] = [
   },
   {
     id: 'CHECK-MEMO-STATE',
-    title: 'memory ignores the state',
+    title: 'memoization ignores the state',
     file: 'packages/check/src/search/memo.ts',
     find: 'if (records[at + RANK] !== frontier.rank || records[at + STATE] !== state) return false;',
     replace: 'if (records[at + RANK] !== frontier.rank) return false;',
@@ -64,7 +60,7 @@ export const CHECKERS: readonly Planted[] = [
   },
   {
     id: 'CHECK-MEMO-PLACED',
-    title: 'memory ignores which operations are placed',
+    title: 'memoization ignores which operations are placed',
     file: 'packages/check/src/search/memo.ts',
     find: 'if (records[at + BITS + word] !== frontier.placed[word]) return false;',
     replace: '',
@@ -74,7 +70,7 @@ export const CHECKERS: readonly Planted[] = [
   },
   {
     id: 'CHECK-MEMO-BLIND',
-    title: 'memory ignores which blind operations are placed',
+    title: 'memoization ignores which blind operations are placed',
     file: 'packages/check/src/search/memo.ts',
     find: 'if ((differ & ~excused) !== 0) return false;',
     replace: '',
@@ -95,7 +91,7 @@ export const CHECKERS: readonly Planted[] = [
   },
   {
     id: 'CHECK-CRASHED-BACK',
-    title: 'the use of crashed operations forgotten on the way back',
+    title: 'the use of crashed operations forgotten on backtracking',
     file: 'packages/check/src/search/crashes.ts',
     find: 'if (smaller === larger || smaller === NOTHING_USED) return true;',
     replace: 'return true;',
@@ -123,7 +119,7 @@ export const CHECKERS: readonly Planted[] = [
   },
   {
     id: 'CHECK-STATE-BACK',
-    title: 'the way back does not restore the state',
+    title: 'backtracking does not restore the state',
     file: 'packages/check/src/search/moves.ts',
     find: 'this.state = frames[at + STATE]!;',
     replace: '',
@@ -165,14 +161,14 @@ export const CHECKERS: readonly Planted[] = [
   },
   {
     id: 'CHECK-FIRST-PARTITION',
-    title: 'only the first partition judged',
+    title: 'only the first partition checked',
     file: 'packages/check/src/linearizability.ts',
     find: 'let open = all;',
     replace: 'let open = all.slice(0, 1);',
   },
   {
     id: 'CHECK-ILLEGAL-AS-OK',
-    title: 'running out of ideas counts as a pass',
+    title: 'an exhausted search counts as a pass',
     file: 'packages/check/src/linearizability.ts',
     find: "if (progress === 'illegal') return illegal(partition, steps, options);",
     replace: '',
@@ -186,14 +182,14 @@ export const CHECKERS: readonly Planted[] = [
   },
   {
     id: 'CHECK-CLAIM-INDEX',
-    title: 'two writes may claim one place',
+    title: 'two writes may claim one position',
     file: 'packages/check/src/linearization-order.ts',
     find: 'if (first.witness.index !== second.witness.index) continue;',
     replace: 'if (first.witness.index >= 0) continue;',
   },
   {
     id: 'CHECK-CLAIM-OUTPUT',
-    title: 'a claimed order is not asked of the model',
+    title: 'a claimed order is not checked against the model',
     file: 'packages/check/src/linearization-order.ts',
     find: '    if (after === null) {',
     replace: '    if (after === null && operation.returned < 0) {',
@@ -207,7 +203,7 @@ export const CHECKERS: readonly Planted[] = [
   },
   {
     id: 'CHECK-CLAIM-MISSING',
-    title: 'an operation that returned and claims no place is overlooked',
+    title: 'an operation that returned and claims no position is overlooked',
     file: 'packages/check/src/linearization-order.ts',
     find: '  if (ended !== undefined) {',
     replace: '  if (ended !== undefined && operations.length < 0) {',

@@ -1,7 +1,4 @@
-/**
- * Proves what each kind of completion means, and that a broken history is refused with every breach
- * named.
- */
+/** Proves: each kind of completion has its defined meaning, and a malformed history is refused with all its errors. */
 import { type HistoryEvent, pairHistory } from 'seedraft/check';
 import { expect, test } from 'vitest';
 
@@ -31,7 +28,7 @@ test('ok gives the output and the end; info and open operations keep neither; fa
   });
 });
 
-test('a process may go on after info, and the claimed place goes with its operation', () => {
+test('a process may continue after info, and a claimed position stays with its operation', () => {
   const witness = { index: 7, read: false };
   const paired = pairHistory([
     event(0, 'invoke', 'write', 1),
@@ -45,7 +42,7 @@ test('a process may go on after info, and the claimed place goes with its operat
   });
 });
 
-test('an output that is absent is null, never "not learned"', () => {
+test('an absent output is null, not unknown', () => {
   const paired = pairHistory([
     event(0, 'invoke', 'read'),
     { ...event(0, 'ok', 'read'), value: undefined },
@@ -53,7 +50,7 @@ test('an output that is absent is null, never "not learned"', () => {
   expect(paired).toMatchObject({ ok: true, operations: [{ output: null }] });
 });
 
-test('every breach is an error with its code and position', () => {
+test('every error has its code and position', () => {
   const paired = pairHistory([
     event(0, 'ok', 'read'),
     event(1, 'invoke', 'read'),

@@ -1,8 +1,4 @@
-/**
- * Proves that the black-box search is right: it agrees with brute force on small random histories
- * of every model, and with a plain search on longer ones; an `ok` comes with an order that can be
- * replayed; the window of an `illegal` is illegal on its own and no larger than it must be.
- */
+/** Proves: the black-box search agrees with brute force on small random histories of every model, and with a plain search on longer ones; an `ok` comes with an order that can be replayed; the window of an `illegal` is illegal on its own and no larger than it must be. */
 
 import fc from 'fast-check';
 import {
@@ -42,8 +38,8 @@ const counter = defineModel<number>({
   },
 });
 
-/** The same model without its hints: they may make the search faster, never different. */
-function plainspoken<S>(model: Model<S>): Model<S> {
+/** The same model without its hints, which may speed up the search but never change its result. */
+function withoutHints<S>(model: Model<S>): Model<S> {
   const { isBlind: _, ...rest } = model;
   return { ...rest, isReadOnly: () => false };
 }
@@ -71,12 +67,12 @@ describe.each(cases)('$model.name', ({ model, shape }) => {
         assert(verdict.verdict === (expected ? 'ok' : 'illegal'), verdict);
         const swept = checkLinearizability(history, model, { strategy: 'sweep' });
         assert(swept.verdict === verdict.verdict, swept);
-        const unhinted = checkLinearizability(history, plainspoken(model));
+        const unhinted = checkLinearizability(history, withoutHints(model));
         assert(unhinted.verdict === verdict.verdict, unhinted);
       }),
       { numRuns: 1500, seed: 7 },
     );
-    // Both answers must have been asked for often enough to mean anything.
+    // Both verdicts must occur often enough for the test to mean anything.
     expect(Math.min(legal, illegal)).toBeGreaterThan(100);
   });
 
@@ -112,7 +108,7 @@ function replay(history: readonly Operation[], order: readonly Linearized[], mod
   );
 }
 
-/** As `expect`, which is too slow to be called a million times. */
+/** Replaces `expect`, which is too slow for a million calls. */
 function assert(holds: boolean, what: unknown): void {
   if (!holds) throw new Error(`does not hold: ${JSON.stringify(what)}`);
 }
@@ -182,7 +178,7 @@ function relax(operation: Operation): Operation {
   return { ...operation, output: undefined, returned: Infinity };
 }
 
-/** What had been seen of an operation at a moment. */
+/** An operation as it was known at a given moment. */
 function until(operation: Operation, moment: number): Operation {
   return operation.returned <= moment ? operation : relax(operation);
 }
@@ -228,12 +224,12 @@ describe('unknown is never a pass', () => {
     const verdict = checkLinearizability(history, casRegister(), { maxSteps: 50 });
     expect(verdict.verdict).toBe('unknown');
     expect(isPass(verdict)).toBe(false);
-    const heard = settle(verdict, {
+    const settled = settle(verdict, {
       ok: () => 'ok',
       illegal: () => 'illegal',
       unknown: ({ reason }) => reason,
     });
-    expect(heard).toMatch(/out of steps: placed \d+ of 100 operations/);
+    expect(settled).toMatch(/out of steps: placed \d+ of 100 operations/);
   });
 
   test('when the model does not know an operation', () => {

@@ -1,7 +1,4 @@
-/**
- * Proves that histories survive JSON and EDN unchanged, that Jepsen's own spelling is understood,
- * and that errors say where.
- */
+/** Proves: histories survive JSON and EDN unchanged, Jepsen's syntax is understood, and errors give a position. */
 
 import fc from 'fast-check';
 import {
@@ -58,7 +55,7 @@ test.each(formats)('a history survives %s, and its format is recognised', (forma
   );
 });
 
-test('what is printed as JSON is JSON', () => {
+test('the JSON output is valid JSON', () => {
   fc.assert(
     fc.property(fc.array(event, { maxLength: 3 }), (events) => {
       expect(canonical(JSON.parse(printHistory(events, 'json')))).toBe(canonical(events));

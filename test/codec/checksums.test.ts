@@ -1,7 +1,4 @@
-/**
- * Proves: CRC32C is the standard's and continues across splits; hash64's values never change under
- * our feet, every input bit reaches every output bit, and structured inputs do not collide.
- */
+/** Proves: CRC32C matches the standard and can be continued across splits; hash64's values are stable, every input bit affects every output bit, and structured inputs do not collide. */
 
 import fc from 'fast-check';
 import { crc32c, crc32cChange, Hash64, hash64 } from 'seedraft/codec';
@@ -46,7 +43,7 @@ describe('crc32c', () => {
     );
   });
 
-  test('long inputs, which take another way, are the short ones one after the other', () => {
+  test('the path for long inputs agrees with chaining short ones', () => {
     const bytes = Uint8Array.from({ length: 150_000 }, (_, i) => Math.imul(i, 2654435761) >>> 23);
     const ends = [0, 1, 63, 64, 65, 300, 1024, 49_151, 49_152, 49_153, 98_304, 100_001, 149_999];
     for (const from of [0, 1, 7, 16]) {
@@ -61,7 +58,7 @@ describe('crc32c', () => {
     }
   });
 
-  test('follows the change of a byte without reading the others', () => {
+  test('can be updated for a changed byte without reading the others', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 1, maxLength: 300, size: 'max' }),
@@ -82,18 +79,18 @@ describe('crc32c', () => {
     expect((before ^ crc32cChange(7, 1_000_000)) >>> 0).toBe(crc32c(long));
   });
 
-  test('finds every damage of one and two bits in a frame-sized block', () => {
+  test('detects every one-bit and two-bit error in a frame-sized block', () => {
     const bytes = Uint8Array.from({ length: 64 }, (_, i) => (i * 37) & 255);
-    const sound = crc32c(bytes);
+    const intact = crc32c(bytes);
     const flip = (bit: number) => {
       bytes[bit >> 3] = bytes[bit >> 3]! ^ (1 << (bit & 7));
     };
     for (let i = 0; i < 512; i += 1) {
       flip(i);
-      expect(crc32c(bytes)).not.toBe(sound);
+      expect(crc32c(bytes)).not.toBe(intact);
       for (let j = i + 1; j < 512; j += 7) {
         flip(j);
-        if (crc32c(bytes) === sound) expect.fail(`bits ${i} and ${j}`);
+        if (crc32c(bytes) === intact) expect.fail(`bits ${i} and ${j}`);
         flip(j);
       }
       flip(i);
@@ -133,7 +130,7 @@ describe('hash64', () => {
     `);
   });
 
-  test('long inputs, which take another way, are words one after the other', () => {
+  test('the path for long inputs agrees with hashing word by word', () => {
     const bytes = Uint8Array.from({ length: 150_000 }, (_, i) => Math.imul(i, 2654435761) >>> 23);
     const view = new DataView(bytes.buffer);
     for (const length of [0, 63, 64, 67, 256, 1001, 49_152, 49_156, 98_305, 149_996]) {
@@ -166,8 +163,7 @@ describe('hash64', () => {
             flips[o + 32]! += ((a.lo ^ b.lo) >>> o) & 1;
           }
         }
-        // 400 fair coins leave [0.3, 0.7] with probability 1e-15; 16k cells are looked at. One byte
-        // has 256 inputs only.
+        // 400 fair coins leave [0.3, 0.7] with probability 1e-15; 16k cells are checked. One byte has 256 inputs only.
         for (const n of flips) {
           const rate = n / trials;
           if (rate < 0.3 || rate > 0.7) expect.fail(`length ${length} bit ${bit}: ${rate}`);
@@ -187,6 +183,7 @@ describe('hash64', () => {
       low.add(h.lo);
       inputs += 1;
     };
+
     for (let i = 0; i < 40_000; i += 1) take(hash64(`key${i}`));
     for (let i = 0; i < 20_000; i += 1)
       take(
@@ -197,13 +194,14 @@ describe('hash64', () => {
       );
     for (let i = 0; i < 200; i += 1)
       for (let j = 0; j < 200; j += 1) take(hash64(`${'\0'.repeat(i)}|${'\0'.repeat(j)}`));
+
     expect(seen.size).toBe(inputs);
     // A random 32-bit lane would lose about n^2 / 2^33 = 1.2 of 100,000.
     expect(inputs - high.size).toBeLessThan(12);
     expect(inputs - low.size).toBeLessThan(12);
   });
 
-  test('parts do not run into each other, and seeds and order matter', () => {
+  test('boundaries between parts, the seed and the order all affect the hash', () => {
     const parts = (...p: string[]) => show(p.reduce((h, s) => h.text(s), new Hash64()).digest());
     expect(parts('ab', 'c')).not.toBe(parts('a', 'bc'));
     expect(parts('a', '')).not.toBe(parts('a'));

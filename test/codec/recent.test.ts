@@ -10,7 +10,7 @@ test('an item that grows counts with its new size', () => {
   expect(kept.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(1000);
 });
 
-test('many items that are used once hardly displace those that are used again', () => {
+test('items that are used once rarely evict those that are reused', () => {
   const recent = new Recent(() => new SizedMap<string>(500, () => 10));
   const used = Array.from({ length: 30 }, (_, i) => `used ${i}`);
   for (const key of used) recent.add(key, key);
@@ -43,7 +43,7 @@ const step = fc.oneof(
 test.each([
   ['packed', () => new PackedMap(2048)],
   ['sized', () => new SizedMap<Uint8Array>(2048, (_, { length }) => 30 + length)],
-])('%s: an item is the last one that was set, or gone', (_, half) => {
+])('%s: a lookup returns the latest item or nothing', (_, half) => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const recent = new Recent<Uint8Array>(half);
@@ -56,7 +56,7 @@ test.each([
           recent.delete(key);
           last.delete(key);
         } else {
-          // A full map may not take a new item, but never keeps an old one.
+          // A full map may refuse a new item, but never keeps a stale one.
           if (what !== 'add' || recent.get(key) === undefined) recent[what](key, item);
           else recent.set(key, item);
           last.set(key, item);
@@ -75,7 +75,7 @@ test('a packed map keeps names and values as they are, until it is full', () => 
   const valueFor = (n: number) => Uint8Array.of(n >> 8, n, n % 7);
   let kept = 0;
   while (map.set(`key ${kept}\xff`, valueFor(kept))) kept += 1;
-  // 16 bytes of their own each, and 12 to 14 here.
+  // Each item has 16 bytes of overhead, and 12 to 14 bytes of data here.
   expect(kept).toBeGreaterThan(100_000 / 36);
   for (let n = 0; n < kept; n += 1) expect(map.get(`key ${n}\xff`)).toEqual(valueFor(n));
   expect(map.get(`key ${kept}\xff`)).toBeUndefined();

@@ -1,8 +1,4 @@
-/**
- * Proves: a value has one encoding and comes back equal; every refusal is a code; no bytes can make
- * the decoder throw, alias or allocate beyond them. cbor-x is the twin: what it reads from our
- * bytes, and what we read from its bytes, are the same values.
- */
+/** Proves: a value has one encoding and survives a round trip; every refusal has a code; no input makes the decoder throw, alias the input or allocate beyond its size. cbor-x is the reference: each side reads the other's bytes as the same values. */
 
 import { Decoder as TwinDecoder, Encoder as TwinEncoder } from 'cbor-x/index-no-eval';
 import fc from 'fast-check';
@@ -33,7 +29,7 @@ const text = fc.oneof(
   fc.string({ maxLength: 12 }),
   fc.string({ unit: 'grapheme', maxLength: 60, size: 'max' }),
   fc.string({ unit: 'binary', maxLength: 90, size: 'max' }).filter(isWellFormed),
-  // Around the length where the short way gives over to the platform's coder.
+  // Lengths around the switch from the fast path to the platform's encoder.
   fc.integer({ min: 250, max: 262 }).map((n) => 'x'.repeat(n)),
   fc.integer({ min: 250, max: 262 }).map((n) => `${'x'.repeat(n)}é`),
 );
@@ -73,7 +69,7 @@ const value = fc.letrec((tie) => ({
   ),
 })).value;
 
-/** The same value with the keys of every object met in reverse. */
+/** Returns the same value with the keys of every object in reverse order. */
 function reversed(v: unknown): unknown {
   if (Array.isArray(v)) return v.map(reversed);
   if (v === null || typeof v !== 'object' || v instanceof Uint8Array) return v;
@@ -84,7 +80,7 @@ function reversed(v: unknown): unknown {
   );
 }
 
-/** As JSON.stringify would tell it, whatever the order of keys was. */
+/** A JSON form of the value that does not depend on the order of keys. */
 function sorted(v: unknown): unknown {
   if (Array.isArray(v)) return v.map(sorted);
   if (v === null || typeof v !== 'object' || v instanceof Uint8Array) return v;
@@ -124,7 +120,7 @@ describe('encode and decode', () => {
     });
   });
 
-  test('canonical: the order in which keys were set does not show', () => {
+  test('canonical: the order in which keys were set does not affect the encoding', () => {
     fc.assert(
       fc.property(value, (v) => {
         expect(hex(encode(reversed(v)))).toBe(hex(encode(v)));
@@ -132,8 +128,8 @@ describe('encode and decode', () => {
     );
   });
 
-  test('an order of keys met before is told from others of the same slot', () => {
-    // Of one length each, so that lists of as many keys meet in one slot, one after the other.
+  test('cached key orders that share a slot are not confused', () => {
+    // The keys have equal lengths, so that lists of equally many keys collide in one slot.
     const key = fc.constantFrom('ab', 'ba', 'aa', 'bb', '10', '01', 'a1', 'äb', '\u{10400}');
     const record = fc.uniqueArray(key, { minLength: 2, maxLength: 4 });
     fc.assert(
@@ -150,15 +146,15 @@ describe('encode and decode', () => {
     );
   });
 
-  test('short texts met before are told from others of the same hash', () => {
-    // Far more texts than the decoder remembers, each of them twice and with others between.
+  test('cached short strings with the same hash are not confused', () => {
+    // Far more strings than the decoder caches. Each occurs twice, with others in between.
     const texts = Array.from({ length: 5000 }, (_, n) => `${n}${'.'.repeat(n % 40)}`);
     const bytes = [...texts, ...texts.toReversed()].map((each) => encode(each));
     expect(bytes.map((each) => decodeOrThrow(each))).toEqual([...texts, ...texts.toReversed()]);
     expect(decodeOrThrow(encode(texts))).toEqual(texts);
   });
 
-  test('injective: values that encode alike are alike', () => {
+  test('injective: values with equal encodings are equal', () => {
     fc.assert(
       fc.property(value, value, (a, b) => {
         if (hex(encode(a)) === hex(encode(b))) expect(a).toEqual(b);
@@ -167,24 +163,24 @@ describe('encode and decode', () => {
     );
   });
 
-  test('the twin reads our bytes as the same value', () => {
-    const twin = new TwinDecoder({ useRecords: false, mapsAsObjects: true });
+  test('cbor-x reads our bytes as the same value', () => {
+    const reference = new TwinDecoder({ useRecords: false, mapsAsObjects: true });
     // cbor-x drops a leading U+FEFF from texts beyond 64 bytes: one of the reasons for a reader of
     // our own.
     const fair = value.filter((v) => !hex(encode(v)).includes('efbbbf'));
     fc.assert(
       fc.property(fair, (v) => {
-        const seen = JSON.stringify(twin.decode(encode(v)), bytesAsHex);
+        const seen = JSON.stringify(reference.decode(encode(v)), bytesAsHex);
         expect(seen).toBe(JSON.stringify(decodeOrThrow(encode(v)), bytesAsHex));
       }),
     );
   });
 
-  test('we read the twin’s bytes as the same value', () => {
-    const twin = new TwinEncoder({ useRecords: false, mapsAsObjects: true, tagUint8Array: false });
+  test('we read the bytes of cbor-x as the same value', () => {
+    const reference = new TwinEncoder({ useRecords: false, mapsAsObjects: true, tagUint8Array: false });
     fc.assert(
       fc.property(value, (v) => {
-        expect(decode(twin.encode(v))).toEqual({ ok: true, value: v });
+        expect(decode(reference.encode(v))).toEqual({ ok: true, value: v });
       }),
     );
   });
@@ -274,7 +270,7 @@ describe('refusals', () => {
   ])('encode refuses %s', (_, v, code) => {
     expect(tryEncode(v)).toMatchObject({ ok: false, code });
     expect(() => encode(v)).toThrow(CodecError);
-    // A refusal in the midst of a value leaves nothing behind.
+    // A refusal in the middle of a value leaves nothing behind.
     expect(hex(encode([1, 'a']))).toBe('82016161');
   });
 
@@ -342,7 +338,7 @@ describe('ownership of bytes', () => {
     expect(first.constructor).toBe(Uint8Array);
   });
 
-  test('bytes of any sizes never overlap, and are zero', () => {
+  test('allocations of any size never overlap, and are zeroed', () => {
     const sizes = fc.array(fc.integer({ min: 0, max: 1200 }), { maxLength: 40, size: 'max' });
     fc.assert(
       fc.property(sizes, (lengths) => {
@@ -359,12 +355,12 @@ describe('ownership of bytes', () => {
     );
   });
 
-  test('a value beyond the slab is whole', () => {
+  test('a value larger than the slab is encoded completely', () => {
     const big = [new Uint8Array(70_000).fill(3), 'x'.repeat(70_000), 'ü'.repeat(50_000)];
     expect(decode(encode(big))).toEqual({ ok: true, value: big });
   });
 
-  test('decoded byte strings are copies, or views when asked for; the input gains nothing', () => {
+  test('decoded byte strings are copies, or views when asked for; the input is not modified', () => {
     for (const make of [(b: Uint8Array) => b, (b: Uint8Array) => Buffer.from(b)]) {
       const input = make(encode([unhex('010203'), new Uint8Array(100).fill(1)]));
       const copied = decodeOrThrow(input) as Uint8Array[];
@@ -397,7 +393,7 @@ describe('text and keys', () => {
     expect(utf8Decode(unhex('ff'))).toBe(null);
   });
 
-  test('isWellFormed: exactly the texts that UTF-8 carries there and back', () => {
+  test('isWellFormed accepts exactly the strings that survive a UTF-8 round trip', () => {
     fc.assert(
       fc.property(
         fc.string({

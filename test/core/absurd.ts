@@ -1,15 +1,14 @@
-/**
- * Well-typed RPCs that no correct peer would send: wrong terms, gaps, contradictions, strangers.
- */
+/** Well-typed RPCs that no correct peer would send: wrong terms, gaps, contradictions, unknown senders. */
 import type { Configuration, Entry, PeerMessage, SnapshotMetadata } from 'seedraft/core';
 import { type Node, voters, type World } from './world.ts';
 
 const NO_BYTES = new Uint8Array(0);
 
-/** One at random, near enough to the target's own state to get past the first check. */
+/** Returns a random one, close enough to the target's state to pass the first check. */
 export function absurd(world: World, target: Node): PeerMessage {
   const raft = target.raft;
   if (raft === null) throw new Error('the target is down');
+
   const near = (value: number): number => Math.max(0, value + world.pick(7) - 3);
   const any = (): number => near([0, raft.commitIndex, raft.log.lastIndex][world.pick(3)] ?? 0);
   const coin = (): boolean => world.random() < 0.5;
@@ -20,6 +19,7 @@ export function absurd(world: World, target: Node): PeerMessage {
   };
   const round = world.pick(100);
   const snapshot = someSnapshot(any(), near(raft.currentTerm), any());
+
   switch (world.pick(14)) {
     case 0:
       return {

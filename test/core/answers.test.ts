@@ -1,7 +1,4 @@
-/**
- * Every request gets one answer, in bounded time, that says no more than the member knows; and
- * nothing that waits grows without bound.
- */
+/** Proves: every request gets one answer, in bounded time, that claims no more than the member knows; and no queue grows without bound. */
 import { describe, expect, it } from 'vitest';
 import { append, only, Subject, snapshotAt } from './subject.ts';
 import { voters } from './world.ts';
@@ -18,7 +15,7 @@ describe('a forwarded command', () => {
     return subject;
   };
 
-  it('is not called rejected when a late copy reaches a member that appended it and leads no more', () => {
+  it('is not reported as rejected when a late copy reaches the former leader that appended it', () => {
     const subject = deposed();
     expect(subject.raft.log.lastIndex).toBe(2);
     expect(subject.ask(forwarded(7, 1)).messages).toEqual([]);
@@ -45,7 +42,7 @@ describe('a transfer of leadership', () => {
   };
   const vote = { type: 'RequestVote', lastLogIndex: 1, lastLogTerm: 1, transfer: true } as const;
 
-  it('is not done when the target has this vote, but when it leads', () => {
+  it("completes when the target leads, not when it gets the old leader's vote", () => {
     const subject = leading();
     subject.step({ type: 'TransferLeadership', id: 5, target: 2 });
     expect(subject.ask({ ...vote, term: 2 }).replies).toEqual([]);
@@ -53,7 +50,7 @@ describe('a transfer of leadership', () => {
     expect(heard.replies).toMatchObject([{ id: 5, result: { outcome: 'transferred', to: 2 } }]);
   });
 
-  it('names who leads instead, or says that the time is up', () => {
+  it('names the member that leads instead, or times out', () => {
     const other = leading();
     other.step({ type: 'TransferLeadership', id: 5, target: 2 });
     other.ask({ ...vote, term: 2 });
@@ -69,7 +66,7 @@ describe('a transfer of leadership', () => {
     ]);
   });
 
-  it('gives way to a later order, and to none that cannot be carried out', () => {
+  it('is superseded by a later transfer, but not by an invalid one', () => {
     const subject = leading();
     subject.step({ type: 'TransferLeadership', id: 5, target: 2 });
     expect(subject.step({ type: 'TransferLeadership', id: 6, target: 9 }).replies).toMatchObject([
@@ -78,7 +75,7 @@ describe('a transfer of leadership', () => {
     const seen = subject.step({ type: 'TransferLeadership', id: 7, target: 3 });
     expect(seen.replies).toMatchObject([{ id: 5, result: { code: 'TRANSFERRING' } }]);
     expect(only(seen, 'TimeoutNow')).toMatchObject([{ to: 3 }]);
-    // To this member itself: nobody is to take over any more.
+    // A transfer to the leader itself cancels the pending one.
     expect(subject.step({ type: 'TransferLeadership', id: 8, target: 1 }).replies).toMatchObject([
       { id: 7, result: { code: 'TRANSFERRING' } },
       { id: 8, result: { outcome: 'transferred', to: 1 } },
@@ -107,7 +104,7 @@ describe('a transfer of leadership', () => {
 });
 
 describe('a disk that stays full', () => {
-  it('holds back no more messages for more heartbeats', () => {
+  it('does not queue more messages as heartbeats arrive', () => {
     const subject = new Subject();
     const { persists } = subject.hear(append([0, 0], [1], { term: 1 }));
     subject.step({ type: 'PersistFailed', seq: persists[0]!.seq, code: 'NO_SPACE' });
@@ -119,12 +116,12 @@ describe('a disk that stays full', () => {
       subject.hear({ type: 'ReadIndex', id: round });
     }
     expect(held()).toBeLessThan(5);
-    // What is left says as much as all of them would have.
+    // The remaining messages carry the same information as all of them would.
     const replies = only(subject.persisted(), 'AppendEntriesReply');
     expect(replies.find(({ success }) => success)).toMatchObject({ matchIndex: 1, round: 499 });
   });
 
-  it('refuses a read that this member cannot ask about', () => {
+  it('refuses a read that the member cannot forward', () => {
     const subject = new Subject({ config: { forwardProposals: true } });
     const { persists } = subject.hear(append([0, 0], [], { term: 1 }));
     expect(subject.step({ type: 'Read', id: 1, mode: 'readIndex' }).replies).toEqual([]);
@@ -137,7 +134,7 @@ describe('a disk that stays full', () => {
     expect(subject.propose(3).replies).toMatchObject([{ id: 3, result: refused }]);
   });
 
-  it('ends what a leader had accepted with what is known of it', () => {
+  it('answers each request that a leader had accepted with its known outcome', () => {
     const subject = new Subject();
     subject.elect(2);
     subject.acknowledge(2, 1);
@@ -156,7 +153,7 @@ describe('a disk that stays full', () => {
   });
 });
 
-it('a read at a leader that no majority answers is refused in the end, with CheckQuorum or without', () => {
+it('a leader without a majority eventually refuses a read, with or without CheckQuorum', () => {
   const subject = new Subject();
   subject.elect(2);
   subject.acknowledge(2, 1);
@@ -170,6 +167,7 @@ it('a follower that has the snapshot gets entries at the next heartbeat, though 
   const subject = new Subject({ snapshot: snapshotAt(5, 1), log: [1] });
   subject.elect(3);
   subject.acknowledge(3, 7);
+
   const refusal = {
     success: false,
     matchIndex: 0,
@@ -180,8 +178,10 @@ it('a follower that has the snapshot gets entries at the next heartbeat, though 
   const plain = { type: 'AppendEntriesReply', round: 0, promise: 0 } as const;
   const probed = subject.ask({ ...plain, ...refusal, lastIndex: 0 });
   expect(only(probed, 'InstallSnapshot')).toMatchObject([{ to: 2 }]);
+
   const beat = only(subject.wait(30), 'AppendEntries').find(({ to }) => to === 2)!;
   expect(beat).toMatchObject({ prevLogIndex: 5, prevLogTerm: 1, entries: [] });
+
   const accepted = {
     success: true,
     matchIndex: 5,
@@ -211,12 +211,12 @@ it('a removed member deposes nobody by standing for election, without PreVote an
   subject.persisted();
   subject.ask({ ...candidacy, lastLogIndex: 1 });
   expect([subject.raft.role, subject.raft.currentTerm]).toEqual(['leader', 1]);
-  // One with the whole log may be needed: the removal may yet be overwritten.
+  // A member with the whole log may be needed: the removal may still be overwritten.
   subject.ask({ ...candidacy, lastLogIndex: 2 });
   expect(subject.raft.currentTerm).toBe(9);
 });
 
-it('a removed member is listened to where no leader is heard, or who can win would stand in terms that others have left', () => {
+it('members without a leader accept the term of a removed member, so that a viable candidate does not stay in old terms', () => {
   const subject = new Subject({ configuration: { ...voters(1, 2), highestId: 3 }, log: [1, 1] });
   subject.hear(append([2, 1], [], { term: 1 }));
   subject.ask({ ...candidacy, lastLogIndex: 1 });

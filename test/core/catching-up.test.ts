@@ -1,17 +1,11 @@
-/**
- * Proves: several chunks of a snapshot travel at once, lost ones are repeated; a learner counts as
- * caught up only when its state machine has caught up.
- */
+/** Proves: several chunks of a snapshot are in flight at once, and lost ones are resent; a learner counts as caught up only when its state machine has caught up. */
 import { expect, test } from 'vitest';
 import { append, only, Subject, snapshotAt } from './subject.ts';
 import { member, voters } from './world.ts';
 
 const config = { snapshotChunkBytes: 2, maxInflightMessages: 3 };
 
-/**
- * Leads in term 3 with a compacted log, and has begun to send its snapshot of ten bytes to member
- * 2.
- */
+/** A leader of term 3 with a compacted log, which has begun to send its 10-byte snapshot to member 2. */
 function sending() {
   const subject = new Subject({ term: 2, log: [2], snapshot: snapshotAt(9, 2), config });
   subject.elect(3);
@@ -24,13 +18,14 @@ function sending() {
     lastIndex: 0,
     promise: 0,
   });
+
   let heard = 0;
   const offsets = (of: typeof seen) =>
     only(of, 'InstallSnapshot').map(({ offset, round }) => {
       heard = round;
       return offset;
     });
-  /** The follower has heard the last chunk, or the one of `round`. */
+  /** The follower's response to the last chunk, or to that of `round`. */
   const stored = (offset: number, round = heard) =>
     offsets(
       subject.ask({
@@ -45,7 +40,7 @@ function sending() {
   return { subject, first: offsets(seen), stored, offsets, round: heard };
 }
 
-test('chunks are sent within the window, and answers move it on', () => {
+test('chunks are sent within the window, and responses advance it', () => {
   const { first, stored } = sending();
   expect(first).toEqual([0, 2, 4]);
   expect(stored(2)).toEqual([6]);
@@ -53,14 +48,14 @@ test('chunks are sent within the window, and answers move it on', () => {
   expect(stored(10)).toEqual([]);
 });
 
-test('chunks without an answer are sent again, and a follower that begins again is sent all of them', () => {
+test('unanswered chunks are resent, and a follower that starts over gets all of them', () => {
   const { subject, stored, offsets } = sending();
   expect(stored(2)).toEqual([6]);
   expect(offsets(subject.wait(100))).toEqual([2, 4, 6]);
   expect(stored(0)).toEqual([0, 2, 4]);
 });
 
-test('late answers repeat no chunks', () => {
+test('late responses do not cause chunks to be resent', () => {
   const { subject, stored, offsets, round } = sending();
   expect(stored(2)).toEqual([6]);
   expect(stored(6)).toEqual([8]);

@@ -1,8 +1,4 @@
-/**
- * Proves that a cluster of bare cores elects, replicates, reads, changes members, transfers and
- * catches up, and stays safe under a hostile schedule. The finer rules have tests of their own, by
- * tag.
- */
+/** Proves: a cluster of bare cores elects, replicates, reads, changes members, transfers leadership and catches up, and stays safe under a hostile schedule. Single rules have their own tests, by tag. */
 import { firstConfiguration, type MemberChange, Raft } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
 import { absurd } from './absurd.ts';
@@ -18,7 +14,7 @@ function outcomeOf(world: World, id: number): unknown {
   return world.replies.find(({ reply }) => reply.id === id)?.reply.result;
 }
 
-/** Another member than `node`. */
+/** Returns a member other than `node`. */
 function other(world: World, node: Node): Node {
   return [...world.nodes.values()].find((candidate) => candidate !== node)!;
 }
@@ -27,7 +23,7 @@ function allApplied(world: World, command: string): boolean {
   return [...world.nodes.values()].every((node) => node.applied.includes(command));
 }
 
-describe('a calm cluster', () => {
+describe('a cluster without faults', () => {
   it.each([1, 2, 3, 5])('of %i elects a leader and commits', (size) => {
     const world = cluster(11 + size, size);
     const leader = elect(world);
@@ -79,8 +75,8 @@ describe('a calm cluster', () => {
   });
 });
 
-describe('a leader in trouble', () => {
-  it('with a stuck disk hands over, and its client is not told a lie', () => {
+describe('a failing leader', () => {
+  it('with a stuck disk transfers leadership, and gives its client no wrong answer', () => {
     const world = cluster(12, 3);
     const leader = elect(world);
     leader.diskDelay = 60_000;
@@ -90,7 +86,7 @@ describe('a leader in trouble', () => {
     const successor = world.leader()!;
     world.propose(successor, 'y');
     expect(world.until(() => successor.applied.includes('y'), 3000)).toBe(true);
-    // A majority without it had the entry: either answer is true, and silence is not.
+    // The other members, a majority, had the entry: either answer is correct, but one must come.
     expect(outcomeOf(world, id)).toMatchObject({
       outcome: expect.stringMatching(/unknown|committed/),
     });
@@ -109,7 +105,7 @@ describe('a leader in trouble', () => {
     expect(world.until(() => world.leader() !== leader, 3000)).toBe(true);
   });
 
-  it('whose write failed falls silent, and every question still gets its answer', () => {
+  it('whose write failed stops sending, and still answers every pending request', () => {
     const world = cluster(14, 3);
     const leader = elect(world);
     const id = world.propose(leader, 'x');
@@ -119,7 +115,7 @@ describe('a leader in trouble', () => {
     expect(leader.raft?.deadline).toBe(Infinity);
   });
 
-  it('that nobody hears from falls silent within a bound', () => {
+  it('that gets no responses steps down within a bounded time', () => {
     const world = cluster(15, 5);
     const leader = elect(world);
     for (const id of world.nodes.keys()) world.cut.add(`${id}>${leader.id}`);
@@ -139,7 +135,7 @@ describe('a follower', () => {
     expect(leader.applied.filter((command) => command === 'forwarded')).toHaveLength(1);
   });
 
-  it('that is preferred ends up leading, and a dead favourite delays nobody for long', () => {
+  it('with a higher priority becomes leader, and delays nobody for long when it is dead', () => {
     const world = new World(17);
     const members = [member(1), member(2), member(3, 'voter', 5)];
     for (const { id } of members) world.add(id, firstConfiguration(members));
@@ -185,6 +181,7 @@ describe('membership', () => {
       world.propose(leader, `v${i}`);
       world.run(world.now + 20);
     }
+
     world.add(4);
     const added = world.nextId(leader);
     world.step(leader, {
@@ -201,6 +198,7 @@ describe('membership', () => {
     };
     expect(world.until(isPromoted)).toBe(true);
     expect(outcomeOf(world, added)).toMatchObject({ outcome: 'committed' });
+
     const removed = world.nextId(leader);
     world.step(leader, {
       type: 'ChangeMembership',
@@ -211,12 +209,13 @@ describe('membership', () => {
     });
     expect(world.until(() => world.leader() !== null && world.leader() !== leader)).toBe(true);
     expect(outcomeOf(world, removed)).toMatchObject({ outcome: 'committed' });
+
     const next = world.leader()!;
     world.propose(next, 'after');
     expect(world.until(() => world.node(4).applied.includes('after'))).toBe(true);
   });
 
-  it('never hands out an id twice, not even after a removal that a snapshot swallowed', () => {
+  it('never reuses an id, even if the removal was compacted into a snapshot', () => {
     const world = cluster(11, 3);
     world.knobs = { ...world.knobs, snapshotEvery: 2 };
     const leader = elect(world);
@@ -244,6 +243,7 @@ describe('membership', () => {
     const world = cluster(9, 3);
     const leader = elect(world);
     for (const id of [4, 5]) world.add(id);
+
     world.step(leader, {
       type: 'ChangeMembership',
       at: world.now,
@@ -255,6 +255,7 @@ describe('membership', () => {
       ],
       mode: 'joint',
     });
+
     world.run(world.now + 3);
     world.crash(leader);
     const isLeft = (): boolean => {
@@ -262,9 +263,10 @@ describe('membership', () => {
       return now?.outgoing === null && now.members.map((m) => m.id).includes(5);
     };
     expect(world.until(isLeft)).toBe(true);
+
     world.start(leader);
     world.run(world.now + 2000);
-    // It was removed while it was down and is never told: it may ask, but nobody listens.
+    // It was removed while it was down and never learns of it. Its vote requests are ignored.
     expect(leader.raft?.role).toMatch(/follower|pre-candidate/);
   });
 
@@ -290,7 +292,7 @@ describe('membership', () => {
   });
 });
 
-/** A removed member is not told; only those in force must catch up. */
+/** Only current members must catch up: a removed member is not notified. */
 function inForce(world: World): Node[] {
   const members = world.leader()?.raft?.configuration.members ?? [];
   return members.map((known) => world.node(known.id));
@@ -340,39 +342,41 @@ describe('a storm', () => {
     }
   });
 
-  it.each(configs)('a fork, a restored state and the original have one future: %o', (config) => {
-    const twins = new Map<Raft, Raft[]>();
+  it.each(configs)('a fork, a restored state and the original behave identically: %o', (config) => {
+    const clones = new Map<Raft, Raft[]>();
     let steps = 0;
     storm(4242, config, (node, message, effects) => {
       const raft = node.raft!;
       steps += 1;
-      for (const twin of twins.get(raft) ?? []) {
-        expect(twin.step(message)).toEqual(effects);
-        expect(twin.deadline).toBe(raft.deadline);
-        if (steps % 8 === 0) expect(twin.digest()).toEqual(raft.digest());
+      for (const clone of clones.get(raft) ?? []) {
+        expect(clone.step(message)).toEqual(effects);
+        expect(clone.deadline).toBe(raft.deadline);
+        if (steps % 8 === 0) expect(clone.digest()).toEqual(raft.digest());
       }
       if (steps % 37 !== 0) return;
-      twins.set(raft, [raft.fork(), Raft.restore(structuredClone(raft.state()))]);
+      clones.set(raft, [raft.fork(), Raft.restore(structuredClone(raft.state()))]);
     });
-    expect(twins.size).toBeGreaterThan(3);
+    expect(clones.size).toBeGreaterThan(3);
   });
 
   it.each([
     ['was cut', true],
     ['was set back, which only its leader can tell,', false],
   ])(
-    'a member whose log %s neither votes nor acknowledges until it is whole again',
+    'a member whose log %s neither votes nor acknowledges until it is repaired',
     (_, isKnown) => {
       // A window far smaller than what is missing: it must open although nothing is acknowledged.
       const world = cluster(23, 3, { maxInflightMessages: 2, maxAppendEntries: 1 });
       const leader = elect(world);
       for (let i = 0; i < 10; i += 1) world.propose(leader, `c${i}`);
       world.until(() => allApplied(world, 'c9'));
+
       const damaged = other(world, leader);
       world.crash(damaged);
       const lost = damaged.disk.entries.splice(3).length;
       if (!isKnown) damaged.disk.hardState = { ...damaged.disk.hardState, votedFor: 0 };
       world.start(damaged, isKnown ? lost + 3 : 0);
+
       const repairs = [];
       world.onStep = (node, _message, effects) => {
         if (node !== damaged) return;
@@ -385,11 +389,12 @@ describe('a storm', () => {
         }
       };
       world.run(world.now + 1000);
-      // Its vote in this term is lost, too: it must not give another one away.
+      // Its vote in this term is lost too, so it must not vote again.
       const votedFor = leader.id;
       expect(repairs).toMatchObject(
         isKnown ? [] : [{ repairUntil: lost + 3, hardState: { votedFor } }],
       );
+
       world.crash([...world.nodes.values()].find((n) => n !== damaged && n !== leader)!);
       const id = world.propose(leader, 'needs the repaired one');
       expect(world.until(() => outcomeOf(world, id) !== undefined)).toBe(true);

@@ -1,9 +1,4 @@
-/**
- * Proves that no order of deliveries, losses, copies, ticks, writes, crashes, compactions,
- * membership changes and transfers that fast-check can think of breaks the laws; and that whatever
- * was done, a cluster left in peace elects, answers what it owes, and agrees. SEEDRAFT_RUNS=n
- * explores n runs from a random seed instead of the recorded ones.
- */
+/** Proves: no sequence of deliveries, losses, duplicates, ticks, writes, crashes, compactions, membership changes and transfers that fast-check generates violates the invariants in laws.ts; and once faults stop, the cluster elects a leader, answers all pending requests and converges. SEEDRAFT_RUNS=n explores n runs from a random seed instead of the fixed one. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Hand, Member } from './hand.ts';
@@ -36,9 +31,7 @@ class OrderCommand implements fc.Command<Laws, Hand> {
   }
 }
 
-/**
- * Everybody's clock moves on by as much as the first of them waits for, and whoever is due ticks.
- */
+/** Advances all clocks to the earliest deadline, and ticks the members that are due. */
 function pass(hand: Hand): void {
   const live = [...hand.members.values()].filter(({ raft }) => raft !== null);
   const waits = live.map(({ raft, clock }) => raft!.deadline - clock);
@@ -64,7 +57,7 @@ function inForce(hand: Hand): Member[] {
   return members.map(({ id }) => hand.member(id));
 }
 
-/** All members start afresh (a broken disk is a crash), nothing is lost any more: liveness. */
+/** Checks liveness: all members restart (a broken disk counts as a crash), and no more messages are lost. */
 function settle(hand: Hand, laws: Laws): void {
   hand.isolated.clear();
   for (const each of hand.members.values()) {
@@ -75,7 +68,7 @@ function settle(hand: Hand, laws: Laws): void {
   let asked = 0;
   const commits = () => {
     if (laws.committed.some(({ content }) => content === `command command ${asked}`)) return true;
-    // Refused, while leadership is on its way to another, say: whoever leads next is asked again.
+    // If it is refused, for example during a leadership transfer, retry at the next leader.
     if (!laws.open.has(asked) && leads(hand)) asked = propose(hand, laws, leaderOf(hand)!);
     return false;
   };
@@ -94,11 +87,11 @@ function leads(hand: Hand): boolean {
   return raft != null && raft.commitIndex === raft.log.lastIndex;
 }
 
-describe('a cluster moved by hand', () => {
+describe('a manually driven cluster', () => {
   const explore = Number(process.env.SEEDRAFT_RUNS ?? 0);
   const total = new Map<Happened, number>();
 
-  it('keeps the laws, and recovers when left in peace', () => {
+  it('keeps the invariants, and recovers once faults stop', () => {
     const commands = fc.commands([order.map((drawn) => new OrderCommand(drawn))], {
       maxCommands: 300,
       size: 'max',
@@ -118,7 +111,7 @@ describe('a cluster moved by hand', () => {
     );
   });
 
-  it('and all that could happen did', () => {
+  it('reached every kind of event in those runs', () => {
     const everything: Happened[] = [
       'elections',
       'commits',

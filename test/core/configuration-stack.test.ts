@@ -1,8 +1,4 @@
-/**
- * The latest configuration in the log is in force, committed or not (dissertation 4.1). Proves that
- * truncation brings the one before back, also when everything up to it was compacted away
- * meanwhile, and that a snapshot is given the one that held at its index.
- */
+/** The latest configuration in the log is in force, committed or not (dissertation 4.1). Proves: truncation restores the previous configuration, even if its entry was compacted; and a snapshot gets the configuration that was in force at its index. */
 import { expect, it } from 'vitest';
 import { append, Subject, snapshotAt } from './subject.ts';
 import { voters } from './world.ts';
@@ -24,7 +20,7 @@ function follower(commit: number): Subject {
   return subject;
 }
 
-it('truncation takes a configuration out of force', () => {
+it('truncation restores the previous configuration', () => {
   const subject = follower(1);
   subject.ask(append([3, 2], [3], { term: 3 }));
   expect([subject.raft.configurationIndex, subject.raft.configuration]).toEqual([2, voters(1, 2)]);

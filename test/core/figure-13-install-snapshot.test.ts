@@ -1,4 +1,4 @@
-/** Figure 13, InstallSnapshot RPC, receiver's steps 1 to 8: each in its own words. */
+/** Figure 13, InstallSnapshot RPC: tests for each of the receiver's steps 1 to 8. */
 import type { SnapshotMetadata } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
 import { append, type LooseRpc, only, type Start, Subject, snapshotAt } from './subject.ts';
@@ -20,7 +20,7 @@ function stored(subject: Subject, snapshot: SnapshotMetadata, offset: number) {
   return subject.step({ type: 'SnapshotStored', snapshotId: snapshot.id, offset, complete });
 }
 
-/** Sends it whole, in one chunk, and lets the store take it. */
+/** Sends the snapshot in one chunk, and lets the store save it. */
 function install(subject: Subject, snapshot: SnapshotMetadata) {
   const seen = subject.hear(chunk(snapshot, 0, snapshot.size));
   expect(seen.chunks).toHaveLength(1);
@@ -66,14 +66,14 @@ describe('F13 IS.2-4 chunks', () => {
     expect(seen.chunks).toEqual([{ snapshot, offset: 0, data: Uint8Array.of(0, 1, 2, 3) }]);
   });
 
-  it('F13 IS.2 without a start there is no middle: it asks for the start', () => {
+  it('F13 IS.2 a middle chunk without a first one gets a request for offset 0', () => {
     const subject = new Subject(BEHIND);
     const seen = subject.ask(chunk(snapshot, 4, 4));
     expect(seen.chunks).toEqual([]);
     expect(only(seen, 'InstallSnapshotReply')).toMatchObject([{ offset: 0, installed: false }]);
   });
 
-  it('F13 IS.2 nor does the middle of one snapshot end another', () => {
+  it('F13 IS.2 a chunk of one snapshot does not abort another', () => {
     const subject = new Subject(BEHIND);
     subject.hear(chunk(snapshot, 0, 4));
     stored(subject, snapshot, 4);
@@ -95,7 +95,7 @@ describe('F13 IS.2-4 chunks', () => {
     expect(next.chunks).toEqual([{ snapshot, offset: 4, data: Uint8Array.of(4, 5, 6, 7) }]);
   });
 
-  it('F13 IS.4 it answers and waits for the rest: until then the log stands', () => {
+  it('F13 IS.4 it responds and waits for the rest, leaving the log unchanged', () => {
     const subject = new Subject(BEHIND);
     const handed = subject.hear(chunk(snapshot, 0, 4));
     expect(handed.messages, 'not before the store has it').toEqual([]);
@@ -121,7 +121,7 @@ describe('F13 IS.2-4 chunks', () => {
 });
 
 describe('F13 IS.5 an older partial snapshot is dropped for a newer one', () => {
-  it('F13 IS.5 and what the store still says of it means nothing', () => {
+  it('F13 IS.5 late completions for the dropped snapshot are ignored', () => {
     const older = snapshotAt(7, 3);
     const newer = snapshotAt(9, 3);
     const subject = new Subject(BEHIND);
@@ -139,7 +139,7 @@ describe('F13 IS.5 an older partial snapshot is dropped for a newer one', () => 
     expect(subject.raft.snapshot).toEqual(newer);
   });
 
-  it('F13 IS.5 the part that is stored serves another leader with the same snapshot', () => {
+  it('F13 IS.5 another leader with the same snapshot continues from the stored part', () => {
     const snapshot = snapshotAt(9, 3);
     const subject = new Subject(BEHIND);
     subject.hear(chunk(snapshot, 0, 4));
@@ -149,8 +149,8 @@ describe('F13 IS.5 an older partial snapshot is dropped for a newer one', () => 
   });
 });
 
-describe('F13 IS.6 a log that holds the snapshot`s last entry is kept', () => {
-  it('F13 IS.6 with all that follows, and the snapshot`s part is committed', () => {
+describe('F13 IS.6 a log that holds the last entry of the snapshot is kept', () => {
+  it('F13 IS.6 with all later entries, and the prefix that the snapshot covers is committed', () => {
     const subject = new Subject({ term: 4, log: [1, 1, 2, 2, 3] });
     const seen = subject.ask(chunk(snapshotAt(3, 2), 0, 10));
     expect(seen.chunks, 'not a byte of it is needed').toEqual([]);
@@ -161,7 +161,7 @@ describe('F13 IS.6 a log that holds the snapshot`s last entry is kept', () => {
     expect(only(seen, 'InstallSnapshotReply')).toMatchObject([{ installed: true, matchIndex: 3 }]);
   });
 
-  it('F13 IS.6 also when it came to hold it while the chunks were on their way', () => {
+  it('F13 IS.6 even if that entry arrived while the chunks were in flight', () => {
     const subject = new Subject({ term: 4, log: [1] });
     const snapshot = snapshotAt(3, 2);
     subject.hear(chunk(snapshot, 0, 10));
@@ -203,7 +203,7 @@ describe('F13 IS.7 otherwise the whole log is discarded', () => {
     expect(persists).toMatchObject([{ snapshot, entries: [] }]);
   });
 
-  it('F13 IS.7 what follows is appended after the snapshot`s last entry', () => {
+  it('F13 IS.7 later entries are appended after the last entry of the snapshot', () => {
     const subject = new Subject({ term: 4, log: [1, 1, 2] });
     install(subject, snapshotAt(6, 3));
     const seen = subject.ask(append([6, 3], [4], { commit: 7 }));
@@ -214,7 +214,7 @@ describe('F13 IS.7 otherwise the whole log is discarded', () => {
 });
 
 describe('F13 IS.8 state and configuration come from the snapshot', () => {
-  it('F13 IS.8 nothing it stands for is applied again, and its configuration is in force', () => {
+  it('F13 IS.8 the entries that it covers are not applied again, and its configuration is in force', () => {
     const subject = new Subject({ term: 4, log: [1, 1, 2] });
     const configuration = voters(1, 2, 3, 4, 5);
     const snapshot = snapshotAt(6, 3, { configuration, configurationIndex: 4 });

@@ -1,7 +1,4 @@
-/**
- * Figure 2, AppendEntries RPC, receiver's steps 1 to 5: each in its own words, and all together
- * against the paper's text.
- */
+/** Figure 2, AppendEntries RPC: tests for each of the receiver's steps 1 to 5, and a comparison of all five with the model in paper.ts. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { appendEntries, type PaperServer } from './paper.ts';
@@ -14,7 +11,7 @@ function answer(seen: Seen) {
 }
 
 describe('F2 AE.1 an AppendEntries of an older term is refused', () => {
-  it('F2 AE.1 with our term in the reply, and nothing else comes of it', () => {
+  it('F2 AE.1 with our term in the reply, and has no other effect', () => {
     const subject = new Subject({ term: 3, log: [1, 2] });
     const { deadline } = subject.raft;
     subject.now += 50;
@@ -27,7 +24,7 @@ describe('F2 AE.1 an AppendEntries of an older term is refused', () => {
     expect(subject.raft.deadline, 'a deposed leader keeps nobody from campaigning').toBe(deadline);
   });
 
-  it('F2 AE.1 the same message in the current term is taken', () => {
+  it('F2 AE.1 the same message in the current term is accepted', () => {
     const subject = new Subject({ term: 3, log: [1, 2] });
     const replies = only(subject.ask(append([2, 2], [3], { term: 3 })), 'AppendEntriesReply');
     expect(replies.at(-1)).toMatchObject({ success: true, matchIndex: 3 });
@@ -54,7 +51,7 @@ describe('F2 AE.2 refused unless the log holds prevLogTerm at prevLogIndex', () 
     expect(subject.raft.leader, 'refusing entries is not refusing the leader').toBe(2);
   });
 
-  it('F2 AE.2 entries after an unknown one are not taken', () => {
+  it('F2 AE.2 entries after an unknown one are not appended', () => {
     const subject = new Subject({ term: 4, log: [1, 1, 2] });
     const seen = subject.ask(append([3, 3], [4, 4], { commit: 5 }));
     expect(answer(seen)).toMatchObject({ success: false, rejectedIndex: 3 });
@@ -81,7 +78,7 @@ describe('F2 AE.2 refused unless the log holds prevLogTerm at prevLogIndex', () 
   });
 });
 
-describe('F2 AE.3 a conflicting entry goes, with all that follow it', () => {
+describe('F2 AE.3 a conflicting entry is deleted, with all that follow it', () => {
   it('F2 AE.3 same index, other term: it and everything after it', () => {
     const subject = new Subject({ term: 3, log: [1, 1, 2, 2, 2] });
     const seen = subject.ask(append([2, 1], [3]));
@@ -129,7 +126,7 @@ describe('F2 AE.4 entries not yet in the log are appended', () => {
 });
 
 describe('F2 AE.5 commitIndex follows leaderCommit, up to the last new entry', () => {
-  it('F2 AE.5 what the message did not vouch for is not committed, though it is in the log', () => {
+  it('F2 AE.5 entries that the message does not cover stay uncommitted', () => {
     const subject = new Subject({ term: 2, log: [1, 1, 1, 1] });
     subject.ask(append([2, 1], [], { commit: 4 }));
     expect(subject.raft.commitIndex).toBe(2);
@@ -143,7 +140,7 @@ describe('F2 AE.5 commitIndex follows leaderCommit, up to the last new entry', (
     expect(subject.raft.commitIndex).toBe(2);
   });
 
-  it('F2 AE.5 never back', () => {
+  it('F2 AE.5 it never decreases', () => {
     const subject = new Subject({ term: 2, log: [1, 1, 1] });
     subject.ask(append([3, 1], [], { commit: 3 }));
     subject.ask(append([1, 1], [1], { commit: 1 }));
@@ -151,11 +148,7 @@ describe('F2 AE.5 commitIndex follows leaderCommit, up to the last new entry', (
   });
 });
 
-/**
- * A follower's log and a leader's: one beginning, then two ways apart. Below their parting all is
- * agreed and may be committed; after it no (index, term) occurs in both, as log matching demands
- * (the follower's terms are even there, the leader's odd).
- */
+/** A follower's log and a leader's, with a common prefix that may be committed. After they diverge, no (index, term) occurs in both, as log matching requires: the follower's terms are even there, and the leader's odd. */
 const twoLogs = fc
   .record({
     shared: fc.array(fc.integer({ min: 0, max: 1 }), { maxLength: 12, size: 'max' }),
@@ -179,10 +172,7 @@ const twoLogs = fc
     return { follower, leader, term, committed: Math.min(committed, prefix.length) };
   });
 
-/**
- * Any part of the leader's log, as AppendEntries; sometimes from before its time (an older term),
- * sometimes a later one.
- */
+/** Any slice of the leader's log as an AppendEntries, sometimes with an older or a later term. */
 const parts = fc.array(
   fc.record({
     from: fc.nat({ max: 24 }),

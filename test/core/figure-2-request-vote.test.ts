@@ -1,7 +1,4 @@
-/**
- * Figure 2, RequestVote RPC, receiver's steps 1 and 2: each in its own words, and both against the
- * paper's text.
- */
+/** Figure 2, RequestVote RPC: tests for the receiver's steps 1 and 2, and a comparison of both with the model in paper.ts. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type PaperServer, requestVote } from './paper.ts';
@@ -30,7 +27,7 @@ describe('F2 RV.1 a candidate of an older term gets no vote', () => {
 });
 
 describe('F2 RV.2 one vote a term, for a log at least as up to date', () => {
-  it('F2 RV.2 the first who asks gets it, and nobody else in that term', () => {
+  it('F2 RV.2 the first candidate gets it, and no other in that term', () => {
     const subject = new Subject({ term: 1, log: [1] });
     expect(granted(subject.ask(candidacy(2, 2, [1, 1])))).toBe(true);
     expect(granted(subject.ask(candidacy(3, 2, [8, 1])))).toBe(false);
@@ -82,7 +79,7 @@ describe('F2 RV.2 one vote a term, for a log at least as up to date', () => {
     expect(granted(subject.ask(candidacy(3, 5, [3, 2])))).toBe(true);
   });
 
-  it('F2 RV.2 no one hears of a vote that is not durable', () => {
+  it('F2 RV.2 a vote is not sent before it is durable', () => {
     const subject = new Subject({ term: 1, log: [1] });
     const seen = subject.hear(candidacy(2, 2, [1, 1]));
     expect(seen.messages).toEqual([]);

@@ -1,4 +1,4 @@
-/** Figure 2, "Rules for Servers": all, followers, candidates, leaders; each in its own words. */
+/** Figure 2, "Rules for Servers": tests for each rule of all servers, followers, candidates and leaders. */
 
 import fc from 'fast-check';
 import { firstConfiguration, type RaftConfig } from 'seedraft/core';
@@ -82,7 +82,7 @@ describe('F2 RS.A.2 a greater term is adopted, as follower', () => {
     });
   }
 
-  it('F2 RS.A.2 a PreVote, and the consent to one, name a term nobody has entered', () => {
+  it('F2 RS.A.2 the term of a PreVote or of its grant is not adopted', () => {
     const subject = new Subject({ log: [1, 1] });
     subject.ask({ type: 'PreVote', term: 9, lastLogIndex: 2, lastLogTerm: 1 });
     subject.ask({ type: 'PreVoteReply', term: 9, voteGranted: true });
@@ -91,7 +91,7 @@ describe('F2 RS.A.2 a greater term is adopted, as follower', () => {
 });
 
 describe('F2 RS.F.1 followers answer leaders and candidates', () => {
-  it('F2 RS.F.1 but say nothing of entries that are not durable', () => {
+  it('F2 RS.F.1 but do not acknowledge entries that are not durable', () => {
     const subject = new Subject({ term: 1, log: [1] });
     const before = subject.hear(append([1, 1], [1, 1]));
     expect(only(before, 'AppendEntriesReply').every(({ matchIndex }) => matchIndex <= 1)).toBe(
@@ -101,11 +101,11 @@ describe('F2 RS.F.1 followers answer leaders and candidates', () => {
     expect(after).toMatchObject([{ to: 2, success: true, matchIndex: 3 }]);
   });
 
-  it('F2 RS.F.1 a write that is overwritten before it is answered vouches for nothing', () => {
+  it('F2 RS.F.1 a write that is overwritten before it completes acknowledges nothing', () => {
     const subject = new Subject({ term: 2, log: [1] });
     subject.hear(append([1, 1], [2, 2]));
     subject.hear({ ...append([1, 1], [3, 3]), term: 3, from: 3 });
-    // Only the first write is answered: of term 2, and long gone.
+    // Only the first write completes. Its entries, of term 2, were overwritten long ago.
     const seen = subject.step({ type: 'Persisted', seq: 1 });
     expect(only(seen, 'AppendEntriesReply').every(({ matchIndex }) => matchIndex <= 1)).toBe(true);
     expect(only(subject.persisted(), 'AppendEntriesReply').at(-1)).toMatchObject({
@@ -115,7 +115,7 @@ describe('F2 RS.F.1 followers answer leaders and candidates', () => {
     });
   });
 
-  it('F2 RS.F.1 even what comes back after being overwritten waits for its own write', () => {
+  it('F2 RS.F.1 an entry that is overwritten and then appended again waits for its own write', () => {
     const subject = new Subject({ term: 2, log: [1] });
     subject.hear(append([1, 1], [2]));
     subject.hear({ ...append([1, 1], [3]), term: 3, from: 3 });
@@ -149,7 +149,7 @@ describe('F2 RS.F.2 an election timeout without leader or granted vote makes a c
     ['AppendEntries of the current leader', append([1, 1], [])],
     ['AppendEntries of it that must be refused', append([7, 1], [])],
     ['a vote granted', { ...candidacy, term: 2 }],
-  ])('F2 RS.F.2 begins afresh with %s', (_, rpc) => {
+  ])('F2 RS.F.2 the timer is reset by %s', (_, rpc) => {
     const subject = new Subject({ log: [1] });
     subject.now += 60;
     subject.ask(rpc);
@@ -163,7 +163,7 @@ describe('F2 RS.F.2 an election timeout without leader or granted vote makes a c
     ['a vote refused', { ...candidacy, term: 2, lastLogIndex: 0, lastLogTerm: 0 }],
     ['AppendEntries of an older term', append([0, 0], [], { term: 0 })],
     ['a PreVote consented to', { type: 'PreVote', term: 2, lastLogIndex: 1, lastLogTerm: 1 }],
-  ])('F2 RS.F.2 goes on through %s', (_, rpc) => {
+  ])('F2 RS.F.2 the timer is not reset by %s', (_, rpc) => {
     const subject = new Subject({ log: [1] });
     subject.now += 60;
     subject.ask(rpc);
@@ -182,7 +182,7 @@ describe('F2 RS.F.2 an election timeout without leader or granted vote makes a c
       return { type: 'RequestVote', term, lastLogIndex, lastLogTerm, transfer: false };
     };
 
-    it('F2 RS.F.2 a learner never stands of itself', () => {
+    it('F2 RS.F.2 a learner never campaigns on its own', () => {
       const subject = learner([1]);
       subject.wait(1000);
       subject.ask(append([1, 1], []));
@@ -192,7 +192,7 @@ describe('F2 RS.F.2 an election timeout without leader or granted vote makes a c
       expect(subject.raft).toMatchObject({ role: 'follower', currentTerm: 1, leader: 0 });
     });
 
-    it('stands when it must refuse a vote that it is asked for, and counts no vote of its own', () => {
+    it('campaigns when it must refuse a requested vote, and does not count its own', () => {
       const subject = learner([1, 2]);
       const seen = subject.ask(asked(5, 7, 1));
       expect(only(seen, 'RequestVote')).toMatchObject([
@@ -209,7 +209,7 @@ describe('F2 RS.F.2 an election timeout without leader or granted vote makes a c
       expect(subject.raft.role, 'and leads no longer than it takes to commit').toBe('follower');
     });
 
-    it('stands once for each question, and not while it hears a leader or may grant the vote', () => {
+    it('campaigns once per request, and not while it has a leader or may grant the vote', () => {
       const subject = learner([1, 2]);
       subject.ask(asked(5, 7, 1));
       subject.wait(100);
@@ -278,7 +278,7 @@ describe('F2 RS.C.2 votes of a majority make a leader', () => {
     [5, 2],
     [6, 3],
     [7, 3],
-  ])('F2 RS.C.2 of %i voters, itself and %i others, and not one less', (size, others) => {
+  ])('F2 RS.C.2 of %i voters, itself and %i others, and no fewer', (size, others) => {
     const voters = Array.from({ length: size }, (_, i) => i + 1);
     const subject = new Subject({ voters });
     subject.wait(100);
@@ -306,7 +306,7 @@ describe('F2 RS.C.2 votes of a majority make a leader', () => {
     expect(subject.raft.role).toBe('leader');
   });
 
-  it('F2 RS.C.2 its own vote counts when durable, like anyone else`s', () => {
+  it('F2 RS.C.2 its own vote counts once it is durable, like any other', () => {
     const subject = new Subject({ voters: [1] });
     subject.now += 100;
     subject.step({ type: 'Tick' });
@@ -339,7 +339,7 @@ describe('F2 RS.C.3 AppendEntries of the new leader makes a candidate a follower
 });
 
 describe('F2 RS.C.4 an election without result is repeated', () => {
-  it('F2 RS.C.4 in a new term, with requests of its own; old votes are worth nothing', () => {
+  it('F2 RS.C.4 in a new term, with new requests; old votes do not count', () => {
     const subject = new Subject({ voters: [1, 2, 3, 4, 5] });
     subject.wait(100);
     subject.ask({ type: 'RequestVoteReply', voteGranted: true });
@@ -424,7 +424,7 @@ describe('F2 RS.L.2 a command is appended, and answered once committed', () => {
     ]);
   });
 
-  it('F2 RS.L.2 who does not lead says so, and appends nothing', () => {
+  it('F2 RS.L.2 a member that is not the leader refuses, and appends nothing', () => {
     const subject = new Subject({ log: [1] });
     subject.ask(append([1, 1], []));
     const seen = subject.propose(7, 'a');
@@ -433,8 +433,8 @@ describe('F2 RS.L.2 a command is appended, and answered once committed', () => {
   });
 });
 
-describe('F2 RS.L.3 entries from nextIndex on are sent to whoever lacks them', () => {
-  it('F2 RS.L.3 to each what it lacks', () => {
+describe('F2 RS.L.3 entries from nextIndex on are sent to followers that lack them', () => {
+  it('F2 RS.L.3 each follower gets the entries that it lacks', () => {
     const subject = new Subject({ log: [1, 1] });
     subject.elect(2);
     subject.acknowledge(2, 3);
@@ -461,14 +461,14 @@ describe('F2 RS.L.3 entries from nextIndex on are sent to whoever lacks them', (
     expect(sent.map(({ prevLogIndex }) => prevLogIndex)).toEqual([1, 3, 5]);
   });
 
-  it('F2 RS.L.3 nothing to whom nothing is missing', () => {
+  it('F2 RS.L.3 a follower that is up to date gets none', () => {
     const subject = new Subject();
     subject.elect(2);
     for (const from of [2, 3]) subject.acknowledge(from, 1);
     expect(subject.acknowledge(2, 1).messages).toEqual([]);
   });
 
-  it('F2 RS.L.3a success moves nextIndex and matchIndex on, and nothing moves them back', () => {
+  it('F2 RS.L.3a success advances nextIndex and matchIndex, and nothing moves them back', () => {
     const subject = new Subject({ log: [1, 1] });
     subject.elect(2);
     expect(subject.follower(2), 'at first: just after its own last').toMatchObject({
@@ -481,7 +481,7 @@ describe('F2 RS.L.3 entries from nextIndex on are sent to whoever lacks them', (
     expect(subject.follower(3).matchIndex).toBe(0);
   });
 
-  it('F2 RS.L.3a an acknowledgement of more than was sent is no acknowledgement', () => {
+  it('F2 RS.L.3a an acknowledgement of more than was sent is ignored', () => {
     const subject = new Subject({ log: [1, 1] });
     subject.elect(2);
     subject.acknowledge(2, 99);
@@ -512,18 +512,18 @@ describe('F2 RS.L.3 entries from nextIndex on are sent to whoever lacks them', (
     ]);
   });
 
-  it('F2 RS.L.3b any two logs meet, in no more questions than they have terms, and the leader`s stays', () => {
+  it('F2 RS.L.3b any two logs converge on that of the leader, with at most one probe per term', () => {
     const terms = fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 20, size: 'max' });
     fc.assert(
       fc.property(terms, terms, fc.nat({ max: 20 }), (left, right, agreed) => {
         const ours = left.slice().sort((a, b) => a - b);
-        // Log matching: once they part, no index has the same term in both.
+        // Log matching: after they diverge, no index has the same term in both.
         const prefix = ours.slice(0, agreed);
         const rest = right.filter((term) => term >= (prefix.at(-1) ?? 0)).sort((a, b) => a - b);
         const theirs = prefix.slice();
         for (const term of rest) if (ours[theirs.length] !== term) theirs.push(term);
         const term = Math.max(ours.at(-1) ?? 0, theirs.at(-1) ?? 0);
-        // Each is member 1 in its own eyes, and 2 in the other's.
+        // Each sees itself as member 1 and the other as member 2.
         const leader = new Subject({ term, log: ours });
         const follower = new Subject({ term, log: theirs });
         let outbox = only(leader.elect(3), 'AppendEntries').filter(({ to }) => to === 2);
@@ -545,7 +545,7 @@ describe('F2 RS.L.3 entries from nextIndex on are sent to whoever lacks them', (
 });
 
 describe('F2 RS.L.4 commitIndex is what a majority matches, if that entry is of the current term', () => {
-  it('F2 RS.L.4 a majority, not one less, its own log included', () => {
+  it('F2 RS.L.4 it takes a full majority, including the leader', () => {
     const subject = new Subject({ voters: [1, 2, 3, 4, 5] });
     subject.elect(2, 3);
     subject.acknowledge(4, 1);
@@ -582,7 +582,7 @@ describe('F2 RS.L.4 commitIndex is what a majority matches, if that entry is of 
     expect(seen.commits.map(({ index }) => index)).toEqual([1, 2, 3, 4]);
   });
 
-  it('F2 RS.L.4 the greatest such index, and learners and strangers count for nothing', () => {
+  it('F2 RS.L.4 it is the greatest such index; learners and non-members do not count', () => {
     const members = snapshotAt(1, 1).configuration.members;
     const learner = { ...members[0]!, id: 4, role: 'learner' as const };
     const configuration = firstConfiguration([...members, learner]);

@@ -1,9 +1,4 @@
-/**
- * A member's whole life is a list of messages. Proves that replaying the list, forking at any
- * point, and restoring `state()` at any point all give a member with the same effects, deadline,
- * state and digest ever after; that none of them shares anything that changes; and that a digest
- * tells states apart.
- */
+/** A member's history since boot is a list of messages. Proves: replaying the list, forking at any point, and restoring `state()` at any point all give a member with the same effects, deadline, state and digest from then on; they share no mutable state; and the digest distinguishes states. */
 
 import fc from 'fast-check';
 import type { Message, RaftConfig } from 'seedraft/core';
@@ -14,13 +9,13 @@ import { Laws } from './laws.ts';
 import { order, perform } from './orders.ts';
 import { voters } from './world.ts';
 
-/** One boot of one member: how it was built, and everything it was told. */
+/** One boot of one member: how it was built, and every message that it received. */
 interface Life {
   readonly options: RaftOptions;
   readonly messages: Message[];
 }
 
-/** Every life in a cluster that obeys `orders`. */
+/** Returns every boot of every member in a cluster that runs `orders`. */
 function livesOf(orders: Parameters<typeof perform>[2][], knobs: Partial<RaftConfig>): Life[] {
   const lives = new Map<string, Life>();
   const laws = new Laws();
@@ -31,7 +26,7 @@ function livesOf(orders: Parameters<typeof perform>[2][], knobs: Partial<RaftCon
   });
   const lifeOf = (member: Member): Life => {
     const key = `${member.id}/${member.boot}`;
-    const known = lives.get(key) ?? { options: born(hand, member), messages: [] };
+    const known = lives.get(key) ?? { options: bootOptions(hand, member), messages: [] };
     lives.set(key, known);
     return known;
   };
@@ -41,11 +36,8 @@ function livesOf(orders: Parameters<typeof perform>[2][], knobs: Partial<RaftCon
   return [...lives.values()].filter(({ messages }) => messages.length > 0);
 }
 
-/**
- * As `Hand.start` built it: seen at its first message, before its disk changes again. Any clock
- * that has not run ahead will do.
- */
-function born(hand: Hand, member: Member): RaftOptions {
+/** The member as `Hand.start` built it, captured at its first message, before its disk changes. Any clock value that is not ahead will do. */
+function bootOptions(hand: Hand, member: Member): RaftOptions {
   const { id, boot, disk, bootstrap } = member;
   return {
     id,
@@ -70,7 +62,7 @@ const knobs = fc.record({
   maxAppendEntries: fc.constantFrom(1, 1024),
 });
 
-/** The longest lives are the ones with something in them. */
+/** Prefers long lives, which exercise the most. */
 const someLife: fc.Arbitrary<Life> = fc
   .record({ orders: fc.array(order, { minLength: 60, maxLength: 150, size: 'max' }), knobs })
   .map(({ orders, knobs: drawn }) => {
@@ -93,12 +85,12 @@ function seen(raft: Raft) {
 }
 
 describe('fork, digest, restore', () => {
-  it('give the same future as replaying the messages', () => {
+  it('behave like a replay of the messages', () => {
     fc.assert(
       fc.property(someLife, share, (life, at) => {
         const count = Math.floor((life.messages.length * at) / 100);
         const original = replay(life, count);
-        const twins = [
+        const clones = [
           replay(life, count),
           original.fork(),
           original.fork().fork(),
@@ -106,21 +98,21 @@ describe('fork, digest, restore', () => {
           Raft.restore(structuredClone(original.state())),
           Raft.restore(original.state()).fork(),
         ];
-        for (const twin of twins) expect(seen(twin)).toEqual(seen(original));
+        for (const clone of clones) expect(seen(clone)).toEqual(seen(original));
         for (const message of life.messages.slice(count)) {
           const effects = original.step(message);
-          for (const twin of twins) expect(twin.step(message)).toEqual(effects);
+          for (const clone of clones) expect(clone.step(message)).toEqual(effects);
         }
-        for (const twin of twins) {
-          expect(seen(twin)).toEqual(seen(original));
-          expect(twin.state()).toEqual(original.state());
+        for (const clone of clones) {
+          expect(seen(clone)).toEqual(seen(original));
+          expect(clone.state()).toEqual(original.state());
         }
       }),
       { numRuns: 15, seed: 20261120 },
     );
   });
 
-  it('share nothing that changes: whatever one of them does, the others stay as they were', () => {
+  it('share no mutable state: stepping one leaves the others unchanged', () => {
     fc.assert(
       fc.property(someLife, share, (life, at) => {
         const count = Math.floor((life.messages.length * at) / 100);
@@ -159,7 +151,7 @@ describe('fork, digest, restore', () => {
     );
   });
 
-  it('equal digests are equal states, and only they, all life long', () => {
+  it('digests are equal exactly when states are, at every step', () => {
     fc.assert(
       fc.property(someLife, (life) => {
         const raft = new Raft(life.options);
@@ -178,8 +170,7 @@ describe('fork, digest, restore', () => {
           states.set(digest, state);
           digests.set(state, digest);
         }
-        // Looked at after every step or only now: the digest is kept up incrementally, and must not
-        // depend on when.
+        // The digest is updated incrementally, and must not depend on how often it is read.
         expect(replay(life).digest()).toEqual(raft.digest());
         const { hi, lo } = raft.digest();
         expect([hi, lo], 'two 32-bit words').toEqual([hi >>> 0, lo >>> 0]);

@@ -21,7 +21,7 @@ it.each([
 it.each([
   ['of this term', 0],
   ['of an older term', 1],
-])('a better candidate %s gets more time after many elections in vain', (_, behind) => {
+])('a better candidate %s gets more time after many failed elections', (_, behind) => {
   const subject = new Subject({ term: 1, log: [1], config: { preVote: false } });
   const timeOut = () => subject.wait(subject.raft.electionDeadline - subject.now);
   for (let n = 0; n < 8; n += 1) {

@@ -1,9 +1,4 @@
-/**
- * A cluster of bare cores moved by hand: nothing happens by itself. Messages wait on their links
- * until they are delivered, writes wait in front of their disks until they land, and a write that
- * landed is not known to its core until it is answered. Each member has a clock of its own.
- * Transcripts tell stories with it; the command properties let fast-check be the storyteller.
- */
+/** A manually driven cluster of bare cores: nothing happens by itself. Messages wait on their links until they are delivered. Writes wait until they reach the disk (`land`), and the core learns of that in a separate step (`answer`). Each member has its own clock. Transcripts drive it from a script, and the command properties drive it with fast-check. */
 import type {
   Configuration,
   Effects,
@@ -41,20 +36,20 @@ export interface Member {
   /** Milliseconds of its own monotonic clock. */
   clock: number;
   boot: number;
-  /** A write failed: it has stopped for good, and only a restart helps. */
+  /** True after a failed write. The member stays stopped until it is restarted. */
   broken: boolean;
   readonly bootstrap: Configuration;
   readonly disk: Disk;
-  /** Asked of the disk, not on it. */
+  /** Writes that were issued but have not reached the disk. */
   writes: Write[];
-  /** On the disk, and the core has not been told. */
+  /** Writes that have reached the disk but were not yet reported to the core. */
   landed: Write[];
-  /** Handed over by the core, not applied. */
+  /** Committed entries that the core has delivered and that are not applied yet. */
   delivered: Entry[];
   /** The state machine: the commands it applied, and up to which index. */
   applied: string[];
   appliedIndex: number;
-  /** Snapshots whose bytes are here, by id; and the one coming in. */
+  /** Stored snapshots by id, and the one being received. */
   readonly kept: Map<string, Uint8Array>;
   incoming: Uint8Array | null;
 }
@@ -63,19 +58,19 @@ export type Watcher = (member: Member, message: Message, effects: Effects) => vo
 
 export interface HandOptions {
   readonly config: RaftConfig;
-  /** Disks land and answer, and state machines apply, at once. */
+  /** True if writes complete and entries are applied immediately. */
   readonly prompt?: boolean;
-  /** Called after every step, before anything comes of it. */
+  /** Called after every step, before its effects are carried out. */
   readonly watch?: Watcher;
 }
 
 export class Hand {
   readonly members = new Map<MemberId, Member>();
-  /** In the order they were sent. */
+  /** Messages in flight, in the order in which they were sent. */
   network: PeerMessage[] = [];
-  /** Members whose disks do not answer at once, though others do. */
+  /** Members whose writes do not complete immediately, even if `prompt` is set. */
   readonly held = new Set<MemberId>();
-  /** Members that nobody hears and that hear nobody. */
+  /** Members that are cut off in both directions. */
   readonly isolated = new Set<MemberId>();
   readonly config: RaftConfig;
   readonly #prompt: boolean;
@@ -87,10 +82,7 @@ export class Hand {
     this.#watch = options.watch;
   }
 
-  /**
-   * A new member, with this on its disk; without a bootstrap configuration it is one that waits to
-   * be added.
-   */
+  /** Adds a member with the given disk. Without a bootstrap configuration, it waits to be added. */
   add(id: MemberId, bootstrap = EMPTY_CONFIGURATION, disk: Partial<Disk> = {}): Member {
     const member: Member = {
       id,
@@ -140,7 +132,7 @@ export class Hand {
     });
   }
 
-  /** Everything that is not on the disk is gone. */
+  /** Discards everything that is not on the disk. */
   crash(member: Member): void {
     member.raft = null;
     member.writes = [];
@@ -149,14 +141,14 @@ export class Hand {
     member.incoming = null;
   }
 
-  /** The one way into a core. A member that is down hears nothing. */
+  /** The only entry point into a core. A member that is down ignores the message. */
   step(member: Member, message: Unstamped): void {
     const { raft } = member;
     if (raft === null) return;
     const stamped = { ...message, at: member.clock } as Message;
     const effects = raft.step(stamped);
     if (stamped.type === 'PersistFailed' && stamped.code !== 'NO_SPACE') member.broken = true;
-    // Watched first: nothing of this step has been carried out yet.
+    // Notify the watcher before any effect of this step is carried out.
     this.#watch?.(member, stamped, effects);
     if (effects.persist !== null) member.writes.push({ type: 'persist', persist: effects.persist });
     const chunk = effects.snapshotChunk;
@@ -168,7 +160,7 @@ export class Hand {
     if (this.#prompt && !this.held.has(member.id)) this.carryOut(member);
   }
 
-  /** Its disk and state machine do all that was asked of them. */
+  /** Completes all pending work of the member's disk and state machine. */
   carryOut(member: Member): void {
     if (member.writes.length + member.landed.length + member.delivered.length === 0) return;
     this.land(member, Infinity);
@@ -186,9 +178,7 @@ export class Hand {
     }
   }
 
-  /**
-   * The core is told of what landed: of persists only the last, which speaks for those before it.
-   */
+  /** Reports landed writes to the core. Of several persists it reports the last, which covers the others. */
   answer(member: Member): void {
     const { landed } = member;
     member.landed = [];
@@ -209,7 +199,7 @@ export class Hand {
     this.step(member, { type: 'SnapshotStored', snapshotId: snapshot.id, offset: end, complete });
   }
 
-  /** The state machine applies what was handed to it. */
+  /** Applies the delivered entries to the state machine. */
   apply(member: Member): void {
     const { delivered } = member;
     member.delivered = [];
@@ -224,7 +214,7 @@ export class Hand {
     this.step(member, { type: 'Applied', index: member.appliedIndex });
   }
 
-  /** Takes `rpc` off the network, if it is still there, and gives it to whom it is for. */
+  /** Removes `rpc` from the network, if it is still there, and delivers it. */
   deliver(rpc: PeerMessage): void {
     this.drop(rpc);
     this.copy(rpc);
@@ -235,7 +225,7 @@ export class Hand {
     if (at >= 0) this.network.splice(at, 1);
   }
 
-  /** Delivers it, and leaves it on the network: there were two. */
+  /** Delivers a duplicate: the message also stays on the network. */
   copy(rpc: PeerMessage): void {
     const member = this.members.get(rpc.to);
     if (member !== undefined) {
@@ -244,7 +234,7 @@ export class Hand {
     }
   }
 
-  /** The replica's part: the bytes come from the sender's store. */
+  /** Fills in snapshot bytes from the sender's store, as the replica does. */
   #fill(rpc: PeerMessage & { readonly type: 'InstallSnapshot' }): PeerMessage | null {
     const stored = this.members.get(rpc.from)?.kept.get(rpc.snapshot.id);
     if (stored === undefined) return null;
@@ -256,7 +246,7 @@ export class Hand {
     this.step(member, { type: 'Propose', proposals: [{ id, data, checksum: 0 }] });
   }
 
-  /** To its deadline, or `ms` on; then a Tick. */
+  /** Advances the member's clock to its deadline, or by `ms`, and sends it a Tick. */
   tick(member: Member, ms?: number): void {
     const deadline = member.raft?.deadline ?? Infinity;
     if (ms !== undefined) member.clock += ms;
@@ -264,10 +254,7 @@ export class Hand {
     this.step(member, { type: 'Tick' });
   }
 
-  /**
-   * A snapshot of what it applied, durable at once; then the log before it may go, but for `keep`
-   * entries.
-   */
+  /** Takes a durable snapshot of the applied state, and compacts the log except for `keep` entries. */
   compact(member: Member, keep: number): void {
     const { raft, disk, appliedIndex } = member;
     const lastIncludedTerm = raft?.log.termAt(appliedIndex);
@@ -313,13 +300,12 @@ function landPersist(member: Member, persist: Persist): void {
 
 function landChunk(member: Member, { snapshot, offset, data }: SnapshotChunk): void {
   if (offset === 0 || member.incoming === null) member.incoming = new Uint8Array(snapshot.size);
-  // Bytes of a snapshot that was given up land in the next one's file only if the core mixes them
-  // up: then the content will tell.
+  // If the core mixes an abandoned snapshot's bytes into the next one's file, the content shows it.
   member.incoming.set(data.subarray(0, Math.max(0, member.incoming.length - offset)), offset);
   if (offset + data.length === snapshot.size) member.kept.set(snapshot.id, member.incoming);
 }
 
-/** Does this disk hold entry `index` of `term`, itself or inside its snapshot? */
+/** True if the disk holds entry `index` of `term`, in its log or its snapshot. */
 export function holds(disk: Disk, index: number, term: number): boolean {
   if (disk.snapshot !== null && index <= disk.snapshot.lastIncludedIndex) return true;
   return disk.entries.some((entry) => entry.index === index && entry.term === term);

@@ -1,9 +1,4 @@
-/**
- * What must be true of any cluster that is moved by hand, whoever moves it: Figure 3's five
- * properties, durability before speech, and one outcome for every request. Checked after every step
- * and before anything of it is carried out, against what is on the disks at that moment. Built from
- * the paper: it asks the cores only what they would tell anyone.
- */
+/** The invariants of a manually driven cluster: Figure 3's five properties, durability before sending, and one outcome for every request. They are checked after every step, before its effects are carried out, against the disks at that moment. They follow the paper, and use only the public interface of the cores. */
 import type {
   Configuration,
   Effects,
@@ -41,13 +36,13 @@ interface View {
 interface Request {
   readonly member: MemberId;
   readonly kind: 'proposal' | 'change' | 'read' | 'transfer';
-  /** Of a proposal: its command, which nobody else proposes. */
+  /** The command of a proposal. It is unique. */
   readonly command: string;
-  /** Of a read: how much was committed when it began. */
+  /** The commit index at the start of a read. */
   readonly floor: number;
 }
 
-/** Did it ever happen? Counted, so that a run in which nothing happened proves nothing. */
+/** Kinds of events that are counted, so that a run in which nothing happened cannot pass. */
 export type Happened =
   | 'elections'
   | 'commits'
@@ -65,16 +60,13 @@ function contentOf({ kind, data, configuration }: Entry): string {
   return `${kind} ${text.decode(data)}${shown}`;
 }
 
-/** More than half of `voters`, and while joint of both halves. */
+/** True for more than half of `voters`; in a joint configuration, of both sets. */
 function isQuorum(configuration: Configuration, has: (id: MemberId) => boolean): boolean {
   const halves = [incomingVoters(configuration), configuration.outgoing ?? []];
   return halves.every((half) => half.length === 0 || 2 * half.filter(has).length > half.length);
 }
 
-/**
- * Does every majority of one share a member with every majority of the other? By the two ways that
- * Raft knows.
- */
+/** True if every majority of one configuration overlaps every majority of the other, by one of Raft's two methods. */
 function isSafeStep(from: Configuration, to: Configuration): boolean {
   const [old, next] = [incomingVoters(from), incomingVoters(to)];
   const isSame = (one: readonly MemberId[], other: readonly MemberId[]) =>
@@ -106,7 +98,7 @@ export class Laws {
     this.happened.set(what, (this.happened.get(what) ?? 0) + 1);
   }
 
-  /** A request that `member` owes an answer to. */
+  /** Records a request that `member` must answer. */
   ask(member: Member, kind: Request['kind']): number {
     const id = this.#nextId;
     this.#nextId += 1;
@@ -115,7 +107,7 @@ export class Laws {
     return id;
   }
 
-  /** It crashed, and owes nothing any more. */
+  /** Drops the pending requests of a member that crashed. */
   forgive(member: Member): void {
     this.count('crashes');
     for (const [id, request] of this.open) if (request.member === member.id) this.open.delete(id);
@@ -171,12 +163,11 @@ export class Laws {
     });
   }
 
-  /** Terms and commitIndex only grow; a greater term that is heard is adopted. */
+  /** Terms and commitIndex only grow, and a greater term in a message is adopted. */
   #terms(member: Member, message: Message, before: View): void {
     const raft = member.raft!;
     if (message.type === 'Receive' && raft.currentTerm < message.rpc.term && !member.broken) {
-      // Only a question about a term, or one that a promise forbids to hear, leaves the term as it
-      // was.
+      // Only a pre-vote, or a request that a lease obliges the member to ignore, leaves the term unchanged.
       const may = ['PreVote', 'PreVoteReply', 'RequestVote'].includes(message.rpc.type);
       if (!may) throw new Error(`n${member.id} did not adopt term ${message.rpc.term}`);
     }
@@ -184,11 +175,11 @@ export class Laws {
     if (raft.commitIndex < before.commitIndex) throw new Error(`n${member.id}: commit went back`);
   }
 
-  /** After a failed write it says nothing but, at once, the bad news to whom it owes an outcome. */
+  /** After a failed write, a member only fails its pending requests, and does so at once. */
   #silence(member: Member, message: Message, effects: Effects): void {
     const owed = message.type === 'PersistFailed' ? ['ForwardProposalReply', 'ReadIndexReply'] : [];
-    const says = effects.messages.find(({ type }) => !owed.includes(type));
-    if (says === undefined && effects.persist === null) return;
+    const unexpected = effects.messages.find(({ type }) => !owed.includes(type));
+    if (unexpected === undefined && effects.persist === null) return;
     throw new Error(`n${member.id} acts on after a failed write`);
   }
 
@@ -216,7 +207,7 @@ export class Laws {
     });
   }
 
-  /** By a majority (of both halves) that gave it their votes, durably. */
+  /** A leader was elected by the durable votes of a majority (of both sets, if joint). */
   #elected(member: Member): void {
     const { configuration, currentTerm } = member.raft!;
     const votes = (id: MemberId) => {
@@ -228,10 +219,7 @@ export class Laws {
     throw new Error(`n${member.id} leads in term ${currentTerm} by too few votes`);
   }
 
-  /**
-   * A leader changes the members only when no change is open, having committed in its term, and by
-   * a safe step.
-   */
+  /** A leader changes the membership only by a safe step, with no change pending, and after it has committed in its term. */
   #changes(member: Member, before: View, effects: Effects): void {
     const { currentTerm, commitIndex, log } = member.raft!;
     if (before.role !== 'leader' || before.term !== currentTerm) return;
@@ -247,7 +235,7 @@ export class Laws {
     }
   }
 
-  /** Log matching: one (index, term) is one entry after one predecessor, everywhere. */
+  /** Log matching: an (index, term) identifies one entry and its predecessor on all members. */
   #appends(member: Member, effects: Effects): void {
     const { log } = member.raft!;
     for (const entry of effects.persist?.entries ?? []) {
@@ -265,7 +253,7 @@ export class Laws {
     }
   }
 
-  /** State machine safety, and by what right the first to commit an entry did so. */
+  /** State machine safety, and that the first member to commit an entry was entitled to. */
   #commits(member: Member, before: View): void {
     const { log, commitIndex, currentTerm } = member.raft!;
     const known = this.committed.length;
@@ -303,11 +291,11 @@ export class Laws {
     if ((entry.configuration?.outgoing ?? null) !== null) this.count('joint configurations');
   }
 
-  /** Each committed entry once, in order, and only when it is on this disk. */
+  /** Each committed entry is delivered once, in order, and only when it is on this disk. */
   #deliveries(member: Member, before: View, effects: Effects): void {
     let next = before.delivered + 1;
     for (const { index, term } of effects.commits) {
-      // An installed snapshot skips what it stands for.
+      // An installed snapshot skips the entries that it covers.
       if (index !== next && index !== (member.disk.snapshot?.lastIncludedIndex ?? 0) + 1) {
         throw new Error(`n${member.id} is handed ${index}, not ${next}`);
       }
@@ -317,7 +305,7 @@ export class Laws {
     }
   }
 
-  /** Nothing is said that a crash could unsay. */
+  /** No message promises anything that a crash could undo. */
   #speech(member: Member, rpc: PeerMessage): void {
     const { hardState } = member.disk;
     const asks = rpc.type === 'PreVote' || (rpc.type === 'PreVoteReply' && rpc.voteGranted);
@@ -344,7 +332,7 @@ export class Laws {
     this.#votes.set(key, candidate);
   }
 
-  /** What is acknowledged is on the disk, and is what the leader has there. */
+  /** Acknowledged entries are on the disk, and equal the leader's. */
   #acknowledgement(member: Member, to: MemberId, term: number, matchIndex: number): void {
     const { disk } = member;
     const base = disk.snapshot?.lastIncludedIndex ?? 0;
@@ -401,7 +389,7 @@ export class Laws {
   }
 }
 
-/** Whoever changes what has crossed the boundary throws. Bytes cannot be frozen. */
+/** Freezes a value that has crossed the core's boundary, so that mutating it throws. Bytes cannot be frozen. */
 function freeze(value: unknown): void {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return;
   if (value instanceof Uint8Array) return;

@@ -1,15 +1,11 @@
-/**
- * A lease has ended before the follower whose answer it rests on may vote for another: for every
- * timeout and drift bound that is accepted, with clocks that stray as far as the bound allows, and
- * with other settings on both sides.
- */
+/** Proves: a lease ends before the follower that backs it may vote for another candidate. This holds for every accepted timeout and drift bound, with clocks that drift as far as the bound allows, and with different settings on the two members. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { append, only, Subject } from './subject.ts';
 
 const LEASES = { leaseReads: true, checkQuorum: true, heartbeatInterval: 1 };
 
-/** A clock that shows whole milliseconds of its own. */
+/** A member's clock, which shows whole milliseconds. */
 interface Clock {
   readonly offset: number;
   readonly rate: number;
@@ -86,7 +82,7 @@ it('has ended when the follower may vote for another', () => {
   expect(served, 'leases that held at first').toBeGreaterThan(300);
 });
 
-it('rests on nobody who promises nothing: the read is answered by a round of heartbeats', () => {
+it('does not rely on followers that make no promise: the read uses a round of heartbeats', () => {
   const { leader, round } = leaderAt(5000, 1000, 0.001);
   const answer = {
     success: true,
@@ -104,7 +100,7 @@ it('rests on nobody who promises nothing: the read is answered by a round of hea
   expect(seen.replies).toMatchObject([{ id: 1, result: { outcome: 'ready' } }]);
 });
 
-it('is not kept by a member without leases, and its clients are answered all the same', () => {
+it('is not held by a member with leases off, which still answers its clients', () => {
   const follower = new Subject();
   const answer = only(follower.ask(append([0, 0], [], { term: 1 })), 'AppendEntriesReply')[0]!;
   expect(answer.promise).toBe(0);
@@ -116,7 +112,7 @@ it('is not kept by a member without leases, and its clients are answered all the
   expect(asked.replies).toEqual([]);
 });
 
-it('holds what an earlier boot promised, also when its leader was heard again', () => {
+it('keeps the promise of an earlier boot, even after new contact with the leader', () => {
   const config = { ...LEASES, electionTimeoutMin: 50, electionTimeoutMax: 500 };
   const follower = new Subject({ log: [3], config });
   const until = follower.now + 500;

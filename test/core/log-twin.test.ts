@@ -1,8 +1,4 @@
-/**
- * The log in memory, against its slow obvious twin: a plain array of all entries ever appended and
- * not truncated, with every question answered by looking through it. The core keeps a table of term
- * runs, cached slices and digests besides; a random life must not tell the two apart.
- */
+/** Compares the in-memory log with a reference model: a plain array of all entries that were appended and not truncated, which answers every query by a linear search. The core also keeps a table of term runs, cached slices and digests. No random sequence of operations may distinguish the two. */
 
 import fc from 'fast-check';
 import type { Entry } from 'seedraft/core';
@@ -11,7 +7,7 @@ import { entrySize, Log } from '../../packages/core/src/log.ts';
 import { entry } from './subject.ts';
 
 class SlowLog {
-  /** everything[i] is the entry at index i + 1, compacted ones included: an omniscient reader. */
+  /** everything[i] is the entry at index i + 1, including compacted entries. */
   everything: Entry[] = [];
   base = 0;
   baseTerm = 0;
@@ -30,10 +26,7 @@ class SlowLog {
   entryAt(index: number): Entry | undefined {
     return index > this.base ? this.everything[index - 1] : undefined;
   }
-  /**
-   * Where a log may still agree with one that has `term` at `index`: the nearest place at or before
-   * it with no later term.
-   */
+  /** Returns the last index up to `index` whose term is at most `term`: the logs may still agree there. */
   hint(index: number, term: number): number {
     let at = Math.min(index, this.last);
     if (at < this.base) return at;
@@ -87,7 +80,7 @@ const act: fc.Arbitrary<Act> = fc.oneof(
   },
 );
 
-/** Does the same to both. */
+/** Applies one operation to both logs. */
 function perform(log: Log, slow: SlowLog, step: Act): void {
   if (step.type === 'append') {
     const term = Math.max(1, log.lastTerm + step.rise);
@@ -115,10 +108,7 @@ function perform(log: Log, slow: SlowLog, step: Act): void {
   }
 }
 
-/**
- * Every question, to both; what they answer differently. One `expect` a step: there are thousands
- * of questions.
- */
+/** Runs every query on both logs and collects the differences. There is one `expect` per step, because there are thousands of queries. */
 function compare(log: Log, slow: SlowLog): void {
   const wrong: string[] = [];
   const check = (question: string, answer: unknown, right: unknown) => {
@@ -140,7 +130,7 @@ function compare(log: Log, slow: SlowLog): void {
 }
 
 describe('log', () => {
-  it('answers like an array looked through, over any life', () => {
+  it('answers like a plain array after any sequence of operations', () => {
     const lives = fc.array(act, { minLength: 1, maxLength: 30, size: 'max' });
     fc.assert(
       fc.property(lives, (life) => {
@@ -155,7 +145,7 @@ describe('log', () => {
     );
   });
 
-  it('hands out slices that are right, and never change afterwards', () => {
+  it('returns correct slices that never change afterwards', () => {
     const asks = fc.option(fc.tuple(share, share));
     const lives = fc.array(fc.tuple(act, asks), { minLength: 1, maxLength: 30, size: 'max' });
     fc.assert(
@@ -171,8 +161,7 @@ describe('log', () => {
             from = slow.base + 1 + Math.floor((ask[0] * (slow.last - slow.base)) / 100);
             to = from - 1 + Math.floor((ask[1] * (slow.last - from + 1)) / 100);
           }
-          // Without a new question the old one again: a kept slice may not outlive what it was cut
-          // from.
+          // Repeat the previous query if there is no new one: a cached slice must not outlive its entries.
           if (from <= slow.base || to > slow.last) continue;
           const slice = log.slice(from, to);
           expect(slice).toEqual(slow.everything.slice(from - 1, to));
@@ -210,7 +199,7 @@ describe('log', () => {
     );
   });
 
-  it('digests by what it holds, however it came to hold it', () => {
+  it('has a digest that depends on its content, not on its history', () => {
     const lives = fc.array(fc.tuple(act, fc.boolean()), {
       minLength: 1,
       maxLength: 30,
@@ -222,8 +211,7 @@ describe('log', () => {
         const slow = new SlowLog();
         for (const [step, look] of life) {
           perform(log, slow, step);
-          // Digests are kept up incrementally from the last look: looking or not must make no
-          // difference.
+          // Digests are updated incrementally from the last read, which must not affect the result.
           if (look) log.digest();
         }
         const fresh = new Log(slow.base, slow.baseTerm);

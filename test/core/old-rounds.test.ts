@@ -1,14 +1,11 @@
-/**
- * A leader counts its rounds anew after a restart. The refusal of a message from before must not
- * pass for the answer to a new round.
- */
+/** A leader's round counter starts over after a restart. Proves: the refusal of a message from before the restart does not count as a response to a new round. */
 import type { AppendEntriesReply } from 'seedraft/core';
 import { expect, it } from 'vitest';
 import { append, Subject } from './subject.ts';
 
 const LEASES = { leaseReads: true, checkQuorum: true };
 
-/** What a member in term 2 answers to round 1 of term 1, as if member 2 said it. */
+/** The response of a member in term 2 to round 1 of term 1, with member 2 as its sender. */
 function lateRefusal(): AppendEntriesReply {
   const follower = new Subject({ term: 2, log: [1], config: LEASES });
   const [refusal] = follower.ask(append([1, 1], [], { term: 1 })).messages;

@@ -1,7 +1,4 @@
-/**
- * What a hand may do to a cluster, as data that fast-check draws and shrinks: each order does
- * nothing where it makes no sense.
- */
+/** Operations on a manually driven cluster, as data that fast-check generates and shrinks. An operation that does not apply does nothing. */
 
 import fc from 'fast-check';
 import type { Configuration, MemberChange, RaftConfig } from 'seedraft/core';
@@ -10,13 +7,10 @@ import { Hand, type Member } from './hand.ts';
 import type { Laws } from './laws.ts';
 import { member, voters } from './world.ts';
 
-/** Everyone who may ever be in the cluster. */
+/** All ids that may ever be in the cluster. */
 const MEMBERS = 6;
 
-/**
- * `who` 0: the leader of the latest term; else that member. `which`: of the messages on their way,
- * counted round.
- */
+/** `who` is a member id, or 0 for the leader of the latest term. `which` selects a message in flight, modulo their number. */
 export type Order =
   | { readonly type: 'flow'; readonly messages: number }
   | { readonly type: 'elect' | 'tick' | 'answer' | 'apply' | 'stale answer'; readonly who: number }
@@ -108,7 +102,7 @@ export const setup: fc.Arbitrary<Setup> = fc.record({
   }),
 });
 
-/** `size` voters, and others that wait to be added. */
+/** Creates `size` voters, and further members that wait to be added. */
 export function assemble({ size, knobs }: Setup, laws: Laws): Hand {
   const times = { electionTimeoutMin: 150, electionTimeoutMax: 300, heartbeatInterval: 50 };
   const config = { ...defaultConfig, ...times, transferTimeout: 500, ...knobs };
@@ -173,7 +167,7 @@ function performAt(hand: Hand, laws: Laws, target: Member, drawn: Order): void {
       hand.answer(target);
       break;
     case 'stale answer':
-      // Of a write that was answered long ago; 0 was answered before anything was.
+      // A stale completion. Sequence number 0 precedes every write.
       hand.step(target, { type: 'Persisted', seq: 0 });
       break;
     case 'apply':
@@ -211,7 +205,7 @@ function request(hand: Hand, laws: Laws, target: Member, drawn: Order): void {
     hand.step(target, { type: 'Read', id: laws.ask(target, 'read'), mode: 'readIndex' });
   } else if (drawn.type === 'campaign') hand.step(target, { type: 'Campaign' });
   else if (drawn.type === 'alarm') {
-    // True or false: it hears that whom it follows is gone.
+    // The member is told, rightly or wrongly, that its leader is down.
     const id = target.raft?.leader ?? 0;
     hand.step(target, { type: 'PeerDown', id });
   } else if (drawn.type === 'transfer') {

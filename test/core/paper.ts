@@ -1,7 +1,4 @@
-/**
- * Figure 2's two RPCs as the paper words them, over plain arrays and with no thought of speed,
- * disks or messages that come twice: the twin that the core's receivers are compared with.
- */
+/** The reference model for the core's receivers: Figure 2's two RPCs as the paper words them, over plain arrays, with no regard for speed, disks or duplicate messages. */
 
 export interface PaperServer {
   currentTerm: number;

@@ -1,14 +1,10 @@
-/**
- * Word that the leader's process is gone: its followers stand within about a heartbeat, and listen
- * to each other. The word may be false: then the leader's next one takes it back, a majority that
- * knows better objects, and it never outranks a lease.
- */
+/** Proves: after a report that the leader's process is down, followers campaign within about a heartbeat and accept each other's requests. The report may be false: the leader's next message cancels it, a majority that still hears the leader refuses, and it never overrides a lease. */
 import { describe, expect, it } from 'vitest';
 import { append, type LooseRpc, only, Subject } from './subject.ts';
 
 const MODERN = { preVote: true, checkQuorum: true } as const;
 
-/** A follower of member 2 in term 3, which it heard just now. */
+/** A follower in term 3 that has just heard from its leader, member 2. */
 function follower(config: object = {}): Subject {
   const subject = new Subject({ term: 3, log: [3], config: { ...MODERN, ...config } });
   subject.ask(append([1, 3], []));
@@ -28,8 +24,8 @@ function consents(subject: Subject): boolean {
   return only(subject.hear(preVote), 'PreVoteReply')[0]!.voteGranted;
 }
 
-describe('word that the leader is gone', () => {
-  it('makes a follower stand within two heartbeats instead of an election timeout, and not at once', () => {
+describe('a report that the leader is down', () => {
+  it('makes a follower campaign within two heartbeats instead of an election timeout, but not at once', () => {
     const subject = follower();
     expect(subject.raft.deadline - subject.now).toBe(100);
     subject.step({ type: 'PeerDown', id: 2 });
@@ -40,14 +36,14 @@ describe('word that the leader is gone', () => {
     expect(only(seen, 'PreVote').map(({ to }) => to)).toEqual([2, 3]);
   });
 
-  it('frees a follower to consent to another', () => {
+  it('lets a follower grant a pre-vote to another member', () => {
     const subject = follower();
     expect(consents(subject)).toBe(false);
     subject.step({ type: 'PeerDown', id: 2 });
     expect(consents(subject)).toBe(true);
   });
 
-  it('never moves a deadline away', () => {
+  it('never postpones a deadline', () => {
     const subject = follower();
     subject.now += 95;
     const { deadline } = subject.raft;
@@ -55,7 +51,7 @@ describe('word that the leader is gone', () => {
     expect(subject.raft.deadline).toBeLessThanOrEqual(deadline);
   });
 
-  it('is taken back by one more word of the leader', () => {
+  it('is cancelled by the next message from the leader', () => {
     const subject = follower();
     subject.step({ type: 'PeerDown', id: 2 });
     subject.ask(append([1, 3], []));
@@ -85,7 +81,7 @@ describe('word that the leader is gone', () => {
   });
 });
 
-it('the only voter waits for nobody at its start, but for the end of a promise that it may have given', () => {
+it('a sole voter campaigns at its start, as soon as any earlier lease promise has expired', () => {
   const alone = new Subject({ voters: [1] });
   alone.wait(0);
   expect(alone.raft.role).toBe('leader');

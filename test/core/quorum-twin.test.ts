@@ -1,7 +1,4 @@
-/**
- * What a quorum agrees on, against its slow obvious twin: sort and count; for a joint configuration
- * both halves.
- */
+/** Compares the quorum functions with a reference model that sorts and counts, for both sets of a joint configuration. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -16,7 +13,7 @@ import { isQuorumGranted, pushConfiguration, quorumOf } from '../../packages/cor
 import { FIGURE } from './subject.ts';
 import { member } from './world.ts';
 
-/** The largest value that more than half of them reach: try each, and count. */
+/** Finds the largest value that more than half of the voters reach, by trying each. */
 function slowQuorumValue(values: readonly number[]): number {
   if (values.length === 0) return Infinity;
   let best = -Infinity;
@@ -64,7 +61,7 @@ describe('quorum', () => {
     );
   });
 
-  it('a joint configuration agrees to what both halves agree to, learners to nothing', () => {
+  it('a joint configuration needs both majorities, and learners do not count', () => {
     const roles = fc.array(fc.constantFrom('voter', 'learner', 'leaving', null), {
       minLength: 7,
       maxLength: 7,

@@ -1,8 +1,8 @@
-/** Bugs that the command properties found, each as the shortest life that shows it. */
+/** Bugs that the command properties found, each reduced to the shortest sequence of messages. */
 import { expect, it } from 'vitest';
 import { append, only, Subject, snapshotAt } from './subject.ts';
 
-it('a read whose retry and whose election timeout are due in one late tick asks nobody', () => {
+it('a read is not retried when its retry and the election timeout are due in the same tick', () => {
   const subject = new Subject({ log: [1] });
   subject.ask(append([1, 1], []));
   subject.step({ type: 'Read', id: 1, mode: 'readIndex' });
@@ -15,7 +15,7 @@ it('a read whose retry and whose election timeout are due in one late tick asks 
   ]);
 });
 
-it('reads that wait behind a request are not asked for when its refusal brings a greater term', () => {
+it('queued reads are not forwarded when the pending request is refused with a greater term', () => {
   const subject = new Subject({ log: [1] });
   subject.ask(append([1, 1], []));
   const asked = subject.step({ type: 'Read', id: 1, mode: 'readIndex' });
@@ -39,7 +39,7 @@ it('reads that wait behind a request are not asked for when its refusal brings a
 it('a repairing follower whose probe was lost gets a snapshot when what it lacks was compacted meanwhile', () => {
   const subject = new Subject({ log: [1, 1, 1, 1], config: { maxAppendEntries: 1 } });
   subject.elect(3);
-  // Member 2 repairs its log: it takes entries and acknowledges none.
+  // Member 2 repairs its log: it appends entries but acknowledges none.
   const refuse = (rejectedIndex: number, conflictIndex: number, round: number) =>
     subject.ask({
       type: 'AppendEntriesReply',
@@ -53,13 +53,16 @@ it('a repairing follower whose probe was lost gets a snapshot when what it lacks
       lastIndex: 2,
       promise: 0,
     });
+
   const lost = refuse(4, 2, 0);
   expect(only(lost, 'AppendEntries').at(-1)).toMatchObject({ to: 2, prevLogIndex: 2 });
+
   subject.acknowledge(3, 5);
   subject.step({ type: 'Applied', index: 5 });
   subject.now += 200;
   const snapshot = snapshotAt(5, subject.raft.currentTerm);
   subject.step({ type: 'Compact', snapshot, keep: 0 });
+
   const beat = only(subject.wait(30), 'AppendEntries').find(({ to }) => to === 2);
   expect(beat).toMatchObject({ prevLogIndex: 0, entries: [] });
   const seen = refuse(0, 0, beat!.round);

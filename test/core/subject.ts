@@ -1,9 +1,4 @@
-/**
- * One member under test, alone: its peers are what the test says they sent, its disk answers when
- * the test says so. Nothing is random and nothing happens by itself. Times: every election timeout
- * is exactly 100 ms, a heartbeat is due every 30; PreVote and CheckQuorum are off, since the
- * figures know neither.
- */
+/** One member under test, alone: the test supplies its peers' messages and completes its writes. Nothing is random and nothing happens by itself. Every election timeout is exactly 100 ms, and a heartbeat is due every 30 ms. PreVote and CheckQuorum are off, since the paper's figures have neither. */
 import type {
   AppendEntries,
   Configuration,
@@ -33,10 +28,10 @@ type Loose<M> = M extends PeerMessage
   ? Omit<M, 'from' | 'to' | 'term'> & { readonly from?: number; readonly term?: number }
   : never;
 
-/** A peer's message to member 1: from 2 and in the subject's own term, unless said otherwise. */
+/** A peer's message to member 1. By default it comes from member 2, in the subject's term. */
 export type LooseRpc = Loose<PeerMessage>;
 
-/** What came out, of one step or several. */
+/** The effects of one or more steps. */
 export interface Seen {
   readonly messages: PeerMessage[];
   readonly persists: Persist[];
@@ -128,7 +123,7 @@ export class Subject {
     });
   }
 
-  /** One step; nothing it wrote is durable yet. */
+  /** Takes one step. Its writes are not durable yet. */
   step(message: Unstamped<Message>): Seen {
     const effects = this.raft.step({ ...message, at: this.now } as Message);
     if (effects.persist !== null) this.#issued = effects.persist.seq;
@@ -146,7 +141,7 @@ export class Subject {
     return this.step({ type: 'Receive', rpc: { ...envelope, ...rpc, to: 1 } as PeerMessage });
   }
 
-  /** The disk finishes everything asked of it so far, and what that causes. */
+  /** Completes all pending writes, and those that they cause. */
   persisted(): Seen {
     const seen: Seen = { messages: [], persists: [], commits: [], replies: [], chunks: [] };
     while (this.#answered < this.#issued) {
@@ -156,7 +151,7 @@ export class Subject {
     return seen;
   }
 
-  /** `hear`, with a disk that finishes at once: all that came of it. */
+  /** Like `hear`, but completes writes at once. Returns all effects. */
   ask(rpc: LooseRpc): Seen {
     return merge(this.hear(rpc), this.persisted());
   }
@@ -210,7 +205,7 @@ export class Subject {
     });
   }
 
-  /** What the leader believes of a follower. */
+  /** The leader's view of a follower. */
   follower(id: number): { readonly nextIndex: number; readonly matchIndex: number } {
     const known = this.raft.status().followers.find((follower) => follower.id === id);
     if (known === undefined) throw new Error(`n${id} is not a follower`);
@@ -228,7 +223,7 @@ function merge(seen: Seen, more: Seen): Seen {
   return seen;
 }
 
-/** Only messages of this type, typed. */
+/** Filters messages by type. */
 export function only<T extends PeerMessage['type']>(
   seen: Seen,
   type: T,

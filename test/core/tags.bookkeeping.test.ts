@@ -1,8 +1,4 @@
-/**
- * The paper's rules, the functions that hold them and the tests that name them cannot drift apart:
- * every tag in the README's table stands at a function that exists, and in the name of a test;
- * every tag in the source is in the table.
- */
+/** Keeps the paper's rules, their functions and their tests in step: every tag in the README's table occurs at an existing function and in a test title, and every tag in the source is in the table. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 
@@ -53,19 +49,19 @@ const sources = new Map(
   readdirSync(new URL('src/', CORE)).map((name) => [name, read(`src/${name}`)] as const),
 );
 
-/** What stands in the names of tests in this folder. */
+/** The titles of the tests in this folder. */
 const named = new Set(
   readdirSync(new URL('.', import.meta.url))
     .filter((name) => /^figure-.*\.test\.ts$/.test(name))
     .flatMap((name) => {
       const text = readFileSync(new URL(name, import.meta.url), 'utf8');
-      // A name is the first string after `it`, or after the table of `it.each`.
+      // A title is the first string after `it`, or after the table of `it.each`.
       const names = text.match(/(?<=^\s*(?:it|\])?(?:\.each[^(]*)?\()\s*['"`]F\d+ [^\n]*/gm) ?? [];
       return names.flatMap((line) => [...tagsIn(line)]);
     }),
 );
 
-it('the table is read: every step of the figures is in it', () => {
+it('the table lists every step of the figures', () => {
   const steps = (prefix: string, ...numbers: (number | string)[]) =>
     numbers.map((number) => `${prefix}.${number}`);
   expect([...listed].sort()).toEqual(
@@ -93,7 +89,7 @@ describe.each(rows)('$tags', ({ tags, places }) => {
     for (const tag of tags) expect(inSource).toContain(tag);
   });
 
-  it('a test is named by it', () => {
+  it('a test title contains the tag', () => {
     for (const tag of tags) expect(named).toContain(tag);
   });
 });

@@ -1,22 +1,26 @@
 /**
- * Stories of a cluster moved by hand. A transcript is prose; a line that begins with `> ` is a
- * command, the indented lines below it are what must come of it, and everything else is for the
- * reader. `retell` performs the commands and gives the text as it should be.
+ * Runs transcripts, which are scripts for a manually driven cluster. A line that begins with `> `
+ * is a command, the indented lines below it are its expected output, and everything else is prose.
+ * `runTranscript` runs the commands and returns the text with the actual output.
  *
- *   > members n1 n2 n3 [knob=value ...]      a cluster of voters, all awake; election timeouts are 150 ms, heartbeats 50
- *   > n4 joins                               awake, in nobody's configuration
- *   > n1 wakes in term 3 with 1 1 2          started over a disk with entries of these terms
- *   > n1 tick [ms]                           its clock moves on (or to what it waits for), and it ticks
- *   > wait 100                               every clock moves on; nobody ticks
- *   > deliver n1->n2 [all] | deliver all     the oldest message on a link, all that wait there, everything until all is quiet
- *   > drop n1->n2 [all] | drop all           lost
- *   > isolate n1 | > heal                    what it sends and what is sent to it is lost, until healed
+ *   > members n1 n2 n3 [knob=value ...]   starts voters (election timeout 150 ms, heartbeat 50 ms)
+ *   > n4 joins                            starts a member that is in no configuration
+ *   > n1 wakes in term 3 with 1 1 2       starts from a disk with entries of these terms
+ *   > n1 tick [ms]                        advances its clock (default: to its deadline) and ticks
+ *   > wait 100                            advances every clock without ticking
+ *   > deliver n1->n2 [all]                delivers the oldest message on a link, or all of them
+ *   > deliver all                         delivers until no message is left
+ *   > drop n1->n2 [all] | drop all        loses messages
+ *   > isolate n1 | heal                   loses all messages from and to it, until healed
  *   > n1 propose a | read r | campaign | transfer n2 | compact [keep]
- *   > n1 change joint +n4 +n5:learner -n1    or single, explicit, with +, -, promote:n, demote:n; nothing: leave
- *   > n1 disk waits | lands | answers | prompt | full     writes wait, reach the disk, are told to the core; all at once again; no space
+ *   > n1 change joint +n4 +n5:learner -n1
+ *                                         also `single` or `explicit`, `promote:n` and `demote:n`;
+ *                                         without changes, it leaves the joint configuration
+ *   > n1 disk waits | lands | answers     writes wait, reach the disk, are reported to the core
+ *   > n1 disk prompt | full               writes complete at once again, or fail with no space
  *   > n1 crash | restart
- *   > show [n1 ...]                          role, term, vote, log, commitIndex, applied
- *   > quietly ...                            any of these, without its lines
+ *   > show [n1 ...]                       prints role, term, vote, log, commitIndex and applied
+ *   > quietly ...                         runs any of these without output
  */
 import type {
   Effects,
@@ -44,28 +48,28 @@ const CONFIG: RaftConfig = {
 const PROMPT = '> ';
 const INDENT = '    ';
 
-/** The story with the lines that come of its commands. */
-export function retell(story: string): string {
+/** Runs a transcript's commands, and returns it with their actual output. */
+export function runTranscript(transcript: string): string {
   const stage = new Stage();
-  const told: string[] = [];
-  for (const line of story.split('\n')) {
+  const actual: string[] = [];
+  for (const line of transcript.split('\n')) {
     if (line.startsWith(INDENT)) continue;
-    told.push(line);
+    actual.push(line);
     if (!line.startsWith(PROMPT)) continue;
     const quiet = line.startsWith(`${PROMPT}quietly `);
-    const came = stage.perform(line.slice(PROMPT.length).replace(/^quietly /, ''));
-    if (!quiet) told.push(...came.map((each) => INDENT + each));
+    const outputLines = stage.perform(line.slice(PROMPT.length).replace(/^quietly /, ''));
+    if (!quiet) actual.push(...outputLines.map((each) => INDENT + each));
   }
-  return told.join('\n');
+  return actual.join('\n');
 }
 
 class Stage {
   #hand: Hand | null = null;
   #lines: string[] = [];
-  /** What the story calls its requests. */
+  /** The transcript's names for its requests. */
   readonly #names: string[] = [''];
 
-  /** Performs one command, and gives what came of it. */
+  /** Runs one command and returns its output. */
   perform(command: string): string[] {
     this.#lines = [];
     const words = command.trim().split(/\s+/);
@@ -200,11 +204,11 @@ class Stage {
 
   #watch = (member: Member, _message: Message, effects: Effects): void => {
     const name = `n${member.id}`;
-    for (const event of effects.events) this.#say(name, tellEvent(event));
+    for (const event of effects.events) this.#say(name, describeEvent(event));
     const { persist } = effects;
     if (persist !== null && this.hand.held.has(member.id)) {
       const { truncateFrom, entries, hardState, snapshot } = persist;
-      const base = snapshot === null ? '' : ` snapshot=${tellSnapshot(snapshot)}`;
+      const base = snapshot === null ? '' : ` snapshot=${describeSnapshot(snapshot)}`;
       const cut = truncateFrom > 0 ? ` delete=${truncateFrom}..` : '';
       const vote = hardState.votedFor === 0 ? 'nobody' : `n${hardState.votedFor}`;
       const state = `term=${hardState.term} vote=${vote}`;
@@ -237,7 +241,7 @@ class Stage {
 
   #show(names: readonly string[]): void {
     const shown = names.length === 0 ? this.#all() : names.map((n) => this.hand.member(idOf(n)));
-    for (const member of shown) this.#lines.push(tellMember(member));
+    for (const member of shown) this.#lines.push(describeMember(member));
   }
 }
 
@@ -261,14 +265,14 @@ function changeOf(word: string): MemberChange {
   return { type: 'add', member: memberOf(idOf(what.slice(1)), role) };
 }
 
-function tellEvent(event: Event): string {
+function describeEvent(event: Event): string {
   switch (event.type) {
     case 'BecameRole':
       return `becomes ${event.role} in term ${event.term}: ${event.reason}`;
     case 'Truncated':
       return `deletes entries from ${event.fromIndex} on`;
     case 'SnapshotInstalled':
-      return `installs the snapshot of ${tellSnapshot(event.snapshot)}`;
+      return `installs the snapshot of ${describeSnapshot(event.snapshot)}`;
     case 'SnapshotNeeded':
       return `needs a snapshot: ${event.reason}`;
     case 'ConfigurationInForce': {
@@ -283,11 +287,11 @@ function tellEvent(event: Event): string {
   }
 }
 
-function tellSnapshot({ lastIncludedIndex, lastIncludedTerm }: SnapshotMetadata): string {
+function describeSnapshot({ lastIncludedIndex, lastIncludedTerm }: SnapshotMetadata): string {
   return `${lastIncludedIndex}@${lastIncludedTerm}`;
 }
 
-function tellMember({ id, raft, disk, applied }: Member): string {
+function describeMember({ id, raft, disk, applied }: Member): string {
   if (raft === null) {
     const { term, votedFor } = disk.hardState;
     return `n${id} is down: term=${term} vote=n${votedFor} log=${formatEntries(disk.entries)}`;

@@ -1,23 +1,20 @@
-/**
- * Every story in transcripts/ comes out as it is told. SEEDRAFT_REWRITE=1 writes down how it comes
- * out instead: read the difference before committing it, since each line is a claim about Raft.
- */
+/** Proves: every file in transcripts/ produces the output that it records. SEEDRAFT_REWRITE=1 records the actual output instead. Review the diff before committing it, since each line is a claim about Raft. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { retell } from './transcript.ts';
+import { runTranscript } from './transcript.ts';
 
 const folder = new URL('./transcripts/', import.meta.url);
 
 it.each(readdirSync(folder))('%s', (name) => {
   const file = new URL(name, folder);
-  const story = readFileSync(file, 'utf8');
-  const told = retell(story);
-  if (process.env.SEEDRAFT_REWRITE === '1') writeFileSync(file, told);
-  else expect(told).toBe(story);
+  const transcript = readFileSync(file, 'utf8');
+  const actual = runTranscript(transcript);
+  if (process.env.SEEDRAFT_REWRITE === '1') writeFileSync(file, actual);
+  else expect(actual).toBe(transcript);
 });
 
-it('what comes of a story is worked out, not copied', () => {
-  const story = readFileSync(new URL('01-first-election.txt', folder), 'utf8');
-  expect(retell(story.replaceAll('term=1', 'term=2'))).toBe(story);
-  expect(retell(story.replace('> n1 tick', '> n1 tick 149'))).not.toBe(story);
+it('the output of a transcript is computed, not copied', () => {
+  const transcript = readFileSync(new URL('01-first-election.txt', folder), 'utf8');
+  expect(runTranscript(transcript.replaceAll('term=1', 'term=2'))).toBe(transcript);
+  expect(runTranscript(transcript.replace('> n1 tick', '> n1 tick 149'))).not.toBe(transcript);
 });

@@ -1,10 +1,4 @@
-/**
- * A cluster of bare cores under a hostile schedule: lossy, duplicating, reordering network; disks
- * that answer late; crashes that lose what was not durable; snapshots in chunks. No replica, no
- * simulator: a second, independent driver of the same contract. Every step checks the rules that
- * can be seen from outside: election safety, one canonical committed log, no lost acknowledged
- * entry, exactly one outcome an id.
- */
+/** A cluster of bare cores under a hostile schedule: a network that loses, duplicates and reorders; slow disks; crashes that lose what was not durable; snapshots in chunks. It uses neither the replica nor the simulator, so it is an independent driver of the same contract. Every step checks the observable rules: election safety, a single committed log, no lost acknowledged entry, and exactly one outcome per request. */
 import type {
   Configuration,
   Effects,
@@ -51,11 +45,11 @@ export interface Node {
   boot: number;
   disk: Disk;
   readonly bootstrap: Configuration;
-  /** Commands applied, in order; the state a snapshot stands for. */
+  /** The applied commands in order. This is the state that a snapshot holds. */
   applied: string[];
   /** Scheduled wake-up, so that one deadline is not scheduled twice. */
   wake: number;
-  /** Persist answers are delayed by this; -1: by up to the world's knob. */
+  /** The delay of persist completions. With -1 it is random, up to the world's knob. */
   diskDelay: number;
   /** Writes complete in the order they were issued. */
   diskFreeAt: number;
@@ -87,7 +81,7 @@ export class World {
   readonly canonical = new Map<number, string>();
   readonly snapshots = new Map<string, Uint8Array>();
   readonly open = new Set<number>();
-  /** The highest index anyone was told is committed; and what it was when each read began. */
+  /** The highest index reported as committed, and its value at the start of each read. */
   acknowledged = 0;
   readonly readFloors = new Map<number, number>();
   messages = 0;
@@ -95,7 +89,7 @@ export class World {
   /** Links that lose everything, as "from>to". */
   readonly cut = new Set<string>();
   knobs: Knobs = { drop: 0, duplicate: 0, delay: 2, diskDelay: 1, snapshotEvery: 0 };
-  /** False: peers lie, so nothing but "it never throws" can be asked. */
+  /** False if peers send forged messages. Then the only check is that the core never throws. */
   honest = true;
   onStep: ((node: Node, message: Message, effects: Effects) => void) | null = null;
   readonly config: RaftConfig;
@@ -183,7 +177,7 @@ export class World {
     for (const id of this.open) if (Math.floor(id / 1e6) === node.id) this.open.delete(id);
   }
 
-  /** Fresh id for an outcome that `node` owes. */
+  /** Returns a new request id, for which `node` must produce an outcome. */
   nextId(node: Node): number {
     const id = node.id * 1e6 + this.#nextId;
     this.#nextId += 1;
@@ -221,10 +215,12 @@ export class World {
   step(node: Node, message: Message): void {
     const raft = node.raft;
     if (raft === null) return;
+
     this.steps += 1;
     const effects = raft.step(message);
     this.onStep?.(node, message, effects);
     if (this.honest) this.#check(node, raft);
+
     if (effects.persist !== null) this.#persist(node, effects.persist);
     for (const rpc of effects.messages) this.#send(rpc);
     for (const reply of effects.replies) this.#noteReply(node, reply);
@@ -236,6 +232,7 @@ export class World {
         }
       });
     }
+
     const chunk = effects.snapshotChunk;
     if (chunk !== null) {
       const { snapshot, offset, data } = chunk;
@@ -251,6 +248,7 @@ export class World {
         });
       });
     }
+
     this.#schedule(node);
   }
 

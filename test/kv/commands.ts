@@ -1,7 +1,4 @@
-/**
- * Commands of the key-value machine: arbitrary well-formed ones, sketches excepted, over keys so
- * few that they meet; and malformed ones.
- */
+/** Commands of the key-value machine: arbitrary well-formed ones (except for sketches) over few enough keys to collide, and malformed ones. */
 
 import fc from 'fast-check';
 import {
@@ -162,7 +159,7 @@ export const command: fc.Arbitrary<KvCommand> = fc.oneof(
   },
 );
 
-/** What each is, and the command. */
+/** Pairs of a description and a command. */
 export const MALFORMED: readonly (readonly [string, unknown])[] = [
   ['null', null],
   ['a text', 'put'],

@@ -1,8 +1,4 @@
-/**
- * Proves: the machine with its state on disk gives the same answers, digests, changes and snapshots
- * as the one in memory, command by command, over any history, wherever it is opened again; and it
- * reads only what it has named.
- */
+/** Proves: the machine with its state on disk gives the same answers, digests, changes and snapshots as the one in memory, command by command, over any history, wherever it is reopened; and it reads only the rows that it has declared. */
 
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
@@ -87,7 +83,7 @@ const step = fc.oneof(
   },
 );
 
-/** Everything that a snapshot says, in an order of its own. */
+/** The contents of a snapshot, in canonical order. */
 function contentsOf(chunks: readonly unknown[]): string[] {
   const rows: unknown[][] = [];
   for (const row of chunks.slice(1).flat() as unknown[][]) {
@@ -153,11 +149,11 @@ class Both {
   compare(): void {
     const { machine } = this.disk;
     expect(machine.digest()).toEqual(this.memory.digest());
-    // Rows have less around them than objects.
+    // Rows have less overhead than objects.
     expect(machine.size()).toBeLessThanOrEqual(this.memory.size());
     expect(machine.size()).toBeGreaterThanOrEqual(this.memory.size() / 5);
     expect(machine.nextDeadline()).toBeLessThanOrEqual(this.memory.nextDeadline());
-    // What expires at one time does so in any order.
+    // Keys with the same deadline expire in any order.
     const [a, b] = this.#told;
     expect(b.sort()).toEqual(a.sort());
     this.#told = [[], []];
@@ -272,7 +268,7 @@ describe('a large state', () => {
     both.apply(transact([], [removeMany('', deleted), scan('', '', 100)]));
   });
 
-  test('a snapshot is made from little but the contents of keys, and restored without looking for them on the disk; none may come twice', () => {
+  test('a snapshot reads little beyond the contents of keys; a restore needs no disk lookups and refuses duplicate keys', () => {
     const both = new Both();
     for (let i = 0; i < 5000; i += 1) both.apply(put('', `k${i}`, i));
     const chunks = both.disk.snapshot(500);
@@ -283,7 +279,7 @@ describe('a large state', () => {
     expect(() => both.disk.restore([...chunks, chunks.at(-1)])).toThrow('twice');
   });
 
-  test('with 10 million keys, few new ones are looked for on the disk', () => {
+  test('with 10 million keys, few new keys cause a disk lookup', () => {
     const filter = new HashFilter();
     // Those of 4,096 parts that begin with 12 zero bits.
     const hashes = Array.from({ length: 2441 + 10_000 }, (_, i) => hash64(`k${i}`).lo >>> 12);
@@ -293,7 +289,7 @@ describe('a large state', () => {
     expect(known.filter(Boolean).length - 2441).toBeLessThan(200);
   });
 
-  test('a value that was read stays in memory when it is written, and those that are only written do not displace it', () => {
+  test('a cached value stays cached when it is written, and write-only values do not evict it', () => {
     const both = new Both();
     const { disk } = both;
     const write = (key: string) => {
@@ -310,7 +306,7 @@ describe('a large state', () => {
     expect(disk.database.lookUps).toBe(before);
   });
 
-  test('a value in memory makes way for one that is too long to stay there', () => {
+  test('a cached value is evicted when its replacement is too large to cache', () => {
     const both = new Both();
     for (const value of ['short', 'x'.repeat(10_000), 'other']) {
       both.apply(put('', 'k', value));
@@ -354,7 +350,7 @@ describe('a large state', () => {
     expect(both.disk.all()).toHaveLength(1);
   });
 
-  test('more namespaces than memory holds', () => {
+  test('more namespaces than fit in memory', () => {
     const both = new Both();
     for (let round = 0; round < 2; round += 1) {
       for (let i = 0; i < 2500; i += 1) both.apply(put(`n${i}`, `k${round}`, i));
@@ -396,7 +392,7 @@ describe.each([
     return both;
   };
 
-  test('say the same, and give the same snapshot', () => {
+  test('give the same answers and the same snapshot', () => {
     const both = opened();
     expect(both.disk.machine.digest()).toEqual(both.memory.digest());
     both.ask(scan('', '', 10));

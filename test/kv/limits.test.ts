@@ -1,8 +1,4 @@
-/**
- * Proves: what one request may make, show or cost is limited and refused by name beyond that; every
- * answer can be carried, however deep in others it stands; a namespace goes in constant time; a
- * cursor over keys misses none; snapshots of format 1 are read.
- */
+/** Proves: the size and cost of a request are limited, with a specific error beyond each limit; every answer can be encoded, however deeply nested; a namespace is dropped in constant time; a cursor misses no key; snapshots of format 1 are readable. */
 
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
@@ -32,11 +28,11 @@ const at = (index: number, time = 0) => ({ index, time, sessionId: 0 });
 const MEGABYTE = 'x'.repeat(1_000_000);
 
 describe('answers', () => {
-  test('of one entry hold 8 MiB of items at most, whatever the command, and refusals change nothing', () => {
+  test('to one entry hold at most 8 MiB of items, whatever the command, and refusals change nothing', () => {
     const machine = new KvMachine();
     for (let i = 0; i < 5; i += 1) machine.apply(put('', `k${i}`, MEGABYTE), at(1));
     const before = machine.digest();
-    const hungry: Exclude<KvCommand, KvTransact>[] = [
+    const largeReads: Exclude<KvCommand, KvTransact>[] = [
       getMany('', Array(20).fill('k0')),
       put('', 'k1', 0, { previous: true }),
       put('', 'k1', 0, { ifAbsent: true }),
@@ -45,11 +41,10 @@ describe('answers', () => {
       get('', 'k1'),
       scan('', 'k1', 1),
     ];
-    for (const command of hungry) {
-      // The whole batch is one entry: the first seven reads of it are shown, and nothing large
-      // after them.
+    for (const command of largeReads) {
+      // The whole batch is one entry: its first seven reads are returned, and nothing large after them.
       const steps = [...Array<typeof command>(8).fill(get('', 'k0')), command];
-      const answer = machine.apply(transact([], steps), at(2 + hungry.indexOf(command)));
+      const answer = machine.apply(transact([], steps), at(2 + largeReads.indexOf(command)));
       const last = (answer as Extract<KvResult, { status: 'done' }>).results.at(-1);
       expect(last).toMatchObject({ status: 'refused', code: 'TOO_LARGE' });
       expect(encode(answer).length).toBeLessThan(9 * 1024 * 1024);
@@ -57,9 +52,10 @@ describe('answers', () => {
     expect(machine.digest()).toEqual(before);
   });
 
-  test('to small writes are small, whatever was there: many share an entry', () => {
+  test('to small writes are small whatever the previous value, since many share an entry', () => {
     const machine = new KvMachine();
     machine.apply(put('', 'k', MEGABYTE), at(1));
+
     const options = [undefined, { ttl: 5 }, { keepTtl: true }, { anyType: true }] as const;
     const small = [increment('', 'k', 1), increment('', 'n', '1'), ...options.map(again)];
     const costs = small.map((command) => smallWriteBytes(command));
@@ -67,6 +63,7 @@ describe('answers', () => {
     for (const [n, command] of small.entries()) {
       expect(encode(machine.apply(command, at(2 + n))).length).toBeLessThan(200);
     }
+
     const others = [
       again({ previous: true }),
       again({ ifAbsent: true }),
@@ -79,12 +76,13 @@ describe('answers', () => {
       null,
     ];
     for (const command of others) expect(smallWriteBytes(command)).toBe(Infinity);
+
     function again(more?: Parameters<typeof put>[3]): KvCommand {
       return more === undefined ? put('', 'k', 1) : put('', 'k', 1, more);
     }
   });
 
-  test('a scan ends its page when it is full of bytes, and goes on after it', () => {
+  test('a scan ends its page at the byte limit, and continues after it', () => {
     const machine = new KvMachine();
     for (let i = 0; i < 12; i += 1) machine.apply(put('', `k${10 + i}`, MEGABYTE), at(1));
     const first = machine.query(scan('', '', 100)) as Extract<KvResult, { status: 'scanned' }>;
@@ -93,7 +91,7 @@ describe('answers', () => {
     expect(rest).toMatchObject({ more: false, items: { length: 4 } });
   });
 
-  test('a single item larger than that is shown alone', () => {
+  test('a single item above the limit is returned alone', () => {
     const machine = new KvMachine();
     machine.apply(put('', 'k', new Uint8Array(9_000_000)), at(1));
     expect(machine.query(get('', 'k'))).toMatchObject({ status: 'found' });
@@ -101,7 +99,7 @@ describe('answers', () => {
     expect(machine.query(getMany('', ['k', 'k']))).toMatchObject({ code: 'TOO_LARGE' });
   });
 
-  test('values nest 32 levels, so that an answer in an answer in an answer can still be carried', () => {
+  test('values nest at most 32 levels, so that nested answers can still be encoded', () => {
     const nested = (levels: number) => {
       let value: KvValue = 1;
       for (let level = 0; level < levels; level += 1) value = level % 2 ? [value] : { a: value };
@@ -115,8 +113,8 @@ describe('answers', () => {
   });
 });
 
-describe('what grows', () => {
-  test('append stops at 1 MiB and leaves what was there', () => {
+describe('growing values', () => {
+  test('append stops at 1 MiB and leaves the value unchanged', () => {
     const machine = new KvMachine();
     machine.apply(append('', 'k', MEGABYTE), at(1));
     const before = machine.digest();
@@ -127,7 +125,7 @@ describe('what grows', () => {
     expect(machine.apply(append('', 'k', 'é'), at(2))).toMatchObject({ length: 1_000_002 });
   });
 
-  test('integers are exact over 64 bits, and what would leave them is refused', () => {
+  test('integers are exact over 64 bits, and overflow is refused', () => {
     const machine = new KvMachine();
     machine.apply(put('', 'k', Number.MAX_SAFE_INTEGER), at(1));
     expect(machine.apply(increment('', 'k'), at(2))).toMatchObject({ value: '9007199254740992' });
@@ -154,13 +152,13 @@ describe('many keys', () => {
     return machine;
   };
 
-  test('a namespace goes in constant time', () => {
+  test('a namespace is dropped in constant time', () => {
     const counter = countEntryVisits(() => filled(2000, 10));
     expect(counter.machine.apply(flush('full'), at(3))).toMatchObject({ count: 2000 });
     expect(counter.visits).toBeLessThan(10);
   });
 
-  test('a namespace goes with its deadlines, and comes back from a snapshot begun before', () => {
+  test('a namespace is dropped with its deadlines, and stays in a snapshot that began earlier', () => {
     const machine = filled(20_000, 10);
     machine.apply(put('other', 'k', 1), at(2));
     const [digest, snapshot] = [machine.digest(), machine.snapshot()];
@@ -177,7 +175,7 @@ describe('many keys', () => {
     expect(back.digest()).toEqual(digest);
   });
 
-  test('from cursor to cursor, each key that stays comes exactly once, on any member, whatever comes and goes', () => {
+  test('a cursor returns each surviving key exactly once, on any member, while other keys come and go', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 60 }),
@@ -189,7 +187,7 @@ describe('many keys', () => {
           const moved = new Set<string>();
           let cursor = 0;
           do {
-            // The next page is asked of a member that got its state by snapshot.
+            // The next page comes from a member that was restored from a snapshot.
             const other = new KvMachine();
             other.restore([...{ [Symbol.iterator]: () => machine.snapshot() }]);
             const page = other.query(keys('full', cursor, limit));

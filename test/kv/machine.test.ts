@@ -1,9 +1,4 @@
-/**
- * Proves: KvMachine answers as its slow obvious twin does, command by command, over any history of
- * commands, expiry, snapshots that are read while applies go on, and restores; its digest is equal
- * exactly when the state is; malformed commands are answered and change nothing; commands that are
- * said never to make the state larger never do.
- */
+/** Proves: KvMachine answers like its reference model, command by command, over any history of commands, expiry, snapshots read during applies, and restores; digests are equal exactly when states are; malformed commands are answered and change nothing; commands that are declared not to grow the state never do. */
 
 import fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
@@ -44,7 +39,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant('restart' as const) }) },
 );
 
-/** The state of a machine, by asking for it, in the twin's form. */
+/** Queries a machine for its state, in the form of the reference model. */
 function stateOf(machine: KvMachine): string {
   const rows: string[] = [];
   for (const chunk of drain(machine.snapshot()).slice(1)) {
@@ -80,11 +75,11 @@ function restored(chunks: readonly unknown[]): KvMachine {
 
 const digestText = (m: KvMachine) => JSON.stringify(m.digest());
 
-describe('against the twin', () => {
+describe('against the reference model', () => {
   test('the same answers, deadlines and states over any history', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 80, size: 'max' }), (steps) => {
-        // One row a chunk: versions are then caught in the middle of their walk.
+        // One row per chunk, so that commands are applied in the middle of a snapshot's iteration.
         let machine = new KvMachine({ chunkBytes: 1 });
         const twin = new Twin();
         const frozen: {
@@ -95,6 +90,7 @@ describe('against the twin', () => {
         }[] = [];
         let index = 0;
         let time = 0;
+
         for (const s of steps) {
           if (s.do === 'apply' || s.do === 'tick') {
             time += s.elapsed;
@@ -127,6 +123,7 @@ describe('against the twin', () => {
           }
           expect(machine.nextDeadline()).toBe(twin.nextDeadline());
         }
+
         expect(stateOf(machine)).toBe(twin.state());
         for (const f of frozen) {
           const back = restored([...f.got, ...drain(f.chunks)]);
@@ -148,7 +145,7 @@ describe('against the twin', () => {
       fc.constant(put('a', 'x', 1, { ttl: 5 })),
     );
     fc.assert(
-      // Indexes are drawn, not counted, so that different histories meet in one state.
+      // Indexes are random, not sequential, so that different histories reach the same state.
       fc.property(fc.array(fc.tuple(few, fc.nat(1)), { maxLength: 8 }), (history) => {
         const machine = new KvMachine();
         for (const [c, index] of history) machine.apply(c, at(index));
@@ -164,7 +161,7 @@ describe('against the twin', () => {
     expect(seen.size).toBeGreaterThan(100);
   });
 
-  test('what was taken out leaves no trace', () => {
+  test('deleted data leaves no trace', () => {
     const machine = new KvMachine();
     expect(machine.digest()).toEqual({ hi: 0, lo: 0 });
     for (let i = 0; i < 100; i += 1)
@@ -198,7 +195,7 @@ describe('snapshots', () => {
       const digest = digestText(machine);
       versions.push({ chunks: machine.snapshot(), got: [], digest });
       for (const v of versions) {
-        // Past the header, into the walk: what follows displaces entries on both sides of it.
+        // Read past the header, so that the next commands change entries on both sides of the iterator.
         for (let pulls = 0; pulls < 2; pulls += 1) {
           const next = v.chunks.next();
           if (!next.done) v.got.push(next.value);
@@ -253,7 +250,7 @@ describe('snapshots', () => {
   ])('a malformed one stops the member: %s', (_, chunks) => {
     const machine = filled(5);
     expect(() => machine.restore(chunks)).toThrow(/kv snapshot/);
-    // The old state went first, so that memory need not hold two; of the new one no half is there.
+    // The old state is dropped first, so that memory need not hold two. No partial new state remains.
     expect(digestText(machine)).toBe(digestText(new KvMachine()));
     expect(machine.size()).toBe(0);
   });
@@ -317,7 +314,7 @@ describe('commands', () => {
     );
   });
 
-  test('queries do not write, and writes are no queries', () => {
+  test('queries do not write, and writes are refused as queries', () => {
     const machine = new KvMachine();
     machine.apply(put('', 'k', 1), at(1));
     const before = digestText(machine);
@@ -327,7 +324,7 @@ describe('commands', () => {
     expect(digestText(machine)).toBe(before);
   });
 
-  test('what a client does to its values afterwards does not reach the state', () => {
+  test('a client that mutates its values afterwards does not affect the state', () => {
     const machine = new KvMachine();
     const mine = { list: [1], bytes: Uint8Array.of(1) };
     machine.apply(put('', 'k', mine), at(1));
@@ -363,7 +360,7 @@ describe('expiry', () => {
     expect(machine.query(get('', 'k'))).toEqual({ status: 'missing' });
   });
 
-  test('a put without ttl makes it stay', () => {
+  test('a put without ttl clears the deadline', () => {
     const machine = new KvMachine();
     machine.apply(put('', 'k', 1, { ttl: 10 }), at(1));
     machine.apply(put('', 'k', 2), at(2));
@@ -372,7 +369,7 @@ describe('expiry', () => {
     expect(machine.query(get('', 'k'))).toMatchObject({ status: 'found' });
   });
 
-  test('renewing one key for ever keeps finding the deadline', () => {
+  test('the deadline is still found after many renewals of one key', () => {
     const machine = new KvMachine();
     for (let i = 0; i < 5000; i += 1) {
       machine.apply(put('', `k${i % 3}`, i, { ttl: 1000 - (i % 900) }), at(i, i));

@@ -120,7 +120,7 @@ function owners({ size, nodes }: KvRing): (string | undefined)[] {
 const step = fc.tuple(fc.constantFrom('ringAdd', 'ringRemove'), fc.integer({ min: 1, max: 7 }));
 
 describe.each(['continuous', 'minimal'] as const)('%s, over any history', (strategy) => {
-  test('one owner each, even shares, relocations that make the difference, as the twin says', () => {
+  test('one owner per vnode, even shares, and exact relocations, as in the reference model', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 40 }),
@@ -160,22 +160,24 @@ describe.each(['continuous', 'minimal'] as const)('%s, over any history', (strat
   });
 });
 
-/** Whoever comes needs an even share at least; what the leaver had must go. */
+/** A joining node needs at least an even share, and all vnodes of a leaving node must move. */
 function optimum(before: KvRing, after: KvRing): number {
   if (after.nodes.length > before.nodes.length) return Math.floor(after.size / after.nodes.length);
   const gone = before.nodes.find(({ id }) => !after.nodes.some((node) => node.id === id));
   return gone?.vnodes.length ?? 0;
 }
 
-test('whoever watches hears what changed, and nothing of what did not', () => {
+test('watchers are notified of changes, and only of changes', () => {
   const rings = new Rings(4, 'continuous');
   const heard: unknown[] = [];
   rings.machine.watch(watch('', 'ring'), (_, { kind, ring: change }) => heard.push([kind, change]));
+
   rings.add('a');
   rings.add('a');
   rings.add('b');
   rings.remove('c');
   rings.remove('a');
+
   expect(heard).toEqual([
     ['ring', { change: 'added', node: 'a', relocations: [] }],
     [

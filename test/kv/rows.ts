@@ -1,7 +1,4 @@
-/**
- * Drives a machine as a member does whose state is on disk, over the member's own rows and a small
- * database.
- */
+/** Drives a machine like a member with its state on disk, using the member's rows and a small database. */
 import { KvMachine, type KvResult } from 'seedraft/kv';
 import type { Row, RowBatch, RowStore } from 'seedraft/replica';
 import { RowReads } from '../../packages/replica/src/rows/row-reads.ts';
@@ -11,7 +8,7 @@ import { MACHINE_ROWS, RowTable } from '../../packages/replica/src/rows/row-tabl
 export class Database implements RowStore {
   readonly #rows = new Map<string, Row>();
   readonly reads = new RowReads(this);
-  /** Number of rows that were read in order, and of those that were looked up. */
+  /** The number of rows that were scanned, and of those that were looked up. */
   readRows = 0;
   lookUps = 0;
 
@@ -109,7 +106,7 @@ export class MachineOnRows {
       .map((row) => ({ ...row, key: row.key.slice(MACHINE_ROWS.length) }));
   }
 
-  /** The chunks of a snapshot, made from pages of so many rows. */
+  /** Returns the chunks of a snapshot, made from pages of the given number of rows. */
   snapshot(pageRows: number): unknown[] {
     const all = this.all();
     const { disk } = this.machine;

@@ -1,9 +1,4 @@
-/**
- * Proves: HyperLogLogs estimate within the stated error and merge to the sketch of the union; Bloom
- * filters deny nothing that was added, are wrong no more often than asked for, grow or refuse
- * beyond their capacity, and merge; both survive snapshots byte for byte, are refused where
- * something else is, and their bytes are those of known answers.
- */
+/** Proves: HyperLogLogs estimate within the stated error and merge to the sketch of the union. Bloom filters have no false negatives, keep their false-positive rate, grow or refuse beyond their capacity, and merge. Both survive snapshots byte for byte, are refused on a key of another type, and match known answers. */
 
 import fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
@@ -54,8 +49,7 @@ function addAll(
 }
 
 describe('HyperLogLog', () => {
-  // The standard error is 0.81 %: all these sets within four of them, unless the hash is bad.
-  // Linear up to 1,024 registers.
+  // The standard error is 0.81 %. With a good hash, all these sets are within four standard errors. Counting is linear up to 1,024 registers.
   test.each([1, 2, 10, 100, 1000, 3000, 20_000, 100_000])('%i elements within 3.3 percent', (n) => {
     for (const salt of n > 5000 ? [''] : ['', 'user:', 'é\u0000']) {
       const machine = new Machine();
@@ -116,7 +110,7 @@ describe('Bloom filters', () => {
     { capacity: 5000, error: 0.001, fixed: true },
     { capacity: 50, error: 0.01 },
     { capacity: 700, error: 0.125 },
-  ])('%j: no element is denied, strangers pass no more often than asked for', (options) => {
+  ])('%j: no false negatives, and false positives within the requested rate', (options) => {
     const machine = new Machine();
     machine.ask(bloomReserve('', 'b', options));
     const { capacity, error, fixed = false } = options;
@@ -130,7 +124,7 @@ describe('Bloom filters', () => {
       const strangers = named(0, 10_000, `stranger ${i} `);
       wrong += machine.has('b', strangers).filter(Boolean).length;
     }
-    // Far below it but by chance: the filter has 5 % more bits, and a whole number of hashes.
+    // The rate is usually well below the limit: the filter has 5 % more bits, and a whole number of hashes.
     expect(wrong / 30_000).toBeLessThanOrEqual(error);
     const facts = machine.ask<'bloom'>(bloomInfo('', 'b'));
     expect(facts.error).toBeLessThanOrEqual(capacity === 1 ? 1 : error);
@@ -139,7 +133,7 @@ describe('Bloom filters', () => {
     if (!fixed) expect(facts.layers).toBeGreaterThan(2);
   });
 
-  test('a fixed one is full at its capacity, and what has no place changes nothing', () => {
+  test('a fixed-size filter is full at its capacity, and a refused add changes nothing', () => {
     const machine = new Machine();
     machine.ask(bloomReserve('', 'b', { capacity: 10, error: 0.001, fixed: true }));
     machine.ask(bloomAdd('', 'b', named(0, 8)));
@@ -152,7 +146,7 @@ describe('Bloom filters', () => {
     expect(machine.ask(bloomAdd('', 'b', named(0, 10)))).toMatchObject({ status: 'added' });
   });
 
-  test('the union has what both have, and is refused when it is more than they are made for', () => {
+  test('the union holds the elements of both, and is refused beyond their capacity', () => {
     const machine = new Machine();
     const options = { capacity: 1000, error: 0.01, fixed: true };
     for (const key of ['a', 'b', 'c', 'all']) machine.ask(bloomReserve('', key, options));
@@ -175,7 +169,7 @@ describe('Bloom filters', () => {
     expect(machine.ask(bloomMerge('', 'grows', ['grows']))).toMatchObject({ code: 'MISMATCH' });
   });
 
-  test('united again and again is not full of nothing: what both have counts once', () => {
+  test('repeated unions do not fill a filter: shared elements count once', () => {
     const machine = new Machine();
     const options = { capacity: 100, error: 0.001, fixed: true };
     for (const key of ['a', 'b']) machine.ask(bloomReserve('', key, options));
@@ -188,7 +182,7 @@ describe('Bloom filters', () => {
     expect(machine.ask(bloomAdd('', 'a', named(40, 70)))).toMatchObject({ status: 'added' });
   });
 
-  test('an absent one has nothing, is made on the first add, and cannot be larger than 32 MiB', () => {
+  test('an absent filter is empty, is created by the first add, and is limited to 32 MiB', () => {
     const machine = new Machine();
     expect(machine.has('b', ['x'])).toEqual([false]);
     expect(machine.ask(bloomInfo('', 'b'))).toEqual({ status: 'missing' });
@@ -214,7 +208,7 @@ function bytesOf(machine: Machine, key: string): unknown[] {
 }
 
 describe('in the state', () => {
-  test('a snapshot in chunks of any size brings them back, and the copies go on alike', () => {
+  test('a snapshot in chunks of any size restores them, and the copies behave alike', () => {
     const filled = () => {
       const machine = new Machine({ chunkBytes: 1500 });
       machine.ask(put('', 'plain', 1));
@@ -227,6 +221,7 @@ describe('in the state', () => {
       machine.ask(ringSize('', 'ring', 64));
       return machine;
     };
+
     const machine = filled();
     const chunks = machine.chunks();
     expect(chunks.length).toBeGreaterThan(10);
@@ -237,6 +232,7 @@ describe('in the state', () => {
       machine.size(),
       5000,
     ]);
+
     for (const one of [machine, back]) {
       const at = { index: 999, time: 9, sessionId: 0 };
       one.apply(hllAdd('', 'dense', named(5000, 5100)), at);
@@ -245,8 +241,9 @@ describe('in the state', () => {
       one.apply(bloomAdd('', 'bloom', named(5000, 9000)), at);
     }
     expect(back.digest()).toEqual(machine.digest());
-    // What was frozen before is not touched by what came after.
+    // Later writes do not affect an earlier snapshot.
     expect(filled().digest()).not.toEqual(machine.digest());
+
     const frozen = filled();
     const [digest, pull] = [frozen.digest(), frozen.snapshot()];
     const got = [pull.next().value, pull.next().value];
@@ -258,13 +255,14 @@ describe('in the state', () => {
     expect(thawed.digest()).toEqual(digest);
   });
 
-  test('one kind of thing is refused where another is, and nothing changes', () => {
+  test('a command on a key of another type is refused, and nothing changes', () => {
     const machine = new Machine();
     machine.ask(put('', 'value', 'text'));
     machine.ask(hllAdd('', 'hll', ['x']));
     machine.ask(bloomAdd('', 'bloom', ['x']));
     machine.ask(ringSize('', 'ring', 8));
     const before = machine.digest();
+
     const wrong = [
       put('', 'hll', 1),
       put('', 'bloom', 1, { anyType: true, previous: true }),
@@ -284,6 +282,7 @@ describe('in the state', () => {
     for (const command of wrong) {
       expect([command, machine.ask(command)]).toMatchObject([command, { code: 'WRONG_TYPE' }]);
     }
+
     expect(machine.digest()).toEqual(before);
     expect(machine.ask(put('', 'hll', 1, { anyType: true }))).toMatchObject({ status: 'stored' });
     expect(machine.ask(['delete', '', 'bloom'])).toMatchObject({
@@ -291,7 +290,7 @@ describe('in the state', () => {
     });
   });
 
-  test('bytes of known answers: a snapshot of today is read by later versions', () => {
+  test('the bytes match known answers, so that later versions can read these snapshots', () => {
     const machine = new Machine();
     machine.ask(hllAdd('', 'h', ['a', 'b', 'c']));
     machine.ask(bloomReserve('', 'b', { capacity: 4, error: 0.1, fixed: true }));

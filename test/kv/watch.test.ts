@@ -1,8 +1,4 @@
-/**
- * Proves: a watcher hears exactly the changes of what it watches, in order, whoever else watches,
- * comes and goes; watching changes neither answers nor state; what expired is told with the index
- * of the entry that moved time.
- */
+/** Proves: a watcher gets exactly the changes to what it watches, in order, regardless of other watchers; watching changes neither answers nor state; an expiry is reported with the index of the entry that advanced time. */
 
 import fc from 'fast-check';
 import {
@@ -64,7 +60,7 @@ interface Watcher {
   readonly prefix: string;
   readonly heard: Heard[];
   readonly stop: () => void;
-  /** What was there when it began, by key. */
+  /** The values at the start of the watch, by key. */
   readonly before: ReadonlyMap<string, KvItem>;
 }
 
@@ -75,7 +71,7 @@ const contents = (machine: KvMachine, namespace: string, prefix: string) => {
 };
 
 describe('watch', () => {
-  test('what was there, changed as told, is what is there; with the indexes of the entries', () => {
+  test('applying the events to the initial values gives the current ones, with the right indexes', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 5, maxLength: 60, size: 'max' }), (steps) => {
         const machine = new KvMachine();
@@ -83,6 +79,7 @@ describe('watch', () => {
         const watchers: Watcher[] = [];
         let index = 0;
         let time = 0;
+
         for (const s of steps) {
           if (s.do === 'apply') {
             index += 1;
@@ -106,6 +103,7 @@ describe('watch', () => {
             stopped!.heard.push = () => expect.unreachable('heard after its end');
           }
         }
+
         for (const { namespace, prefix, heard, before } of watchers) {
           const now = new Map(before);
           let last = 0;
@@ -123,7 +121,7 @@ describe('watch', () => {
             }
             if (item !== null) expect(item).toMatchObject({ key: k, revision: at });
             last = at;
-            // Told only if something changed.
+            // An event is sent only if something changed.
             expect(item ?? now.get(k)).toBeDefined();
             if (item === null) now.delete(k);
             else now.set(k, item);
@@ -138,16 +136,16 @@ describe('watch', () => {
     );
   });
 
-  test('expiry is told with the index of the entry that moved time', () => {
+  test('an expiry is reported with the index of the entry that advanced time', () => {
     const machine = new KvMachine();
     const heard: unknown[] = [];
     machine.apply(put('', 'k', 1, { ttl: 10 }), { index: 1, time: 0, sessionId: 0 });
-    machine.watch(watch('', 'k'), (...told) => heard.push(told));
+    machine.watch(watch('', 'k'), (...target) => heard.push(target));
     machine.onTime(10, 7);
     expect(heard).toEqual([[7, { kind: 'expire', namespace: '', key: 'k', item: null }]]);
   });
 
-  test('each change bears its kind; what was there before and conflicts only for those who asked', () => {
+  test('each event has its kind; previous values and conflicts are sent only on request', () => {
     const machine = new KvMachine();
     const [brief, whole]: unknown[][] = [[], []];
     machine.watch(watch(''), (_, change) => brief!.push(change));
@@ -155,6 +153,7 @@ describe('watch', () => {
     let index = 0;
     const ask = (command: KvCommand) =>
       machine.apply(command, { index: ++index, time: 0, sessionId: 0 });
+
     ask(put('', 'k', 'a'));
     ask(cas('', 'k', ['value', 'b'], 'c'));
     ask(cas('', 'k', ['value', 'a'], 'c'));
@@ -164,29 +163,31 @@ describe('watch', () => {
     ask(put('', 'other', 1));
     ask(flush(''));
     ask(flush(''));
+
     const item = (value: string, revision: number, expires: number | null = null) => ({
       key: 'k',
       value,
       revision,
       expires,
     });
-    const told = { namespace: '', key: 'k' };
+    const target = { namespace: '', key: 'k' };
     const flushed = { kind: 'flush', namespace: '', key: '', item: null };
     const other = { key: 'other', value: 1, revision: 7, expires: null };
+
     expect(brief).toEqual([
-      { ...told, kind: 'put', item: item('a', 1) },
-      { ...told, kind: 'cas', item: item('c', 3) },
-      { ...told, kind: 'deadline', item: item('c', 4, 5) },
-      { ...told, kind: 'delete', item: null },
+      { ...target, kind: 'put', item: item('a', 1) },
+      { ...target, kind: 'cas', item: item('c', 3) },
+      { ...target, kind: 'deadline', item: item('c', 4, 5) },
+      { ...target, kind: 'delete', item: null },
       { namespace: '', key: 'other', kind: 'put', item: other },
       flushed,
     ]);
     expect(whole).toEqual([
-      { ...told, kind: 'put', item: item('a', 1), previous: null },
-      { ...told, kind: 'conflict', item: item('a', 1), previous: item('a', 1), wanted: 'c' },
-      { ...told, kind: 'cas', item: item('c', 3), previous: item('a', 1) },
-      { ...told, kind: 'deadline', item: item('c', 4, 5), previous: item('c', 3) },
-      { ...told, kind: 'delete', item: null, previous: item('c', 4, 5) },
+      { ...target, kind: 'put', item: item('a', 1), previous: null },
+      { ...target, kind: 'conflict', item: item('a', 1), previous: item('a', 1), wanted: 'c' },
+      { ...target, kind: 'cas', item: item('c', 3), previous: item('a', 1) },
+      { ...target, kind: 'deadline', item: item('c', 4, 5), previous: item('c', 3) },
+      { ...target, kind: 'delete', item: null, previous: item('c', 4, 5) },
       flushed,
     ]);
   });

@@ -1,14 +1,8 @@
-/**
- * Proves: the size that the state limit is judged by is what the state takes in memory, for the
- * smallest values as for large ones.
- */
+/** Proves: the size that counts towards the state limit matches the memory that the state uses, for small and large values. */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 
-/**
- * Fills machines in a process of its own, and prints what a full collection leaves of each beside
- * what the machine says.
- */
+/** Fills machines in a separate process, and prints the heap size after a full garbage collection beside the size that the machine reports. */
 const MEASURED = `
   import { KvMachine, put } from 'seedraft/kv';
   const used = () => {
@@ -49,8 +43,8 @@ const MEASURED = `
   console.log(JSON.stringify(found));
 `;
 
-describe('the weight of a state', () => {
-  test('is within a quarter of what a full collection leaves, whatever the size of the values, with deadlines or rewritten', () => {
+describe('the reported size of a state', () => {
+  test('is within 25 percent of the heap after a full collection, for any value size, with deadlines or rewrites', () => {
     const flags = ['--expose-gc', '--input-type=module', '-e', MEASURED];
     const found = JSON.parse(String(execFileSync(process.execPath, flags)));
     expect(found).toHaveLength(6);

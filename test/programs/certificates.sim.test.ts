@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { loadConfig, simulate } from 'seedraft';
 import { expect, test } from 'vitest';
 
-test('members with expired certificates cannot connect again, until new ones are there', async () => {
+test('members with expired certificates cannot reconnect until the certificates are renewed', async () => {
   const config = await loadConfig(
     fileURLToPath(new URL('certificates/seedraft.config.ts', import.meta.url)),
   );
@@ -12,6 +12,6 @@ test('members with expired certificates cannot connect again, until new ones are
   const [apart, renewed] = expired.faults;
   const rule = (faults: object[]) => simulate(config, { ...expired, faults }, 1).rule;
   expect(rule([renewed])).toBe('members that lose each other need valid certificates');
-  // When every fault is over, operators have put all files there.
+  // By the end of the faults, operators have installed all files.
   expect(rule([apart])).toBeNull();
 });

@@ -55,7 +55,7 @@ test('a machine has the files of its project, and newer ones from the next signa
   expect(after({ at: '1s', own: 'SIGHUP', target: 'n1' }).verdict).toBe('pass');
   expect(after().verdict).toBe('liveness');
 
-  // When every fault is over, operators have put the newest ones there.
+  // By the end of the faults, operators have installed the newest files.
   write('third.txt', 'third');
   const text = CONFIG.replace("'./second.txt'", "'./second.txt', './third.txt'");
   write(

@@ -1,8 +1,4 @@
-/**
- * Programs of a user's own, from their config to a finding: a client that repeats what was not
- * answered charges an order twice. The same seed gives the same run, a shrunk failure needs one
- * fault, and a config that cannot work is refused with a remedy.
- */
+/** A user's programs, from their config to a finding: a client that retries an unanswered request charges an order twice. Proves: the same seed gives the same run, a shrunk failure needs one fault, and an invalid config is refused with a remedy. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -14,7 +10,7 @@ const TOP = fileURLToPath(new URL('../..', import.meta.url));
 const folder = new TempProject('test/programs/bank');
 afterAll(() => folder.remove());
 
-describe('a bank whose client repeats a charge', () => {
+describe('a bank whose client retries a charge', () => {
   let seed = 0;
 
   test('charges twice when an answer is lost, the same way each time, and never otherwise', async () => {
@@ -34,7 +30,7 @@ describe('a bank whose client repeats a charge', () => {
     expect(simulate(config, 'swarm', seed)).toEqual(broken);
   });
 
-  test('runs on a machine that faults strike by its name, or by its number', async () => {
+  test('runs on a machine that faults can target by name or by number', async () => {
     const config = await loadConfig(path.join(folder.path, 'seedraft.config.ts'));
     const struck = (...groups: string[][]) => {
       const fault = { at: '1s', partition: { groups }, for: '1s' } as const;
@@ -70,7 +66,7 @@ describe('a bank whose client repeats a charge', () => {
   });
 });
 
-test('a cluster of own members counts every visit that ioredis was told of', async () => {
+test('a cluster of seedraft members counts every visit that was acknowledged to ioredis', async () => {
   const file = path.join(TOP, 'test/programs/visits/seedraft.config.ts');
   const config = await loadConfig(file);
   let acknowledged = 0;
@@ -94,7 +90,7 @@ describe('a model', () => {
     expect(broken.sentence).toMatch(/No order of these operations is legal/);
   });
 
-  test('judges three whole members: `seedraft fuzz members`', async () => {
+  test('checks three full members: `seedraft fuzz members`', async () => {
     const { code, text } = await folder.seedraft(['fuzz', 'members', 'members', '--seeds', '4..4']);
     expect(text).toMatch(/1 passed, 0 failed/);
     expect(Number(/; (\d+) acknowledged/.exec(text.replaceAll(',', ''))?.[1])).toBeGreaterThan(100);
@@ -102,7 +98,7 @@ describe('a model', () => {
   });
 });
 
-test('operators stop members in order, and start them at other addresses', async () => {
+test('operators stop members gracefully, and start them at other addresses', async () => {
   const members = path.join(TOP, 'packages/seedraft/dist/chaos/simulated/config.js');
   const config = await loadConfig(members);
   const fault = (at: string, signal: string) =>
@@ -120,7 +116,7 @@ test('operators stop members in order, and start them at other addresses', async
   expect(JSON.stringify(simulate(config, wrong, 1))).toContain('SIGTREM is not a signal');
 });
 
-test('a program that takes all memory ends its run, which names the cause', async () => {
+test('a program that exhausts memory ends its run, which names the cause', async () => {
   const text = `
     import { defineConfig, program } from 'seedraft/programs';
     export default defineConfig({ programs: { hungry: program('./hungry.js') }, client: './client.ts' });`;
@@ -129,11 +125,11 @@ test('a program that takes all memory ends its run, which names the cause', asyn
     path.join(folder.path, 'hungry.js'),
     'const all = []; setTimeout(() => { for (;;) all.push(new Array(1000).fill({})); }, 100);',
   );
-  const { code, text: said } = await folder.seedraft(
+  const { code, text: output } = await folder.seedraft(
     ['run', 'swarm', '--seed', '1', '--config', 'hungry.config.ts'],
     { NODE_OPTIONS: '--max-old-space-size=128' },
   );
-  expect(said).toContain('the programs cannot continue: Worker terminated due to reaching memory');
+  expect(output).toContain('the programs cannot continue: Worker terminated due to reaching memory');
   expect(code).toBe(70);
 });
 

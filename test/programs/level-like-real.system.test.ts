@@ -1,4 +1,4 @@
-/** The simulated LevelDB answers like the real one, whatever is written and asked. */
+/** Proves: the simulated LevelDB answers like the real one, for any writes and queries. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -44,8 +44,8 @@ const step = fc.oneof(
   fc.record({ do: fc.constant('reopen') }),
 );
 
-/** What a program sees that does these steps. */
-async function tell(Level, location, steps): Promise<unknown[]> {
+/** Runs the steps, and returns what a program would observe. */
+async function observe(Level, location, steps): Promise<unknown[]> {
   const seen: unknown[] = [];
   const level = new Level(location);
   let frozen;
@@ -78,14 +78,14 @@ async function tell(Level, location, steps): Promise<unknown[]> {
   return seen;
 }
 
-test('both tell the same', async () => {
+test('the simulated and the real LevelDB give the same results', async () => {
   let runs = 0;
   const property = fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
     runs += 1;
-    const real = await tell(ClassicLevel, path.join(folder, `${runs}`), steps);
+    const real = await observe(ClassicLevel, path.join(folder, `${runs}`), steps);
     const { results } = await simulated([
       (load) =>
-        tell((load('classic-level') as { ClassicLevel: unknown }).ClassicLevel, '/db', steps),
+        observe((load('classic-level') as { ClassicLevel: unknown }).ClassicLevel, '/db', steps),
     ]);
     expect(results[0]).toEqual(real);
   });

@@ -13,7 +13,7 @@ const FILES = {
 };
 
 /** Runs `story` on the client's machine, once the cluster has a leader, and returns its result. */
-async function told(story) {
+async function runClient(story) {
   let world;
   let ended;
   /** Cuts these members off from all others. Returns a function that heals it. */
@@ -35,7 +35,7 @@ async function told(story) {
       await sleep(ms);
       heal();
     };
-    /** Requests arrive, and their answers do not. */
+    /** Drops the answers to requests, which still arrive. */
     const deafen = async (ms) => {
       const heals = [1, 2, 3].map((id) => world.network.block(id, 4, undefined));
       await sleep(ms);
@@ -63,7 +63,7 @@ const codeOf = (promise) =>
 
 describe('waiters', () => {
   test('100 of them are served in order, in at most 600 entries with their sessions', async () => {
-    const { order, entries } = await told(async ({ client, sleep }) => {
+    const { order, entries } = await runClient(async ({ client, sleep }) => {
       const holder = await client();
       const first = await holder.lock('turn', { ttl: 60_000 });
       const before = (await holder.status()).commitIndex;
@@ -83,7 +83,7 @@ describe('waiters', () => {
   });
 
   test('calls of one client keep their order, and a holder that asks again goes last', async () => {
-    const order = await told(async ({ client, sleep }) => {
+    const order = await runClient(async ({ client, sleep }) => {
       const one = await client();
       const order = [];
       const turn = (name) => one.lock('turn').then((lock) => order.push(name) && lock.release());
@@ -103,7 +103,7 @@ describe('waiters', () => {
     ['aborts', 200, ({ abort }) => abort.abort()],
     ['runs out of time', 200, ({ sleep }) => sleep(2000)],
   ])('one that %s holds up the next for at most %i ms', async (how, limit, leave) => {
-    const { waited, left } = await told(async ({ client, sleep, now }) => {
+    const { waited, left } = await runClient(async ({ client, sleep, now }) => {
       const [holder, waiter, next] = [await client(), await client(), await client()];
       const first = await holder.lock('turn');
       const abort = new AbortController();
@@ -126,8 +126,8 @@ describe('waiters', () => {
     expect(left).toBe(0);
   });
 
-  test('one that returns has its place again', async () => {
-    const order = await told(async ({ client, sleep }) => {
+  test('one whose queue entry was deleted gets its place back', async () => {
+    const order = await runClient(async ({ client, sleep }) => {
       const [holder, one] = [await client(), await client()];
       const order = [];
       const turn = (name, ttl) =>
@@ -147,8 +147,8 @@ describe('waiters', () => {
     expect(order).toEqual(['returned', 'second']);
   });
 
-  test('locks whose names or namespaces begin alike have separate queues', async () => {
-    const codes = await told(async ({ client, sleep }) => {
+  test('locks whose names or namespaces share a prefix have separate queues', async () => {
+    const codes = await runClient(async ({ client, sleep }) => {
       const one = await client();
       await one.lock('a');
       void codeOf(one.lock('a'));
@@ -166,7 +166,7 @@ describe('waiters', () => {
 
 describe('outages', () => {
   test('a lock whose answer comes after its ttl is held when it is returned', async () => {
-    const seen = await told(async ({ client, sleep, outage, deafen }) => {
+    const seen = await runClient(async ({ client, sleep, outage, deafen }) => {
       const [one, rival] = [await client(), await client()];
       // A lock's value is encoded when the request that takes it is sent.
       let onEncoded = () => {};
@@ -200,8 +200,8 @@ describe('outages', () => {
     expect(seen).toEqual(Array(2).fill([true, true, 'LOCK_HELD']));
   });
 
-  test('a lock outlives one of 6 s, whenever that begins', async () => {
-    const areHeld = await told(async ({ client, sleep, outage }) => {
+  test('a lock survives an outage of 6 s, whenever it begins', async () => {
+    const areHeld = await runClient(async ({ client, sleep, outage }) => {
       const one = await client();
       const locks = [];
       for (let age = 0; age < 10; age += 1) {
@@ -215,8 +215,8 @@ describe('outages', () => {
     expect(areHeld).toEqual(Array(10).fill(true));
   });
 
-  test('a holder is told before its ttl is over', async () => {
-    const { after, code } = await told(async ({ client, now, outage }) => {
+  test('a holder is notified before its ttl expires', async () => {
+    const { after, code } = await runClient(async ({ client, now, outage }) => {
       const one = await client();
       const began = now();
       const { signal } = await one.lock('job', { ttl: 4000 });
@@ -233,7 +233,7 @@ describe('outages', () => {
   });
 
   async function throughLongOutage(exactlyOnce) {
-    const seen = await told(async ({ client, sleep, outage }) => {
+    const seen = await runClient(async ({ client, sleep, outage }) => {
       const [holder, one] = [await client(), await client({ exactlyOnce })];
       await holder.elect('chair', 'old');
       const candidacy = one.elect('chair', 'new', { timeout: Infinity });
@@ -265,7 +265,7 @@ describe('outages', () => {
   test('also for a client without a session', () => throughLongOutage(false));
 
   test('a wait ends at its own timeout', async () => {
-    const ends = await told(async ({ client, sleep, now, outage }) => {
+    const ends = await runClient(async ({ client, sleep, now, outage }) => {
       const one = await client();
       await one.lock('held', { ttl: 600_000 });
       const timed = async (name, timeout) => {
@@ -287,7 +287,7 @@ describe('outages', () => {
   });
 
   test('a watch leaves a member that is cut off from the others', async () => {
-    const heard = await told(async ({ client, sleep, cut }) => {
+    const heard = await runClient(async ({ client, sleep, cut }) => {
       const [one, writer] = [await client(), await client()];
       await one.kv().put('at the leader', 1);
       const heard = [];

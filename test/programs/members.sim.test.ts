@@ -1,7 +1,4 @@
-/**
- * `seedraft fuzz members`: after failures of the network whole members keep every guarantee, and
- * real bugs of the past break them.
- */
+/** Proves, with `seedraft fuzz members`: full members keep every guarantee after network failures, and planted bugs that were once real break one. */
 import { expect, test } from 'vitest';
 import members from '../../packages/seedraft/src/chaos/simulated/config.ts';
 import { membersWith } from '../mutants/members.ts';
@@ -10,7 +7,7 @@ import { isForgotten } from './forgotten.ts';
 
 const apart = members.scenarios.find(({ name }) => name === 'apart');
 
-test('members that were apart are soon together again', async () => {
+test('partitioned members reconnect soon after the partition heals', async () => {
   const play = await membersWith(null);
   const run = async () => {
     const { result, system } = await play(apart, 1);
@@ -23,7 +20,7 @@ test('members that were apart are soon together again', async () => {
   expect(await isForgotten(world)).toBe(true);
 });
 
-test('a member may be told to stop while it starts', async () => {
+test('a member can be stopped while it starts', async () => {
   const play = await membersWith(null);
   const fault = { at: '1ms', own: 'SIGTERM', target: 'n1', for: '1s' };
   const workload = { clients: 1, rate: 5, for: '2s' };

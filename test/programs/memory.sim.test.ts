@@ -21,10 +21,10 @@ async function client(load: Load): Promise<void> {
   get({ host: 'm1' }).on('error', () => {});
 }
 
-test('a run that ends amid a request is forgotten', async () => {
+test('a run that ends during a request is garbage-collected', async () => {
   const run = async () => new WeakRef((await simulated([server, client])).world);
   const first = await run();
-  // The machine that ran last is known until another one runs.
+  // The machine that ran last stays referenced until another one runs.
   await run();
   expect(await isForgotten(first)).toBe(true);
 });

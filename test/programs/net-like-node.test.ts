@@ -1,7 +1,4 @@
-/**
- * Simulated sockets behave as those of the system: each story is told by both, and must be the
- * same, event for event.
- */
+/** Proves: simulated sockets behave like the operating system's. Each case runs on both, and must produce the same events. */
 import realNet from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
@@ -11,7 +8,7 @@ type Net = typeof realNet;
 type Sleep = typeof sleep;
 type Story = (net: Net, sleep: Sleep) => Promise<string[]>;
 
-/** Notes what a socket says, in words that do not depend on ports or on how bytes were cut. */
+/** Records a socket's events in a form that does not depend on ports or on chunk boundaries. */
 function watch(lines: string[], name: string, socket: realNet.Socket): Promise<void> {
   let bytes = 0;
   socket.on('connect', () => lines.push(`${name} connect`));
@@ -36,7 +33,7 @@ async function listening(net: Net, options: object, onSocket: (socket: realNet.S
   return { server, port };
 }
 
-/** A client and a server, each told what to do with its socket; their lines, apart. */
+/** Runs a client and a server, each with its own handler, and returns the events of each. */
 const between =
   (
     client: (socket: realNet.Socket, sleep: Sleep) => void,
@@ -163,7 +160,7 @@ const STORIES: Record<string, Story> = {
 };
 
 describe.each(Object.entries(STORIES))('%s', (_name, story) => {
-  test('as the system tells it', async () => {
+  test('matches real sockets', async () => {
     const real = await story(realNet, sleep);
     const { results } = await simulated([
       (load) =>

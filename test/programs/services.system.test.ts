@@ -1,7 +1,4 @@
-/**
- * Ordinary programs with their npm libraries run by seed: the same again each time, and faults
- * reach them as they would in reality.
- */
+/** Proves: ordinary programs with their npm libraries run deterministically by seed, and faults affect them as they would in reality. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -30,7 +27,7 @@ async function twice(files: Record<string, string>, options = {}): Promise<Playe
 describe('an Express server, and clients with fetch and node:http', () => {
   const files = { server: 'shop-server.ts', client: 'shop-client.ts' };
 
-  test('understand each other', async () => {
+  test('exchange requests and responses', async () => {
     const { lines } = await twice(files);
     expect(lines.filter((line) => line.includes('201'))).toHaveLength(20);
     expect(lines.at(-3)).toMatch(
@@ -39,7 +36,7 @@ describe('an Express server, and clients with fetch and node:http', () => {
     expect(lines.at(-2)).toBe('client: TimeoutError: The operation was aborted due to timeout');
   });
 
-  test('meet lost packets and a machine without power', async () => {
+  test('survive packet loss and a power loss', async () => {
     const { lines } = await twice(files, faultsOn('server'));
     expect(lines).toContain('client: TimeoutError The operation was aborted due to timeout');
     expect(lines).toContain('client: Error read ECONNRESET');
@@ -54,18 +51,18 @@ describe('a server for ws and HTTP/2, and clients with ws, node:http2 and undici
     expect.stringMatching(/426 Fri, 01 Jan 2027 00:00:0\d GMT$/),
   ];
 
-  test('understand each other', async () => {
+  test('exchange messages', async () => {
     const { lines } = await twice(files);
     expect(lines.slice(0, -1)).toEqual(['client: all heard: true', ...pages]);
   });
 
-  test('meet lost packets and a machine without power', async () => {
+  test('survive packet loss and a power loss', async () => {
     const { lines } = await twice(files, faultsOn('server'));
     expect(lines.slice(0, -1)).toEqual(['client: all heard: false', ...pages]);
   });
 });
 
-describe('ioredis, and three whole members of seedraft with their directories', () => {
+describe('ioredis, and three full seedraft members with their directories', () => {
   const store = 'redis-member.ts';
   const files = { 'store-1': store, 'store-2': store, 'store-3': store, client: 'redis-client.ts' };
 
@@ -106,7 +103,7 @@ describe('an HTTPS server', () => {
     readFileSync(path.join(ROOT, 'test/node/certificates', name), 'utf8');
   const given = { cert: read('member.pem'), key: read('member.key'), ca: read('ca.pem') };
 
-  test('is believed by its issuer and its name', async () => {
+  test('is verified by its issuer and its name', async () => {
     const { lines } = await twice(files, { given });
     expect(lines.slice(0, -1)).toEqual([
       'client: GET over false',
@@ -119,18 +116,18 @@ describe('an HTTPS server', () => {
     ]);
   });
 
-  test('is met through lost packets', async () => {
+  test('is reached despite packet loss', async () => {
     const options = { given, network: { drop: 100_000 } };
     expect((await twice(files, options)).lines).toContain('client: over h2');
   });
 });
 
 describe('files', () => {
-  test('that were not synced are lost with the power', async () => {
+  test('that were not synced are lost in a power loss', async () => {
     const { lines } = await twice({ server: 'journal.ts' }, faultsOn('server'));
-    const [synced, hoped] = /synced (\d+), not synced (\d+)$/.exec(lines[2]!)!.slice(1).map(Number);
+    const [synced, unsynced] = /synced (\d+), not synced (\d+)$/.exec(lines[2]!)!.slice(1).map(Number);
     expect(synced).toBeGreaterThan(100);
-    expect(hoped).toBe(0);
+    expect(unsynced).toBe(0);
     expect(lines.slice(3, 5)).toEqual([
       'server: true hoped synced synced.gz',
       "server: ENOENT: no such file or directory, open '/missing/file'",
@@ -139,14 +136,14 @@ describe('files', () => {
 });
 
 describe('a program', () => {
-  test('computes without threads, and hears at which of its lines something is not simulated', async () => {
+  test('computes without threads, and is told the line at which it uses something that is not simulated', async () => {
     const { lines } = await twice({ server: 'computing.ts' });
-    const said = (start: string) => lines.find((line) => line.startsWith(`server: ${start}`));
-    expect(said('gzip')).toBe('server: gzip 170000');
-    expect(said('streams')).toBe('server: streams true');
-    expect(said('ecdsa')).toBe('server: ecdsa true');
-    expect(said('generated')).toBe('server: generated 0 0');
-    expect(said('server calls')).toMatch(
+    const lineStarting = (start: string) => lines.find((line) => line.startsWith(`server: ${start}`));
+    expect(lineStarting('gzip')).toBe('server: gzip 170000');
+    expect(lineStarting('streams')).toBe('server: streams true');
+    expect(lineStarting('ecdsa')).toBe('server: ecdsa true');
+    expect(lineStarting('generated')).toBe('server: generated 0 0');
+    expect(lineStarting('server calls')).toMatch(
       /child_process\.spawn at test\/programs\/services\/computing\.ts:\d+:\d+, which is not simulated\. Skip the call if process\.env\.SEEDRAFT_SIMULATION is set\./,
     );
   });
@@ -159,14 +156,14 @@ describe('a program', () => {
     ]);
   });
 
-  test('handles its own errors, and ends in order when it is told to', async () => {
+  test('handles its own errors, and shuts down gracefully on request', async () => {
     const { lines } = await twice({ server: 'worker.ts' });
     const errors = ['server: rejected: a promise', 'server: thrown: a timer'];
-    const ending = ['server: got SIGTERM', 'server: ends with 3'];
-    expect(lines).toEqual([...errors, ...ending, ...errors, 'server: done']);
+    const lastLines = ['server: got SIGTERM', 'server: ends with 3'];
+    expect(lines).toEqual([...errors, ...lastLines, ...errors, 'server: done']);
   });
 
-  test('starts a thread, which serves a port, hears messages, and ends alone by its own error', async () => {
+  test('starts a thread that serves a port, receives messages, and fails without ending the program', async () => {
     const { lines } = await twice({ server: 'threads.ts' });
     expect(lines).toEqual([
       'server: sum 13',

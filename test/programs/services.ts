@@ -24,7 +24,7 @@ export interface Played {
 }
 
 interface Options {
-  /** A further global of all programs. */
+  /** An extra global for all programs. */
   readonly given?: unknown;
   readonly seed?: string;
   readonly network?: object;

@@ -6,10 +6,7 @@ const scenario = defineScenario({ name: 'programs', workload: { kind: 'none', fo
 
 export type Load = (name: string) => unknown;
 
-/**
- * `programs`: each on a machine of its own, m1, m2, ...; resolves with what they resolve with.
- * `bundle`: sets OWN to what each may use of the product, as `load('.')`.
- */
+/** Runs each of `programs` on its own machine (m1, m2, ...), and resolves with their results. `bundle` sets OWN to the modules of the product that they may load, as in `load('.')`. */
 export async function simulated<T>(
   programs: readonly ((load: Load) => Promise<T>)[],
   {
@@ -38,10 +35,12 @@ export async function simulated<T>(
       },
     }),
   }));
+
   const world = new ProgramWorld({ plan, hosts, keepChoices: false });
   world.start([]);
   world.timeLimit = Infinity;
   during(world);
+
   const isMet = (): boolean => finished.size === programs.length;
   const wait = { until: within * 1e6, isMet };
   if (!(await drive(world, () => world.advance(wait)))) throw new Error('programs did not end');

@@ -1,7 +1,4 @@
-/**
- * What TCP promises over a network that promises nothing, and how long it keeps silent about a peer
- * that is gone.
- */
+/** The guarantees of TCP over an unreliable network, and how long it takes to report a dead peer. */
 
 import type net from 'node:net';
 import { fc, test as property } from '@fast-check/vitest';
@@ -51,8 +48,8 @@ describe('bytes', () => {
   });
 });
 
-/** Says something every second, and tells what became of its connection. */
-async function talker(load: Load): Promise<string> {
+/** Writes every second, and reports how its connection ended. */
+async function periodicWriter(load: Load): Promise<string> {
   await sleepOf(load)(1);
   const now = (load('perf_hooks') as { performance: { now(): number } }).performance;
   const socket = netOf(load).connect({ host: 'm1', port: 7000 });
@@ -85,7 +82,7 @@ const speaker = (load: Load): Promise<string> => {
   return Promise.resolve('speaks');
 };
 
-async function hearer(load: Load): Promise<string> {
+async function reader(load: Load): Promise<string> {
   await sleepOf(load)(1);
   const { performance: own } = load('perf_hooks') as { performance: { now(): number } };
   const socket = netOf(load).connect({ host: 'm1', port: 7000 }).resume();
@@ -93,9 +90,9 @@ async function hearer(load: Load): Promise<string> {
   return `closed after ${Math.round(own.now() / 1000)} s`;
 }
 
-describe('a peer that is gone', () => {
+describe('a dead peer', () => {
   const ended = async (what: 'kept' | 'dropped', back: number) => {
-    const { results } = await simulated([silentListener, talker], {
+    const { results } = await simulated([silentListener, periodicWriter], {
       within: 3600,
       during: (world) => {
         const host = world.member(1);
@@ -106,11 +103,11 @@ describe('a peer that is gone', () => {
     return results[1];
   };
 
-  test('is told at once where only its program died', async () => {
+  test('is reported at once if only its program died', async () => {
     expect(await ended('kept', 0)).toBe('closed after 11 s');
   });
-  test('is told by its machine until that arrives, where its program died with bytes under way', async () => {
-    const { results } = await simulated([speaker, hearer], {
+  test('is reported after a partition heals, if its program died with bytes in flight', async () => {
+    const { results } = await simulated([speaker, reader], {
       during: (world) => {
         world.defer(9_500_000, 15, 1, () => {
           const unblock = world.network.block(1, 2, undefined);
@@ -121,10 +118,10 @@ describe('a peer that is gone', () => {
     });
     expect(results[1]).toMatch(/^closed after 1\d s$/);
   });
-  test('is told when its machine is back', async () => {
+  test('is reported when its machine is back', async () => {
     expect(await ended('dropped', 40)).toMatch(/^ECONNRESET after (4|5|6)\d s$/);
   });
-  test('is given up after a quarter of an hour where its machine stays silent', async () => {
+  test('times out after 15 minutes if its machine stays silent', async () => {
     expect(await ended('dropped', 0)).toMatch(/^ETIMEDOUT after 9\d\d s$/);
   });
 });

@@ -53,6 +53,7 @@ test('a service keeps its version when it crashes, and gets the new one when an 
        },
      });`,
   );
+
   const config = await loadConfig(path.join(folder.path, 'shop.config.mjs'));
   const after = (fault: object) =>
     simulate(config, { name: 'shop', workload: { for: '3s', rate: 10 }, faults: [fault] }, 1);

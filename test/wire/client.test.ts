@@ -90,7 +90,7 @@ describe('client messages', () => {
     expect(readBackupEnd(null)).toMatchObject({ ok: false, code: 'BAD_MESSAGE' });
   });
 
-  test('a peer message is no client message', () => {
+  test('a peer message is refused as a client message', () => {
     const frame = opened(encodePeer({ type: 'TimeoutNow', from: 1, to: 2, term: 3 }));
     expect(readClientFrame(frame)).toMatchObject({ ok: false, code: 'WRONG_KIND' });
   });
@@ -149,7 +149,7 @@ describe('the vectors in packages/wire/PROTOCOL.md', () => {
     }
   });
 
-  test('there are some of every frame kind', () => {
+  test('cover every kind of frame', () => {
     const kinds = new Set(vectors.map(([, , hex]) => Number.parseInt(hex.slice(4, 6), 16)));
     expect([...kinds].sort((a, b) => a - b)).toEqual([...new Set(Object.values(FRAME_KIND))]);
   });

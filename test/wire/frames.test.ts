@@ -1,8 +1,4 @@
-/**
- * Proves: a stream cut anywhere gives the same frames as its whole frames one by one; every damage
- * of a byte is found; the cap is told from the header alone; no input makes the decoder throw; and
- * what it gives is owned by the receiver.
- */
+/** Proves: a stream split anywhere decodes to the same frames; every damaged byte is detected; an oversized frame is refused from its header alone; no input makes the decoder throw; and the receiver owns what is decoded. */
 
 import fc from 'fast-check';
 import {
@@ -20,14 +16,14 @@ const kind = fc.nat(255);
 
 const concat = (parts: readonly Uint8Array[]) => Uint8Array.from(parts.flatMap((p) => [...p]));
 
-/** Pushes `bytes` in pieces of the given lengths, over and over. */
+/** Pushes `bytes` in pieces, cycling through the given lengths. */
 function pushInPieces(decoder: FrameDecoder, bytes: Uint8Array, lengths: readonly number[]) {
   const frames = [];
   for (let from = 0, i = 0; from < bytes.length; i += 1) {
     const to = from + lengths[i % lengths.length]!;
     const scratch = bytes.slice(from, to);
     const pushed = decoder.push(scratch);
-    // The chunk belongs to the socket again.
+    // The socket may reuse the chunk.
     scratch.fill(0xee);
     frames.push(...pushed.frames);
     if (pushed.error) return { frames, error: pushed.error };
@@ -45,7 +41,7 @@ describe('frames', () => {
     );
   });
 
-  test('a stream cut anywhere gives the frames that went in', () => {
+  test('a stream split anywhere decodes to the original frames', () => {
     const lengths = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1, maxLength: 5 });
     fc.assert(
       fc.property(fc.array(fc.tuple(kind, payload), { maxLength: 6 }), lengths, (sent, cuts) => {
@@ -57,7 +53,7 @@ describe('frames', () => {
     );
   });
 
-  test('two frames cut at every single place', () => {
+  test('two frames split at every position', () => {
     const stream = concat([
       encodeFrame(1, Uint8Array.of(1, 2, 3)),
       encodeFrame(2, new Uint8Array(0)),
@@ -98,14 +94,14 @@ describe('frames', () => {
 });
 
 describe('errors', () => {
-  const sound = encodeFrame(2, Uint8Array.of(1, 2, 3));
-  const damaged = (at: number, byte: number) => sound.with(at, byte);
+  const intact = encodeFrame(2, Uint8Array.of(1, 2, 3));
+  const damaged = (at: number, byte: number) => intact.with(at, byte);
 
   test.each<[string, Uint8Array, string]>([
     ['nothing', new Uint8Array(0), 'TRUNCATED'],
-    ['half a header', sound.subarray(0, 7), 'TRUNCATED'],
-    ['half a payload', sound.subarray(0, -1), 'TRUNCATED'],
-    ['more than a frame', concat([sound, sound]), 'TRAILING'],
+    ['half a header', intact.subarray(0, 7), 'TRUNCATED'],
+    ['half a payload', intact.subarray(0, -1), 'TRUNCATED'],
+    ['more than a frame', concat([intact, intact]), 'TRAILING'],
     ['HTTP', new TextEncoder().encode('GET / HTTP/1.1\r\n'), 'BAD_MAGIC'],
     ['a newer version', damaged(1, WIRE_VERSION + 1), 'BAD_VERSION'],
     ['the reserved byte', damaged(3, 1), 'BAD_HEADER'],
@@ -116,7 +112,7 @@ describe('errors', () => {
     expect(decodeFrame(bytes)).toMatchObject({ ok: false, code });
   });
 
-  test('the cap is told from eight bytes of header, before anything is held', () => {
+  test('an oversized frame is refused from its eight header bytes, before anything is buffered', () => {
     const header = encodeFrame(2, new Uint8Array(101)).subarray(0, 8);
     expect(new FrameDecoder(100).push(header).error).toMatchObject({ code: 'TOO_LARGE' });
     expect(new FrameDecoder(101).push(header).error).toBe(null);
@@ -125,10 +121,10 @@ describe('errors', () => {
 
   test('an error ends the stream: frames before it count, nothing after it does', () => {
     const decoder = new FrameDecoder();
-    const pushed = decoder.push(concat([sound, damaged(HEADER_BYTES, 9), sound]));
+    const pushed = decoder.push(concat([intact, damaged(HEADER_BYTES, 9), intact]));
     expect(pushed.frames.length).toBe(1);
     expect(pushed.error).toMatchObject({ code: 'BAD_CHECKSUM' });
-    expect(decoder.push(sound)).toEqual({ frames: [], error: pushed.error, flaw: pushed.error });
+    expect(decoder.push(intact)).toEqual({ frames: [], error: pushed.error, flaw: pushed.error });
   });
 
   test('arbitrary bytes never throw', () => {

@@ -91,7 +91,7 @@ const entryBody = fc.oneof(
   }),
 );
 
-/** prev at some term, then entries of terms that grow now and then, below the message's. */
+/** An AppendEntries whose entries have non-decreasing terms, from that of `prev` up to the message's. */
 const append = fc
   .tuple(
     fc.nat(1000),
@@ -117,7 +117,7 @@ const append = fc
     };
   });
 
-/** What leaders send may name a loss. */
+/** A leader's message may report that the follower has lost data. */
 const withLoss = (message) =>
   fc
     .tuple(message, fc.option(id))

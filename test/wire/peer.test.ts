@@ -1,8 +1,4 @@
-/**
- * Proves: every peer message survives the wire unchanged; a message that no correct member could
- * have sent is refused by name; and no bytes behind a valid checksum make the reader throw or let
- * through something ill-typed.
- */
+/** Proves: every peer message survives the wire unchanged; a message that no correct member could have sent is refused with the right error; and no bytes behind a valid checksum make the reader throw or let through something ill-typed. */
 
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
@@ -41,7 +37,7 @@ describe('peer messages', () => {
     expect([...seen].sort()).toEqual([...PEER_TYPES].sort());
   });
 
-  test('version 1: the same but for a promise, which it takes for none; it has no loss and no About', () => {
+  test('version 1 is the same, except that it has no promise, no loss and no About', () => {
     fc.assert(
       fc.property(peerMessage, (message) => {
         if (message.type === 'About') {
@@ -79,7 +75,7 @@ describe('peer messages', () => {
     expect(decodePeer(encodePeer(negative)).ok).toBe(false);
   });
 
-  test('one message, one sequence of bytes', () => {
+  test('a message has one encoding', () => {
     fc.assert(
       fc.property(peerMessage, (message) => {
         const decoded = decodePeer(encodePeer(message));
@@ -89,7 +85,7 @@ describe('peer messages', () => {
     );
   });
 
-  test('encoded once for all followers, the bytes are those of each message by itself', () => {
+  test('encoding once for all followers gives the same bytes as encoding each message', () => {
     const receivers = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 2, maxLength: 4 });
     const changed = fc.constantFrom('term', 'leaderCommit', 'round', 'from', 'type');
     let readdressed = 0;
@@ -109,7 +105,7 @@ describe('peer messages', () => {
     expect(readdressed).toBeGreaterThan(10);
   });
 
-  test('decoded bytes are the receiver’s: the frame may be reused', () => {
+  test('the receiver owns decoded bytes, so the frame may be reused', () => {
     const data = Uint8Array.of(1, 2, 3);
     const frame = encodePeer({
       type: 'ForwardProposal',
@@ -189,7 +185,7 @@ describe('peer messages', () => {
     expect(decoded).toMatchObject({ ok: false, code: 'BAD_MESSAGE' });
   });
 
-  test('the counterparts of those are accepted', () => {
+  test('the valid counterparts of those are accepted', () => {
     const good = [
       [9, 1, 2, 0],
       [3, 1, 2, 3, 0, 0],
@@ -201,7 +197,7 @@ describe('peer messages', () => {
     for (const value of good) expect(decodePeer(framed(value))).toMatchObject({ ok: true });
   });
 
-  test('other flaws keep their names', () => {
+  test('other errors keep their codes', () => {
     const frame = encodePeer({ type: 'TimeoutNow', from: 1, to: 2, term: 3 });
     expect(decodePeer(frame.with(-1 + frame.length, 77))).toMatchObject({ code: 'BAD_CHECKSUM' });
     expect(decodePeer(encodeFrame(1, encode([9, 1, 2, 3])))).toMatchObject({ code: 'WRONG_KIND' });
@@ -209,7 +205,7 @@ describe('peer messages', () => {
     expect(decodePeer(frame, 3)).toMatchObject({ code: 'TOO_LARGE' });
   });
 
-  test('payloads damaged behind a valid checksum never throw, and what passes is a message that encodes again', () => {
+  test('payloads damaged behind a valid checksum never throw, and accepted ones encode again', () => {
     const mutated = fc.tuple(peerMessage, fc.nat(), fc.nat(255)).map(([m, at, byte]) => {
       const { payload } = opened(encodePeer(m));
       payload[at % payload.length] = byte;
@@ -224,7 +220,7 @@ describe('peer messages', () => {
     );
   });
 
-  test('what could only arrive as something else is not sent', () => {
+  test('a message that would not survive the round trip is not sent', () => {
     const data = new Uint8Array(0);
     const entry = {
       index: 7,
@@ -280,7 +276,7 @@ describe('handshake', () => {
     expect(readHandshakeFrame(frame)).toMatchObject({ ok: false, code: 'BAD_MESSAGE' });
   });
 
-  test('another version can be read, and judged', () => {
+  test('a handshake of another version can be read and checked', () => {
     const read = readHandshakeFrame(opened(encodeHandshake({ ...handshake, version: 2 })));
     expect(read).toEqual({ ok: true, message: { ...handshake, version: 2 } });
   });
@@ -297,7 +293,7 @@ describe('handshake', () => {
     expect(new Set(inputs).size).toBe(inputs.length);
   });
 
-  test('a peer message is no handshake', () => {
+  test('a peer message is refused as a handshake', () => {
     const frame = opened(encodePeer({ type: 'TimeoutNow', from: 1, to: 2, term: 3 }));
     expect(readHandshakeFrame(frame)).toMatchObject({ ok: false, code: 'WRONG_KIND' });
   });

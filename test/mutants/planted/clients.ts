@@ -1,12 +1,10 @@
-/**
- * Bugs of the engine of the production client and of the frames, which simulated clients use too.
- */
+/** Bugs of the production client's engine and of framing, both of which simulated clients use too. */
 import type { Mutant } from '../mutant.ts';
 
 export const clients: readonly Mutant[] = [
   {
     id: 'HASTY-FAILURE',
-    title: 'a write that is given up while it is under way counts as not applied',
+    title: 'a write that is abandoned in flight counts as not applied',
     file: 'packages/client/src/engine/ledger.ts',
     find: '(unit.doubt || unit.connection !== null)',
     replace: '(unit.doubt || (unit.connection !== null && unit.epoch < 0))',
@@ -39,7 +37,7 @@ export const clients: readonly Mutant[] = [
     replace: '    if (at >= 0 || ![...this.all].some(({ isSilent }) => isSilent)) return next;',
     expectedRule: 'L2',
     scenarios: [],
-    source: 'half a second for each member that is gone, before the first answer',
+    source: 'half a second for each dead member before the first answer',
   },
   {
     id: 'IDLE-SESSION',
@@ -59,7 +57,7 @@ export const clients: readonly Mutant[] = [
     replace: '      from = bytes.length;',
     expectedRule: 'S22',
     scenarios: [],
-    source: 'the usual mistake of those who take a read of a socket for a message',
+    source: 'the common mistake of treating one socket read as one message',
   },
   {
     id: 'ANY-NUMBER',
@@ -69,21 +67,21 @@ export const clients: readonly Mutant[] = [
     replace: '  return Number.isSafeInteger(value) && value !== 0;',
     expectedRule: 'S23',
     scenarios: [],
-    source: 'a check for presence in place of one for the range',
+    source: 'a check for presence instead of a range check',
   },
   {
     id: 'OPEN-LEAK',
-    title: 'a request that is refused as one too many stays counted',
+    title: 'a request that is refused as over the limit stays counted',
     file: 'packages/replica/src/clients/clients.ts',
     find: '    this.#open -= 1;',
     replace: "    if (reply.type !== 'Refused' || reply.code !== 'OVERLOADED') this.#open -= 1;",
     expectedRule: 'S27',
     scenarios: [],
-    source: 'docs/wire-protocol.md: OVERLOADED passes',
+    source: 'docs/wire-protocol.md: OVERLOADED is transient',
   },
   {
     id: 'FORWARD-OLDEST',
-    title: 'a follower gives the answer to a forwarded command to the oldest that waits',
+    title: 'a follower gives the answer to a forwarded command to the oldest pending request',
     file: 'packages/core/src/proposal.ts',
     find: '  const at = raft.forwardedProposals.findIndex((forwarded) => forwarded.request === rpc.id);',
     replace:

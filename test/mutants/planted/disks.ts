@@ -3,18 +3,18 @@ import type { Mutant } from '../mutant.ts';
 export const disks: readonly Mutant[] = [
   {
     id: 'M30',
-    title: 'a corrupt tail is taken for a torn one',
+    title: 'a corrupt tail is mistaken for a torn one',
     file: 'packages/store/src/recovery/recovery.ts',
     find: '      head === this.#found.newestSeq && head >= base.firstSeq && head >= marker.seq;',
     replace: '      head === this.#found.newestSeq && head >= base.firstSeq;',
     expectedRule: 'S11',
     scenarios: ['disks/rotten-tail'],
     source:
-      'LevelDB reopens without an error when the last synced record of its log has rotted; Protocol-Aware Recovery (Alagappan et al., FAST 2018)',
+      'LevelDB reopens without an error when the last synced record of its log is corrupt; Protocol-Aware Recovery (Alagappan et al., FAST 2018)',
   },
   {
     id: 'M31',
-    title: 'a failed fsync is tried again',
+    title: 'a failed fsync is retried',
     file: 'packages/store/src/log/member-store.ts',
     find: "'a write fails once, in order');\n    this.#inFlight = null;\n    if (code !== 'NO_SPACE') this.#broken = code;",
     replace:
@@ -26,7 +26,7 @@ export const disks: readonly Mutant[] = [
   },
   {
     id: 'STORE',
-    title: "the store's checksums are not tested",
+    title: "the store's checksums are not verified",
     file: 'packages/store/src/format/integrity.ts',
     find: '  if (recorded !== computed) return false;',
     replace: '  if (recorded !== computed) return true;',
@@ -36,14 +36,14 @@ export const disks: readonly Mutant[] = [
   },
   {
     id: 'FALSE-DAMAGE',
-    title: 'recovery declares damage where the bytes are intact',
+    title: 'recovery reports damage although the bytes are intact',
     file: 'packages/store/src/recovery/recovery.ts',
     find: '    if (!this.#matchesMarker(marker)) {',
     replace: '    if (!this.#matchesMarker(marker) || this.#scan.cut !== null) {',
     expectedRule: 'S11',
     scenarios: ['disks/torn-tails'],
     source:
-      'a torn tail is what every power loss may leave; giving the member up for it loses a copy',
+      'any power loss may leave a torn tail; abandoning the member for it loses a copy',
   },
   {
     id: 'REPAIR',
@@ -58,7 +58,7 @@ export const disks: readonly Mutant[] = [
   },
   {
     id: 'OLD-COPY',
-    title: 'a member does not listen when its leader says that its disk was set back',
+    title: "a member ignores its leader's report that its disk was rolled back",
     file: 'packages/core/src/replication.ts',
     find: '  if (rpc.repairUntil !== undefined) beginRepair(',
     replace: '  if (rpc.repairUntil === 0) beginRepair(',
@@ -69,7 +69,7 @@ export const disks: readonly Mutant[] = [
   },
   {
     id: 'FRAME',
-    title: "the frame's checksum is not tested",
+    title: "the frame's checksum is not verified",
     file: 'packages/wire/src/frame.ts',
     find: 'if (readUint32(bytes, from + 8) !== checksum(bytes, from, to)) {',
     replace: 'if (readUint32(bytes, from + 8) !== checksum(bytes, from, to) && from < 0) {',
@@ -79,7 +79,7 @@ export const disks: readonly Mutant[] = [
   },
   {
     id: 'SNAPSHOT-GIVEN-UP',
-    title: 'after a full disk has refused a snapshot, none is due any more',
+    title: 'no snapshot is ever taken again after one failed on a full disk',
     file: 'packages/replica/src/snapshots/own-snapshots.ts',
     find: '    if (this.#taking?.id !== id) return false;',
     replace: '    if (this.#taking?.id !== id) return false;\n    this.#entries = -Infinity;',

@@ -13,7 +13,7 @@ export const elections: readonly Mutant[] = [
   },
   {
     id: 'M2',
-    title: 'a new term is not persisted before it is spoken of',
+    title: 'a new term is sent before it is persisted',
     file: 'packages/core/src/durability.ts',
     find: 'hardState: { term: raft.currentTerm, votedFor: raft.votedFor },',
     replace:
@@ -25,7 +25,7 @@ export const elections: readonly Mutant[] = [
   },
   {
     id: 'M3',
-    title: 'a member votes twice in one term, and its own invariant looks away',
+    title: 'a member votes twice in one term, and its own invariant check is off',
     file: 'packages/core/src/election.ts',
     find: '  return raft.votedFor === 0 || raft.votedFor === candidate;',
     replace: '  raft.beforeVotedFor = 0;\n  return candidate > 0;',
@@ -63,7 +63,7 @@ export const elections: readonly Mutant[] = [
     expectedRule: 'S1',
     scenarios: ['replication/letters-from-the-past', 'replication/leader-again'],
     source:
-      'Raft paper, section 5.1 (a server rejects what bears a stale term); dissertation 3.1; etcd-io/raft: Step ignores messages of a lower term',
+      'Raft paper, section 5.1 (a server rejects requests with a stale term); dissertation 3.1; etcd-io/raft: Step ignores messages of a lower term',
   },
   {
     id: 'M13-ACK',
@@ -91,7 +91,7 @@ export const elections: readonly Mutant[] = [
   },
   {
     id: 'M28',
-    title: 'PreVote bumps the term of whoever is asked',
+    title: 'PreVote bumps the term of its receiver',
     file: 'packages/core/src/election.ts',
     find: "  send(raft, {\n    type: 'PreVoteReply',",
     replace:
@@ -112,7 +112,7 @@ export const elections: readonly Mutant[] = [
   },
   {
     id: 'M34',
-    title: 'members without a chance keep deposing leaders: neither PreVote nor stickiness',
+    title: 'members that cannot win keep deposing leaders: neither PreVote nor stickiness',
     file: 'packages/core/src/election.ts',
     find: '  if (raft.config.preVote) preCampaign(raft, reason);',
     replace: '  if (raft.config.preVote && raft.now < 0) preCampaign(raft, reason);',
@@ -130,7 +130,7 @@ export const elections: readonly Mutant[] = [
   },
   {
     id: 'CHECK-QUORUM-OFF',
-    title: 'a leader that hears no majority goes on leading',
+    title: 'a leader without contact to a majority does not step down',
     file: 'packages/core/src/heartbeat.ts',
     find: '  if (raft.config.checkQuorum && hasLostQuorum(raft)) {',
     replace: '  if (raft.config.checkQuorum && hasLostQuorum(raft) && raft.now < 0) {',

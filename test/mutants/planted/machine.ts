@@ -24,7 +24,7 @@ export const machine: readonly Mutant[] = [
   },
   {
     id: 'TORN-WATCH',
-    title: 'a watch that begins amid a batch is promised all of it',
+    title: 'a watch that starts in the middle of a batch is promised all of it',
     file: 'packages/replica/src/state/watches.ts',
     find: '    const index = Math.max(this.#progress.index, this.#progress.startedIndex);',
     replace: '    const index = this.#progress.index;',
@@ -65,7 +65,7 @@ export const machine: readonly Mutant[] = [
   },
   {
     id: 'M33',
-    title: 'what is forgotten depends on the order in a heap',
+    title: 'which deadlines are forgotten depends on the order in a heap',
     file: 'packages/kv/src/storage/expiry.ts',
     find: '    this.#heap.add(entry.deadline);\n',
     replace:
@@ -73,7 +73,7 @@ export const machine: readonly Mutant[] = [
     expectedRule: 'S20',
     scenarios: ['snapshots/expiring'],
     source:
-      'Schneider, Implementing Fault-Tolerant Services (1990): the machine must be deterministic; what is restored from a snapshot lies in memory in another order',
+      'Schneider, Implementing Fault-Tolerant Services (1990): the machine must be deterministic; restored state has another order in memory',
   },
   {
     id: 'OWN-CLOCK',
@@ -110,7 +110,7 @@ export const machine: readonly Mutant[] = [
   {
     id: 'CLOCK-IN-LOG',
     title:
-      "entries are stamped with the leader's own clock: after a change of leader all expires at once",
+      "entries are stamped with the leader's own clock, so everything expires at a change of leader",
     file: 'packages/replica/src/sessions/cluster-time.ts',
     find: '    return this.#anchorTime + (at - this.#anchorAt);',
     replace: '    return at + 0 * this.#anchorTime;',
@@ -131,7 +131,7 @@ export const machine: readonly Mutant[] = [
   },
   {
     id: 'DEADLINE-KEPT',
-    title: 'a put without a deadline leaves the one that was there',
+    title: 'a put without a deadline keeps the old deadline',
     file: 'packages/kv/src/commands/writes.ts',
     find: '    options.keepTtl === true ?',
     replace: '    options.ttl === undefined ?',
@@ -141,7 +141,7 @@ export const machine: readonly Mutant[] = [
   },
   {
     id: 'EXPIRY-UNASKED',
-    title: 'what has expired stays until somebody writes',
+    title: 'expired keys stay until the next write',
     file: 'packages/replica/src/sessions/tick-entries.ts',
     find: '    if (this.#inFlight !== 0) return Infinity;',
     replace: '    if (this.#inFlight >= 0) return Infinity;',
@@ -171,7 +171,7 @@ export const machine: readonly Mutant[] = [
   },
   {
     id: 'TIME-LOST-AT-RESTART',
-    title: 'a quiet cluster does not record its time, and restarts lose it',
+    title: 'an idle cluster does not record its time, and restarts lose it',
     file: 'packages/replica/src/sessions/tick-entries.ts',
     find: ' : this.#time.now + this.#interval;',
     replace: ' : Infinity * this.#interval;',
@@ -181,17 +181,17 @@ export const machine: readonly Mutant[] = [
   },
   {
     id: 'SESSIONS-CUT',
-    title: 'a snapshot has the first 64 sessions only',
+    title: 'a snapshot has only the first 64 sessions',
     file: 'packages/replica/src/state/state.ts',
     find: 'for (let from = 0; from < sessions.length; from += SESSIONS_PER_PIECE) {',
     replace: 'for (let from = 0; from < Math.min(1, sessions.length); from += 1) {',
     expectedRule: 'S19',
     scenarios: ['sessions/a-crowd'],
-    source: 'a limit on the size of a part that is taken for one on the whole',
+    source: 'a limit on the size of a part is applied to the whole',
   },
   {
     id: 'STATE-CUT',
-    title: 'a state machine gets the first parts of its snapshot only',
+    title: 'a state machine gets only the first parts of its snapshot',
     file: 'packages/replica/src/state/state.ts',
     find: '  for (let piece = first; !piece.done; piece = rest.next()) {',
     replace:
@@ -212,7 +212,7 @@ export const machine: readonly Mutant[] = [
   },
   {
     id: 'FIRST-GUARD',
-    title: 'a transaction checks its first guard only',
+    title: 'a transaction checks only its first guard',
     file: 'packages/kv/src/machine.ts',
     find: '      if (meets(current, expected)) continue;',
     replace: '      if (meets(current, expected)) break;',

@@ -56,7 +56,7 @@ export const membership: readonly Mutant[] = [
   },
   {
     id: 'M32',
-    title: 'a member that lost its disk is listened to under its old id',
+    title: 'a member that lost its disk is accepted under its old id',
     file: 'packages/replica/src/membership/incarnations.ts',
     find: "    return bound === '' ? this.#matchesFirstSeen(message.from, incarnation) : bound === incarnation;",
     replace:
@@ -68,24 +68,24 @@ export const membership: readonly Mutant[] = [
   },
   {
     id: 'M32-UNBOUND',
-    title: 'a first member votes before the others hold it to its disk',
+    title: 'an initial member votes before the others have recorded its incarnation',
     file: 'packages/replica/src/membership/bootstrap.ts',
     find: '    this.#isUnderWay = needsBootstrap(id, recovered) && this.#others.length > 0;',
     replace: '    this.#isUnderWay = needsBootstrap(id, recovered) && this.#others.length < 0;',
     expectedRule: 'S1',
     scenarios: ['regressions/founder-forgotten'],
-    source: 'as M32, while the cluster is being founded',
+    source: 'as M32, during bootstrap',
   },
   {
     id: 'FOUNDING-LAST',
-    title: 'a first member holds the others to the disk it heard last, not first',
+    title: 'an initial member records the last incarnation of the others that it sees, not the first',
     file: 'packages/replica/src/membership/bootstrap.ts',
     find: "    if (this.recordedIncarnation(from) === '')\n      this.#pending = withIncarnation(this.#pending, from, incarnation);",
     replace:
       '    if (this.recordedIncarnation(from) !== incarnation) this.#pending = withIncarnation(this.#pending, from, incarnation);',
     expectedRule: 'S15',
     scenarios: ['regressions/founder-forgotten'],
-    source: 'as M32, while the cluster is being founded',
+    source: 'as M32, during bootstrap',
   },
   {
     id: 'M32-REMOVED',
@@ -100,7 +100,7 @@ export const membership: readonly Mutant[] = [
   },
   {
     id: 'IN-THE-WAY',
-    title: 'a learner whose vote is needed and must be refused never stands',
+    title: 'a learner that must refuse a needed vote never campaigns',
     file: 'packages/core/src/election.ts',
     find: "  if (raft.electable || raft.role !== 'follower' || !isFit(raft)) return false;",
     replace: '  if (raft.now >= 0) return false;',

@@ -1,13 +1,10 @@
-/**
- * Bugs between sockets, files and clients, each once real. A test of a running program catches
- * them, and most are found by `seedraft fuzz members`.
- */
+/** Bugs in the code between sockets, files and clients, each of which was once real. A test of a running program catches each, and `seedraft fuzz members` finds most. */
 import type { ProgramMutant } from '../mutant.ts';
 
 export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'DEAD-LINK',
-    title: 'a connection on which nothing is heard is left to TCP',
+    title: 'detecting a silent connection is left to TCP',
     file: 'packages/node/src/peers/silence.ts',
     find: '    this.#onSilent();',
     replace: '    if (this.#timeoutFactor < 0) this.#onSilent();',
@@ -45,7 +42,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
     rule: 'a holder that reaches the cluster keeps its lock',
     test: {
       file: 'test/programs/locks.sim.test.ts',
-      name: 'a lock outlives one of 6 s, whenever that begins',
+      name: 'a lock survives an outage of 6 s, whenever it begins',
     },
   },
   {
@@ -60,7 +57,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   {
     id: 'OLD-ADDRESS',
     title:
-      'a member that returns while it is dialled at its new address stays in the log at the old one',
+      'a member that returns while its new address is being dialled keeps its old address in the log',
     file: 'packages/node/src/peers/peer-link.ts',
     find: 'if (this.#address !== logged && !this.#failed.has(logged)) {',
     replace: 'if (this.#address !== logged && !this.#failed.has(logged) && this.#isStopped) {',
@@ -71,7 +68,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'PATH-AS-URL',
-    title: 'a path that is no URL ends the thread that answers HTTP',
+    title: 'a path that is not a valid URL crashes the HTTP thread',
     file: 'packages/seedraft/src/server/serve/http-thread.ts',
     find: "const [path] = url.replace(/^https?:\\/\\/[^/?#]*/i, '').split(/[?#]/, 1);",
     replace: "const path = new URL(url, 'http://member').pathname;",
@@ -83,7 +80,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'HALF-A-RENEWAL',
-    title: 'certificates for members are taken though they cannot be used',
+    title: 'unusable peer certificates are accepted',
     file: 'packages/node/src/settings/credentials.ts',
     find: 'if (error !== null) throw',
     replace: "if (error !== null && name === 'peers') throw",
@@ -94,7 +91,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'OLD-TLS',
-    title: 'the minimum version of TLS is not part of what a renewal brings',
+    title: 'a certificate renewal drops the minimum TLS version',
     file: 'packages/node/src/net/secure-context.ts',
     find: "ca: pem(ca), minVersion: 'TLSv1.3' };",
     replace: 'ca: pem(ca) };',
@@ -105,7 +102,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'REDIS-OVERLAP',
-    title: 'a command that arrives while another is carried out waits for the next bytes',
+    title: 'a command that arrives while another one runs waits for more bytes',
     file: 'packages/api/src/resp/connection.ts',
     find: 'this.#hasUnparsed = true;',
     replace: 'this.#hasUnparsed = !this.#isBusy;',
@@ -114,7 +111,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'UNGUARDED-SCRIPT',
-    title: 'a script writes what it made of values that have changed meanwhile',
+    title: 'a script writes results computed from values that have since changed',
     file: 'packages/api/src/resp/optimistic/transaction.ts',
     find: 'const guards = [...work.guards, ...state.guards];',
     replace: 'const guards = [...work.guards];',
@@ -136,7 +133,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'NOTHING-AFTER-A-GAP',
-    title: 'recovery gives up what follows the first damaged group, though a snapshot covers that',
+    title: 'recovery discards everything after the first damaged group, though a snapshot covers that group',
     file: 'packages/store/src/recovery/recovery.ts',
     find: '        entries: reachesSnapshot ? lowest!.entries : [],',
     replace:
@@ -160,7 +157,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'ENDLESS-LIST',
-    title: 'a list whose last page has an empty token is listed again and again',
+    title: 'a listing whose last page has an empty token repeats forever',
     file: 'packages/seedraft/src/server/s3/bucket.ts',
     find: "if (IsTruncated === false || token === '') return;",
     replace: 'if (IsTruncated === false && NextContinuationToken === undefined) return;',
@@ -171,7 +168,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'PATIENT-WITH-TLS',
-    title: 'a client asks again and again where its own settings for TLS are wrong',
+    title: 'a client retries forever when its own TLS settings are wrong',
     file: 'packages/client/src/permanent-failure.ts',
     find: 'return problem === null\n    ? null\n    :',
     replace: "return problem === null || code !== '' ? null :",
@@ -182,7 +179,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'VANISHED-CLIENT',
-    title: 'a client whose machine lost its power keeps its connection for ever',
+    title: 'the connection of a client whose machine lost power stays open forever',
     file: 'packages/api/src/listener.ts',
     find: '  keepAlive: true,',
     replace: '  keepAlive: false,',
@@ -193,7 +190,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'NAMELESS-TLS',
-    title: 'a member is dialled without its name, by which routers pass TLS on',
+    title: 'a member is dialled without the server name by which proxies route TLS',
     file: 'packages/node/src/net/frame-socket.ts',
     find: 'isIP(host) === 0 ? { servername: host }',
     replace: 'isIP(host) === 7 ? { servername: host }',
@@ -204,7 +201,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'LASTING-PATIENCE',
-    title: 'after some silences a dead link is noticed ever later, whatever was heard in between',
+    title: 'each silence delays the detection of a dead link further, despite traffic in between',
     file: 'packages/node/src/peers/silence.ts',
     find: 'this.#timeoutFactor = 1;',
     replace: 'this.#timeoutFactor = MAX_TIMEOUT_FACTOR;',
@@ -215,7 +212,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'EAGER-DIALS',
-    title: 'a peer that ends each connection is dialled again and again without a longer pause',
+    title: 'a peer that closes every connection is redialled without back-off',
     file: 'packages/node/src/peers/peer-link.ts',
     find: 'Math.min(Math.max(this.#pause * 2, FIRST_PAUSE_MS), MAX_PAUSE_MS)',
     replace: 'Math.min(FIRST_PAUSE_MS, MAX_PAUSE_MS)',
@@ -227,7 +224,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'NEVER-FORWARDED',
-    title: 'a client that cannot reach the leader is sent there for ever',
+    title: 'a client that cannot reach the leader is redirected there forever',
     file: 'packages/node/src/clients/write-forwarding.ts',
     find: 'now - this.#since >= FORWARD_AFTER_MS',
     replace: 'now - this.#since >= 1e9 * FORWARD_AFTER_MS',
@@ -251,7 +248,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'DOOR-KEPT-SHUT',
-    title: 'idle connections keep out those who ask whether the member lives',
+    title: 'idle connections lock out health checks',
     file: 'packages/seedraft/src/server/serve/http-thread.ts',
     find: 'if (sockets.size > MAX_CONNECTIONS) sockets.values().next().value!.destroy();',
     replace: 'if (sockets.size > MAX_CONNECTIONS) socket.destroy();',
@@ -274,7 +271,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'DEAF-AT-THE-START',
-    title: 'SIGHUP ends a member that has not started completely',
+    title: 'SIGHUP kills a member that is still starting',
     file: 'packages/seedraft/src/cli/program.ts',
     find: "process.on('SIGHUP', () => {});",
     replace: "process.on('SIGPIPE', () => {});",
@@ -296,7 +293,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'SCAN-WITHOUT-TYPE',
-    title: 'libraries that empty a cache of Redis are told of a syntax error',
+    title: 'libraries that flush a Redis cache get a syntax error',
     file: 'packages/api/src/resp/commands/paging.ts',
     find: '{ MATCH: 1, COUNT: 1, TYPE: 1 }',
     replace: '{ MATCH: 1, COUNT: 1 }',
@@ -351,7 +348,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'LEFT-BEHIND',
-    title: 'a member that returns at a new address stays in the log at the old one',
+    title: 'a member that returns at a new address keeps its old address in the log',
     file: 'packages/node/src/peers/peer-link.ts',
     find: 'this.#staleAddress === this.#known[0]\n      ? this.#address',
     replace: 'this.#staleAddress === this.#known[0] && this.#isStopped ? this.#address',
@@ -363,7 +360,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'LAST-WORDS',
-    title: 'what the host of a killed process still sends is taken for a sign of life',
+    title: 'packets from the host of a killed process count as a sign of life',
     file: 'packages/node/src/peers/peers.ts',
     find: 'if (!hasAnswered || before.isClosed) {',
     replace: 'if (!hasAnswered) {',
@@ -374,7 +371,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'NEGATIVE-CURSOR',
-    title: 'a cursor below zero is refused, and not an empty page as in Redis',
+    title: 'a negative cursor is refused instead of giving an empty page as in Redis',
     file: 'packages/api/src/resp/commands/paging.ts',
     find: 'if (!CURSOR.test(given)) throw',
     replace: "if (!CURSOR.test(given) || given.startsWith('-')) throw",
@@ -386,7 +383,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'SLOW-TO-DOUBT',
-    title: 'a client asks another member only when the first one has failed for good',
+    title: 'a client tries another member only when the first has failed permanently',
     file: 'packages/client/src/engine/connection.ts',
     find: 'this.startedAt + (this.isSilent ? dial : 2 * short);',
     replace: 'this.startedAt + (this.isSilent ? 2 * dial : dial);',
@@ -398,7 +395,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'TWO-AT-ONE-ADDRESS',
-    title: 'a member is added where another one runs',
+    title: 'a member is added at the address of another running member',
     file: 'packages/client/src/tickets.ts',
     find: "if (address === '' || there === undefined) continue;",
     replace: "if (address === '' || there === undefined || there.id > 0) continue;",
@@ -410,7 +407,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'OPERATOR-OVERRULED',
-    title: 'an address that an operator has changed is taken back',
+    title: "an operator's change of an address is reverted",
     file: 'packages/node/src/health/monitor.ts',
     find: 'if (raft.commitIndex >= this.#configurationAt) peers.recorded();',
     replace: 'if (raft.commitIndex < 0 * this.#configurationAt) peers.recorded();',
@@ -422,7 +419,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'HASTY-BACKUP',
-    title: 'a backup that may take very long is given up after a millisecond',
+    title: 'a backup with a very long timeout is aborted after a millisecond',
     file: 'packages/client/src/backup.ts',
     find: 'setTimeout(giveUp, timerDelay(timeout))',
     replace: 'setTimeout(giveUp, timeout || timerDelay(timeout))',
@@ -434,7 +431,7 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'PATIENT-WITHOUT-TLS',
-    title: 'a client asks again and again for TLS where there is none',
+    title: 'a client retries TLS forever against a port without TLS',
     file: 'packages/client/src/permanent-failure.ts',
     find: '/wrong version/.test(message)) {',
     replace: '/wrong version!/.test(message)) {',

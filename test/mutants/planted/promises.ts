@@ -3,18 +3,18 @@ import type { Mutant } from '../mutant.ts';
 export const promises: readonly Mutant[] = [
   {
     id: 'SWALLOW',
-    title: 'reads that are open when a leader is deposed get no answer',
+    title: 'reads that are pending when a leader is deposed get no answer',
     file: 'packages/core/src/read.ts',
     find: "  for (const { id, origin } of raft.pendingReads) rejectRead(raft, id, origin, 'NOT_LEADER');",
     replace:
       "  for (const { id, origin } of raft.pendingReads) if (raft.now < 0) rejectRead(raft, id, origin, 'NOT_LEADER');",
     expectedRule: 'S23',
     scenarios: [],
-    source: 'the promise of one terminal outcome; elsewhere callers must find out by a timeout',
+    source: 'the promise of one terminal outcome; other libraries leave callers to time out',
   },
   {
     id: 'FORWARD',
-    title: 'a forwarded proposal that the network repeats is appended twice',
+    title: 'a forwarded proposal that the network duplicates is appended twice',
     file: 'packages/core/src/proposal.ts',
     find: '  if ((raft.forwardSeen[at]?.highest ?? 0) >= rpc.id) return false;',
     replace: '  if ((raft.forwardSeen[at]?.highest ?? 0) >= rpc.id && rpc.id < 0) return false;',
@@ -24,7 +24,7 @@ export const promises: readonly Mutant[] = [
   },
   {
     id: 'FALSE-REJECTION',
-    title: 'a member that leads no more calls a command rejected that it had appended',
+    title: 'a former leader reports a command that it had appended as rejected',
     file: 'packages/core/src/proposal.ts',
     find: '  if (rpc.term !== raft.ledTerm || !isFirstSeen(raft, rpc)) return;',
     replace:
@@ -73,17 +73,17 @@ export const promises: readonly Mutant[] = [
   },
   {
     id: 'HOLD-ALL',
-    title: 'every message that waits for a full disk is kept',
+    title: 'messages that wait for a full disk are queued without bound',
     file: 'packages/core/src/outbox.ts',
     find: '    if (!isRenewedBy(earlier, message)) continue;',
     replace: '    if (raft.now >= 0 || !isRenewedBy(earlier, message)) continue;',
     expectedRule: 'S22',
     scenarios: ['regressions/full-through-the-night'],
-    source: 'a list that only an event empties which may never come',
+    source: 'a queue that is emptied only by an event that may never come',
   },
   {
     id: 'READ-FOR-EVER',
-    title: 'a read waits for ever at a member whose full disk keeps it from asking the leader',
+    title: 'a read waits forever at a member whose full disk keeps it from asking the leader',
     file: 'packages/core/src/read.ts',
     find: '    if (code === null && expiresAt > raft.now) break;',
     replace: '    if (!changed && expiresAt > 0) break;',
@@ -93,13 +93,13 @@ export const promises: readonly Mutant[] = [
   },
   {
     id: 'SNAPSHOT-AGAIN',
-    title: 'only the answer to its last part tells a leader that a snapshot is there',
+    title: 'a leader learns that a snapshot has arrived only from the response to its last chunk',
     file: 'packages/core/src/replication.ts',
     find: "} else if (progress.state === 'snapshot' && progress.matchIndex >= raft.log.baseIndex) {",
     replace: "} else if (progress.state === 'snapshot' && progress.matchIndex < 0) {",
     expectedRule: 'S22',
     scenarios: ['regressions/last-answer-to-a-snapshot'],
-    source: 'progress that moves by one message only, though others carry the same news',
+    source: 'progress depends on one message, though others carry the same information',
   },
   {
     id: 'LEVEL-GUESS',
@@ -113,7 +113,7 @@ export const promises: readonly Mutant[] = [
   },
   {
     id: 'BATCH-INDEX',
-    title: 'commands proposed as one are told the index of the first',
+    title: 'all commands of a batch are answered with the index of the first',
     file: 'packages/core/src/proposal.ts',
     find: "    if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum);",
     replace:
@@ -121,7 +121,7 @@ export const promises: readonly Mutant[] = [
     expectedRule: 'L7',
     scenarios: [],
     source:
-      "a group commit that answers with one index: each caller would read a stranger's result",
+      "a group commit that answers with one index: each caller would read another's result",
   },
   {
     id: 'BATCH-END',
@@ -131,7 +131,7 @@ export const promises: readonly Mutant[] = [
     replace: '      if (reply !== null) { this.#answer(requestId, reply); break; }',
     expectedRule: 'L7',
     scenarios: [],
-    source: 'a loop that leaves too early; clients of the real node would wait for ever',
+    source: 'a loop that exits too early; clients of the real node would wait forever',
   },
   {
     id: 'SNAPSHOT-LOOP',
@@ -172,7 +172,7 @@ export const promises: readonly Mutant[] = [
     replace: '  if (rpc.round !== progress.ackedRound) {',
     expectedRule: 'S16',
     scenarios: [],
-    source: 'answers overtake each other; the read then waits for the next heartbeat',
+    source: 'responses are reordered; the read then waits for the next heartbeat',
   },
   {
     id: 'RING-REVISION',

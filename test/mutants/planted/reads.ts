@@ -56,7 +56,7 @@ export const reads: readonly Mutant[] = [
   },
   {
     id: 'OLD-ROUND',
-    title: 'a read is confirmed by echoes of a round that began before it',
+    title: 'a read is confirmed by responses to a round that began before it',
     file: 'packages/core/src/read.ts',
     find: 'round: round + 1, expiresAt }',
     replace: 'round: underWay ? round : round + 1, expiresAt }',
@@ -67,7 +67,7 @@ export const reads: readonly Mutant[] = [
   },
   {
     id: 'FOLLOWER-READ',
-    title: 'a follower answers a read before it has applied so far',
+    title: 'a follower answers a read before it has applied up to the read index',
     file: 'packages/replica/src/clients/reads.ts',
     find: '    return first !== undefined && first.readIndex <= applied ? this.#waiting.shift() : undefined;',
     replace: '    return first !== undefined && applied > 0 ? this.#waiting.shift() : undefined;',
@@ -77,7 +77,7 @@ export const reads: readonly Mutant[] = [
   },
   {
     id: 'LEASE-RESTART',
-    title: 'a voter forgets at a restart the lease that it backs',
+    title: 'a restarted voter forgets the lease that it backs',
     file: 'packages/core/src/recovery.ts',
     find: '  if (promised > 0) raft.refuseVotesUntil',
     replace: '  if (promised > 0 && at < 0) raft.refuseVotesUntil',
@@ -88,7 +88,7 @@ export const reads: readonly Mutant[] = [
   },
   {
     id: 'LEASE-TRANSFER',
-    title: 'a leader keeps its lease while it hands over',
+    title: 'a leader keeps its lease during a leadership transfer',
     file: 'packages/core/src/transfer.ts',
     find: '  raft.leaseSurrendered = true;',
     replace: '  raft.leaseSurrendered = raft.now < 0;',
@@ -120,7 +120,7 @@ export const reads: readonly Mutant[] = [
   },
   {
     id: 'LEASE-SETTINGS',
-    title: 'a leader takes its own election timeout for that of the others',
+    title: 'a leader assumes that the others have its own election timeout',
     file: 'packages/core/src/lease.ts',
     find: 'Math.floor(promise * (1 - raft.config.clockDriftBound))',
     replace:
@@ -142,7 +142,7 @@ export const reads: readonly Mutant[] = [
   },
   {
     id: 'LEASE-ALARM',
-    title: 'word that the leader is gone frees a follower from its lease',
+    title: 'a report that the leader is down frees a follower from its lease',
     file: 'packages/core/src/election.ts',
     find: "raft.role === 'leader' || leaseReads || !preVote",
     replace: "raft.role === 'leader' || (leaseReads && raft.id < 0) || !preVote",

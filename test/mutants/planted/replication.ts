@@ -34,7 +34,7 @@ export const replication: readonly Mutant[] = [
   },
   {
     id: 'M9',
-    title: 'an entry that conflicts is kept',
+    title: 'a conflicting entry is kept',
     file: 'packages/core/src/replication.ts',
     find: '    if (log.termAt(entry.index) !== entry.term) return position;',
     replace: '    if (entry.index < 0) return position;',
@@ -54,7 +54,7 @@ export const replication: readonly Mutant[] = [
   },
   {
     id: 'M11',
-    title: 'commitIndex follows leaderCommit past what the leader vouched for',
+    title: 'commitIndex follows leaderCommit past the last new entry',
     file: 'packages/core/src/replication.ts',
     find: '  advanceCommitIndex(raft, Math.min(leaderCommit, lastNewIndex));',
     replace:
@@ -84,7 +84,7 @@ export const replication: readonly Mutant[] = [
   },
   {
     id: 'STALE-LEADER',
-    title: 'AppendEntries of an older term is obeyed',
+    title: 'AppendEntries of an older term is accepted',
     file: 'packages/core/src/raft.ts',
     find: "      replication.refuseStaleAppend(raft, rpc);\n      break;\n    case 'InstallSnapshot':",
     replace:
@@ -95,7 +95,7 @@ export const replication: readonly Mutant[] = [
   },
   {
     id: 'PREVIOUS',
-    title: 'AppendEntries is taken although the entry before it is missing or another',
+    title: 'AppendEntries is accepted although the previous entry is missing or different',
     file: 'packages/core/src/replication.ts',
     find: '  if (rpc.prevLogIndex >= log.baseIndex) return log.termAt(rpc.prevLogIndex) === rpc.prevLogTerm;',
     replace: '  if (rpc.prevLogIndex >= log.baseIndex) return rpc.prevLogIndex <= log.lastIndex;',
@@ -105,7 +105,7 @@ export const replication: readonly Mutant[] = [
   },
   {
     id: 'WINDOW',
-    title: 'what was lost from a pipeline is never asked for again',
+    title: 'entries lost from a pipeline are never resent',
     file: 'packages/core/src/replication.ts',
     find: "progress.state === 'snapshot' ? raft.log.baseIndex : progress.nextIndex - 1",
     replace:
@@ -118,7 +118,7 @@ export const replication: readonly Mutant[] = [
   {
     id: 'TAIL-DURABLE',
     title:
-      'what follows an installed snapshot counts as durable where the log before it was longer',
+      'entries after an installed snapshot count as durable if the discarded log was longer',
     file: 'packages/core/src/snapshot.ts',
     find: '  capDurable(raft, raft.commitIndex);',
     replace: '  capDurable(raft, raft.log.lastIndex);',

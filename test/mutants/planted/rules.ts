@@ -1,6 +1,6 @@
 import type { Planted } from '../mutant.ts';
 
-/** A rule that looks away, and a run in which it would have had something to see. */
+/** A disabled rule, and a run in which it would have found a violation. */
 export interface Blinding extends Planted {
   readonly golden: {
     readonly mutant: string;
@@ -20,7 +20,7 @@ const PROPERTIES = 'sim/src/properties';
 export const BLINDINGS: readonly Blinding[] = [
   {
     id: 'CHECK-S5',
-    title: 'another entry than the committed one may be applied',
+    title: 'an entry other than the committed one may be applied',
     file: `${PROPERTIES}/s05-state-machine-safety.ts`,
     find: 'expected.entry.term === term) continue;',
     replace: 'expected.entry.term > 0) continue;',
@@ -67,7 +67,7 @@ export const BLINDINGS: readonly Blinding[] = [
   },
   {
     id: 'CHECK-S12',
-    title: 'the length of a log is not looked at when a vote is granted',
+    title: 'the length of a log is not checked when a vote is granted',
     file: `${PROPERTIES}/s12-up-to-date-log.ts`,
     find: 'if (compareLogs(request, own) >= 0) return null;',
     replace: 'if (request.lastLogTerm >= own.lastTerm) return null;',
@@ -75,7 +75,7 @@ export const BLINDINGS: readonly Blinding[] = [
   },
   {
     id: 'CHECK-S13',
-    title: 'what a PreVote changes is not noticed',
+    title: 'state changes caused by a PreVote go unnoticed',
     file: `${PROPERTIES}/s13-disruption.ts`,
     find: '      if (effects.persist === null || isLeading) return;\n    }',
     replace: '    }\n    if (effects !== null || role !== shadow.role) return;',

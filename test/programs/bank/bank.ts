@@ -1,4 +1,4 @@
-/** Charges an order each time that it is asked to, and knows how often it did. */
+/** Charges an order on every request, and counts the charges. */
 import { createServer } from 'node:net';
 
 const charges = new Map<string, number>();

@@ -1,4 +1,4 @@
-/** Repeats what was not answered in time, and then looks at the bill. */
+/** Retries requests that time out, and then checks the bill. */
 import { connect } from 'node:net';
 import { type ClientIteration, operation } from 'seedraft/programs';
 

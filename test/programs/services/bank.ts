@@ -1,4 +1,4 @@
-/** Moves money between two accounts, and looks whether any was lost. */
+/** Moves money between two accounts, and checks whether any was lost. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 

@@ -1,4 +1,4 @@
-/** Everything that Node computes on other threads answers at the time at which it was asked. */
+/** Work that Node does on other threads completes at the virtual time at which it was requested. */
 import crypto from 'node:crypto';
 import { promisify } from 'node:util';
 import zlib from 'node:zlib';

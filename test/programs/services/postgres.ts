@@ -1,12 +1,9 @@
-/** PostgreSQL itself, on the port that every driver knows, with its files on the machine's disk. */
+/** The real PostgreSQL on its default port, with its files on the machine's disk. */
 import { existsSync } from 'node:fs';
 import { PGlite, type PGliteOptions } from '@electric-sql/pglite';
 import { PGLiteSocketServer } from '@electric-sql/pglite-socket';
 
-/**
- * What is slow to make, and the same for all: the compiled program, and the files of a new
- * database.
- */
+/** Shared because it is slow to create: the compiled program, and the files of a new database. */
 declare const GIVEN: PGliteOptions;
 
 const { loadDataDir, ...program } = GIVEN;

@@ -1,4 +1,4 @@
-/** Reaches Node's own timers by a way that no program should take. */
+/** Reaches Node's real timers in a way that no program should use. */
 const make = (() => {}).constructor;
 const { setTimeout: realTimeout } = make('return globalThis')() as typeof globalThis;
 

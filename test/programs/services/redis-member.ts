@@ -1,4 +1,4 @@
-/** A whole member of a cluster of three that also speaks Redis. */
+/** A full member of a three-member cluster that also speaks the Redis protocol. */
 import { hostname } from 'node:os';
 import { MemberGateway, openApi } from 'seedraft/api';
 import { KvMachine } from 'seedraft/kv';
@@ -27,6 +27,6 @@ const askLeader = leaderAsker(
   () => node.status(),
   () => ({ token: '' }),
 );
-const door = new MemberGateway(node, { askLeader });
-await openApi({ protocol: 'redis', listen: { host: name, port: 6379 }, door });
+const gateway = new MemberGateway(node, { askLeader });
+await openApi({ protocol: 'redis', listen: { host: name, port: 6379 }, door: gateway });
 console.log('serves Redis');

@@ -1,4 +1,4 @@
-/** Ends in order when it is told to, and handles its own errors until then. */
+/** Shuts down gracefully on request, and handles its own errors until then. */
 import { existsSync, writeFileSync } from 'node:fs';
 
 process.on('unhandledRejection', (reason) => console.log(`rejected: ${reason}`));

@@ -1,7 +1,4 @@
-/**
- * Reads and writes a few keys by the client that users install, whatever the version of the
- * members.
- */
+/** Reads and writes a few keys with the published client, whatever the version of the members. */
 import { type Client, connect } from 'seedraft/client';
 import { type ClientIteration, expose, operation } from 'seedraft/programs';
 
