@@ -1,7 +1,4 @@
-/**
- * Proves that the simulator is pure: it bundles for a browser, with nothing of Node in it, and the
- * bundle runs a seed.
- */
+/** Proves: the simulator is pure. It bundles for a browser without any Node module, and the bundle runs a seed. */
 import vm from 'node:vm';
 import { build } from 'esbuild';
 import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';
@@ -26,8 +23,7 @@ test('sim bundles for a browser and gives the same hash there', async () => {
     const scenario = defineScenario({ name: 'browser', story: 'anything', swarm: 'all' });
     export const hash = run(scenarioToPlan(scenario, '7')).hash;
   `);
-  // A context with the language and text codecs only: no process, no require, no timers, no Date to
-  // lean on.
+  // A context with only the language and text codecs: no process, require, timers or Date.
   const context = vm.createContext({ TextEncoder, TextDecoder });
   vm.runInContext(`${code};globalThis.hash = answer.hash;`, context);
   const scenario = defineScenario({ name: 'browser', story: 'anything', swarm: 'all' });
@@ -35,6 +31,6 @@ test('sim bundles for a browser and gives the same hash there', async () => {
   expect((context as { hash: string }).hash).toBe(here.hash);
 });
 
-test('a room that reaches for Node does not bundle', async () => {
+test('a package that imports from Node does not bundle', async () => {
   await expect(bundle(`import fs from 'node:fs'; export const x = fs;`)).rejects.toThrow('node:fs');
 });

@@ -1,7 +1,4 @@
-/**
- * deploy/haproxy.cfg as it stands, before three real members: a Redis client that knows one address
- * goes on when the member that serves it is killed.
- */
+/** Runs deploy/haproxy.cfg in front of three real members. Proves: a Redis client that knows one address continues when the member that serves it is killed. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,7 +24,7 @@ test.skipIf(!hasProgram('haproxy', 'haproxy'))(
   'a client with one address outlives its member',
   async () => {
     const first = await freePorts(13);
-    /** For members, clients, figures, Redis. */
+    /** Ports for members, clients, metrics and Redis. */
     const at = (member: number, kind: number) => `127.0.0.1:${first + 4 * member + kind}`;
     const all = [0, 1, 2].map((one) => `${one + 1}=${at(one, 0)}/${at(one, 1)}`).join();
     for (const one of [0, 1, 2]) {
@@ -56,9 +53,9 @@ test.skipIf(!hasProgram('haproxy', 'haproxy'))(
     const count = () => tally.count(() => redis.incr('n')).catch(() => 0);
     await until('it is served', async () => (await count()) > 10);
     const info = await until('its member', () => redis.info('raft').catch(() => null));
-    const told = /raft_id:(\d)/.exec(info)!;
+    const match = /raft_id:(\d)/.exec(info)!;
     const before = count();
-    await members[Number(told[1]) - 1]!.end('SIGKILL');
+    await members[Number(match[1]) - 1]!.end('SIGKILL');
     const reached = Math.max(await before, 10);
     await until('it goes on', async () => (await count()) > reached + 10);
     const total = await until('the total', () => redis.get('n').catch(() => null));

@@ -1,7 +1,4 @@
-/**
- * The scripts of the GitHub Action and of the Indexed Job, as they stand in their files: run over a
- * few seeds, their results add up.
- */
+/** Runs the scripts of the GitHub Action and of the Indexed Job, taken from their files, over a few seeds. Proves: the results of their shards add up. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +9,7 @@ import { parse } from 'yaml';
 import { EXIT } from '../../packages/seedraft/src/support/exit-codes.ts';
 import { BIN } from '../tools/command.ts';
 
-const house = fileURLToPath(new URL('../..', import.meta.url));
+const root = fileURLToPath(new URL('../..', import.meta.url));
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-campaigns-'));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
@@ -33,12 +30,12 @@ function merged(...files: string[]): unknown {
 }
 
 test('the Action: inputs become arguments, shards add up, and the summary is there', () => {
-  const file = readFileSync(path.join(house, 'deploy/github-action/action.yml'), 'utf8');
+  const file = readFileSync(path.join(root, 'deploy/github-action/action.yml'), 'utf8');
   const [{ run, env }] = parse(file).runs.steps as [{ run: string; env: Record<string, string> }];
   const inputs = Object.keys(parse(file).inputs);
   const used = Object.values(env).map((value) => /inputs\.(\S+)/.exec(value)![1]!);
   expect(inputs).toEqual(expect.arrayContaining(used));
-  symlinkSync(path.join(house, 'node_modules'), path.join(place, 'node_modules'));
+  symlinkSync(path.join(root, 'node_modules'), path.join(place, 'node_modules'));
   const results = ['1/2', '2/2'].map((shard) => {
     const cwd = path.join(place, shard[0]!);
     mkdirSync(cwd);
@@ -55,11 +52,12 @@ test('the Action: inputs become arguments, shards add up, and the summary is the
 });
 
 test('the Indexed Job: as many shards as completions, each with results of its own', () => {
-  const { spec } = parse(readFileSync(path.join(house, 'deploy/fuzz-job.yaml'), 'utf8'));
+  const { spec } = parse(readFileSync(path.join(root, 'deploy/fuzz-job.yaml'), 'utf8'));
   const pod = spec.template.spec;
-  // The user of the image, who could not write to a volume of root's.
+  // The image's user, who could not write to a volume owned by root.
   expect(pod.securityContext).toEqual({ runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 });
-  // What would come again: all but a failure of ours and an interruption.
+
+  // Exit codes that a retry would repeat: all but an internal error and an interruption.
   const [rule] = spec.podFailurePolicy.rules;
   const { safety, liveness, nondeterminism, inconclusive, vacuity, unfinished, usage } = EXIT;
   expect(rule.onExitCodes.values).toEqual([
@@ -71,21 +69,23 @@ test('the Indexed Job: as many shards as completions, each with results of its o
     unfinished,
     usage,
   ]);
+
   const [container] = pod.containers;
   const [script] = container.args as [string];
   expect(container.command).toEqual(['sh', '-c']);
   expect(/--shard "\$\(\(JOB_COMPLETION_INDEX \+ 1\)\)\/(\d+)"/.exec(script)![1]).toBe(
     String(spec.completions),
   );
+
   const folder = path.join(place, 'job');
   mkdirSync(folder);
-  // One seed a shard of one story instead of ten thousand of the swarm; all else as it stands.
+  // Each shard runs one seed of one scenario instead of 10,000 of the swarm. All else is unchanged.
   const small = script
-    .replace('exec node', `cd ${house} && exec node`)
+    .replace('exec node', `cd ${root} && exec node`)
     .replace('fuzz swarm', 'fuzz paper/figure-8')
     .replace('--seeds 160000', '--seeds 16')
     .replaceAll('/results', folder);
-  for (const index of ['0', '15']) bash(small, house, { JOB_COMPLETION_INDEX: index });
+  for (const index of ['0', '15']) bash(small, root, { JOB_COMPLETION_INDEX: index });
   expect(merged(path.join(folder, '0.ndjson'))).toMatchObject({ seeds: '1..1' });
   expect(merged(path.join(folder, '15.ndjson'))).toMatchObject({ seeds: '16..16' });
 });

@@ -1,7 +1,4 @@
-/**
- * What stands in deploy/ agrees with the program: settings, verbs, figures. It cannot show that a
- * Docker engine or a Kubernetes cluster likes it.
- */
+/** Proves: the settings, commands and metrics in deploy/ agree with the program. It cannot show that Docker or Kubernetes accepts the files. */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -26,8 +23,8 @@ import { readSettingsFile } from '../../packages/seedraft/src/server/serve/setti
 import { freePorts } from '../node/free-ports.ts';
 import { NO_BACKUPS, NO_METRICS, NO_STATUS } from './no-metrics.ts';
 
-const house = fileURLToPath(new URL('../..', import.meta.url));
-const text = (name: string) => readFileSync(path.join(house, 'deploy', name), 'utf8');
+const repository = fileURLToPath(new URL('../..', import.meta.url));
+const text = (name: string) => readFileSync(path.join(repository, 'deploy', name), 'utf8');
 const page = (name: string) => text(`../docs/${name}.md`);
 const flags = SETTINGS.map(({ name }) => `--${name}`);
 
@@ -49,13 +46,13 @@ interface Compose {
 }
 
 const compose = (file: string) =>
-  parse(readFileSync(path.join(house, file), 'utf8'), { merge: true }) as Compose;
+  parse(readFileSync(path.join(repository, file), 'utf8'), { merge: true }) as Compose;
 
 test.each([
   ['deploy/compose.yaml', 3, true],
   ['examples/compose-5/compose.yaml', 5, false],
 ])(
-  '%s: %i members that agree on who begins the cluster, each as itself',
+  '%s: %i members that agree on who bootstraps the cluster, each with its own identity',
   (file, count, isSecret) => {
     const { services, volumes } = compose(file);
     const all = Object.values(services).map(({ environment }) => settingsOf(environment));
@@ -67,12 +64,12 @@ test.each([
       const client = settings['client-advertise'] || formatAddress(settings['client-listen']!);
       expect(own).toBe(`${settings.id}=${peer}/${client}`);
       expect(settings['secret-file'] !== '').toBe(isSecret);
-      // Without secrets loopback alone: else this throws, as `serve` would.
+      // Without secrets only loopback is allowed: otherwise this throws, as `serve` would.
       if (!isSecret) nodeOptions(settings, new Set(), () => new KvMachine());
     }
     for (const [name, { build, volumes: mounted }] of Object.entries(services)) {
       expect(mounted).toEqual([`${name}:/data`]);
-      const dockerfile = path.join(house, path.dirname(file), build.context, build.dockerfile);
+      const dockerfile = path.join(repository, path.dirname(file), build.context, build.dockerfile);
       expect(existsSync(dockerfile)).toBe(true);
     }
     expect(Object.keys(volumes)).toEqual(Object.keys(services));
@@ -81,7 +78,7 @@ test.each([
 
 test("examples/compose-5: its members, started without containers, serve distraft's clients at five ports", async () => {
   const first = await freePorts(20);
-  // 7411, 7421, 7431 and 5001 and so on, each moved to where nobody listens.
+  // Maps 7411, 7421, 7431, 5001 and so on to free ports.
   const moved = (text: string) =>
     text.replaceAll(/(?<=127\.0\.0\.1:)(74|50)(\d)(\d)/g, (_, kind, row, id) =>
       String(first + 5 * (kind === '50' ? 3 : Number(row) - 1) + Number(id) - 1),
@@ -114,10 +111,7 @@ test("examples/compose-5: its members, started without containers, serve distraf
   }
 });
 
-/**
- * As `curl -L` would, until a leader is found: it may be one that is gone, as long as no other is
- * elected.
- */
+/** Follows redirects like `curl -L` until a leader is found. A redirect may name a dead leader until the next one is elected. */
 async function curl(url: string, form?: Record<string, string>): Promise<unknown> {
   for (;;) {
     const sent = form && { method: 'POST', body: new URLSearchParams(form) };
@@ -128,7 +122,7 @@ async function curl(url: string, form?: Record<string, string>): Promise<unknown
   }
 }
 
-test('Kubernetes: the flags and variables of the container are settings; ports and probes are where the member has them', () => {
+test('Kubernetes: the container has valid flags and variables, and its ports and probes match the member', () => {
   const documents = parseAllDocuments(text('kubernetes.yaml')).map((one) => one.toJS());
   expect(documents.map(({ kind }) => kind)).toEqual([
     'Service',
@@ -136,6 +130,7 @@ test('Kubernetes: the flags and variables of the container are settings; ports a
     'PodDisruptionBudget',
     'StatefulSet',
   ]);
+
   const { spec } = documents[3];
   const [container] = spec.template.spec.containers;
   const environment = Object.fromEntries(
@@ -145,6 +140,7 @@ test('Kubernetes: the flags and variables of the container are settings; ports a
   expect(settings.members).toHaveLength(spec.replicas);
   const used = container.args[0].match(/--[a-z-]+/g);
   expect(used.filter((flag: string) => !flags.includes(flag))).toEqual([]);
+
   const ports = Object.fromEntries(
     container.ports.map((one: { name: string; containerPort: number }) => [
       one.name,
@@ -158,12 +154,13 @@ test('Kubernetes: the flags and variables of the container are settings; ports a
   for (const probe of [container.startupProbe, container.livenessProbe]) {
     expect(probe.httpGet).toEqual({ path: '/healthz', port: 'http' });
   }
+
   expect(spec.template.spec.terminationGracePeriodSeconds).toBeGreaterThan(10);
   // A service's name in SEEDRAFT_PORT would be refused as a misspelt setting.
   expect(spec.template.spec.enableServiceLinks).toBe(false);
 });
 
-test('systemd: what it starts is a line of ours, and its settings file is read', () => {
+test('systemd: its command line and its settings file are valid', () => {
   const [, start] = /^ExecStart=\S+ serve (.*)$/m.exec(text('seedraft.service'))!;
   expect(
     start!.match(/--[a-z-]+/g)!.filter((flag) => !['--config', ...flags].includes(flag)),
@@ -173,43 +170,43 @@ test('systemd: what it starts is a line of ours, and its settings file is read',
   expect(settings.members).toHaveLength(3);
 });
 
-test('settings in the manual are read', () => {
+test('the settings in the manual are valid', () => {
   const blocks = page('operations').matchAll(/^```yaml\n([\s\S]*?)^```/gm);
   const files = [...blocks].map(([, block]) => readSettingsFile('operations.md', block!));
   const all = files.map((file) => mergeSettings({ flags: {}, environment: {}, file }).settings);
   expect(all.map((settings) => settings['backup-keep'])).toEqual([28]);
 });
 
-test('the image is made of files that are there, and set up with settings that are', () => {
+test('the image is built from existing files, with valid settings', () => {
   const lines = text('Dockerfile').split('\n');
   const copied = lines
     .filter((line) => /^COPY (?!--from)/.test(line))
     .flatMap((line) => line.split(' ').slice(1, -1));
-  expect(copied.filter((name) => !existsSync(path.join(house, name)))).toEqual([]);
+  expect(copied.filter((name) => !existsSync(path.join(repository, name)))).toEqual([]);
   const variables = text('Dockerfile').match(/SEEDRAFT_[A-Z_]+/g)!;
   const known = SETTINGS.map(({ name }) => environmentName(name));
   expect(variables.filter((name) => !known.includes(name))).toEqual([]);
 });
 
 test('the image that is built is the one that is deployed, and of this version', () => {
-  const { version } = JSON.parse(readFileSync(path.join(house, 'package.json'), 'utf8'));
+  const { version } = JSON.parse(readFileSync(path.join(repository, 'package.json'), 'utf8'));
   for (const file of ['Dockerfile', 'kubernetes.yaml', 'fuzz-job.yaml', '../docs/deployment.md']) {
     const images = text(file).match(/(?<=image: |-t )seedraft\S*/g);
     expect([file, ...new Set(images)]).toEqual([file, `seedraft:${version}`]);
   }
 });
 
-test('every figure in the alerts, on the board and in the manual is one that a member prints', async () => {
+test('a member exports every metric in the alerts, the dashboard and the manual', async () => {
   const all = await metricsText(NO_METRICS, NO_BACKUPS, NO_STATUS);
   const printed = new Set(
     all.match(/^# TYPE (\S+)/gm)!.map((line) => line.slice('# TYPE '.length)),
   );
-  const board = JSON.parse(text('grafana-board.json')) as {
+  const dashboard = JSON.parse(text('grafana-board.json')) as {
     panels: { targets: { expr: string }[] }[];
   };
   const rules = parse(text('prometheus-rules.yaml')) as { groups: { rules: { expr: string }[] }[] };
   const shown = [
-    ...board.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr)),
+    ...dashboard.panels.flatMap(({ targets }) => targets.map(({ expr }) => expr)),
     ...rules.groups.flatMap((group) => group.rules.map(({ expr }) => expr)),
   ];
   shown.push(page('operations'));
@@ -227,7 +224,7 @@ test('every problem of a member is in the manual', () => {
   expect(missing).toEqual([]);
 });
 
-/** What the help of a command says: its usage line and its flags, those that take a value apart. */
+/** Parses the help of a command: its usage line, its flags, and which of them take a value. */
 function helpOf(command: Command) {
   const help = command.helpInformation();
   const operands = /^Usage: .*$/m.exec(help)![0].match(/<[^>]+>/g) ?? [];
@@ -236,21 +233,21 @@ function helpOf(command: Command) {
   return { operands: operands.length, takesMore: operands.at(-1)?.endsWith('...>'), valued };
 }
 
-test('for operators: every line of the manual is a verb with its flags and as many operands as it takes', async () => {
+test('for operators: every command line in the manual has a valid command, flags and number of operands', async () => {
   const pages = ['deployment', 'operations', 'disaster-recovery', 'upgrades'].map(page).join('');
   const blocks = pages.matchAll(/^```sh\n([\s\S]*?)^```/gm);
   const lines = [...blocks].flatMap(([, block]) => block!.trim().split('\n'));
   expect(lines.length).toBeGreaterThan(10);
   const words = lines.map((line) => line.split(' ').slice(1));
-  const verbOf = ([first, second]: readonly string[]) =>
+  const subcommandOf = ([first, second]: readonly string[]) =>
     ['debug', 'member', 'level'].includes(first!) ? [first!, second!] : [first!];
   const root: Command = await program(undefined);
   const commandOf = (names: readonly string[]) =>
     names.reduce((above, name) => above.commands.find((one) => one.name() === name)!, root);
   for (const line of words) {
-    const verb = verbOf(line);
-    const { operands, takesMore, valued } = helpOf(commandOf(verb));
-    const rest = line.slice(verb.length);
+    const subcommand = subcommandOf(line);
+    const { operands, takesMore, valued } = helpOf(commandOf(subcommand));
+    const rest = line.slice(subcommand.length);
     let given = 0;
     for (let at = 0; at < rest.length; at += 1) {
       const word = rest[at]!;

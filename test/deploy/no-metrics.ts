@@ -1,4 +1,4 @@
-/** Figures of a member that has done nothing. */
+/** The metrics of a member that has done nothing. */
 import type { NodeMetrics } from 'seedraft/node';
 import type { MemberStatus } from 'seedraft/wire';
 import type { BackupMetrics } from '../../packages/seedraft/src/server/serve/backup-schedule.ts';

@@ -1,8 +1,4 @@
-/**
- * The alerts, judged by Prometheus' own promtool: the file is one that Prometheus reads, and what
- * should wake somebody does. Two clusters are in one Prometheus, scraped by a job as Kubernetes has
- * it; `green` is well all the time and must hide nothing of `blue`.
- */
+/** Checks the alerts with Prometheus' promtool: the file is valid, and each alert fires when it should. One Prometheus scrapes two clusters, with a job as in Kubernetes. `green` is always healthy, and must not mask any alert of `blue`. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -34,13 +30,13 @@ function promtool(...words: readonly string[]): string {
   return status === 0 ? 'right' : stdout + stderr;
 }
 
-/** Name with labels, and values every 15 s in promtool's words. */
+/** A name with labels, and its values every 15 s in promtool's notation. */
 type Series = readonly [name: string, values: string];
 
 const ALWAYS = (value: number): string => `${value}x400`;
 const FIVE_MINUTES = (value: number): string => `${value}x20 stale`;
 
-function figure(name: string, instance: string, values: string, labels = ''): Series {
+function metric(name: string, instance: string, values: string, labels = ''): Series {
   return [`seedraft_${name}{job="kubernetes-pods", instance="${instance}"${labels}}`, values];
 }
 
@@ -51,17 +47,14 @@ function member(
 ): readonly Series[] {
   const cluster = `, raft_cluster="${name.replace(/\d/, '')}"`;
   return [
-    figure('is_started', name, lives(1)),
-    figure('member_info', name, lives(1), `${cluster}, name="${name}", vote="${vote}"`),
-    figure('cluster_voters', name, lives(voters), cluster),
-    figure('raft_is_leader', name, lives(Number(leads))),
+    metric('is_started', name, lives(1)),
+    metric('member_info', name, lives(1), `${cluster}, name="${name}", vote="${vote}"`),
+    metric('cluster_voters', name, lives(voters), cluster),
+    metric('raft_is_leader', name, lives(Number(leads))),
   ];
 }
 
-/**
- * What fires at a time: for `blue` by its summary; nothing without one. `labels`: beside the
- * cluster's.
- */
+/** The alert expected at a time: for `blue` with this summary, or none if there is no summary. `labels` are added to the cluster's. */
 type Expected = readonly [
   alert: string,
   at: string,
@@ -69,7 +62,7 @@ type Expected = readonly [
   labels?: Readonly<Record<string, string>>,
 ];
 
-function judged(series: readonly Series[], expected: readonly Expected[]): string {
+function runPromtool(series: readonly Series[], expected: readonly Expected[]): string {
   const tests = {
     rule_files: [RULES],
     evaluation_interval: '15s',
@@ -107,10 +100,10 @@ describe.skipIf(!hasProgram('promtool', 'prometheus'))('promtool', () => {
     expect(promtool('check', 'rules', RULES)).toBe('right');
   });
 
-  test('all members are gone at once, or their /metrics answer 500: there is an alert, and it stays', () => {
+  test('an alert fires and stays when all members are down or their /metrics answer 500', () => {
     const series = [1, 2, 3].flatMap((n) => member(`blue${n}`, FIVE_MINUTES, { leads: n === 1 }));
     expect(
-      judged(series, [
+      runPromtool(series, [
         ['SeedraftNoMajority', '4m'],
         ['SeedraftNoMajority', '8m', NO_MAJORITY],
         ['SeedraftNoMajority', '90m', NO_MAJORITY],
@@ -127,7 +120,7 @@ describe.skipIf(!hasProgram('promtool', 'prometheus'))('promtool', () => {
       const series = [...member('blue1', ALWAYS, { vote }), ...others];
       const missing = vote === 'voter' ? 2 : 3;
       expect(
-        judged(series, [
+        runPromtool(series, [
           ['SeedraftNoMajority', '8m', NO_MAJORITY],
           ['SeedraftNoLeader', '8m', 'blue: no leader'],
           ['SeedraftMemberDown', '8m', `blue: ${missing} of its voters cannot be scraped`],
@@ -136,10 +129,10 @@ describe.skipIf(!hasProgram('promtool', 'prometheus'))('promtool', () => {
     }
   });
 
-  test('a member that was never scraped is missed, and a majority goes on', () => {
+  test('a member that was never scraped is reported while a majority keeps running', () => {
     const series = [...member('blue1', ALWAYS, { leads: true }), ...member('blue2', ALWAYS)];
     expect(
-      judged(series, [
+      runPromtool(series, [
         ['SeedraftNoMajority', '8m'],
         ['SeedraftNoLeader', '8m'],
         ['SeedraftMemberDown', '8m', 'blue: 1 of its voters cannot be scraped'],
@@ -154,12 +147,12 @@ describe.skipIf(!hasProgram('promtool', 'prometheus'))('promtool', () => {
     ['SeedraftProblem', 'STATE_NEAR_LIMIT'],
     ['SeedraftProblem', 'CLIENTS_REFUSED'],
   ])('%s fires for %s, and names it with the member', (alert, code) => {
-    const problem = figure('problem', 'blue2', ALWAYS(1), `, code="${code}"`);
+    const problem = metric('problem', 'blue2', ALWAYS(1), `, code="${code}"`);
     const labels = { job: 'kubernetes-pods', instance: 'blue2', name: 'blue2', code };
     const summary = `blue: blue2 reports ${code} `;
     const other = alert === 'SeedraftProblem' ? 'SeedraftSevereProblem' : 'SeedraftProblem';
     expect(
-      judged(
+      runPromtool(
         [...member('blue2', ALWAYS, { leads: true, voters: 1 }), problem],
         [
           [alert, '8m', summary, labels],
@@ -171,16 +164,16 @@ describe.skipIf(!hasProgram('promtool', 'prometheus'))('promtool', () => {
 
   test('all answer and nobody leads: nobody makes backups either', () => {
     const backups = ['blue1', 'blue2', 'green1'].flatMap((name) => [
-      figure(
+      metric(
         'backup_last_success_timestamp_seconds',
         name,
         name === 'green1' ? '0+15x400' : ALWAYS(0),
       ),
-      figure('backup_interval_seconds', name, ALWAYS(600)),
+      metric('backup_interval_seconds', name, ALWAYS(600)),
     ]);
     const series = [1, 2, 3].flatMap((n) => member(`blue${n}`, ALWAYS));
     expect(
-      judged(
+      runPromtool(
         [...series, ...backups],
         [
           ['SeedraftNoMajority', '1h'],

@@ -1,14 +1,11 @@
-/**
- * Programs that read what stands in deploy/. A machine without one skips its tests and says how to
- * get it; SEEDRAFT_REQUIRE=NAME makes that a failure.
- */
+/** Finds the programs that validate the files in deploy/. A machine without one skips its tests and says how to get it; SEEDRAFT_REQUIRE=NAME makes that a failure. */
 import { spawnSync } from 'node:child_process';
 
-/** False: it is not there. Throws when it must be. */
+/** Returns true if the program is installed. Throws if it is required and missing. */
 export function hasProgram(name: string, debianPackage: string): boolean {
   if (spawnSync(name, ['--version']).error === undefined) return true;
-  const sentence = `no ${name} here (apt-get install -y ${debianPackage})`;
-  if ((process.env.SEEDRAFT_REQUIRE ?? '').split(',').includes(name)) throw new Error(sentence);
-  console.warn(`SKIPPED, the tests that need it: ${sentence}`);
+  const message = `no ${name} here (apt-get install -y ${debianPackage})`;
+  if ((process.env.SEEDRAFT_REQUIRE ?? '').split(',').includes(name)) throw new Error(message);
+  console.warn(`SKIPPED, the tests that need it: ${message}`);
   return false;
 }

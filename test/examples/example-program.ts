@@ -1,7 +1,4 @@
-/**
- * An example's program as its README has it run: bundled, in a folder of its own where `seedraft`
- * is installed.
- */
+/** Runs an example's programs as its README does: bundled, in a separate folder where `seedraft` is installed. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
@@ -17,7 +14,7 @@ export class ExamplePrograms {
   readonly folder = mkdtempSync(path.join(tmpdir(), 'seedraft-example-'));
   readonly #example: string;
   readonly #processes = new Set<ChildProcess>();
-  /** What they said, in the order in which it came. */
+  /** The output of all programs, in order of arrival. */
   readonly lines: string[] = [];
   readonly #listeners = new Set<() => void>();
 
@@ -68,24 +65,24 @@ export class ExamplePrograms {
     return child;
   }
 
-  /** To its end: its code, and everything said. */
+  /** Runs a program to its end, and returns its exit code and output. */
   async run(program: string, ...words: readonly string[]): Promise<[number | null, string]> {
     const child = this.start(program, ...words);
     const [code] = await once(child, 'close');
     return [code as number | null, this.lines.join('\n')];
   }
 
-  /** Resolves with the first line that says so, once there is one. */
-  said(what: RegExp): Promise<RegExpExecArray> {
+  /** Resolves with the first matching line of output. */
+  waitForLine(what: RegExp): Promise<RegExpExecArray> {
     return new Promise((resolve) => {
-      const look = () => {
+      const check = () => {
         const found = this.lines.map((line) => what.exec(line)).find((one) => one !== null);
         if (found === undefined) return;
-        this.#listeners.delete(look);
+        this.#listeners.delete(check);
         resolve(found);
       };
-      this.#listeners.add(look);
-      look();
+      this.#listeners.add(check);
+      check();
     });
   }
 

@@ -33,7 +33,7 @@ async function seedraft(cwd: string, ...args: string[]) {
   return { code, text: stdout + stderr };
 }
 
-test.each(['counter', 'job-queue'])('%s: no file has sixty lines', (example) => {
+test.each(['counter', 'job-queue'])('%s: every file has fewer than sixty lines', (example) => {
   for (const file of ['seedraft.config.ts', `${example}.ts`, 'member.ts']) {
     const text = readFileSync(path.join(TOP, 'examples', example, file), 'utf8');
     expect(text.split('\n').length, file).toBeLessThan(60);
@@ -65,7 +65,7 @@ describe('fuzzed', () => {
     expect(acknowledged).toBeGreaterThan(seeds.length * 50);
   });
 
-  test('a job that two workers get is found, and told', async () => {
+  test('a job that two workers get is found and reported', async () => {
     const folder = path.join(place, 'planted');
     cpSync(path.join(TOP, 'examples/job-queue'), folder, { recursive: true });
     const file = path.join(folder, 'job-queue.ts');
@@ -105,7 +105,7 @@ describe('two-phase commit, which is not Raft', () => {
       expect(count, rule).toBeGreaterThanOrEqual(8);
   });
 
-  test('a decision that is told before it is durable is found and shrunk', async () => {
+  test('a decision that is sent before it is durable is found and shrunk', async () => {
     const folder = path.join(place, 'forgetful');
     cpSync(EXAMPLE, folder, { recursive: true });
     const file = path.join(folder, 'two-phase-commit.ts');
@@ -146,7 +146,7 @@ describe('two-phase commit, which is not Raft', () => {
         /write \{"2":"commit"\}, which was lost when it went down.* that breaks/,
       ),
     ]);
-    // Beside the failure there is its picture; shrunk, it shows both.
+    // The failure is saved with its page, which shows both runs after shrinking.
     expect(existsSync(path.join(folder, 'runs/swarm-seed-13/report.html'))).toBe(true);
     const drawn = await seedraft(folder, 'report', 'runs/swarm-seed-13', '--json');
     const { runs } = JSON.parse(drawn.text) as { runs: { name: string; rule: string }[] };
@@ -173,7 +173,7 @@ test('the counter runs as a real cluster, and keeps what it counted', async () =
     config: { electionTimeoutMin: 200, electionTimeoutMax: 400, heartbeatInterval: 50 },
   });
   const endpoints = members.map(({ clientAddress }) => clientAddress);
-  // A process that another test begins holds the ports of this one until it runs its own program.
+  // A process forked by another test inherits this test's ports until it executes its own program.
   const start = (own: (typeof members)[number]) =>
     until('its ports', () =>
       createNode(optionsOf(own)).catch((error) => {
@@ -207,13 +207,15 @@ test('members of a program speak other protocols over the built-in machine', asy
       }),
     ),
   );
+
   const put = { type: 'put', key: 'colour', value: 'blue' };
-  await expect.poll(() => said(one!.apis.raftnode!, put)).toMatchObject({ success: true });
+  await expect.poll(() => askRaftnode(one!.apis.raftnode!, put)).toMatchObject({ success: true });
   const read = async () => {
     const headers = { origin: 'http://page.example' };
     return (await fetch(`http://${two!.apis.distraft}/colour`, { headers })).json();
   };
   await expect.poll(read).toMatchObject({ key: 'colour', value: 'blue' });
+
   const refusals: readonly [listen: string, code: string, sentence: RegExp][] = [
     [
       one!.apis.raftnode!,
@@ -236,26 +238,27 @@ test('members of a program speak other protocols over the built-in machine', asy
     });
     await expect(refused).rejects.toMatchObject({ code, message: expect.stringMatching(message) });
   }
+
   const before = one!.status();
   await two!.stop();
-  // A status that a program keeps does not change when a member is gone.
+  // A status object that a program has kept does not change when a member stops.
   const isPresent = () => isDeepStrictEqual(before.problems, one!.status().problems);
   await expect.poll(isPresent).toBe(false);
   await one!.stop();
-  await expect(said(one!.apis.raftnode!, put)).rejects.toThrow(/ECONNREFUSED/);
+  await expect(askRaftnode(one!.apis.raftnode!, put)).rejects.toThrow(/ECONNREFUSED/);
 });
 
-/** What a raftnode member answers to one object. */
-async function said(address: string, object: unknown): Promise<unknown> {
+/** Sends one object to a raftnode member, and returns its answer. */
+async function askRaftnode(address: string, object: unknown): Promise<unknown> {
   const [host, port] = address.split(':') as [string, string];
   const socket = connectSocket(Number(port), host);
   socket.end(JSON.stringify(object));
-  let heard = '';
-  for await (const piece of socket.setEncoding('utf8')) heard += piece;
-  return JSON.parse(heard);
+  let received = '';
+  for await (const piece of socket.setEncoding('utf8')) received += piece;
+  return JSON.parse(received);
 }
 
-test('createNode refuses in sentences', async () => {
+test('createNode refuses invalid options with a clear message', async () => {
   const base = {
     id: 1,
     address: '127.0.0.1:0',
@@ -277,19 +280,19 @@ test('createNode refuses in sentences', async () => {
     await expect(createNode({ ...base, ...over })).rejects.toThrow(sentence);
   }
   const { machine: _, ...builtIn } = base;
-  const wishes: readonly [Record<string, string>, RegExp][] = [
+  const invalidOptions: readonly [Record<string, string>, RegExp][] = [
     [{ redis: '6379' }, /apis\.redis: write host:port, not 6379/],
     [{ memcached: '127.0.0.1:0' }, /memcached is not supported\. Use one of raftnode, distraft/],
     [{ redis: '0.0.0.0:6379' }, /apis\.redis: anyone who can reach it could write\. Give tokens/],
   ];
-  for (const [apis, sentence] of wishes) {
+  for (const [apis, sentence] of invalidOptions) {
     await expect(createNode({ ...builtIn, apis })).rejects.toThrow(sentence);
   }
   expect(existsSync(base.data)).toBe(false);
 });
 
 describe('init', () => {
-  test('writes what works, says what is next, and never overwrites', async () => {
+  test('writes working files, prints the next steps, and never overwrites', async () => {
     const folder = path.join(place, 'fresh');
     mkdirSync(path.join(folder, 'node_modules'), { recursive: true });
     symlinkSync(TOP, path.join(folder, 'node_modules/seedraft'));

@@ -1,7 +1,4 @@
-/**
- * raftify's five steps as the example has them, run as a process from its bundle: what each step
- * printed, its own debug tools included.
- */
+/** Runs the example of raftify's five steps as a bundled process, and checks what each step prints, including its debug tools. */
 import { type CreateNodeOptions, createNode, raftifyConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
 import { freePorts } from '../node/free-ports.ts';
@@ -28,7 +25,7 @@ test('the program does what the guide says, step by step', async () => {
   expect(text).toMatch(/^index +term +kind +bytes +session +what$/m);
 });
 
-test("raftify's keys in our words, and a sentence for each that does nothing", async () => {
+test("raftify's keys map to our settings, with a message for each that has no effect", async () => {
   expect(raftifyConfig({}).options).toEqual({
     config: {
       electionTimeoutMin: 2000,

@@ -1,7 +1,4 @@
-/**
- * The web client as the example has it, one process before each of three members: what one puts the
- * others get, whoever leads.
- */
+/** Runs the example web client, one process in front of each of three members. Proves: what one puts the others get, whichever member leads. */
 import { afterAll, expect, test } from 'vitest';
 import { ApiCluster } from '../api/api-cluster.ts';
 import { ExamplePrograms } from './example-program.ts';
@@ -15,15 +12,16 @@ async function ask(method: string, url: string): Promise<[number, unknown]> {
   return [response.status, await response.json()];
 }
 
-test('puts and gets through each member, in namespaces; a node that is gone is said so', async () => {
+test('puts and gets through each member, in namespaces, and reports a node that is down', async () => {
   cluster = await ApiCluster.start('raftnode');
   programs = await ExamplePrograms.of('raftnode-web-client', ['server']);
   const nodes = [...cluster.members.map(({ api }) => api.address), '127.0.0.1:1'];
   for (const node of nodes) programs.start('server', node, '0');
   const sites = await Promise.all(
-    nodes.map(async (node) => (await programs!.said(new RegExp(`^(\\S+) .* ${node}$`)))[1]!),
+    nodes.map(async (node) => (await programs!.waitForLine(new RegExp(`^(\\S+) .* ${node}$`)))[1]!),
   );
   const nowhere = sites.pop()!;
+
   for (const [at, site] of sites.entries()) {
     const put = `${site}/put/data?key=k&value=${at}&namespace=n`;
     expect(await ask('PUT', put)).toEqual([200, { success: true }]);

@@ -1,8 +1,4 @@
-/**
- * Real members of a ring as the example has them: they come, one is killed, one leaves, one loses
- * the member it asks. Proves over the whole log that each vnode, from its first claim on, had
- * exactly one owner at every index, and that nobody but its owner worked on it or gave it away.
- */
+/** Runs real members of the ring example: they join, one is killed, one leaves, and one loses the member that it talks to. Proves over the whole log that each vnode, from its first claim on, had exactly one owner at every index, and that only its owner worked on it or handed it off. */
 import { once } from 'node:events';
 import { type KvChange, type KvRing, watch } from 'seedraft/kv';
 import { afterAll, expect, test } from 'vitest';
@@ -22,7 +18,7 @@ interface Vnode {
 
 /** What happened to the ring and to the vnodes, in the order of the log. */
 class Ledger {
-  /** Nodes of the ring, and whom it gives each vnode. */
+  /** The nodes of the ring, and the node to which it assigns each vnode. */
   ring: ReadonlyMap<number, string> = new Map();
   nodes: readonly string[] = [];
   readonly vnodes = new Map<number, Vnode>();
@@ -41,12 +37,12 @@ class Ledger {
     const number = Number(change.key.split('/')[1]);
     const before = this.vnodes.get(number);
     const after = (change.item?.value ?? null) as Vnode | null;
-    const flaw = after === null ? 'nobody owns it' : this.#judge(before, after, change.kind);
-    if (flaw !== null) this.flaws.push(`${flaw}: ${JSON.stringify({ number, before, after })}`);
+    const error = after === null ? 'nobody owns it' : this.#check(before, after, change.kind);
+    if (error !== null) this.flaws.push(`${error}: ${JSON.stringify({ number, before, after })}`);
     if (after !== null) this.vnodes.set(number, after);
   }
 
-  #judge(before: Vnode | undefined, after: Vnode, kind: string): string | null {
+  #check(before: Vnode | undefined, after: Vnode, kind: string): string | null {
     const { owner, by, version } = after;
     if (kind !== 'cas') return 'changed by no Cas';
     if (version !== (before?.version ?? 0) + 1) return 'not the next version';
@@ -62,7 +58,7 @@ class Ledger {
     return by === owner && isGivenUp ? null : 'taken from who is still in the ring';
   }
 
-  /** Everybody has what the ring gives, and these are all in it. */
+  /** True if exactly these nodes are in the ring, and each owns the vnodes assigned to it. */
   isSettled(...nodes: readonly string[]): boolean {
     const owners = [...this.ring].every(([at, node]) => this.vnodes.get(at)?.owner === node);
     return owners && this.ring.size === 16 && String([...this.nodes].sort()) === String(nodes);
@@ -73,7 +69,7 @@ class Ledger {
   }
 }
 
-test('the ledger finds what must not happen', () => {
+test('the ledger detects violations', () => {
   const change = (after: Vnode | null, kind = 'cas') => {
     const ledger = new Ledger();
     ledger.nodes = ['a', 'b'];
@@ -97,10 +93,10 @@ test('vnodes move as the ring changes, each owned by one at every index', async 
   const [first, second, third] = members.map(({ api }) => api.address) as [string, string, string];
   const ledger = new Ledger();
   const { node } = members[2]!;
-  const follow = (namespace: string, prefix: string, heard: (change: KvChange) => void) =>
+  const follow = (namespace: string, prefix: string, onChange: (change: KvChange) => void) =>
     node.watch(
       watch(namespace, prefix),
-      (_, change) => heard(change as KvChange),
+      (_, change) => onChange(change as KvChange),
       () => ledger.flaws.push('changes were missed'),
     );
   follow('$uring', '', (change) => ledger.onRing(change));
@@ -116,15 +112,15 @@ test('vnodes move as the ring changes, each owned by one at every index', async 
   expect(ledger.taken).toBe(0);
 
   b.kill('SIGKILL');
-  // Dead is not enough: what it had stays its own until the ring gives it up.
+  // A dead node keeps its vnodes until the ring removes it.
   await once(b, 'exit');
   expect(await ask(second, 'DELETE', '/mring/node/b')).toMatchObject({ status: 200 });
   await world.until('b is replaced', () => ledger.isSettled('a', 'c'));
   expect(ledger.taken).toBeGreaterThan(0);
 
-  // The one that a asks stops to serve, with commands under way.
+  // The member that a talks to stops serving, with commands in flight.
   await members[0]!.api.stop();
-  await programs.said(new RegExp(`^a follows the ring at ${third}$`));
+  await programs.waitForLine(new RegExp(`^a follows the ring at ${third}$`));
   c.kill('SIGTERM');
   expect(await once(c, 'exit')).toEqual([0, null]);
   await world.until('a has all again', () => ledger.isSettled('a'));
@@ -133,7 +129,7 @@ test('vnodes move as the ring changes, each owned by one at every index', async 
 
   expect(ledger.flaws).toEqual([]);
   expect(ledger.vnodes.size).toBe(16);
-  // What c was told is done, and what is done it was told.
-  const [, said] = await programs.said(/^c worked (\d+) times and holds nothing$/);
-  expect(ledger.worked.get('c')).toBe(Number(said));
+  // The work that was acknowledged to c is exactly the work that was done.
+  const [, count] = await programs.waitForLine(/^c worked (\d+) times and holds nothing$/);
+  expect(ledger.worked.get('c')).toBe(Number(count));
 });

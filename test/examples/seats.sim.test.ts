@@ -1,7 +1,4 @@
-/**
- * The box offices as their README has them: members inside of web servers sell each seat once, and
- * a seed finds the read from a state that lags.
- */
+/** Runs the box offices as their README does. Proves: members embedded in web servers sell each seat once, and a seed finds the stale read. */
 import { afterAll, expect, test } from 'vitest';
 import { TempProject } from '../tools/temp-project.ts';
 

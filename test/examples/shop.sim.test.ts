@@ -1,7 +1,4 @@
-/**
- * The shop as its README has it: fuzzing finds the double charge, one fault is left of it,
- * `explain` names the requests, and the mended bank passes.
- */
+/** Runs the shop as its README does. Proves: fuzzing finds the double charge, shrinking leaves one fault, `explain` names the requests, and the fixed bank passes. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -27,9 +24,9 @@ test('a double charge is found, shrunk to one fault, and explained', async () =>
   expect(small.text).toMatch(/3 machines, \d clients?, 1 fault/);
   const [, shrunk = ''] = /Replay it: +npx seedraft replay (\S+shrunk)/.exec(small.text) ?? [];
   const { text } = await folder.seedraft(['explain', shrunk]);
-  const told = text.replace(/\s+/g, ' ');
-  expect(told).toMatch(/4 machines\. At .* client-\d begins operation \d+ \(order/);
-  expect(told.match(/bank-1 receives POST \/charges\/\S+ from shop-\d/g)?.length).toBeGreaterThan(
+  const output = text.replace(/\s+/g, ' ');
+  expect(output).toMatch(/4 machines\. At .* client-\d begins operation \d+ \(order/);
+  expect(output.match(/bank-1 receives POST \/charges\/\S+ from shop-\d/g)?.length).toBeGreaterThan(
     1,
   );
   expect(
@@ -37,7 +34,7 @@ test('a double charge is found, shrunk to one fault, and explained', async () =>
   ).toContain('seedraft-report');
 });
 
-test('the mended bank charges once', async () => {
+test('the fixed bank charges once', async () => {
   const readme = readFileSync(path.join(folder.path, 'README.md'), 'utf8');
   const [, mended = ''] = /```js\n(.*)\n```/.exec(readme) ?? [];
   const bank = path.join(folder.path, 'bank.js');

@@ -8,7 +8,7 @@ import ts from 'typescript';
 import { expect, test } from 'vitest';
 import { releasedBuild } from './build.ts';
 
-const house = fileURLToPath(new URL('../..', import.meta.url));
+const root = fileURLToPath(new URL('../..', import.meta.url));
 const released = await releasedBuild();
 const latest = await releasedBuild('0.2.0');
 
@@ -21,13 +21,13 @@ function modulesOf(folder: string): [module: string, types: string][] {
 }
 
 test.skipIf(released === null || latest === null)('every export of the released versions', () => {
-  const now = new Map(modulesOf(house));
-  const rooms = [...readdirSync(path.join(released!, 'packages')), '../sim'];
-  const pairs = rooms.flatMap((room) => {
-    const folder = path.join(released!, 'packages', room);
+  const now = new Map(modulesOf(root));
+  const packageNames = [...readdirSync(path.join(released!, 'packages')), '../sim'];
+  const pairs = packageNames.flatMap((packageName) => {
+    const folder = path.join(released!, 'packages', packageName);
     // The viewer is built into the reports, and was never a module for users.
-    if (room === 'viewer' || !existsSync(path.join(folder, 'package.json'))) return [];
-    const name = path.basename(room);
+    if (packageName === 'viewer' || !existsSync(path.join(folder, 'package.json'))) return [];
+    const name = path.basename(packageName);
     return modulesOf(folder).map(([module, types]) => {
       const today = name === 'seedraft' ? module : `./${name}${module.slice(1)}`;
       return { today, before: types, after: now.get(today) ?? 'missing' };
@@ -37,6 +37,7 @@ test.skipIf(released === null || latest === null)('every export of the released 
   for (const [today, before] of modulesOf(latest!)) {
     pairs.push({ today, before, after: now.get(today) ?? 'missing' });
   }
+
   const program = ts.createProgram(
     pairs.flatMap(({ before, after }) => [before, after]),
     { module: ts.ModuleKind.NodeNext, skipLibCheck: true, noEmit: true },
@@ -47,6 +48,7 @@ test.skipIf(released === null || latest === null)('every export of the released 
     const symbol = source && checker.getSymbolAtLocation(source);
     return symbol ? checker.getExportsOfModule(symbol).map(({ name }) => name) : [];
   };
+
   const gone = pairs.flatMap(({ today, before, after }) => {
     const names = namesIn(before);
     expect(names.length, today).toBeGreaterThan(0);

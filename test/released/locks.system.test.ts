@@ -1,4 +1,4 @@
-/** Clients of 0.2.0 and of this one exclude each other at one lock. */
+/** Proves: clients of 0.2.0 and of this version exclude each other at one lock. */
 import { connect } from 'seedraft/client';
 import { expect, test } from 'vitest';
 import { NodeCluster } from '../node/cluster.ts';
@@ -14,6 +14,7 @@ test.skipIf(released === null)('old and new clients take turns at one lock', asy
   const clients = await Promise.all(
     [connect, old.connect, connect, old.connect].map((open) => open({ endpoints })),
   );
+
   const tokens = [];
   let holders = 0;
   try {

@@ -28,6 +28,7 @@ test('a backup of a cluster at a higher feature level', async () => {
   }
   const file = path.join(place, 'newer.backup');
   await writeBackup(file, encodeBackup(about, state()), { overwrite: false });
+
   const data = path.join(place, 'data');
   const members = ['--members', '1=127.0.0.1:1/127.0.0.1:2', '--id', '1'];
   expect(await runSeedraft({}, 'restore', file, '--data', data, ...members)).toMatchObject({

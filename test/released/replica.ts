@@ -1,7 +1,4 @@
-/**
- * Members of the released version in tests of replicas: its own code, and between it and the others
- * what version 1 of the peer protocol can say.
- */
+/** A member of the released version for replica tests. It runs its own code, and its messages pass through version 1 of the peer protocol. */
 import { aboutOldMember, type MemberMessage, type Replica } from 'seedraft/replica';
 import { decodePeer, encodePeer, MAX_PAYLOAD_BYTES, type PeerDecoded } from 'seedraft/wire';
 import { importReleased } from './build.ts';
@@ -10,7 +7,7 @@ export async function releasedReplica(folder: string): Promise<typeof Replica> {
   const old = await importReleased(folder, 'packages/replica/dist/index.js');
   const wire = await importReleased(folder, 'packages/wire/dist/index.js');
   return class extends old.Replica {
-    /** It knows no levels. */
+    /** The released version has no feature levels. */
     level = 1;
     levelHeldBackBy = [];
     peers = { introduction: (to: number) => aboutOldMember(this.id, to, '') };

@@ -1,8 +1,4 @@
-/**
- * Proves: below the level that tells them apart, members of the released version and of this one
- * hold the same state after the same log, bit for bit: each entry has the same bytes, the same
- * outcome and the same digest, whatever it says, and a snapshot of either is read by the other.
- */
+/** Proves: below the feature level that separates them, members of the released version and of this one hold the same state after the same log, bit for bit. Every entry has the same bytes, outcome and digest, and each version reads the other's snapshots. */
 
 import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';
@@ -89,7 +85,7 @@ const request = fc.oneof(
 const step = fc.record({
   request,
   elapsed: fc.nat(9),
-  // Each goes on from the snapshot of the other.
+  // Each continues from the other's snapshot.
   exchanges: fc.nat(15).map((dice) => dice === 0),
 });
 
@@ -111,7 +107,7 @@ function bytesOf(state: ReplicatedState): Uint8Array {
   return Uint8Array.from(Buffer.concat(pieces));
 }
 
-test.skipIf(released === null)('the same log, the same state', () => {
+test.skipIf(released === null)('the same log gives the same state', () => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: 'max' }), (steps) => {
@@ -122,6 +118,7 @@ test.skipIf(released === null)('the same log, the same state', () => {
         const data = encodeRequest(asked as never, now);
         expect(oldEnvelope.encodeRequest(asked, now)).toEqual(data);
         if (data === null) return;
+
         const place = { index: at + 1, term: 1, kind: 'command', configuration: null } as const;
         const entry = { ...place, data, checksum: crc32c(data) };
         const outcome = one.apply(entry, 0, false);
@@ -131,6 +128,7 @@ test.skipIf(released === null)('the same log, the same state', () => {
         const { refused, value } = outcome;
         seen.add(refused ?? (value as { status?: string } | null)?.status ?? typeof value);
         if (!exchanges) return;
+
         const bytes = bytesOf(one);
         expect(bytesOf(other)).toEqual(bytes);
         const { index, term } = one;
@@ -143,6 +141,7 @@ test.skipIf(released === null)('the same log, the same state', () => {
           size: bytes.length,
           checksum: crc32c(bytes),
         };
+
         const digest = one.digest();
         [one, other] = [ours(), theirs()];
         one.restore(about, bytes, 0);

@@ -1,4 +1,4 @@
-/** Proves: the version is the same wherever it is said. */
+/** Proves: the version is the same everywhere it appears. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { VERSION } from 'seedraft/node';
 import { expect, test } from 'vitest';

@@ -1,8 +1,4 @@
-/**
- * Proves: one start with the state in memory leaves a directory that the real 0.1.0 and 0.2.0 open
- * with all keys, and the member says when; a state that does not fit is refused with a remedy that
- * works, and the commands print it.
- */
+/** Proves: one start with the state in memory leaves a directory that the real 0.1.0 and 0.2.0 open with all keys, and the member logs when that is done; a state that does not fit is refused with a remedy that works, and the commands print it. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -27,7 +23,7 @@ async function versionOf(name: '0.1.0' | '0.2.0') {
   return { startNode: node.startNode, KvMachine: kv.KvMachine };
 }
 
-/** A member alone, once it serves reads. */
+/** Starts a single member, and resolves once it serves reads. */
 async function start(version, name: string, state = 'memory') {
   const moves: string[] = [];
   const members = [{ id: 1, name: 'n1', peerAddress: '127.0.0.1:1', clientAddress: '' }];
@@ -100,7 +96,7 @@ test('a move that 0.2.0 has left unfinished is completed', async (context) => {
   await old.node.stop();
 });
 
-test('a state beyond the heap: the start is refused, and commands print the flag', async () => {
+test('a state larger than the heap is refused at the start, and commands print the flag', async () => {
   const { node } = await start(TODAY, 'large', 'disk');
   for (let from = 0; from < 4000; from += 200) {
     const commands = Array.from({ length: 200 }, (_, at) =>

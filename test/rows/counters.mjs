@@ -1,8 +1,4 @@
-/**
- * A state machine of one's own whose state lies in memory or on disk: named counters, some of which
- * expire. The same code serves both, over rows. Keys: `c` and the name; `t`, the time in 14 hex
- * digits, and the name of a counter that goes then; `z`: totals.
- */
+/** A custom state machine whose state is in memory or on disk: named counters, some of which expire. The same code serves both, using rows. The keys are `c` and the name; `t`, a time in 14 hex digits, and the name of a counter that expires then; and `z` for the totals. */
 import { decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
 
 const NAME = 'c';
@@ -136,7 +132,7 @@ export class Counters {
       this.#remove(due.key);
       this.#remove(NAME + due.key.slice(15));
       this.#deadline = next === undefined ? Infinity : Number.parseInt(next.key.slice(1, 15), 16);
-      // On disk, the next call has the rows for the next one.
+      // On disk, the rows for the next expiry are loaded by the next call.
     } while (this.#deadline <= time && this.#rows instanceof MapRows);
   }
 

@@ -56,19 +56,22 @@ async function withTables(size: number, isCompacted = true): Promise<void> {
     onExit: (_member, exit) => exits.push(exit),
   });
   await start();
+
   const client = await connect({ endpoints: cluster.members.map((member) => member.client) });
   await client.kv().put('name', 'a value that is damaged');
   // More than the log keeps, which could otherwise rebuild the state.
   const large = new Uint8Array(isCompacted ? 500_000 : 500);
   for (let n = 0; n < 10; n += 1) await client.kv().put('large', large);
   await until('one state', () => agree(client));
+
   // The rows are written then.
   for (const { client: address } of cluster.members) await client.snapshot({ address });
-  // The next write gives up the log before the snapshots, and the one after it deletes it.
+  // The next write compacts the log before the snapshots, and the one after it deletes that part.
   for (const last of [1, 2]) {
     await client.kv().put('last', last);
     await until('one state', () => agree(client));
   }
+
   await client.close();
   await stop();
   exits.length = 0;
@@ -102,7 +105,7 @@ function damage(member: LocalMember): void {
 
 const connected = () => connect({ endpoints: cluster.members.map((member) => member.client) });
 
-test('a leader of three goes on as a follower that fetches its state', async () => {
+test('a leader of three continues as a follower that fetches its state', async () => {
   await withTables(3);
   const client = await connected();
   const leads = await until('a leader', async () =>
@@ -118,7 +121,7 @@ test('a leader of three goes on as a follower that fetches its state', async () 
   await client.close();
 });
 
-test('a cluster of one ends, names the backup that it needs, and keeps the damaged rows', async () => {
+test('a cluster of one stops, names the backup that it needs, and keeps the damaged rows', async () => {
   await withTables(1);
   const client = await connected();
   damage(cluster.members[0]!);

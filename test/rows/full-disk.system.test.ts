@@ -1,7 +1,4 @@
-/**
- * Proves: with the state on disk, a full disk does not keep a backup from being made, with every
- * acknowledged change; and a snapshot, which needs the disk, is refused instead of waiting.
- */
+/** Proves: with the state on disk, a full disk does not prevent a backup with every acknowledged change; and a snapshot, which needs the disk, is refused instead of waiting. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -34,6 +31,7 @@ async function memberWithDisk(disk: { isFull: boolean }) {
     };
     return opened;
   };
+
   const started = await startNode({
     directory,
     state: 'disk',
@@ -56,7 +54,7 @@ async function memberWithDisk(disk: { isFull: boolean }) {
   return started.node;
 }
 
-/** The index of a backup whose bytes restore the state that the member had there. */
+/** Makes a backup, checks that it restores the member's state, and returns its index. */
 async function backedUp(address: string, mode: 'linearizable' | 'stale') {
   const { about, chunks } = await openBackup({ endpoints: [address], mode });
   const parts: Uint8Array[] = [];

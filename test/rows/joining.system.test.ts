@@ -62,7 +62,7 @@ test('a member that joins while clients write needs one snapshot, and votes when
   // Its bytes became rows as they arrived, and are stored nowhere else.
   expect(installed[0]!.size).toBe(0);
   expect(appliedAtPromotion[0]).toBeGreaterThan(installed[0]!.lastIncludedIndex);
-  // The log in memory was compacted beyond the snapshot while it travelled.
+  // The log in memory was compacted beyond the snapshot during the transfer.
   expect(leader.status().firstIndex).toBeGreaterThan(before + 20);
   expect(joiner.status().stateDigest).toBe(leader.status().stateDigest);
 });
@@ -81,7 +81,7 @@ test('a long backlog is applied in parts, so that the member answers in between'
   };
   expect(applied()).toBe(4);
   expect(disk.isWriting).toBe(true);
-  // The disk does not answer: each turn goes on for as long, until too much would wait for it.
+  // The disk does not answer. Each turn applies for the same time, until too many writes are pending.
   expect([applied(), applied(), applied()]).toEqual([4, 4, 4]);
   while (applied() > 0);
   expect(disk.rows.bytes).toBeGreaterThanOrEqual(policy.mostBytes);
@@ -102,6 +102,7 @@ test('the disk reads the next page of a snapshot while one is used, and no furth
     }));
     reads.arrived(asked.at(-1)!, page, rows === 0);
   };
+
   const header = frozen.next().value;
   expect(header).not.toBeNull();
   arrive(0);

@@ -1,7 +1,4 @@
-/**
- * Proves: the rows that entries name are read before the entries are applied, once, a bounded
- * number of them, and only while rows are missing in memory.
- */
+/** Proves: the rows that entries declare are prefetched before the entries are applied: once, in bounded numbers, and only while some rows are not in memory. */
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { expect, test } from 'vitest';
@@ -26,7 +23,7 @@ function looking(misses: number, keys = (command) => [command]) {
   return advance;
 }
 
-test('each entry is looked at once, when it is appended', () => {
+test('each entry is inspected once, when it is appended', () => {
   const advance = looking(100);
   expect(advance(3, 1)).toHaveLength(200);
   expect(advance(3, 2)).toEqual([]);
@@ -48,7 +45,7 @@ test('a state machine that throws for a command does not stop its member', () =>
   expect(looking(100, (command) => command.no.key)(3, 1)).toEqual([]);
 });
 
-test('the key-value store names the rows that its commands read, and takes any value for a command', () => {
+test('the key-value store declares the rows that its commands read, and accepts any value as a command', () => {
   const store = new MachineOnRows();
   for (const key of 'abcd') store.apply(['put', 'n', key, 1], 1, 0);
   store.reopen();

@@ -1,9 +1,4 @@
-/**
- * A state on disk, with a state machine of one's own. Proves: nothing acknowledged is lost by kill
- * -9, whatever the member did and whichever way its state moves at the next start; members of both
- * kinds agree; one that is far behind gets a snapshot; the released version refuses the directory;
- * a damaged row is noticed and fetched from the others.
- */
+/** A custom state machine with its state on disk. Proves: kill -9 loses nothing acknowledged, whatever the member was doing and whichever way its state moves at the next start; members of both kinds agree; one that is far behind gets a snapshot; the released version refuses the directory; a damaged row is detected and fetched from the others. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -145,10 +140,7 @@ describe('three members, two of them with their state on disk', () => {
   };
   const agree = () => expect.poll(() => new Set(digests()).size).toBe(1);
 
-  /**
-   * Every member has compacted its log beyond what it holds now, which may be after the last
-   * answer, and at the latest is as writes go on.
-   */
+  /** Waits until every member has compacted its log beyond its current last index. That may happen after the last answer, or only as writes continue. */
   async function compacted(): Promise<void> {
     const running = nodes.filter((node) => node !== null);
     const last = Math.max(...running.map((node) => node.status().lastIndex));
@@ -193,6 +185,7 @@ describe('three members, two of them with their state on disk', () => {
     await nodes[2]!.stop();
     if (kind === 'ldb') await (await boot(3)).stop();
     nodes[2] = null;
+
     const rows = path.join(
       directory!,
       readdirSync(directory!).find((name) => name.startsWith('rows'))!,
@@ -201,7 +194,7 @@ describe('three members, two of them with their state on disk', () => {
     for (const name of readdirSync(rows).filter((one) => one.endsWith(kind))) {
       const file = path.join(rows, name);
       const bytes = readFileSync(file);
-      // The value of a counter, behind its name and checksum.
+      // The value of a counter, after its name and checksum.
       for (let at = bytes.indexOf('mck'); at !== -1; at = bytes.indexOf('mck', at + 1)) {
         bytes[at + 8]! ^= 1;
         flipped += 1;
@@ -209,6 +202,7 @@ describe('three members, two of them with their state on disk', () => {
       writeFileSync(file, bytes);
     }
     expect(flipped).toBeGreaterThan(0);
+
     warnings.length = 0;
     await boot(3);
     const read = { type: 'Query', mode: 'stale', query: ['sum', 'k', 'l'] } as const;
@@ -218,7 +212,7 @@ describe('three members, two of them with their state on disk', () => {
     expect(await sum(nodes[2])).toBe(await sum(nodes[0]));
   });
 
-  it('the released version refuses the directory, which loses nothing by it', async (context) => {
+  it('the released version refuses the directory without damaging it', async (context) => {
     const released = await releasedBuild();
     if (released === null) return context.skip('the released version is not here');
     // A snapshot that was written for a follower could still be in force, and the released version

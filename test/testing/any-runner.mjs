@@ -1,4 +1,4 @@
-/** Tests of what `seedraft` gives to any test runner, for one that knows `test(name, run)`. */
+/** Tests of the assertions of `seedraft`, for any test runner that has `test(name, run)`. */
 import assert from 'node:assert/strict';
 import {
   assertLinearizable,
@@ -58,10 +58,10 @@ export const tests = [
     run: () => {
       const write = { process: 0, f: 'write', input: 1, output: null, invoked: 0, returned: 1 };
       const read = { process: 0, f: 'read', input: null, output: 2, invoked: 2, returned: 3 };
-      const judge = (history) =>
+      const check = (history) =>
         assertLinearizable(checkLinearizability(history, register()), register());
-      judge([write]);
-      assert.throws(() => judge([write, read]), fails(/read -> 2/));
+      check([write]);
+      assert.throws(() => check([write, read]), fails(/read -> 2/));
     },
   },
 ];

@@ -1,7 +1,4 @@
-/**
- * What other people's tests use: scenarios as tests, matchers, arbitraries. Each is seen to fail
- * over a planted bug, and to say what is needed.
- */
+/** The helpers for users' tests: scenarios as tests, matchers and arbitraries. Each must fail on a planted bug, with a useful message. */
 import { execFile } from 'node:child_process';
 import {
   cpSync,
@@ -65,14 +62,14 @@ test('a bug in a machine fails the test of its seed, with the lines to paste', a
     path.join(folder, 'vitest.config.mjs'),
     "export default { resolve: { conditions: ['@seedraft/source'] }, ssr: { resolve: { conditions: ['@seedraft/source'] } }, test: { pool: 'threads' } };\n",
   );
-  const told = await vitest(folder);
-  expect(told.code, told.text).toBe(1);
-  expect(told.text).toMatch(/short\.yaml > seed 1\b/);
-  expect(told.text).toMatch(/short\.yaml, seed 1: violation at t=/);
-  expect(told.text).toMatch(/LIN Linearizability: /);
-  expect(told.text).toMatch(/Run it again: .*seedraft.* run short\.yaml --seed 1/);
-  expect(told.text).toMatch(/Shrink it: .*seedraft.* shrink short\.yaml --seed 1/);
-  expect(told.text).toMatch(/seed 1, hash [0-9a-f]{16}/);
+  const outcome = await vitest(folder);
+  expect(outcome.code, outcome.text).toBe(1);
+  expect(outcome.text).toMatch(/short\.yaml > seed 1\b/);
+  expect(outcome.text).toMatch(/short\.yaml, seed 1: violation at t=/);
+  expect(outcome.text).toMatch(/LIN Linearizability: /);
+  expect(outcome.text).toMatch(/Run it again: .*seedraft.* run short\.yaml --seed 1/);
+  expect(outcome.text).toMatch(/Shrink it: .*seedraft.* shrink short\.yaml --seed 1/);
+  expect(outcome.text).toMatch(/seed 1, hash [0-9a-f]{16}/);
 });
 
 test('scenarios are tests of node:test, and a failing one has the lines to paste', async () => {
@@ -89,12 +86,12 @@ import { scenarioTests } from 'seedraft';
 for (const { name, run } of scenarioTests('.', { seeds: 2 })) test(name, run);
 `;
   writeFileSync(path.join(folder, 'scenarios.test.mjs'), use);
-  const told = await ended(folder, ['--test', '--test-reporter=tap', 'scenarios.test.mjs']);
-  expect(told.code, told.text).toBe(1);
-  expect(told.text).toMatch(/^ *ok \d - good\.yaml, seed 2$/m);
-  expect(told.text).toMatch(/^ *not ok \d - wrong\.yaml, seed 1$/m);
-  expect(told.text).toMatch(/SimulationFailure/);
-  expect(told.text).toMatch(/Run it again: .*seedraft.* run wrong\.yaml --seed 1/);
+  const outcome = await ended(folder, ['--test', '--test-reporter=tap', 'scenarios.test.mjs']);
+  expect(outcome.code, outcome.text).toBe(1);
+  expect(outcome.text).toMatch(/^ *ok \d - good\.yaml, seed 2$/m);
+  expect(outcome.text).toMatch(/^ *not ok \d - wrong\.yaml, seed 1$/m);
+  expect(outcome.text).toMatch(/SimulationFailure/);
+  expect(outcome.text).toMatch(/Run it again: .*seedraft.* run wrong\.yaml --seed 1/);
 });
 
 test('the assertions hold in node:test', async () => {
@@ -106,9 +103,9 @@ test('the assertions hold in node:test', async () => {
     path.join(folder, 'assertions.test.mjs'),
     "import { test } from 'node:test';\nimport { tests } from './any-runner.mjs';\nfor (const { name, run } of tests) test(name, run);\n",
   );
-  const told = await ended(folder, ['--test', '--test-reporter=tap', 'assertions.test.mjs']);
-  expect(told.code, told.text).toBe(0);
-  expect(told.text).toMatch(/^# pass 4$/m);
+  const outcome = await ended(folder, ['--test', '--test-reporter=tap', 'assertions.test.mjs']);
+  expect(outcome.code, outcome.text).toBe(0);
+  expect(outcome.text).toMatch(/^# pass 4$/m);
 });
 
 const vitest = (cwd: string) =>
@@ -150,7 +147,7 @@ describe('matchers', () => {
     expect(() => expect(broken).not.toBreak('S3')).toThrow(/expected anything but S3/);
   });
 
-  test('what was not decided satisfies nothing', () => {
+  test('an undecided result satisfies no matcher', () => {
     expect(() => expect(undecided).toPass()).toThrow(/inconclusive .*: why/);
     expect(() => expect(undecided).not.toPass()).toThrow(/inconclusive/);
     expect(() => expect(undecided).not.toBreak('S3')).toThrow(/inconclusive/);
@@ -177,7 +174,7 @@ describe('matchers', () => {
     expect(() => expect(strange).not.toBeLinearizable(model)).toThrow(/not decided/);
   });
 
-  test('a run that passed says what was looked at', () => {
+  test('a run that passed reports what was checked', () => {
     expect(describeRun(short, { scenario: 'short', seed: '1' })).toMatch(
       /^short, seed 1: \d+ events, \d+ acknowledged operations, \d+ rule checks$/,
     );
@@ -220,12 +217,12 @@ describe('arbitraries', () => {
         return Math.min(value, 12);
       }
     }
-    const told = shrunk({ ...counter, machine: () => new Forgets() });
-    expect(told).toMatch(/not linearizable/);
-    expect(told.match(/process \d+ {2}add/g)!.length).toBeLessThanOrEqual(4);
+    const outcome = shrunk({ ...counter, machine: () => new Forgets() });
+    expect(outcome).toMatch(/not linearizable/);
+    expect(outcome.match(/process \d+ {2}add/g)!.length).toBeLessThanOrEqual(4);
   });
 
-  test('a snapshot that forgets is found', () => {
+  test('a snapshot that loses state is found', () => {
     class Leaky extends Counter {
       override snapshot(): Iterator<unknown> {
         return [].values();
@@ -234,7 +231,7 @@ describe('arbitraries', () => {
     expect(shrunk({ ...counter, machine: () => new Leaky() })).toMatch(/not linearizable/);
   });
 
-  test('a machine that changes what it is asked is told so, and what it was asked', () => {
+  test('a machine that mutates its command is reported, with the original command', () => {
     class Greedy extends Counter {
       override apply(command: unknown): number {
         const value = super.apply(command);
@@ -269,7 +266,7 @@ describe('arbitraries', () => {
   });
 });
 
-/** What fast-check says at the end about the shortest commands that fail. */
+/** Returns fast-check's final report of the shortest failing commands. */
 function shrunk(config: MachineConfig): string {
   const details = fc.check(
     fc.property(machineCommands(), (commands) => void runCommands(config, commands)),
@@ -279,7 +276,7 @@ function shrunk(config: MachineConfig): string {
   return (details.errorInstance as Error).message;
 }
 
-test('simulate speaks of the same machine', () => {
+test('simulate accepts the same machine', () => {
   const machine: () => StateMachine = () => new Counter();
   expect(simulate({ ...counter, machine }, SHORT, 1)).toPass();
 });

@@ -8,29 +8,26 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 
 const PLACES = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
 
-/** Null: there is none here. Throws when there must be one. */
+/** Returns the path of chromium, or null if it is not installed. Throws if it is required and missing. */
 export function findChromium(): string | null {
   const found = PLACES.find((place) => existsSync(place)) ?? null;
   if (found !== null) return found;
-  const sentence = 'no chromium here (apt-get install -y chromium)';
+  const message = 'no chromium here (apt-get install -y chromium)';
   const required = (process.env.SEEDRAFT_REQUIRE ?? '').split(',');
-  if (required.includes('chromium')) throw new Error(sentence);
-  console.warn(`SKIPPED, the tests of pages: ${sentence}`);
+  if (required.includes('chromium')) throw new Error(message);
+  console.warn(`SKIPPED, the tests of pages: ${message}`);
   return null;
 }
 
-/**
- * Of the enclosing `describe`: a browser for it, and a page for each test that must stay silent.
- * Returns the page of the test that runs. `home`: what the addresses that it may ask begin with.
- */
+/** Gives the enclosing `describe` a browser, and each test a page that must cause no errors, console output or foreign requests. Returns the page of the current test. `home` is the prefix of the URLs that it may request. */
 export function silentPages(executablePath: string, home = () => 'file:'): () => Page {
   let browser: Browser;
   let page: Page;
-  /** Whatever should not be: requests, errors, lines on the console. */
+  /** Unexpected requests, errors and console lines. */
   let noise: string[];
 
   beforeAll(async () => {
-    // As root, as in most containers, there is no sandbox to be had.
+    // The sandbox is not available to root, which most containers run as.
     const args = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
     browser = await chromium.launch({ executablePath, args });
   });

@@ -1,7 +1,4 @@
-/**
- * Bundled with a mutant, a laboratory that also records: what is drawn from it must be gone
- * outside.
- */
+/** The entry point that is bundled with a mutant. It also records runs, so that pages can be made from them outside the bundle. */
 
 export { shrinkRun } from 'seedraft';
 export * from 'seedraft/sim';

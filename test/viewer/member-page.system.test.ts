@@ -1,8 +1,4 @@
-/**
- * The page of a member, in a real browser, from real members: who leads, what is wrong and what
- * helps, also while the member starts and while nobody leads. It asks nobody but its member, fits a
- * phone, and programs get it as text.
- */
+/** The page of a real member in a real browser. Proves: it shows the leader, problems and remedies, also during startup and without a leader; it sends requests only to its member; it fits a phone; and programs get it as text. */
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -19,16 +15,16 @@ import { findChromium, silentPages } from './browser.ts';
 
 const executablePath = findChromium();
 const ANY_PORT = { host: '127.0.0.1', port: 0 };
-let door: HttpListener;
+let listener: HttpListener;
 let watched: MonitoredMember;
 
 beforeAll(async () => {
   watched = new MonitoredMember();
-  door = await openHttpListener(ANY_PORT, watched);
+  listener = await openHttpListener(ANY_PORT, watched);
 });
-afterAll(() => door.close());
+afterAll(() => listener.close());
 
-const home = (): string => `http://${door.address}/`;
+const home = (): string => `http://${listener.address}/`;
 
 test('a browser gets a page of tens of kB, and curl the same as text', async () => {
   const asked = async (accept: string) => {

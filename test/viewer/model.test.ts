@@ -1,7 +1,4 @@
-/**
- * The pure half of the page, over a recorded run with crashes, a partition, snapshots and clients:
- * what is drawn is what the recording says, at any moment, whatever is filtered out.
- */
+/** Tests the page's model, without a browser, on a recorded run with crashes, a partition, snapshots and clients. Proves: it matches the recording at every moment and with any filter. */
 import { readScenario, record, relevantPast, scenarioToPlan, stateAt } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { barColumns } from '../../packages/viewer/src/model/faults.ts';
@@ -44,7 +41,7 @@ describe('moments', () => {
     expect(timeline.at(end)).toEqual(stateAt(recording, end));
   });
 
-  test('of interest are reached one after another, there and back', () => {
+  test('of interest are visited in order, forwards and backwards', () => {
     const layout = layoutOf(model, 'all');
     const wanted = [...model.interesting].sort((a, b) => a - b).filter((at) => at > 0);
     const there: number[] = [];
@@ -64,7 +61,7 @@ describe('lanes', () => {
     expect(names).toEqual(['n1', 'n2', 'n3', 'c0', 'c1']);
   });
 
-  test('bear bands that agree with the states, without gaps', () => {
+  test('have bands that agree with the states, without gaps', () => {
     for (const [member, bands] of model.bands) {
       expect(bands.at(-1)?.to).toBe(end + 1);
       bands.forEach(({ from, to, term, role, status }, n) => {
@@ -81,7 +78,7 @@ describe('lanes', () => {
     }
   });
 
-  test('and faults from injection to end, side by side where they overlap', () => {
+  test('show faults from injection to end, side by side where they overlap', () => {
     const bars = barColumns(model);
     expect(bars.map(({ fault }) => fault.name)).toEqual(recording.faults.map(({ name }) => name));
     const partition = bars.find(({ fault }) => fault.name === 'partition')!;
@@ -94,7 +91,7 @@ describe('lanes', () => {
     }
   });
 
-  test('and operations from what was asked to what was answered', () => {
+  test('show operations from request to response', () => {
     const placed = placedOperations(model);
     expect(placed.length).toBeGreaterThan(10);
     for (const { operation, from, to } of placed) {
@@ -110,7 +107,7 @@ describe('messages', () => {
   const layout = layoutOf(model, 'all');
   const all = layout.arrowsIn(0, end);
 
-  test('all have a place, from the event that sent them to the one that took them', () => {
+  test('are all drawn from the event that sent them to the one that received them', () => {
     expect(all.length).toBe(recording.messages.length);
     for (const { message, from, to, fate } of all) {
       expect(model.events[layout.rows[from]!]!.number).toBe(message.sentBy);
@@ -123,7 +120,7 @@ describe('messages', () => {
     expect(lost.length).toBeGreaterThan(5);
   });
 
-  test('that cross a stretch of rows are found, and no others', () => {
+  test('that cross a range of rows are found, and no others', () => {
     for (const [first, last] of [
       [0, 30],
       [100, 141],
@@ -136,7 +133,7 @@ describe('messages', () => {
 });
 
 describe('filters', () => {
-  test('leave the past of the violation, or what mattered of it, in order', () => {
+  test('keep the causal past of the violation, or its relevant part, in order', () => {
     const past = layoutOf(model, 'past');
     const mattered = layoutOf(model, 'steps');
     expect(past.rows).toEqual([...model.past].sort((a, b) => a - b));
@@ -176,7 +173,7 @@ test('the grid of logs shows every entry with its term, and how far it is commit
   }
 });
 
-test('the story tells faults, leaders and who came and went', () => {
+test('the story lists faults, leaders, and members that started and stopped', () => {
   const lines = storyOf(model)
     .map(({ text }) => text)
     .join('\n');

@@ -1,8 +1,4 @@
-/**
- * The page of a run of a protocol of one's own, in a real browser: its own messages, what each
- * member shows, its disk, the violation with its sentence; nothing of terms and logs; and whatever
- * stands in types, fields, keys and values is text and runs nothing.
- */
+/** The page of a custom protocol's run, in a real browser. Proves: it shows the protocol's messages, each member's state and disk, and the violation with its message; it shows no terms or logs; and types, fields, keys and values are rendered as text and never executed. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -30,7 +26,7 @@ const executablePath = findChromium();
 const place = mkdtempSync(path.join(tmpdir(), 'seedraft-own-page-'));
 const EVIL = `<img src=x onerror="document.title='run'"></script><script>document.title='run'</script>`;
 
-/** Everything that a protocol can name, named like that. */
+/** A run in which every name that a protocol controls is hostile HTML. */
 const evil: Protocol = {
   name: EVIL,
   members: 2,
@@ -78,7 +74,7 @@ const pageFor = (shown: ReportedRun) =>
 
 afterAll(() => rmSync(place, { recursive: true }));
 
-test('a page holds nothing of a protocol that a parser of HTML could see', () => {
+test('a page escapes all HTML that comes from a protocol', () => {
   const shown = evilRun();
   expect(shown.recording.header).toMatchObject({ rule: EVIL, sentence: EVIL });
   expect(shown.rule).toMatchObject({ id: EVIL, definition: EVIL });
@@ -102,7 +98,7 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
     await page.waitForSelector('.page');
   }
 
-  test('opens at the violation, with its rule, its sentence and what led there', async () => {
+  test('opens at the violation, with its rule, its message and its causes', async () => {
     await open(run);
     const { header } = run.recording;
     expect(await page.textContent('.now')).toContain(`#${header.violation}`);
@@ -117,7 +113,7 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
     if (process.env.SEEDRAFT_SHOT) await page.screenshot({ path: process.env.SEEDRAFT_SHOT });
   });
 
-  test('shows its own messages, the lost ones crossed, and what members show and hold', async () => {
+  test('shows its messages, crosses out lost ones, and shows the state and disk of members', async () => {
     const lost = run.recording.messages.find(({ type, lost: how }) => type === 'Commit' && how)!;
     await open(run, `#shrunk/${lost.sentBy}`);
     expect(await page.locator('.arrow.lost[data-type=Commit] .cross').count()).toBe(1);
@@ -136,12 +132,12 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
     expect(await page.locator('.band-label').allTextContents()).not.toContain('T0');
     await page.keyboard.press('?');
     const help = page.getByRole('dialog', { name: 'Keys and legend' });
-    const told = (await help.textContent()) ?? '';
-    for (const type of ['Prepare', 'Vote', 'Commit', 'Abort', 'Ask']) expect(told).toContain(type);
-    expect(told).not.toMatch(/AppendEntries|candidate|terms/);
+    const shownText = (await help.textContent()) ?? '';
+    for (const type of ['Prepare', 'Vote', 'Commit', 'Abort', 'Ask']) expect(shownText).toContain(type);
+    expect(shownText).not.toMatch(/AppendEntries|candidate|terms/);
   });
 
-  test('takes nothing in a protocol for HTML', async () => {
+  test('renders nothing from a protocol as HTML', async () => {
     await open(evilRun());
     expect(await page.textContent('.page')).toContain('<img src=x onerror=');
     expect(await page.locator('.own-member').first().textContent()).toContain('<img src=x');

@@ -1,8 +1,4 @@
-/**
- * The page of a run, in a real browser, opened as a file: a planted bug's run, raw and shrunk. Keys
- * move the moment, the violation is told with its rule, lost messages are crossed; whatever stands
- * in keys and values is text and runs nothing; nobody is asked for anything.
- */
+/** The page of a planted bug's run, raw and shrunk, opened as a file in a real browser. Proves: keys move the moment, the violation is shown with its rule, and lost messages are crossed out; keys and values are rendered as text and never executed; and the page makes no requests. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -31,13 +27,13 @@ let page: Page;
 let known: Promise<readonly ReportedRun[]> | undefined;
 let runs: readonly ReportedRun[];
 
-/** Once, with or without a browser to show them in. */
+/** Computed once, with or without a browser. */
 function failing(): Promise<readonly ReportedRun[]> {
   known ??= failingRuns();
   return known;
 }
 
-/** Figure 8 with a leader that commits entries of older terms by counting, and the least of it. */
+/** Figure 8 with a leader that commits entries of older terms by counting: the raw run and the shrunk one. */
 async function failingRuns(): Promise<readonly ReportedRun[]> {
   const file = path.join(place, 'lab.mjs');
   await buildWith(
@@ -70,7 +66,7 @@ async function open(shown: readonly ReportedRun[], hash = ''): Promise<void> {
 const press = (...keys: string[]): Promise<void> =>
   keys.reduce((before, key) => before.then(() => page.keyboard.press(key)), Promise.resolve());
 
-/** The number of the moment, as the page says it. */
+/** The number of the moment that the page shows. */
 const moment = async (): Promise<number> =>
   Number(/#(\d+)/.exec((await page.textContent('.now')) ?? '')?.[1]);
 
@@ -85,7 +81,7 @@ describe.skipIf(executablePath === null)('the page', () => {
     page = current();
   });
 
-  test('opens at the violation, with its rule and what led there', async () => {
+  test('opens at the violation, with its rule and its causes', async () => {
     await open(runs);
     const [shrunk] = runs;
     const { violation, sentence } = shrunk!.recording.header;
@@ -94,11 +90,11 @@ describe.skipIf(executablePath === null)('the page', () => {
     expect(await page.textContent('.rule')).toMatch(/^S7 Commit by counting/);
     expect(await page.textContent('.moment .broken')).toContain('S7 broken here');
     expect(await page.locator('.mark.violation').count()).toBe(1);
-    const told = await page.locator('.moments').first().textContent();
-    for (const { why } of shrunk!.steps) expect(told).toContain(why);
+    const shownText = await page.locator('.moments').first().textContent();
+    for (const { why } of shrunk!.steps) expect(shownText).toContain(why);
   });
 
-  test('keys move the moment, and the address keeps it', async () => {
+  test('keys move the moment, and the URL keeps it', async () => {
     await open(runs, '#raw/0');
     const [, raw] = runs;
     const { violation, eventCount } = raw!.recording.header;
@@ -149,7 +145,7 @@ describe.skipIf(executablePath === null)('the page', () => {
     expect(await page.locator('.log .commit-line').count()).toBeGreaterThan(0);
   });
 
-  test('crosses lost messages, by type', async () => {
+  test('crosses out lost messages, by type', async () => {
     const [, raw] = runs;
     const lost = raw!.recording.messages.filter((one) => one.lost !== null);
     expect(lost.length).toBeGreaterThan(0);
@@ -160,7 +156,7 @@ describe.skipIf(executablePath === null)('the page', () => {
     expect(await page.textContent('.sent')).toContain('lost');
   });
 
-  test('shows less when told to: the causal past, what mattered', async () => {
+  test('can be filtered to the causal past, or to the relevant events', async () => {
     await open(runs, '#raw/0');
     const [, raw] = runs;
     await press('f', 'f');
@@ -169,7 +165,7 @@ describe.skipIf(executablePath === null)('the page', () => {
     expect(await rows.last().textContent()).toContain(raw!.steps.at(-1)!.why);
   });
 
-  test('takes nothing in a run for HTML', async () => {
+  test('renders nothing from a run as HTML', async () => {
     await open(runs.map(poisoned), '#raw/0');
     const text = await page.textContent('.page');
     expect(text).toContain('<img src=x onerror=');
@@ -224,7 +220,7 @@ function poisoned(run: ReportedRun): ReportedRun {
 }
 
 describe('a page', () => {
-  test('holds nothing of a run that a parser of HTML could see', async () => {
+  test('escapes all HTML that comes from a run', async () => {
     const [shrunk] = await failing();
     const template = readTemplate()!;
     const { html } = pageOf({ format: 1, version: '0.0.0', runs: [poisoned(shrunk!)] }, template);
@@ -233,13 +229,13 @@ describe('a page', () => {
     expect(html.length).toBeLessThan(MAX_PAGE_BYTES);
   });
 
-  test('too large is cut, and says so', async () => {
+  test('that is too large is truncated, and says so', async () => {
     const [, raw] = await failing();
     const template = readTemplate()!;
     const whole = { format: 1, version: '0.0.0', runs: [raw!] } as const;
-    const most = pageOf(whole, template).html.length - 1_000;
-    const { html, report } = pageOf(whole, template, most);
-    expect(html.length).toBeLessThanOrEqual(most);
+    const maxLength = pageOf(whole, template).html.length - 1_000;
+    const { html, report } = pageOf(whole, template, maxLength);
+    expect(html.length).toBeLessThanOrEqual(maxLength);
     const { header, events } = report.runs[0]!.recording;
     expect(header.leftOut?.events).toBe(header.eventCount - events.length);
     expect(events.at(-1)?.number).toBe(header.violation);
