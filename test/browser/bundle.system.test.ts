@@ -1,4 +1,7 @@
-/** Proves: the simulator is pure. It bundles for a browser without any Node module, and the bundle runs a seed. */
+/**
+ * Proves: the simulator is pure. It bundles for a browser without any Node module, and the bundle
+ * runs a seed.
+ */
 import vm from 'node:vm';
 import { build } from 'esbuild';
 import { defineScenario, run, scenarioToPlan } from 'seedraft/sim';

@@ -1,4 +1,8 @@
-/** Proves: `seedraft check` never passes a history because of an assumption about the order of events, the clients, the values, the keys or the initial state. Each case was once a wrong verdict or the refusal of an ordinary file. */
+/**
+ * Proves: `seedraft check` never passes a history because of an assumption about the order of
+ * events, the clients, the values, the keys or the initial state. Each case was once a wrong
+ * verdict or the refusal of an ordinary file.
+ */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -102,7 +106,10 @@ describe('order', () => {
     async (_, wrote, read, line) => {
       const text = operations([0, 'write', 1, 1, wrote], [0, 'read', null, 1, read]);
       const { verdict, explanation } = await check(text, 'register');
-      expect([verdict, explanation]).toEqual(['ok', expect.stringContaining(`Line ${line} has no time`)]);
+      expect([verdict, explanation]).toEqual([
+        'ok',
+        expect.stringContaining(`Line ${line} has no time`),
+      ]);
       const refusal = `line ${line} has no time`;
       await expect(check(text, 'register', { order: 'time' })).rejects.toThrow(refusal);
     },
@@ -295,7 +302,10 @@ describe('the initial state', () => {
       operations([0, 'write', 1, 1], [0, 'read', null, 2]),
       'register',
     );
-    expect([verdict, explanation]).toEqual(['illegal', expect.stringContaining('No other initial state')]);
+    expect([verdict, explanation]).toEqual([
+      'illegal',
+      expect.stringContaining('No other initial state'),
+    ]);
   });
 });
 
@@ -319,7 +329,10 @@ export default defineModel<boolean>({
 
   test('operations of another model: names the models that fit', async () => {
     const { verdict, explanation } = await check(operations([0, 'enqueue', 1, 1]), 'kv');
-    expect([verdict, explanation]).toEqual(['unknown', expect.stringContaining('operations: queue.')]);
+    expect([verdict, explanation]).toEqual([
+      'unknown',
+      expect.stringContaining('operations: queue.'),
+    ]);
     await expect(chooseModel('serializable')).rejects.toThrow(/Elle/);
   });
 });

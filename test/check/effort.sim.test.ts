@@ -1,4 +1,8 @@
-/** Proves: the search stays cheap on long histories of ten clients, also with crashed operations, and on illegal histories including their window. Cost is measured in steps, which do not depend on the machine (a million take well under a second on one core). */
+/**
+ * Proves: the search stays cheap on long histories of ten clients, also with crashed operations,
+ * and on illegal histories including their window. Cost is measured in steps, which do not depend
+ * on the machine (a million take well under a second on one core).
+ */
 import { casRegister, checkLinearizability, kv, type Operation, pairHistory } from 'seedraft/check';
 import { expect, test } from 'vitest';
 import { generate, spoil, type Workload } from './generate.ts';

@@ -1,4 +1,7 @@
-/** Proves: the black-box check gives the expected verdict on the golden histories, and blames the right operation. */
+/**
+ * Proves: the black-box check gives the expected verdict on the golden histories, and blames the
+ * right operation.
+ */
 import {
   casRegister,
   checkLinearizability,

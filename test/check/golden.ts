@@ -1,4 +1,6 @@
-/** The golden histories: small examples with a known verdict. The tests and the mutants read them. */
+/**
+ * The golden histories: small examples with a known verdict. The tests and the mutants read them.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { HistoryFormat } from 'seedraft/check';

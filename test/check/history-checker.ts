@@ -1,4 +1,7 @@
-/** The entry point of the bundles with a planted bug in the linearizability checker or in the simulator's rule that calls it. */
+/**
+ * The entry point of the bundles with a planted bug in the linearizability checker or in the
+ * simulator's rule that calls it.
+ */
 export * from 'seedraft/check';
 // Not from `seedraft/sim`: this file is bundled once for every bug, and needs little of it.
 export { assertHistory } from '../../sim/src/properties/history.ts';

@@ -1,4 +1,7 @@
-/** Proves: the check of a claimed linearization order accepts only linearizations (its ok implies the black-box ok), accepts the true order of a real object, and names the contradicting pair. */
+/**
+ * Proves: the check of a claimed linearization order accepts only linearizations (its ok implies
+ * the black-box ok), accepts the true order of a real object, and names the contradicting pair.
+ */
 
 import fc from 'fast-check';
 import {

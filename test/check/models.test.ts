@@ -1,4 +1,7 @@
-/** Proves: each built-in model follows its conventions, and refuses operations that it does not know. */
+/**
+ * Proves: each built-in model follows its conventions, and refuses operations that it does not
+ * know.
+ */
 import {
   canonical,
   casRegister,
@@ -412,7 +415,9 @@ test("a bug in a user's model is reported with the model and the operation", () 
   // An answer that is left out is null.
   expect(checkWith(() => ({ state: true }))).toBe('ok');
 
-  expect(() => checkWith(() => {})).toThrow(/^model lock, operation acquire: apply returns nothing/);
+  expect(() => checkWith(() => {})).toThrow(
+    /^model lock, operation acquire: apply returns nothing/,
+  );
   expect(() => checkWith(async () => taken)).toThrow(/acquire: apply is asynchronous/);
   expect(() => checkWith(() => true)).toThrow(/must return \{state, output\}/);
   expect(() => checkWith((held: null) => held!.x, null)).toThrow(/acquire: it throws TypeError/);

@@ -1,4 +1,7 @@
-/** Proves: the golden histories and claims detect each bug of the history checker listed in mutants.ts. */
+/**
+ * Proves: the golden histories and claims detect each bug of the history checker listed in
+ * mutants.ts.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -1,4 +1,8 @@
-/** Bugs of the checker itself, as small patches of its source. At least one golden history must catch each: a checker that passes bad histories would make every other test in this project worthless. */
+/**
+ * Bugs of the checker itself, as small patches of its source. At least one golden history must
+ * catch each: a checker that passes bad histories would make every other test in this project
+ * worthless.
+ */
 import type { Planted } from '../mutants/mutant.ts';
 
 export const CHECKERS: readonly Planted[] = [

@@ -1,4 +1,7 @@
-/** Proves: each kind of completion has its defined meaning, and a malformed history is refused with all its errors. */
+/**
+ * Proves: each kind of completion has its defined meaning, and a malformed history is refused with
+ * all its errors.
+ */
 import { type HistoryEvent, pairHistory } from 'seedraft/check';
 import { expect, test } from 'vitest';
 

@@ -1,4 +1,8 @@
-/** Proves: the black-box search agrees with brute force on small random histories of every model, and with a plain search on longer ones; an `ok` comes with an order that can be replayed; the window of an `illegal` is illegal on its own and no larger than it must be. */
+/**
+ * Proves: the black-box search agrees with brute force on small random histories of every model,
+ * and with a plain search on longer ones; an `ok` comes with an order that can be replayed; the
+ * window of an `illegal` is illegal on its own and no larger than it must be.
+ */
 
 import fc from 'fast-check';
 import {

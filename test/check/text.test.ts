@@ -1,4 +1,7 @@
-/** Proves: histories survive JSON and EDN unchanged, Jepsen's syntax is understood, and errors give a position. */
+/**
+ * Proves: histories survive JSON and EDN unchanged, Jepsen's syntax is understood, and errors give
+ * a position.
+ */
 
 import fc from 'fast-check';
 import {

@@ -1,4 +1,7 @@
-/** Proves: CRC32C matches the standard and can be continued across splits; hash64's values are stable, every input bit affects every output bit, and structured inputs do not collide. */
+/**
+ * Proves: CRC32C matches the standard and can be continued across splits; hash64's values are
+ * stable, every input bit affects every output bit, and structured inputs do not collide.
+ */
 
 import fc from 'fast-check';
 import { crc32c, crc32cChange, Hash64, hash64 } from 'seedraft/codec';
@@ -163,7 +166,8 @@ describe('hash64', () => {
             flips[o + 32]! += ((a.lo ^ b.lo) >>> o) & 1;
           }
         }
-        // 400 fair coins leave [0.3, 0.7] with probability 1e-15; 16k cells are checked. One byte has 256 inputs only.
+        // 400 fair coins leave [0.3, 0.7] with probability 1e-15; 16k cells are checked. One byte
+        // has 256 inputs only.
         for (const n of flips) {
           const rate = n / trials;
           if (rate < 0.3 || rate > 0.7) expect.fail(`length ${length} bit ${bit}: ${rate}`);

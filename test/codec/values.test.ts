@@ -1,4 +1,8 @@
-/** Proves: a value has one encoding and survives a round trip; every refusal has a code; no input makes the decoder throw, alias the input or allocate beyond its size. cbor-x is the reference: each side reads the other's bytes as the same values. */
+/**
+ * Proves: a value has one encoding and survives a round trip; every refusal has a code; no input
+ * makes the decoder throw, alias the input or allocate beyond its size. cbor-x is the reference:
+ * each side reads the other's bytes as the same values.
+ */
 
 import { Decoder as TwinDecoder, Encoder as TwinEncoder } from 'cbor-x/index-no-eval';
 import fc from 'fast-check';
@@ -177,7 +181,11 @@ describe('encode and decode', () => {
   });
 
   test('we read the bytes of cbor-x as the same value', () => {
-    const reference = new TwinEncoder({ useRecords: false, mapsAsObjects: true, tagUint8Array: false });
+    const reference = new TwinEncoder({
+      useRecords: false,
+      mapsAsObjects: true,
+      tagUint8Array: false,
+    });
     fc.assert(
       fc.property(value, (v) => {
         expect(decode(reference.encode(v))).toEqual({ ok: true, value: v });

@@ -1,4 +1,7 @@
-/** Well-typed RPCs that no correct peer would send: wrong terms, gaps, contradictions, unknown senders. */
+/**
+ * Well-typed RPCs that no correct peer would send: wrong terms, gaps, contradictions, unknown
+ * senders.
+ */
 import type { Configuration, Entry, PeerMessage, SnapshotMetadata } from 'seedraft/core';
 import { type Node, voters, type World } from './world.ts';
 

@@ -1,4 +1,7 @@
-/** Proves: every request gets one answer, in bounded time, that claims no more than the member knows; and no queue grows without bound. */
+/**
+ * Proves: every request gets one answer, in bounded time, that claims no more than the member
+ * knows; and no queue grows without bound.
+ */
 import { describe, expect, it } from 'vitest';
 import { append, only, Subject, snapshotAt } from './subject.ts';
 import { voters } from './world.ts';

@@ -1,11 +1,17 @@
-/** Proves: several chunks of a snapshot are in flight at once, and lost ones are resent; a learner counts as caught up only when its state machine has caught up. */
+/**
+ * Proves: several chunks of a snapshot are in flight at once, and lost ones are resent; a learner
+ * counts as caught up only when its state machine has caught up.
+ */
 import { expect, test } from 'vitest';
 import { append, only, Subject, snapshotAt } from './subject.ts';
 import { member, voters } from './world.ts';
 
 const config = { snapshotChunkBytes: 2, maxInflightMessages: 3 };
 
-/** A leader of term 3 with a compacted log, which has begun to send its 10-byte snapshot to member 2. */
+/**
+ * A leader of term 3 with a compacted log, which has begun to send its 10-byte snapshot to member
+ * 2.
+ */
 function sending() {
   const subject = new Subject({ term: 2, log: [2], snapshot: snapshotAt(9, 2), config });
   subject.elect(3);

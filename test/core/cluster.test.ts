@@ -1,4 +1,8 @@
-/** Proves: a cluster of bare cores elects, replicates, reads, changes members, transfers leadership and catches up, and stays safe under a hostile schedule. Single rules have their own tests, by tag. */
+/**
+ * Proves: a cluster of bare cores elects, replicates, reads, changes members, transfers leadership
+ * and catches up, and stays safe under a hostile schedule. Single rules have their own tests, by
+ * tag.
+ */
 import { firstConfiguration, type MemberChange, Raft } from 'seedraft/core';
 import { describe, expect, it } from 'vitest';
 import { absurd } from './absurd.ts';
@@ -362,43 +366,40 @@ describe('a storm', () => {
   it.each([
     ['was cut', true],
     ['was set back, which only its leader can tell,', false],
-  ])(
-    'a member whose log %s neither votes nor acknowledges until it is repaired',
-    (_, isKnown) => {
-      // A window far smaller than what is missing: it must open although nothing is acknowledged.
-      const world = cluster(23, 3, { maxInflightMessages: 2, maxAppendEntries: 1 });
-      const leader = elect(world);
-      for (let i = 0; i < 10; i += 1) world.propose(leader, `c${i}`);
-      world.until(() => allApplied(world, 'c9'));
+  ])('a member whose log %s neither votes nor acknowledges until it is repaired', (_, isKnown) => {
+    // A window far smaller than what is missing: it must open although nothing is acknowledged.
+    const world = cluster(23, 3, { maxInflightMessages: 2, maxAppendEntries: 1 });
+    const leader = elect(world);
+    for (let i = 0; i < 10; i += 1) world.propose(leader, `c${i}`);
+    world.until(() => allApplied(world, 'c9'));
 
-      const damaged = other(world, leader);
-      world.crash(damaged);
-      const lost = damaged.disk.entries.splice(3).length;
-      if (!isKnown) damaged.disk.hardState = { ...damaged.disk.hardState, votedFor: 0 };
-      world.start(damaged, isKnown ? lost + 3 : 0);
+    const damaged = other(world, leader);
+    world.crash(damaged);
+    const lost = damaged.disk.entries.splice(3).length;
+    if (!isKnown) damaged.disk.hardState = { ...damaged.disk.hardState, votedFor: 0 };
+    world.start(damaged, isKnown ? lost + 3 : 0);
 
-      const repairs = [];
-      world.onStep = (node, _message, effects) => {
-        if (node !== damaged) return;
-        if (effects.persist?.repairUntil !== undefined) repairs.push(effects.persist);
-        if (damaged.raft!.log.lastIndex >= lost + 3) return;
-        for (const rpc of effects.messages) {
-          if (rpc.type === 'RequestVoteReply') expect(rpc.voteGranted).toBe(false);
-          if (rpc.type === 'AppendEntriesReply') expect(rpc.matchIndex).toBe(0);
-          expect(rpc.type).not.toMatch(/^(RequestVote|PreVote)$/);
-        }
-      };
-      world.run(world.now + 1000);
-      // Its vote in this term is lost too, so it must not vote again.
-      const votedFor = leader.id;
-      expect(repairs).toMatchObject(
-        isKnown ? [] : [{ repairUntil: lost + 3, hardState: { votedFor } }],
-      );
+    const repairs = [];
+    world.onStep = (node, _message, effects) => {
+      if (node !== damaged) return;
+      if (effects.persist?.repairUntil !== undefined) repairs.push(effects.persist);
+      if (damaged.raft!.log.lastIndex >= lost + 3) return;
+      for (const rpc of effects.messages) {
+        if (rpc.type === 'RequestVoteReply') expect(rpc.voteGranted).toBe(false);
+        if (rpc.type === 'AppendEntriesReply') expect(rpc.matchIndex).toBe(0);
+        expect(rpc.type).not.toMatch(/^(RequestVote|PreVote)$/);
+      }
+    };
+    world.run(world.now + 1000);
+    // Its vote in this term is lost too, so it must not vote again.
+    const votedFor = leader.id;
+    expect(repairs).toMatchObject(
+      isKnown ? [] : [{ repairUntil: lost + 3, hardState: { votedFor } }],
+    );
 
-      world.crash([...world.nodes.values()].find((n) => n !== damaged && n !== leader)!);
-      const id = world.propose(leader, 'needs the repaired one');
-      expect(world.until(() => outcomeOf(world, id) !== undefined)).toBe(true);
-      expect(outcomeOf(world, id)).toMatchObject({ outcome: 'committed' });
-    },
-  );
+    world.crash([...world.nodes.values()].find((n) => n !== damaged && n !== leader)!);
+    const id = world.propose(leader, 'needs the repaired one');
+    expect(world.until(() => outcomeOf(world, id) !== undefined)).toBe(true);
+    expect(outcomeOf(world, id)).toMatchObject({ outcome: 'committed' });
+  });
 });

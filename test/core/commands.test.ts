@@ -1,4 +1,9 @@
-/** Proves: no sequence of deliveries, losses, duplicates, ticks, writes, crashes, compactions, membership changes and transfers that fast-check generates violates the invariants in laws.ts; and once faults stop, the cluster elects a leader, answers all pending requests and converges. SEEDRAFT_RUNS=n explores n runs from a random seed instead of the fixed one. */
+/**
+ * Proves: no sequence of deliveries, losses, duplicates, ticks, writes, crashes, compactions,
+ * membership changes and transfers that fast-check generates violates the invariants in laws.ts;
+ * and once faults stop, the cluster elects a leader, answers all pending requests and converges.
+ * SEEDRAFT_RUNS=n explores n runs from a random seed instead of the fixed one.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Hand, Member } from './hand.ts';
@@ -57,7 +62,10 @@ function inForce(hand: Hand): Member[] {
   return members.map(({ id }) => hand.member(id));
 }
 
-/** Checks liveness: all members restart (a broken disk counts as a crash), and no more messages are lost. */
+/**
+ * Checks liveness: all members restart (a broken disk counts as a crash), and no more messages are
+ * lost.
+ */
 function settle(hand: Hand, laws: Laws): void {
   hand.isolated.clear();
   for (const each of hand.members.values()) {

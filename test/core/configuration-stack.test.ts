@@ -1,4 +1,8 @@
-/** The latest configuration in the log is in force, committed or not (dissertation 4.1). Proves: truncation restores the previous configuration, even if its entry was compacted; and a snapshot gets the configuration that was in force at its index. */
+/**
+ * The latest configuration in the log is in force, committed or not (dissertation 4.1). Proves:
+ * truncation restores the previous configuration, even if its entry was compacted; and a snapshot
+ * gets the configuration that was in force at its index.
+ */
 import { expect, it } from 'vitest';
 import { append, Subject, snapshotAt } from './subject.ts';
 import { voters } from './world.ts';

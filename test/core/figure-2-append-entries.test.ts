@@ -1,4 +1,7 @@
-/** Figure 2, AppendEntries RPC: tests for each of the receiver's steps 1 to 5, and a comparison of all five with the model in paper.ts. */
+/**
+ * Figure 2, AppendEntries RPC: tests for each of the receiver's steps 1 to 5, and a comparison of
+ * all five with the model in paper.ts.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { appendEntries, type PaperServer } from './paper.ts';
@@ -148,7 +151,11 @@ describe('F2 AE.5 commitIndex follows leaderCommit, up to the last new entry', (
   });
 });
 
-/** A follower's log and a leader's, with a common prefix that may be committed. After they diverge, no (index, term) occurs in both, as log matching requires: the follower's terms are even there, and the leader's odd. */
+/**
+ * A follower's log and a leader's, with a common prefix that may be committed. After they diverge,
+ * no (index, term) occurs in both, as log matching requires: the follower's terms are even there,
+ * and the leader's odd.
+ */
 const twoLogs = fc
   .record({
     shared: fc.array(fc.integer({ min: 0, max: 1 }), { maxLength: 12, size: 'max' }),

@@ -1,4 +1,7 @@
-/** Figure 2, "Rules for Servers": tests for each rule of all servers, followers, candidates and leaders. */
+/**
+ * Figure 2, "Rules for Servers": tests for each rule of all servers, followers, candidates and
+ * leaders.
+ */
 
 import fc from 'fast-check';
 import { firstConfiguration, type RaftConfig } from 'seedraft/core';

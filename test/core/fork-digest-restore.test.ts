@@ -1,4 +1,8 @@
-/** A member's history since boot is a list of messages. Proves: replaying the list, forking at any point, and restoring `state()` at any point all give a member with the same effects, deadline, state and digest from then on; they share no mutable state; and the digest distinguishes states. */
+/**
+ * A member's history since boot is a list of messages. Proves: replaying the list, forking at any
+ * point, and restoring `state()` at any point all give a member with the same effects, deadline,
+ * state and digest from then on; they share no mutable state; and the digest distinguishes states.
+ */
 
 import fc from 'fast-check';
 import type { Message, RaftConfig } from 'seedraft/core';
@@ -36,7 +40,10 @@ function livesOf(orders: Parameters<typeof perform>[2][], knobs: Partial<RaftCon
   return [...lives.values()].filter(({ messages }) => messages.length > 0);
 }
 
-/** The member as `Hand.start` built it, captured at its first message, before its disk changes. Any clock value that is not ahead will do. */
+/**
+ * The member as `Hand.start` built it, captured at its first message, before its disk changes. Any
+ * clock value that is not ahead will do.
+ */
 function bootOptions(hand: Hand, member: Member): RaftOptions {
   const { id, boot, disk, bootstrap } = member;
   return {

@@ -1,4 +1,9 @@
-/** A manually driven cluster of bare cores: nothing happens by itself. Messages wait on their links until they are delivered. Writes wait until they reach the disk (`land`), and the core learns of that in a separate step (`answer`). Each member has its own clock. Transcripts drive it from a script, and the command properties drive it with fast-check. */
+/**
+ * A manually driven cluster of bare cores: nothing happens by itself. Messages wait on their links
+ * until they are delivered. Writes wait until they reach the disk (`land`), and the core learns of
+ * that in a separate step (`answer`). Each member has its own clock. Transcripts drive it from a
+ * script, and the command properties drive it with fast-check.
+ */
 import type {
   Configuration,
   Effects,
@@ -178,7 +183,10 @@ export class Hand {
     }
   }
 
-  /** Reports landed writes to the core. Of several persists it reports the last, which covers the others. */
+  /**
+   * Reports landed writes to the core. Of several persists it reports the last, which covers the
+   * others.
+   */
   answer(member: Member): void {
     const { landed } = member;
     member.landed = [];
@@ -254,7 +262,9 @@ export class Hand {
     this.step(member, { type: 'Tick' });
   }
 
-  /** Takes a durable snapshot of the applied state, and compacts the log except for `keep` entries. */
+  /**
+   * Takes a durable snapshot of the applied state, and compacts the log except for `keep` entries.
+   */
   compact(member: Member, keep: number): void {
     const { raft, disk, appliedIndex } = member;
     const lastIncludedTerm = raft?.log.termAt(appliedIndex);

@@ -1,4 +1,9 @@
-/** The invariants of a manually driven cluster: Figure 3's five properties, durability before sending, and one outcome for every request. They are checked after every step, before its effects are carried out, against the disks at that moment. They follow the paper, and use only the public interface of the cores. */
+/**
+ * The invariants of a manually driven cluster: Figure 3's five properties, durability before
+ * sending, and one outcome for every request. They are checked after every step, before its effects
+ * are carried out, against the disks at that moment. They follow the paper, and use only the public
+ * interface of the cores.
+ */
 import type {
   Configuration,
   Effects,
@@ -66,7 +71,10 @@ function isQuorum(configuration: Configuration, has: (id: MemberId) => boolean):
   return halves.every((half) => half.length === 0 || 2 * half.filter(has).length > half.length);
 }
 
-/** True if every majority of one configuration overlaps every majority of the other, by one of Raft's two methods. */
+/**
+ * True if every majority of one configuration overlaps every majority of the other, by one of
+ * Raft's two methods.
+ */
 function isSafeStep(from: Configuration, to: Configuration): boolean {
   const [old, next] = [incomingVoters(from), incomingVoters(to)];
   const isSame = (one: readonly MemberId[], other: readonly MemberId[]) =>
@@ -167,7 +175,8 @@ export class Laws {
   #terms(member: Member, message: Message, before: View): void {
     const raft = member.raft!;
     if (message.type === 'Receive' && raft.currentTerm < message.rpc.term && !member.broken) {
-      // Only a pre-vote, or a request that a lease obliges the member to ignore, leaves the term unchanged.
+      // Only a pre-vote, or a request that a lease obliges the member to ignore, leaves the term
+      // unchanged.
       const may = ['PreVote', 'PreVoteReply', 'RequestVote'].includes(message.rpc.type);
       if (!may) throw new Error(`n${member.id} did not adopt term ${message.rpc.term}`);
     }
@@ -219,7 +228,10 @@ export class Laws {
     throw new Error(`n${member.id} leads in term ${currentTerm} by too few votes`);
   }
 
-  /** A leader changes the membership only by a safe step, with no change pending, and after it has committed in its term. */
+  /**
+   * A leader changes the membership only by a safe step, with no change pending, and after it has
+   * committed in its term.
+   */
   #changes(member: Member, before: View, effects: Effects): void {
     const { currentTerm, commitIndex, log } = member.raft!;
     if (before.role !== 'leader' || before.term !== currentTerm) return;
@@ -389,7 +401,10 @@ export class Laws {
   }
 }
 
-/** Freezes a value that has crossed the core's boundary, so that mutating it throws. Bytes cannot be frozen. */
+/**
+ * Freezes a value that has crossed the core's boundary, so that mutating it throws. Bytes cannot be
+ * frozen.
+ */
 function freeze(value: unknown): void {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return;
   if (value instanceof Uint8Array) return;

@@ -1,4 +1,8 @@
-/** Proves: a lease ends before the follower that backs it may vote for another candidate. This holds for every accepted timeout and drift bound, with clocks that drift as far as the bound allows, and with different settings on the two members. */
+/**
+ * Proves: a lease ends before the follower that backs it may vote for another candidate. This holds
+ * for every accepted timeout and drift bound, with clocks that drift as far as the bound allows,
+ * and with different settings on the two members.
+ */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { append, only, Subject } from './subject.ts';

@@ -1,4 +1,9 @@
-/** Compares the in-memory log with a reference model: a plain array of all entries that were appended and not truncated, which answers every query by a linear search. The core also keeps a table of term runs, cached slices and digests. No random sequence of operations may distinguish the two. */
+/**
+ * Compares the in-memory log with a reference model: a plain array of all entries that were
+ * appended and not truncated, which answers every query by a linear search. The core also keeps a
+ * table of term runs, cached slices and digests. No random sequence of operations may distinguish
+ * the two.
+ */
 
 import fc from 'fast-check';
 import type { Entry } from 'seedraft/core';
@@ -26,7 +31,10 @@ class SlowLog {
   entryAt(index: number): Entry | undefined {
     return index > this.base ? this.everything[index - 1] : undefined;
   }
-  /** Returns the last index up to `index` whose term is at most `term`: the logs may still agree there. */
+  /**
+   * Returns the last index up to `index` whose term is at most `term`: the logs may still agree
+   * there.
+   */
   hint(index: number, term: number): number {
     let at = Math.min(index, this.last);
     if (at < this.base) return at;
@@ -108,7 +116,10 @@ function perform(log: Log, slow: SlowLog, step: Act): void {
   }
 }
 
-/** Runs every query on both logs and collects the differences. There is one `expect` per step, because there are thousands of queries. */
+/**
+ * Runs every query on both logs and collects the differences. There is one `expect` per step,
+ * because there are thousands of queries.
+ */
 function compare(log: Log, slow: SlowLog): void {
   const wrong: string[] = [];
   const check = (question: string, answer: unknown, right: unknown) => {
@@ -161,7 +172,8 @@ describe('log', () => {
             from = slow.base + 1 + Math.floor((ask[0] * (slow.last - slow.base)) / 100);
             to = from - 1 + Math.floor((ask[1] * (slow.last - from + 1)) / 100);
           }
-          // Repeat the previous query if there is no new one: a cached slice must not outlive its entries.
+          // Repeat the previous query if there is no new one: a cached slice must not outlive its
+          // entries.
           if (from <= slow.base || to > slow.last) continue;
           const slice = log.slice(from, to);
           expect(slice).toEqual(slow.everything.slice(from - 1, to));

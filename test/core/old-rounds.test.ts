@@ -1,4 +1,7 @@
-/** A leader's round counter starts over after a restart. Proves: the refusal of a message from before the restart does not count as a response to a new round. */
+/**
+ * A leader's round counter starts over after a restart. Proves: the refusal of a message from
+ * before the restart does not count as a response to a new round.
+ */
 import type { AppendEntriesReply } from 'seedraft/core';
 import { expect, it } from 'vitest';
 import { append, Subject } from './subject.ts';

@@ -1,4 +1,7 @@
-/** Operations on a manually driven cluster, as data that fast-check generates and shrinks. An operation that does not apply does nothing. */
+/**
+ * Operations on a manually driven cluster, as data that fast-check generates and shrinks. An
+ * operation that does not apply does nothing.
+ */
 
 import fc from 'fast-check';
 import type { Configuration, MemberChange, RaftConfig } from 'seedraft/core';
@@ -10,7 +13,10 @@ import { member, voters } from './world.ts';
 /** All ids that may ever be in the cluster. */
 const MEMBERS = 6;
 
-/** `who` is a member id, or 0 for the leader of the latest term. `which` selects a message in flight, modulo their number. */
+/**
+ * `who` is a member id, or 0 for the leader of the latest term. `which` selects a message in
+ * flight, modulo their number.
+ */
 export type Order =
   | { readonly type: 'flow'; readonly messages: number }
   | { readonly type: 'elect' | 'tick' | 'answer' | 'apply' | 'stale answer'; readonly who: number }

@@ -1,4 +1,7 @@
-/** The reference model for the core's receivers: Figure 2's two RPCs as the paper words them, over plain arrays, with no regard for speed, disks or duplicate messages. */
+/**
+ * The reference model for the core's receivers: Figure 2's two RPCs as the paper words them, over
+ * plain arrays, with no regard for speed, disks or duplicate messages.
+ */
 
 export interface PaperServer {
   currentTerm: number;

@@ -1,4 +1,8 @@
-/** Proves: after a report that the leader's process is down, followers campaign within about a heartbeat and accept each other's requests. The report may be false: the leader's next message cancels it, a majority that still hears the leader refuses, and it never overrides a lease. */
+/**
+ * Proves: after a report that the leader's process is down, followers campaign within about a
+ * heartbeat and accept each other's requests. The report may be false: the leader's next message
+ * cancels it, a majority that still hears the leader refuses, and it never overrides a lease.
+ */
 import { describe, expect, it } from 'vitest';
 import { append, type LooseRpc, only, Subject } from './subject.ts';
 

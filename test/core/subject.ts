@@ -1,4 +1,9 @@
-/** One member under test, alone: the test supplies its peers' messages and completes its writes. Nothing is random and nothing happens by itself. Every election timeout is exactly 100 ms, and a heartbeat is due every 30 ms. PreVote and CheckQuorum are off, since the paper's figures have neither. */
+/**
+ * One member under test, alone: the test supplies its peers' messages and completes its writes.
+ * Nothing is random and nothing happens by itself. Every election timeout is exactly 100 ms, and a
+ * heartbeat is due every 30 ms. PreVote and CheckQuorum are off, since the paper's figures have
+ * neither.
+ */
 import type {
   AppendEntries,
   Configuration,

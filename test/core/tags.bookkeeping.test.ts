@@ -1,4 +1,7 @@
-/** Keeps the paper's rules, their functions and their tests in step: every tag in the README's table occurs at an existing function and in a test title, and every tag in the source is in the table. */
+/**
+ * Keeps the paper's rules, their functions and their tests in step: every tag in the README's table
+ * occurs at an existing function and in a test title, and every tag in the source is in the table.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 

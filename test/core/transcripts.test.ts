@@ -1,4 +1,8 @@
-/** Proves: every file in transcripts/ produces the output that it records. SEEDRAFT_REWRITE=1 records the actual output instead. Review the diff before committing it, since each line is a claim about Raft. */
+/**
+ * Proves: every file in transcripts/ produces the output that it records. SEEDRAFT_REWRITE=1
+ * records the actual output instead. Review the diff before committing it, since each line is a
+ * claim about Raft.
+ */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { runTranscript } from './transcript.ts';

@@ -1,4 +1,10 @@
-/** A cluster of bare cores under a hostile schedule: a network that loses, duplicates and reorders; slow disks; crashes that lose what was not durable; snapshots in chunks. It uses neither the replica nor the simulator, so it is an independent driver of the same contract. Every step checks the observable rules: election safety, a single committed log, no lost acknowledged entry, and exactly one outcome per request. */
+/**
+ * A cluster of bare cores under a hostile schedule: a network that loses, duplicates and reorders;
+ * slow disks; crashes that lose what was not durable; snapshots in chunks. It uses neither the
+ * replica nor the simulator, so it is an independent driver of the same contract. Every step checks
+ * the observable rules: election safety, a single committed log, no lost acknowledged entry, and
+ * exactly one outcome per request.
+ */
 import type {
   Configuration,
   Effects,

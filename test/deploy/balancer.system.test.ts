@@ -1,4 +1,7 @@
-/** Runs deploy/haproxy.cfg in front of three real members. Proves: a Redis client that knows one address continues when the member that serves it is killed. */
+/**
+ * Runs deploy/haproxy.cfg in front of three real members. Proves: a Redis client that knows one
+ * address continues when the member that serves it is killed.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

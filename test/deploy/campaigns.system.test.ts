@@ -1,4 +1,7 @@
-/** Runs the scripts of the GitHub Action and of the Indexed Job, taken from their files, over a few seeds. Proves: the results of their shards add up. */
+/**
+ * Runs the scripts of the GitHub Action and of the Indexed Job, taken from their files, over a few
+ * seeds. Proves: the results of their shards add up.
+ */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,7 @@
-/** Proves: the settings, commands and metrics in deploy/ agree with the program. It cannot show that Docker or Kubernetes accepts the files. */
+/**
+ * Proves: the settings, commands and metrics in deploy/ agree with the program. It cannot show that
+ * Docker or Kubernetes accepts the files.
+ */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -111,7 +114,10 @@ test("examples/compose-5: its members, started without containers, serve distraf
   }
 });
 
-/** Follows redirects like `curl -L` until a leader is found. A redirect may name a dead leader until the next one is elected. */
+/**
+ * Follows redirects like `curl -L` until a leader is found. A redirect may name a dead leader until
+ * the next one is elected.
+ */
 async function curl(url: string, form?: Record<string, string>): Promise<unknown> {
   for (;;) {
     const sent = form && { method: 'POST', body: new URLSearchParams(form) };

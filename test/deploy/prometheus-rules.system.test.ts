@@ -1,4 +1,8 @@
-/** Checks the alerts with Prometheus' promtool: the file is valid, and each alert fires when it should. One Prometheus scrapes two clusters, with a job as in Kubernetes. `green` is always healthy, and must not mask any alert of `blue`. */
+/**
+ * Checks the alerts with Prometheus' promtool: the file is valid, and each alert fires when it
+ * should. One Prometheus scrapes two clusters, with a job as in Kubernetes. `green` is always
+ * healthy, and must not mask any alert of `blue`.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -54,7 +58,10 @@ function member(
   ];
 }
 
-/** The alert expected at a time: for `blue` with this summary, or none if there is no summary. `labels` are added to the cluster's. */
+/**
+ * The alert expected at a time: for `blue` with this summary, or none if there is no summary.
+ * `labels` are added to the cluster's.
+ */
 type Expected = readonly [
   alert: string,
   at: string,

@@ -1,4 +1,7 @@
-/** Finds the programs that validate the files in deploy/. A machine without one skips its tests and says how to get it; SEEDRAFT_REQUIRE=NAME makes that a failure. */
+/**
+ * Finds the programs that validate the files in deploy/. A machine without one skips its tests and
+ * says how to get it; SEEDRAFT_REQUIRE=NAME makes that a failure.
+ */
 import { spawnSync } from 'node:child_process';
 
 /** Returns true if the program is installed. Throws if it is required and missing. */

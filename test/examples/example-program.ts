@@ -1,4 +1,7 @@
-/** Runs an example's programs as its README does: bundled, in a separate folder where `seedraft` is installed. */
+/**
+ * Runs an example's programs as its README does: bundled, in a separate folder where `seedraft` is
+ * installed.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Runs the example of raftify's five steps as a bundled process, and checks what each step prints, including its debug tools. */
+/**
+ * Runs the example of raftify's five steps as a bundled process, and checks what each step prints,
+ * including its debug tools.
+ */
 import { type CreateNodeOptions, createNode, raftifyConfig } from 'seedraft';
 import { afterAll, expect, test } from 'vitest';
 import { freePorts } from '../node/free-ports.ts';

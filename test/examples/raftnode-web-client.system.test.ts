@@ -1,4 +1,7 @@
-/** Runs the example web client, one process in front of each of three members. Proves: what one puts the others get, whichever member leads. */
+/**
+ * Runs the example web client, one process in front of each of three members. Proves: what one puts
+ * the others get, whichever member leads.
+ */
 import { afterAll, expect, test } from 'vitest';
 import { ApiCluster } from '../api/api-cluster.ts';
 import { ExamplePrograms } from './example-program.ts';

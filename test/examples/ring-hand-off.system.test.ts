@@ -1,4 +1,8 @@
-/** Runs real members of the ring example: they join, one is killed, one leaves, and one loses the member that it talks to. Proves over the whole log that each vnode, from its first claim on, had exactly one owner at every index, and that only its owner worked on it or handed it off. */
+/**
+ * Runs real members of the ring example: they join, one is killed, one leaves, and one loses the
+ * member that it talks to. Proves over the whole log that each vnode, from its first claim on, had
+ * exactly one owner at every index, and that only its owner worked on it or handed it off.
+ */
 import { once } from 'node:events';
 import { type KvChange, type KvRing, watch } from 'seedraft/kv';
 import { afterAll, expect, test } from 'vitest';

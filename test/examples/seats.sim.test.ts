@@ -1,4 +1,7 @@
-/** Runs the box offices as their README does. Proves: members embedded in web servers sell each seat once, and a seed finds the stale read. */
+/**
+ * Runs the box offices as their README does. Proves: members embedded in web servers sell each seat
+ * once, and a seed finds the stale read.
+ */
 import { afterAll, expect, test } from 'vitest';
 import { TempProject } from '../tools/temp-project.ts';
 

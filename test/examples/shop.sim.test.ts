@@ -1,4 +1,7 @@
-/** Runs the shop as its README does. Proves: fuzzing finds the double charge, shrinking leaves one fault, `explain` names the requests, and the fixed bank passes. */
+/**
+ * Runs the shop as its README does. Proves: fuzzing finds the double charge, shrinking leaves one
+ * fault, `explain` names the requests, and the fixed bank passes.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';

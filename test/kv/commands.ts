@@ -1,4 +1,7 @@
-/** Commands of the key-value machine: arbitrary well-formed ones (except for sketches) over few enough keys to collide, and malformed ones. */
+/**
+ * Commands of the key-value machine: arbitrary well-formed ones (except for sketches) over few
+ * enough keys to collide, and malformed ones.
+ */
 
 import fc from 'fast-check';
 import {

@@ -1,4 +1,8 @@
-/** Proves: the machine with its state on disk gives the same answers, digests, changes and snapshots as the one in memory, command by command, over any history, wherever it is reopened; and it reads only the rows that it has declared. */
+/**
+ * Proves: the machine with its state on disk gives the same answers, digests, changes and snapshots
+ * as the one in memory, command by command, over any history, wherever it is reopened; and it reads
+ * only the rows that it has declared.
+ */
 
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';

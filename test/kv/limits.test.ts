@@ -1,4 +1,8 @@
-/** Proves: the size and cost of a request are limited, with a specific error beyond each limit; every answer can be encoded, however deeply nested; a namespace is dropped in constant time; a cursor misses no key; snapshots of format 1 are readable. */
+/**
+ * Proves: the size and cost of a request are limited, with a specific error beyond each limit;
+ * every answer can be encoded, however deeply nested; a namespace is dropped in constant time; a
+ * cursor misses no key; snapshots of format 1 are readable.
+ */
 
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
@@ -42,7 +46,8 @@ describe('answers', () => {
       scan('', 'k1', 1),
     ];
     for (const command of largeReads) {
-      // The whole batch is one entry: its first seven reads are returned, and nothing large after them.
+      // The whole batch is one entry: its first seven reads are returned, and nothing large after
+      // them.
       const steps = [...Array<typeof command>(8).fill(get('', 'k0')), command];
       const answer = machine.apply(transact([], steps), at(2 + largeReads.indexOf(command)));
       const last = (answer as Extract<KvResult, { status: 'done' }>).results.at(-1);

@@ -1,4 +1,9 @@
-/** Proves: KvMachine answers like its reference model, command by command, over any history of commands, expiry, snapshots read during applies, and restores; digests are equal exactly when states are; malformed commands are answered and change nothing; commands that are declared not to grow the state never do. */
+/**
+ * Proves: KvMachine answers like its reference model, command by command, over any history of
+ * commands, expiry, snapshots read during applies, and restores; digests are equal exactly when
+ * states are; malformed commands are answered and change nothing; commands that are declared not to
+ * grow the state never do.
+ */
 
 import fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
@@ -195,7 +200,8 @@ describe('snapshots', () => {
       const digest = digestText(machine);
       versions.push({ chunks: machine.snapshot(), got: [], digest });
       for (const v of versions) {
-        // Read past the header, so that the next commands change entries on both sides of the iterator.
+        // Read past the header, so that the next commands change entries on both sides of the
+        // iterator.
         for (let pulls = 0; pulls < 2; pulls += 1) {
           const next = v.chunks.next();
           if (!next.done) v.got.push(next.value);
@@ -250,7 +256,8 @@ describe('snapshots', () => {
   ])('a malformed one stops the member: %s', (_, chunks) => {
     const machine = filled(5);
     expect(() => machine.restore(chunks)).toThrow(/kv snapshot/);
-    // The old state is dropped first, so that memory need not hold two. No partial new state remains.
+    // The old state is dropped first, so that memory need not hold two. No partial new state
+    // remains.
     expect(digestText(machine)).toBe(digestText(new KvMachine()));
     expect(machine.size()).toBe(0);
   });

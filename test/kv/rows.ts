@@ -1,4 +1,7 @@
-/** Drives a machine like a member with its state on disk, using the member's rows and a small database. */
+/**
+ * Drives a machine like a member with its state on disk, using the member's rows and a small
+ * database.
+ */
 import { KvMachine, type KvResult } from 'seedraft/kv';
 import type { Row, RowBatch, RowStore } from 'seedraft/replica';
 import { RowReads } from '../../packages/replica/src/rows/row-reads.ts';

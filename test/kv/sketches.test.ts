@@ -1,4 +1,9 @@
-/** Proves: HyperLogLogs estimate within the stated error and merge to the sketch of the union. Bloom filters have no false negatives, keep their false-positive rate, grow or refuse beyond their capacity, and merge. Both survive snapshots byte for byte, are refused on a key of another type, and match known answers. */
+/**
+ * Proves: HyperLogLogs estimate within the stated error and merge to the sketch of the union. Bloom
+ * filters have no false negatives, keep their false-positive rate, grow or refuse beyond their
+ * capacity, and merge. Both survive snapshots byte for byte, are refused on a key of another type,
+ * and match known answers.
+ */
 
 import fc from 'fast-check';
 import { decodeOrThrow, encode } from 'seedraft/codec';
@@ -49,7 +54,8 @@ function addAll(
 }
 
 describe('HyperLogLog', () => {
-  // The standard error is 0.81 %. With a good hash, all these sets are within four standard errors. Counting is linear up to 1,024 registers.
+  // The standard error is 0.81 %. With a good hash, all these sets are within four standard errors.
+  // Counting is linear up to 1,024 registers.
   test.each([1, 2, 10, 100, 1000, 3000, 20_000, 100_000])('%i elements within 3.3 percent', (n) => {
     for (const salt of n > 5000 ? [''] : ['', 'user:', 'é\u0000']) {
       const machine = new Machine();
@@ -124,7 +130,8 @@ describe('Bloom filters', () => {
       const strangers = named(0, 10_000, `stranger ${i} `);
       wrong += machine.has('b', strangers).filter(Boolean).length;
     }
-    // The rate is usually well below the limit: the filter has 5 % more bits, and a whole number of hashes.
+    // The rate is usually well below the limit: the filter has 5 % more bits, and a whole number of
+    // hashes.
     expect(wrong / 30_000).toBeLessThanOrEqual(error);
     const facts = machine.ask<'bloom'>(bloomInfo('', 'b'));
     expect(facts.error).toBeLessThanOrEqual(capacity === 1 ? 1 : error);

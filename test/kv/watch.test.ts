@@ -1,4 +1,8 @@
-/** Proves: a watcher gets exactly the changes to what it watches, in order, regardless of other watchers; watching changes neither answers nor state; an expiry is reported with the index of the entry that advanced time. */
+/**
+ * Proves: a watcher gets exactly the changes to what it watches, in order, regardless of other
+ * watchers; watching changes neither answers nor state; an expiry is reported with the index of the
+ * entry that advanced time.
+ */
 
 import fc from 'fast-check';
 import {

@@ -1,8 +1,14 @@
-/** Proves: the size that counts towards the state limit matches the memory that the state uses, for small and large values. */
+/**
+ * Proves: the size that counts towards the state limit matches the memory that the state uses, for
+ * small and large values.
+ */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 
-/** Fills machines in a separate process, and prints the heap size after a full garbage collection beside the size that the machine reports. */
+/**
+ * Fills machines in a separate process, and prints the heap size after a full garbage collection
+ * beside the size that the machine reports.
+ */
 const MEASURED = `
   import { KvMachine, put } from 'seedraft/kv';
   const used = () => {

@@ -1,4 +1,8 @@
-/** A user's programs, from their config to a finding: a client that retries an unanswered request charges an order twice. Proves: the same seed gives the same run, a shrunk failure needs one fault, and an invalid config is refused with a remedy. */
+/**
+ * A user's programs, from their config to a finding: a client that retries an unanswered request
+ * charges an order twice. Proves: the same seed gives the same run, a shrunk failure needs one
+ * fault, and an invalid config is refused with a remedy.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -129,7 +133,9 @@ test('a program that exhausts memory ends its run, which names the cause', async
     ['run', 'swarm', '--seed', '1', '--config', 'hungry.config.ts'],
     { NODE_OPTIONS: '--max-old-space-size=128' },
   );
-  expect(output).toContain('the programs cannot continue: Worker terminated due to reaching memory');
+  expect(output).toContain(
+    'the programs cannot continue: Worker terminated due to reaching memory',
+  );
   expect(code).toBe(70);
 });
 

@@ -1,4 +1,7 @@
-/** Proves, with `seedraft fuzz members`: full members keep every guarantee after network failures, and planted bugs that were once real break one. */
+/**
+ * Proves, with `seedraft fuzz members`: full members keep every guarantee after network failures,
+ * and planted bugs that were once real break one.
+ */
 import { expect, test } from 'vitest';
 import members from '../../packages/seedraft/src/chaos/simulated/config.ts';
 import { membersWith } from '../mutants/members.ts';

@@ -1,4 +1,7 @@
-/** Proves: simulated sockets behave like the operating system's. Each case runs on both, and must produce the same events. */
+/**
+ * Proves: simulated sockets behave like the operating system's. Each case runs on both, and must
+ * produce the same events.
+ */
 import realNet from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';

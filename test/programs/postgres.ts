@@ -1,4 +1,7 @@
-/** A new PostgreSQL database for simulated programs. Creating its files takes seconds, so a worker does it once, and every run starts from a copy. */
+/**
+ * A new PostgreSQL database for simulated programs. Creating its files takes seconds, so a worker
+ * does it once, and every run starts from a copy.
+ */
 import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { PGlite, type PGliteOptions } from '@electric-sql/pglite';

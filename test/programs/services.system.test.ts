@@ -1,4 +1,7 @@
-/** Proves: ordinary programs with their npm libraries run deterministically by seed, and faults affect them as they would in reality. */
+/**
+ * Proves: ordinary programs with their npm libraries run deterministically by seed, and faults
+ * affect them as they would in reality.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -125,7 +128,10 @@ describe('an HTTPS server', () => {
 describe('files', () => {
   test('that were not synced are lost in a power loss', async () => {
     const { lines } = await twice({ server: 'journal.ts' }, faultsOn('server'));
-    const [synced, unsynced] = /synced (\d+), not synced (\d+)$/.exec(lines[2]!)!.slice(1).map(Number);
+    const [synced, unsynced] = /synced (\d+), not synced (\d+)$/
+      .exec(lines[2]!)!
+      .slice(1)
+      .map(Number);
     expect(synced).toBeGreaterThan(100);
     expect(unsynced).toBe(0);
     expect(lines.slice(3, 5)).toEqual([
@@ -138,7 +144,8 @@ describe('files', () => {
 describe('a program', () => {
   test('computes without threads, and is told the line at which it uses something that is not simulated', async () => {
     const { lines } = await twice({ server: 'computing.ts' });
-    const lineStarting = (start: string) => lines.find((line) => line.startsWith(`server: ${start}`));
+    const lineStarting = (start: string) =>
+      lines.find((line) => line.startsWith(`server: ${start}`));
     expect(lineStarting('gzip')).toBe('server: gzip 170000');
     expect(lineStarting('streams')).toBe('server: streams true');
     expect(lineStarting('ecdsa')).toBe('server: ecdsa true');

@@ -6,7 +6,10 @@ const scenario = defineScenario({ name: 'programs', workload: { kind: 'none', fo
 
 export type Load = (name: string) => unknown;
 
-/** Runs each of `programs` on its own machine (m1, m2, ...), and resolves with their results. `bundle` sets OWN to the modules of the product that they may load, as in `load('.')`. */
+/**
+ * Runs each of `programs` on its own machine (m1, m2, ...), and resolves with their results.
+ * `bundle` sets OWN to the modules of the product that they may load, as in `load('.')`.
+ */
 export async function simulated<T>(
   programs: readonly ((load: Load) => Promise<T>)[],
   {

@@ -1,4 +1,6 @@
-/** The guarantees of TCP over an unreliable network, and how long it takes to report a dead peer. */
+/**
+ * The guarantees of TCP over an unreliable network, and how long it takes to report a dead peer.
+ */
 
 import type net from 'node:net';
 import { fc, test as property } from '@fast-check/vitest';

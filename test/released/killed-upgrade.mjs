@@ -1,4 +1,7 @@
-/** Moves the state of a directory to the disk, and is killed when the given number of durable steps have completed. Arguments: directory, number of steps. */
+/**
+ * Moves the state of a directory to the disk, and is killed when the given number of durable steps
+ * have completed. Arguments: directory, number of steps.
+ */
 import { KvMachine } from 'seedraft/kv';
 import { startNode } from 'seedraft/node';
 import { MemberStore } from 'seedraft/store';
@@ -8,7 +11,8 @@ import { DirectoryNames } from '../../packages/store/dist/level/directory-names.
 const [, , directory, steps] = process.argv;
 let left = Number(steps);
 
-// One of these is called right after each write to a database, to the tail marker, to contents or to a folder.
+// One of these is called right after each write to a database, to the tail marker, to contents or
+// to a folder.
 for (const [{ prototype }, name] of [
   [DirectoryNames, 'sync'],
   [DurableFiles, 'syncDirectory'],

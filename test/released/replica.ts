@@ -1,4 +1,7 @@
-/** A member of the released version for replica tests. It runs its own code, and its messages pass through version 1 of the peer protocol. */
+/**
+ * A member of the released version for replica tests. It runs its own code, and its messages pass
+ * through version 1 of the peer protocol.
+ */
 import { aboutOldMember, type MemberMessage, type Replica } from 'seedraft/replica';
 import { decodePeer, encodePeer, MAX_PAYLOAD_BYTES, type PeerDecoded } from 'seedraft/wire';
 import { importReleased } from './build.ts';

@@ -1,4 +1,8 @@
-/** Proves: below the feature level that separates them, members of the released version and of this one hold the same state after the same log, bit for bit. Every entry has the same bytes, outcome and digest, and each version reads the other's snapshots. */
+/**
+ * Proves: below the feature level that separates them, members of the released version and of this
+ * one hold the same state after the same log, bit for bit. Every entry has the same bytes, outcome
+ * and digest, and each version reads the other's snapshots.
+ */
 
 import fc from 'fast-check';
 import { crc32c } from 'seedraft/codec';

@@ -1,4 +1,8 @@
-/** Proves: one start with the state in memory leaves a directory that the real 0.1.0 and 0.2.0 open with all keys, and the member logs when that is done; a state that does not fit is refused with a remedy that works, and the commands print it. */
+/**
+ * Proves: one start with the state in memory leaves a directory that the real 0.1.0 and 0.2.0 open
+ * with all keys, and the member logs when that is done; a state that does not fit is refused with a
+ * remedy that works, and the commands print it.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

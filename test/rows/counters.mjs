@@ -1,4 +1,8 @@
-/** A custom state machine whose state is in memory or on disk: named counters, some of which expire. The same code serves both, using rows. The keys are `c` and the name; `t`, a time in 14 hex digits, and the name of a counter that expires then; and `z` for the totals. */
+/**
+ * A custom state machine whose state is in memory or on disk: named counters, some of which expire.
+ * The same code serves both, using rows. The keys are `c` and the name; `t`, a time in 14 hex
+ * digits, and the name of a counter that expires then; and `z` for the totals.
+ */
 import { decodeOrThrow, encode, Hash64 } from 'seedraft/codec';
 
 const NAME = 'c';

@@ -1,4 +1,7 @@
-/** Proves: with the state on disk, a full disk does not prevent a backup with every acknowledged change; and a snapshot, which needs the disk, is refused instead of waiting. */
+/**
+ * Proves: with the state on disk, a full disk does not prevent a backup with every acknowledged
+ * change; and a snapshot, which needs the disk, is refused instead of waiting.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

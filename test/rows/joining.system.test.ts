@@ -81,7 +81,8 @@ test('a long backlog is applied in parts, so that the member answers in between'
   };
   expect(applied()).toBe(4);
   expect(disk.isWriting).toBe(true);
-  // The disk does not answer. Each turn applies for the same time, until too many writes are pending.
+  // The disk does not answer. Each turn applies for the same time, until too many writes are
+  // pending.
   expect([applied(), applied(), applied()]).toEqual([4, 4, 4]);
   while (applied() > 0);
   expect(disk.rows.bytes).toBeGreaterThanOrEqual(policy.mostBytes);

@@ -1,4 +1,7 @@
-/** Proves: the rows that entries declare are prefetched before the entries are applied: once, in bounded numbers, and only while some rows are not in memory. */
+/**
+ * Proves: the rows that entries declare are prefetched before the entries are applied: once, in
+ * bounded numbers, and only while some rows are not in memory.
+ */
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';
 import { expect, test } from 'vitest';

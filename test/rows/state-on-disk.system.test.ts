@@ -1,4 +1,9 @@
-/** A custom state machine with its state on disk. Proves: kill -9 loses nothing acknowledged, whatever the member was doing and whichever way its state moves at the next start; members of both kinds agree; one that is far behind gets a snapshot; the released version refuses the directory; a damaged row is detected and fetched from the others. */
+/**
+ * A custom state machine with its state on disk. Proves: kill -9 loses nothing acknowledged,
+ * whatever the member was doing and whichever way its state moves at the next start; members of
+ * both kinds agree; one that is far behind gets a snapshot; the released version refuses the
+ * directory; a damaged row is detected and fetched from the others.
+ */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -140,7 +145,10 @@ describe('three members, two of them with their state on disk', () => {
   };
   const agree = () => expect.poll(() => new Set(digests()).size).toBe(1);
 
-  /** Waits until every member has compacted its log beyond its current last index. That may happen after the last answer, or only as writes continue. */
+  /**
+   * Waits until every member has compacted its log beyond its current last index. That may happen
+   * after the last answer, or only as writes continue.
+   */
   async function compacted(): Promise<void> {
     const running = nodes.filter((node) => node !== null);
     const last = Math.max(...running.map((node) => node.status().lastIndex));

@@ -1,8 +1,8 @@
 /**
- * `node chaos.js [--kills 200] [--state disk] [--json]`: members of a real cluster killed with
- * SIGKILL under load, again and again, by the command a user types, until so many kills are done on
- * three members and as many on five; then two minutes of everything at once on both. The first run
- * that does not pass ends it with its exit code; what it left is in runs/.
+ * `node chaos.js [--kills 200] [--state disk] [--json]`: runs `seedraft chaos`, which kills members
+ * of a real cluster with SIGKILL under load, until the given number of kills is reached with three
+ * members and again with five. Then it runs all faults at once for two minutes on both. The first
+ * failing run ends it with that run's exit code, and leaves its files in runs/.
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
@@ -21,8 +21,8 @@ const goal = Number(flags.kills);
 const command = path.join(ROOT, 'packages/seedraft/bin/seedraft.js');
 const report = new Report('chaos', flags.json);
 
-/** Of what one run says of itself. */
-const FIGURES = [
+/** The counters that are taken from the report of each run. */
+const COUNTERS = [
   'kills',
   'elections',
   'operations',
@@ -30,9 +30,9 @@ const FIGURES = [
   'acknowledgedWrites',
   'lostWrites',
 ] as const;
-type Figures = { [F in (typeof FIGURES)[number]]: number };
+type Counters = { [F in (typeof COUNTERS)[number]]: number };
 
-const emptyMetrics = (): Figures => ({
+const emptyMetrics = (): Counters => ({
   kills: 0,
   elections: 0,
   operations: 0,
@@ -41,8 +41,8 @@ const emptyMetrics = (): Figures => ({
   lostWrites: 0,
 });
 
-/** One run added to `total`; ends this process when it does not pass. */
-function run(total: Figures, seed: string, ...rest: string[]): void {
+/** Runs once and adds the counters to `total`. Exits this process if the run fails. */
+function run(total: Counters, seed: string, ...rest: string[]): void {
   const args = [
     command,
     'chaos',
@@ -64,18 +64,19 @@ function run(total: Figures, seed: string, ...rest: string[]): void {
     console.log(stdout.trim());
     process.exit(status ?? 70);
   }
-  const figures = JSON.parse(stdout) as Figures;
-  for (const name of FIGURES) total[name] += figures[name];
-  report.progress(`${seed}: ${lineOf(figures)}`);
+  const counters = JSON.parse(stdout) as Counters;
+  for (const name of COUNTERS) total[name] += counters[name];
+  report.progress(`${seed}: ${lineOf(counters)}`);
 }
 
-const lineOf = ({ kills, elections, ok, acknowledgedWrites, lostWrites }: Figures): string =>
+const lineOf = ({ kills, elections, ok, acknowledgedWrites, lostWrites }: Counters): string =>
   `${kills} kills, ${elections} elections, ${ok} operations answered, ${acknowledgedWrites} acknowledged writes read back, ${lostWrites} lost`;
 
-const totals: Record<string, Figures> = {};
+const totals: Record<string, Counters> = {};
 for (const members of ['3', '5']) {
   const total = emptyMetrics();
-  // Oftener, and a majority is down most of the time: nothing is written that could be lost.
+  // With more frequent kills a majority is down most of the time, so nothing is written that could
+  // be lost.
   const kills = ['-n', members, '--faults', 'kill', '--every', '1200ms'];
   for (let n = 1; total.kills < goal; n += 1) run(total, `soak/${members}/${n}`, ...kills);
   totals[`${members} members, kills`] = total;
@@ -85,6 +86,6 @@ for (const members of ['3', '5']) {
   run(total, `soak/all/${members}`, '-n', members);
   totals[`${members} members, everything`] = total;
 }
-const lines = Object.entries(totals).map(([name, figures]) => `${name}: ${lineOf(figures)}`);
+const lines = Object.entries(totals).map(([name, counters]) => `${name}: ${lineOf(counters)}`);
 const end = 'every history linearizable, every cluster in one state';
 process.exit(report.end(`${lines.join('; ')}; ${end}`, { runs: totals }, []));

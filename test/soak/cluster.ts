@@ -1,7 +1,7 @@
 /**
- * A cluster of processes to be measured and killed, here and in tests: node-member.js once for each
- * member, over directories under one temporary root. Whatever happens, at the end of this process
- * none of them is left, nor their directories.
+ * A cluster of processes to measure and kill, here and in tests: one node-member.js per member,
+ * with directories under one temporary root. The processes and directories are always removed when
+ * this process ends.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,20 +20,18 @@ const HOST = '127.0.0.1';
 
 export interface ClusterOptions {
   readonly size: number;
-  /** Of every member, besides who and where it is. */
+  /** Options for every member, apart from its id and addresses. */
   readonly options?: Partial<MemberOptions>;
   /** Other systems' protocols that every member speaks. */
   readonly protocols?: readonly ProtocolName[];
-  /** The address that the others are told, given the port that member `id` listens on. */
+  /** Returns the address to advertise, given the port that member `id` listens on. */
   readonly advertise?: (id: number, port: number) => Promise<string>;
 }
 
 export class Cluster {
   readonly members: Member[] = [];
   readonly #root = mkdtempSync(path.join(tmpdir(), 'seedraft-soak-'));
-  /**
-   * At once, and whatever became of them: none is left, nor their directories. May be called again.
-   */
+  /** Kills all members at once and deletes their directories. May be called again. */
   readonly end = (): void => {
     for (const member of this.members) member.kill();
     rmSync(this.#root, { recursive: true, force: true });
@@ -59,6 +57,7 @@ export class Cluster {
       peerAddress: advertised,
       clientAddress: `${HOST}:${client}`,
     }));
+
     for (const { id, peer, client, advertised } of places) {
       const directory = path.join(cluster.#root, `n${id}`);
       const start = { how: 'bootstrap', clusterId: 'soak', id, members: first } as const;
@@ -75,6 +74,7 @@ export class Cluster {
       };
       cluster.members.push(new Member(id, own));
     }
+
     await Promise.all(cluster.members.map((member) => member.start()));
     await cluster.leader();
     return cluster;
@@ -88,27 +88,25 @@ export class Cluster {
     let found: Member | undefined;
     await until('somebody leads', async () => {
       const running = this.members.filter(({ isRunning }) => isRunning);
-      const roles = await Promise.all(running.map((one) => one.figures()));
+      const roles = await Promise.all(running.map((one) => one.stats()));
       found = running[roles.findIndex(({ status }) => status.role === 'leader')];
       return found !== undefined;
     });
     return found!;
   }
 
-  /**
-   * Resolves with what all have in common: how far they applied, and the digest of what they hold.
-   */
+  /** Resolves with the applied index and the state digest, once all members agree on them. */
   async agreement(): Promise<string> {
     let seen: string[] = [];
     await until('all members hold one state', async () => {
-      const figures = await Promise.all(this.members.map((one) => one.figures()));
-      seen = figures.map(({ status }) => `${status.appliedIndex} ${status.stateDigest}`);
+      const stats = await Promise.all(this.members.map((one) => one.stats()));
+      seen = stats.map(({ status }) => `${status.appliedIndex} ${status.stateDigest}`);
       return new Set(seen).size === 1;
     });
     return seen[0]!;
   }
 
-  /** In order. Rejects when a member did not end as it should. */
+  /** Stops all members gracefully. Rejects if one does not exit cleanly. */
   async stop(): Promise<void> {
     await Promise.all(this.members.map((member) => member.stop()));
     this.end();
@@ -119,11 +117,11 @@ export class Member {
   readonly id: number;
   readonly options: MemberOptions;
   #child: ChildProcess | null = null;
-  /** What it wrote that is no part of its work. */
+  /** Its unexpected output. */
   #errors = '';
-  /** In order of asking, which is that of the answers. */
+  /** Pending requests, in the order in which they will be answered. */
   readonly #asked: {
-    resolve(figures: MemberMetrics): void;
+    resolve(stats: MemberMetrics): void;
     reject(error: Error): void;
   }[] = [];
 
@@ -144,7 +142,7 @@ export class Member {
     return `${HOST}:${this.options.clientListen!.port}`;
   }
 
-  /** Where it speaks this protocol. */
+  /** The port on which it serves this protocol. */
   port(protocol: ProtocolName): number {
     return this.options.apis![protocol]!;
   }
@@ -161,7 +159,7 @@ export class Member {
     child.stderr!.on('data', (chunk) => {
       this.#errors += String(chunk);
     });
-    child.on('message', (figures) => this.#asked.shift()?.resolve(figures as MemberMetrics));
+    child.on('message', (stats) => this.#asked.shift()?.resolve(stats as MemberMetrics));
     child.on('exit', () => {
       for (const { reject } of this.#asked.splice(0)) reject(new Error(this.#gone()));
     });
@@ -171,18 +169,16 @@ export class Member {
     throw new Error(`member ${this.id} does not run: ${this.#errors}`);
   }
 
-  figures(): Promise<MemberMetrics> {
+  stats(): Promise<MemberMetrics> {
     const child = this.#child;
     if (child === null || !this.isRunning) return Promise.reject(new Error(this.#gone()));
     return new Promise((resolve, reject) => {
       this.#asked.push({ resolve, reject });
-      child.send('figures');
+      child.send('stats');
     });
   }
 
-  /**
-   * SIGTERM; rejects when it ends with anything but a clean exit, or has something to say about it.
-   */
+  /** Sends SIGTERM. Rejects unless the member exits cleanly and without error output. */
   async stop(): Promise<void> {
     const child = this.#child;
     if (child === null) return;
@@ -199,7 +195,7 @@ export class Member {
     this.#child?.kill('SIGKILL');
   }
 
-  /** And is gone. */
+  /** Kills the member and waits for its exit. */
   async killed(): Promise<void> {
     const exited = once(this.#child!, 'exit');
     this.kill();

@@ -1,6 +1,6 @@
 /**
- * The built-in machine, which also counts how often each key of the kind `once.…` was written: a
- * write that was applied twice shows here, whatever it was answered.
+ * The built-in machine, with a count of the writes to each `once.…` key. A write that was applied
+ * twice shows here, whatever its answer was.
  */
 import { KvMachine } from 'seedraft/kv';
 import type { ApplyContext } from 'seedraft/replica';
@@ -19,7 +19,7 @@ export class CountingMachine extends KvMachine {
     return super.apply(command, context);
   }
 
-  /** Since this process began; entries that a snapshot stands for are not among them. */
+  /** Counts since this process started. Entries covered by a snapshot are not included. */
   get writes(): Readonly<Record<string, number>> {
     return Object.fromEntries(this.#writes);
   }

@@ -24,7 +24,7 @@ const { values } = parseArgs({
 });
 const checkout = path.resolve(values.checkout);
 
-/** False: the campaign has failed, and has said why. */
+/** Runs a campaign. Returns false if it failed; it has then printed why. */
 function fuzz(name: 'swarm' | 'members', folder: string): boolean {
   const flags = ['--seeds', values[name], '--workers', values.workers, '--no-config'];
   const args = [COMMAND, 'fuzz', name, ...flags, '--out', path.join(folder, 'runs')];

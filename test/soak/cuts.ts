@@ -1,10 +1,10 @@
 /**
- * `node cuts.js [--seconds 30,120] [--within 3] [--only WORDS] [--json]`: members as shipped on
- * hosts of their own, whose network is cut while a client on a fourth host writes to all of them.
- * Four cuts, for each of these times: the leader from its peers; the leader hears nobody; nobody
- * hears the leader; nobody hears anybody. Passes when writes go on `--within` so many seconds where
- * a majority remains, when as soon after the end of a cut every member follows one leader again,
- * and when every acknowledged write is there at the end.
+ * `node cuts.js [--seconds 30,120] [--within 3] [--only WORDS] [--json]`: runs unmodified members
+ * on separate hosts, and partitions their network while a client on a fourth host writes to all of
+ * them. Each duration is tried with four cuts: the leader from its peers; the leader receives
+ * nothing; nothing from the leader arrives; all from all. It passes if writes resume `--within` the
+ * given seconds where a majority remains, all members follow one leader equally soon after the cut
+ * ends, and every acknowledged write is there at the end.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { ROOT } from '../mutants/root.ts';
-import type { Told } from './cuts-client.ts';
+import type { Progress } from './cuts-client.ts';
 import { Hosts, whyNoHosts } from './hosts.ts';
 import { Report } from './report.ts';
 
@@ -20,7 +20,7 @@ const { values: flags } = parseArgs({
   options: {
     seconds: { type: 'string', default: '30,120' },
     within: { type: 'string', default: '3' },
-    /** Cuts whose names have these words. */
+    /** Runs only the cuts whose names contain these words. */
     only: { type: 'string', default: '' },
     json: { type: 'boolean', default: false },
   },
@@ -79,10 +79,10 @@ for (const id of MEMBERS) {
   hosts.spawn(id, [command, ...serve, '--insecure', ...place, ...ports]).stdout?.resume();
 }
 
-/** What the client on its own host says, a line each. */
+/** The client on its own host, and the lines that it prints. */
 class Client {
   readonly #waiting = new Set<() => void>();
-  last: Told = { leader: 0, followers: 0, acknowledged: 0, newest: 0, lost: 0, isOver: false };
+  last: Progress = { leader: 0, followers: 0, acknowledged: 0, newest: 0, lost: 0, isOver: false };
   readonly #child = hosts.spawn(CLIENT, [
     path.join(ROOT, 'test/dist/soak/cuts-client.js'),
     ...MEMBERS.map((id) => at(id, 7401)),
@@ -90,36 +90,36 @@ class Client {
 
   constructor() {
     createInterface({ input: this.#child.stdout! }).on('line', (line) => {
-      this.last = JSON.parse(line) as Told;
-      for (const look of this.#waiting) look();
+      this.last = JSON.parse(line) as Progress;
+      for (const check of this.#waiting) check();
     });
   }
 
-  /** ms until it holds; null: not within `most`. */
-  until(holds: (told: Told) => boolean, most: number): Promise<number | null> {
+  /** Returns the ms until the condition holds, or null if it does not within `timeout`. */
+  until(holds: (progress: Progress) => boolean, timeout: number): Promise<number | null> {
     const began = performance.now();
     return new Promise((resolve) => {
       const end = (result: number | null): void => {
         clearTimeout(timer);
-        this.#waiting.delete(look);
+        this.#waiting.delete(check);
         resolve(result);
       };
-      const look = (): void => {
+      const check = (): void => {
         if (holds(this.last)) end(Math.round(performance.now() - began));
       };
-      const timer = setTimeout(() => end(null), most);
-      this.#waiting.add(look);
+      const timer = setTimeout(() => end(null), timeout);
+      this.#waiting.add(check);
     });
   }
 
-  /** Until a write is acknowledged that begins from now on. */
-  writes(most: number): Promise<number | null> {
+  /** Waits until a write that begins after this call is acknowledged. */
+  writes(timeout: number): Promise<number | null> {
     const now = Date.now();
-    return this.until(({ newest }) => newest > now, most);
+    return this.until(({ newest }) => newest > now, timeout);
   }
 
-  follows(most: number): Promise<number | null> {
-    return this.until(({ leader, followers }) => leader > 0 && followers === 3, most);
+  follows(timeout: number): Promise<number | null> {
+    return this.until(({ leader, followers }) => leader > 0 && followers === 3, timeout);
   }
 
   finish(): void {
@@ -135,7 +135,7 @@ if ((await client.follows(START_MS)) === null) {
 interface Result {
   readonly cut: string;
   readonly seconds: number;
-  /** ms until a write was acknowledged during the cut; null: none was. */
+  /** The ms until a write was acknowledged during the cut, or null if none was. */
   readonly writes: number | null;
   /**
    * ms from the end of the cut until a write was acknowledged, and until all members followed one

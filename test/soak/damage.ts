@@ -1,13 +1,13 @@
 /**
- * `node damage.js [--trials 1000] [--seed 1]`: one bit changed on the disks of a cluster of three,
- * and nothing is lost that is intact on any of them. In a third of the trials the bit is in the
- * record of the same entry on two or three members, otherwise anywhere on one. All three are
- * started, as an operator would. While a majority may vote, the whole log must be on a member that
- * can win; else the remedy that they name is applied. In every trial the remedy must bring back
- * each entry that any disk held intact before the start, and name exactly the others.
+ * `node damage.js [--trials 1000] [--seed 1]`: flips one bit on the disks of a cluster of three,
+ * and checks that no entry with an intact copy is lost. In a third of the trials the bit is in the
+ * record of the same entry on two or three members, otherwise anywhere on one. All three are then
+ * started, as an operator would. If a majority may vote, a member that can win must have the whole
+ * log; otherwise the remedy that they name is applied. In every trial the remedy must restore each
+ * entry that was intact on any disk before the start, and report exactly the others.
  *
- * What is intact is asked of the bytes themselves, not of recovery: an entry is if its bytes lie in
- * a record that passes its checksums. Exit code 1 and the trial, when one fails.
+ * Whether an entry is intact is decided from the bytes, not by recovery: it must be in a record
+ * that passes its checksums. A failing trial is printed, with exit code 1.
  */
 import {
   cpSync,
@@ -55,7 +55,7 @@ const SILENT = {
   snapshotFailed() {},
 };
 
-/** What one bit was changed in, on each member that it was changed on. */
+/** The location of the flipped bit on each damaged member. */
 interface Damage {
   readonly kind: string;
   readonly at: ReadonlyMap<number, readonly Place[]>;
@@ -76,7 +76,7 @@ async function threeMembers(root: string): Promise<string[]> {
 const storeOf = (directory: string): string =>
   path.join(directory, readdirSync(directory).find((name) => /^store-\d+$/.test(name))!);
 
-/** Everywhere in a member's directory where the bytes of an entry lie. */
+/** Returns every location of an entry's bytes in a member's directory. */
 function placesOf(directory: string, index: Index): Place[] {
   const { data } = entryOf(index);
   return readdirSync(storeOf(directory)).flatMap((name) => {
@@ -94,12 +94,12 @@ function drawDamage(draw: Draw, trial: number, sources: readonly string[]): Dama
     return { kind, at: new Map([[id, [one(draw, places)]]]), mask };
   }
   const spared = trial % 2 === 0 ? 0 : one(draw, MEMBERS);
-  const hurt = MEMBERS.filter((id) => id !== spared);
+  const damagedIds = MEMBERS.filter((id) => id !== spared);
   const held = (index: Index) => sources.every((source) => placesOf(source, index).length > 0);
   let index = 1 + draw(LAST);
   while (!held(index)) index = 1 + draw(LAST);
-  const at = new Map(hurt.map((id) => [id, placesOf(sources[id - 1]!, index)]));
-  return { kind: `the same record on ${hurt.length}`, at, mask };
+  const at = new Map(damagedIds.map((id) => [id, placesOf(sources[id - 1]!, index)]));
+  return { kind: `the same record on ${damagedIds.length}`, at, mask };
 }
 
 const filesOf = (folder: string): Directory => ({
@@ -109,7 +109,7 @@ const filesOf = (folder: string): Directory => ({
     readFileSync(path.join(folder, name)).subarray(offset, offset + length),
 });
 
-/** Entries that no disk holds intact any more, asked of the bytes. */
+/** Returns the entries that are intact on no disk, judging by the bytes alone. */
 function lostEverywhere(directories: readonly string[]): Index[] {
   const records = directories.flatMap((directory) =>
     scanLevelDirectory(filesOf(storeOf(directory))).records.map(({ key, value }) => ({
@@ -125,7 +125,7 @@ function lostEverywhere(directories: readonly string[]): Index[] {
   });
 }
 
-/** How many start, and may vote with the whole log. */
+/** Starts the members, and counts those that start and those that may vote with the whole log. */
 async function start(directories: readonly string[]): Promise<number> {
   let fit = 0;
   for (const directory of directories) {
@@ -150,10 +150,13 @@ async function start(directories: readonly string[]): Promise<number> {
 const within = (ranges: readonly IndexRange[], index: Index): boolean =>
   ranges.some(({ from, to }) => index >= from && index <= to);
 
-/** What the remedy did not bring back, or named wrongly; null: all is well. */
+/**
+ * Applies the remedy, and describes what it failed to restore or misreported. Returns null if it
+ * worked.
+ */
 async function remedy(directories: readonly string[], lost: readonly Index[]) {
   let missing: readonly IndexRange[] = [];
-  // IDENTITY of a member may be what was hit: then another one goes on.
+  // The bit may be in a member's IDENTITY file. Then another member is used.
   const [own, ...others] = [...directories].sort((a, b) => Number(isNamed(b)) - Number(isNamed(a)));
   const decide = async ({ forcing }: { forcing: { missing: readonly IndexRange[] } }) => {
     missing = forcing.missing;
@@ -161,27 +164,29 @@ async function remedy(directories: readonly string[], lost: readonly Index[]) {
   };
   const readable = others.filter(isNamed);
   const forced = await forceConfiguration(own!, decide, undefined, readable);
-  if (forced.outcome !== 'forced') return { missing, flaw: JSON.stringify(forced) };
+  if (forced.outcome !== 'forced') return { missing, problem: JSON.stringify(forced) };
+
   const opened = await openDirectory({
     directory: own!,
     durability: 'default',
     events: SILENT,
     onFailure: () => {},
   });
-  if (opened.outcome !== 'open') return { missing, flaw: `not open: ${JSON.stringify(opened)}` };
+  if (opened.outcome !== 'open') return { missing, problem: `not open: ${JSON.stringify(opened)}` };
   await opened.close();
+
   const { entries, snapshot } = opened.recovered.core;
   const base = snapshot?.lastIncludedIndex ?? 0;
   for (let index = base + 1; index <= LAST; index += 1) {
     const entry = entries.find((each) => each.index === index);
     const isThere = entry !== undefined && Buffer.compare(entry.data, entryOf(index).data) === 0;
     const isNamedMissing = within(missing, index);
-    if (isThere === isNamedMissing) return { missing, flaw: `entry ${index}: ${isThere}` };
+    if (isThere === isNamedMissing) return { missing, problem: `entry ${index}: ${isThere}` };
     if (!isThere && !lost.includes(index)) {
-      return { missing, flaw: `entry ${index} was intact on a disk` };
+      return { missing, problem: `entry ${index} was intact on a disk` };
     }
   }
-  return { missing, flaw: null };
+  return { missing, problem: null };
 }
 
 function isNamed(directory: string): boolean {
@@ -207,29 +212,31 @@ async function main(): Promise<number> {
   const draw = drawFrom(Number(values.seed));
   const tally = new Map<string, number>();
   let failed = 0;
+
   try {
     const sources = await threeMembers(root);
     for (let trial = 1; trial <= Number(values.trials); trial += 1) {
       const damage = drawDamage(draw, trial, sources);
       const copies = MEMBERS.map((id) => path.join(root, `t${trial}-${id}`));
       for (const [at, copy] of copies.entries()) cpSync(sources[at]!, copy, { recursive: true });
-      const { fit, missing, flaw } = await attempt(copies, damage);
+      const { fit, missing, problem } = await attempt(copies, damage);
       for (const copy of copies) rmSync(copy, { recursive: true });
       const how = fit >= 2 ? 'goes on by itself' : 'goes on by the remedy';
       const left = missing.length === 0 ? 'nothing lost' : 'what is damaged everywhere is named';
       const line = `${damage.kind}: ${how}, ${left}`;
       tally.set(line, (tally.get(line) ?? 0) + 1);
-      if (flaw === null) continue;
+      if (problem === null) continue;
       failed += 1;
       const where = JSON.stringify([...damage.at]);
-      const said = missing.length === 0 ? 'nothing' : describeRanges(missing);
+      const reported = missing.length === 0 ? 'nothing' : describeRanges(missing);
       console.error(
-        `trial ${trial}, ${damage.kind}, ${where} mask ${damage.mask}: ${flaw} (named: ${said})`,
+        `trial ${trial}, ${damage.kind}, ${where} mask ${damage.mask}: ${problem} (named: ${reported})`,
       );
     }
   } finally {
     rmSync(root, { recursive: true });
   }
+
   for (const [line, count] of [...tally].sort()) console.log(`${`${count}`.padStart(6)}  ${line}`);
   console.log(`${values.trials} trials, ${failed} failed`);
   return failed === 0 ? 0 : 1;

@@ -1,7 +1,4 @@
-/**
- * Seeded choices for proofs that try many of something. Not for anything that must be hard to
- * guess.
- */
+/** Seeded random choices for soak tests. Not cryptographically secure. */
 
 /** A whole number in [0, below). */
 export type Draw = (below: number) => number;

@@ -1,9 +1,9 @@
 /**
- * `node endurance.js [--minutes 10] [--json]`: writes at full speed into a bounded set of keys. One
- * member is stopped for the first half, until the others have compacted what it lacks away, and has
- * to catch up by a snapshot while the writes go on. Memory and disk of each member are sampled
- * every second; passes when neither grows over the second half of the time, and all members end in
- * one state.
+ * `node endurance.js [--minutes 10] [--json]`: writes at full speed to a bounded set of keys. One
+ * member is stopped for the first half, until the others have compacted the entries that it lacks,
+ * and must catch up by a snapshot while writes continue. Memory and disk usage of each member are
+ * sampled every second. It passes if neither grows during the second half, and all members end in
+ * the same state.
  */
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -26,8 +26,8 @@ const VALUE_BYTES = 256;
 const SAMPLE_MS = 1000;
 const PROGRESS_EVERY = 15;
 /**
- * Growth from the third to the last quarter of the time that is still noise: a part of the mean,
- * and bytes.
+ * Growth from the third to the last quarter of the run that counts as noise: a fraction of the
+ * mean, and a number of bytes.
  */
 const NOISE = 0.1;
 const NOISE_BYTES = 8e6;
@@ -73,7 +73,7 @@ async function main(): Promise<number> {
   const seconds = elapsed() / 1000;
   await writers.end();
   const state = await cluster.agreement();
-  const { events } = await late.figures();
+  const { events } = await late.stats();
 
   const growth = Object.fromEntries(
     [...samples].map(([member, taken]) => {
@@ -81,7 +81,7 @@ async function main(): Promise<number> {
       return [`n${member.id}`, growthOf(taken.filter(({ at }) => at >= from))];
     }),
   );
-  const wrong = Object.entries(growth).flatMap(([name, grown]) => flawsOf(name, grown));
+  const wrong = Object.entries(growth).flatMap(([name, grown]) => errorsOf(name, grown));
   if (caughtUpAfter === 0) wrong.push('the member that was stopped never caught up');
   if (events.SnapshotInstalled === undefined) wrong.push('it caught up without a snapshot');
   await client.close();
@@ -94,35 +94,37 @@ async function main(): Promise<number> {
   const line =
     `${writers.acknowledged} writes (${rate}/s); caught up by snapshot in ${(caughtUpAfter / 1000).toFixed(1)} s after ` +
     `${Math.round(backAt / 1000)} s away; from the third to the last quarter: ${flat.join('; ')}; state ${state}`;
-  const figures = { writes: writers.acknowledged, rate, backAt, caughtUpAfter, growth, state };
-  return report.end(line, figures, wrong);
+  const measurements = { writes: writers.acknowledged, rate, backAt, caughtUpAfter, growth, state };
+  return report.end(line, measurements, wrong);
 }
 
 async function sample(member: Member, at: number): Promise<Sample> {
-  const { metrics } = await member.figures();
+  const { metrics } = await member.stats();
   return { at, resident: metrics.process.residentBytes, disk: diskBytes(member.directory) };
 }
 
-/** All that lies there, whatever it is. */
+/** The total size of all files in a directory. */
 function diskBytes(directory: string): number {
   let bytes = 0;
   for (const name of readdirSync(directory, { recursive: true }) as string[]) {
-    // A file may go between the two looks at it.
+    // A file may be deleted between the listing and this call.
     bytes += statSync(path.join(directory, name), { throwIfNoEntry: false })?.size ?? 0;
   }
   return bytes;
 }
 
-/** Within what a moment of full speed writes. */
+/** True if the member lags by no more than a moment's writes at full speed. */
 async function hasCaughtUp(late: Member, leader: Member): Promise<boolean> {
-  const [own, known] = await Promise.all([late.figures(), leader.figures()]);
+  const [own, known] = await Promise.all([late.stats(), leader.stats()]);
   return known.status.commitIndex - own.status.appliedIndex < 5000;
 }
 
 interface Growth {
-  /** Means of the first and the second half of what was sampled, bytes; and the highest. */
-  readonly resident: readonly [first: number, second: number, most: number];
-  readonly disk: readonly [first: number, second: number, most: number];
+  /**
+   * Resident memory in bytes: the means of the first and second half of the samples, and the peak.
+   */
+  readonly resident: readonly [first: number, second: number, peak: number];
+  readonly disk: readonly [first: number, second: number, peak: number];
 }
 
 function growthOf(samples: readonly Sample[]): Growth {
@@ -141,7 +143,7 @@ function growthOf(samples: readonly Sample[]): Growth {
 const mean = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
 
-function flawsOf(name: string, growth: Growth): string[] {
+function errorsOf(name: string, growth: Growth): string[] {
   return Object.entries(growth).flatMap(([what, [first, second]]) => {
     const allowed = Math.max(NOISE * first, NOISE_BYTES);
     if (second - first <= allowed) return [];
@@ -151,8 +153,8 @@ function flawsOf(name: string, growth: Growth): string[] {
   });
 }
 
-const shown = ([first, second, most]: Growth['disk']): string =>
-  `${megabytes(first)} -> ${megabytes(second)} MB (at most ${megabytes(most)})`;
+const shown = ([first, second, peak]: Growth['disk']): string =>
+  `${megabytes(first)} -> ${megabytes(second)} MB (at most ${megabytes(peak)})`;
 
 function lineOf(samples: Map<Member, Sample[]>, writers: Writers, late: Member): string {
   const each = [...samples].map(([member, taken]) => {

@@ -1,6 +1,6 @@
 /**
- * fire.ts in a process of its own, so that whoever measures is not kept waiting by it: its options
- * as JSON in argv, how it goes and what came of it as messages.
+ * Runs fire.ts in a separate process, so that it does not delay the measuring process. It takes its
+ * options as JSON in argv, and sends progress and result as messages.
  */
 import { type FireOptions, fire } from './fire.ts';
 
@@ -10,10 +10,10 @@ export type FireMessage =
 
 const PROGRESS_MS = 10_000;
 
-const tell = (message: FireMessage): void => void process.send?.(message);
+const send = (message: FireMessage): void => void process.send?.(message);
 const options = JSON.parse(process.argv[2] ?? '{}') as FireOptions;
 let fired = 0;
-const timer = setInterval(() => tell({ type: 'progress', fired }), PROGRESS_MS);
+const timer = setInterval(() => send({ type: 'progress', fired }), PROGRESS_MS);
 const verdicts = await fire({
   ...options,
   onVerdict: () => {
@@ -21,5 +21,5 @@ const verdicts = await fire({
   },
 });
 clearInterval(timer);
-tell({ type: 'end', verdicts: Object.fromEntries(verdicts) });
+send({ type: 'end', verdicts: Object.fromEntries(verdicts) });
 process.disconnect();

@@ -1,8 +1,8 @@
 /**
- * Fires mutated frames at a running member, over many connections at once, and waits for what
- * becomes of each: a reply, a goodbye, a refusal, or the end of the connection. A shot counts once
- * there is such a verdict; silence is an error. Four stations: strangers and welcomed clients at
- * the client port, strangers and proven members at the peer port.
+ * Sends mutated frames ("shots") to a running member over many connections at once, and waits for
+ * the verdict on each: a reply, a goodbye, a refusal, or a closed connection. A shot counts once it
+ * has a verdict; silence is an error. There are four kinds of connection ("stations"): before and
+ * after authentication, on the client port and on the peer port.
  */
 import { createHmac, randomBytes, scryptSync } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
@@ -26,20 +26,20 @@ import {
   clientFrames,
   helloFrames,
   introductionFrames,
+  invalidRequest,
   NAMESPACE,
   peerFrames,
   type Shot,
   shoot,
-  spoiltRequest,
 } from './mutations.ts';
 
 export interface Target {
   readonly clusterId: string;
   readonly client: string;
   readonly peer: string;
-  /** With the write role. */
+  /** A token with the write role. */
   readonly token: string;
-  /** Of the cluster. */
+  /** The cluster's secret. */
   readonly secret: string;
 }
 
@@ -57,16 +57,16 @@ export interface FireOptions {
   readonly onVerdict?: () => void;
 }
 
-/** A member must say something, or hang up, within this time. */
+/** A member must respond or close the connection within this time. */
 const SILENCE_MS = 30_000;
-/** Shots at one connection that stays, before it is left. */
+/** The number of shots after which a connection that stays open is closed. */
 const SHOTS_PER_CONNECTION = 200;
 
-/** Resolves when so many shots have their verdicts. */
+/** Resolves when the requested number of shots have a verdict. */
 export async function fire(options: FireOptions): Promise<Verdicts> {
   const verdicts: Verdicts = new Map();
   const left = sharesOf(options.shots);
-  const tell = (verdict: string): void => {
+  const record = (verdict: string): void => {
     verdicts.set(verdict, (verdicts.get(verdict) ?? 0) + 1);
     options.onVerdict?.();
   };
@@ -75,14 +75,17 @@ export async function fire(options: FireOptions): Promise<Verdicts> {
     Array.from({ length: options.connections[station] }, (_, place) => {
       const next = (): boolean => left[station]-- > 0;
       const draw = drawFrom(options.seed * 7919 + at * 104_729 + place + 1);
-      return STATIONS[station]({ target: options.target, key, draw, next, tell });
+      return STATIONS[station]({ target: options.target, key, draw, next, record });
     }),
   );
   await Promise.all(gunners);
   return verdicts;
 }
 
-/** Where a connection is lost with each shot it takes far longer. */
+/**
+ * Splits the shots among the stations. Those that lose the connection with each shot are far
+ * slower.
+ */
 function sharesOf(shots: number): Record<Station, number> {
   const [clientStrangers, peerStrangers] = [Math.floor(shots / 5), Math.floor(shots / 5)];
   const peers = Math.floor(shots / 20);
@@ -94,22 +97,22 @@ interface Gunner {
   readonly target: Target;
   readonly key: Uint8Array;
   readonly draw: Draw;
-  /** False: enough were fired. */
+  /** Claims the next shot. Returns false if enough were fired. */
   readonly next: () => boolean;
-  readonly tell: (verdict: string) => void;
+  readonly record: (verdict: string) => void;
 }
 
 const STATIONS = {
-  async clientStrangers({ target, draw, next, tell }: Gunner): Promise<void> {
+  async clientStrangers({ target, draw, next, record }: Gunner): Promise<void> {
     const frames = helloFrames(target.clusterId, target.token);
     while (next()) {
       const line = new Line(target.client);
       line.end(shoot(draw, frames).bytes);
-      tell(`client ${await line.verdict(null)}`);
+      record(`client ${await line.verdict(null)}`);
     }
   },
 
-  async clients({ target, draw, next, tell }: Gunner): Promise<void> {
+  async clients({ target, draw, next, record }: Gunner): Promise<void> {
     const frames = clientFrames();
     let line: Line | null = null;
     for (let fired = 0; next(); fired += 1) {
@@ -117,36 +120,36 @@ const STATIONS = {
         await line?.hangUp();
         line = await welcomed(target);
       }
-      // Most of what is spoilt in other ways costs the connection; of these there can be many.
+      // Most other mutations close the connection, but many of these fit on one.
       if (draw(8) > 0) {
-        line.send(spoiltRequest(draw, ++lastRequest).bytes);
-        tell(`client ${await line.answer()}`);
+        line.send(invalidRequest(draw, ++lastRequest).bytes);
+        record(`client ${await line.answer()}`);
       } else {
-        tell(`client ${await fireAt(line, shoot(draw, frames))}`);
-        // What is answered later must not be taken for another shot's verdict.
+        record(`client ${await fireAt(line, shoot(draw, frames))}`);
+        // A late answer must not be mistaken for the verdict on another shot.
         await line.hangUp();
       }
     }
     await line?.hangUp();
   },
 
-  async peerStrangers({ target, key, draw, next, tell }: Gunner): Promise<void> {
-    const said = await overheard(target, key);
+  async peerStrangers({ target, key, draw, next, record }: Gunner): Promise<void> {
+    const said = await recordHandshake(target, key);
     while (next()) {
       const line = new Line(target.peer);
       line.end(shoot(draw, introductionFrames(introduction(target), said)).bytes);
-      tell(`peer ${await line.verdict(null)}`);
+      record(`peer ${await line.verdict(null)}`);
     }
   },
 
-  async peers({ target, key, draw, next, tell }: Gunner): Promise<void> {
-    // In the name of member 2, whom this one is not.
+  async peers({ target, key, draw, next, record }: Gunner): Promise<void> {
+    // The frames claim to come from member 2, which is not this peer's id.
     const frames = peerFrames(2, 1);
     while (next()) {
       const line = new Line(target.peer);
       await introduce(line, introduction(target), key);
       line.end(shoot(draw, frames).bytes);
-      tell(`proven peer ${await line.verdict(null)}`);
+      record(`proven peer ${await line.verdict(null)}`);
     }
   },
 } satisfies Record<string, (gunner: Gunner) => Promise<void>>;
@@ -157,7 +160,7 @@ export type Station = keyof typeof STATIONS;
 
 const HELLO = { type: 'hello', version: WIRE_VERSION, client: 'fire' } as const;
 const ASKED = { type: 'Query', mode: 'stale', query: ['get', NAMESPACE, 'nothing'] } as const;
-/** Above every id in the frames that are spoilt. */
+/** Greater than every id in the mutated frames. */
 let lastRequest = 1_000_000;
 
 async function welcomed({ client, clusterId, token }: Target): Promise<Line> {
@@ -168,10 +171,7 @@ async function welcomed({ client, clusterId, token }: Target): Promise<Line> {
   return line;
 }
 
-/**
- * A sound request behind the shot: its reply says that the shot was looked at, if nothing else
- * does.
- */
+/** Sends a shot and then a valid request, whose reply shows that the shot was processed. */
 function fireAt(line: Line, { bytes, endsStream }: Shot): Promise<string> {
   if (endsStream) {
     line.end(bytes);
@@ -188,7 +188,7 @@ function keyOf({ secret, clusterId }: Target): Uint8Array {
   return scryptSync(secret, clusterId, 32, { N: 16_384, r: 8, p: 1 });
 }
 
-/** A member that nobody knows yet, each time another. */
+/** Introduces a new, unknown member each time. */
 function introduction({ clusterId }: Target): Handshake {
   return {
     version: WIRE_VERSION,
@@ -201,7 +201,7 @@ function introduction({ clusterId }: Target): Handshake {
   };
 }
 
-/** As a member would. Returns all that was said. */
+/** Performs the handshake as a member would. Returns the frames that were sent. */
 async function introduce(line: Line, own: Handshake, key: Uint8Array) {
   const first = encodeHandshake(own);
   line.send(first);
@@ -214,7 +214,7 @@ async function introduce(line: Line, own: Handshake, key: Uint8Array) {
   return [first, proof];
 }
 
-async function overheard(target: Target, key: Uint8Array): Promise<Uint8Array[]> {
+async function recordHandshake(target: Target, key: Uint8Array): Promise<Uint8Array[]> {
   const line = new Line(target.peer);
   const said = await introduce(line, introduction(target), key);
   await line.hangUp();
@@ -237,7 +237,7 @@ class Line {
       this.#frames.push(...this.#decoder.push(chunk).frames);
       this.#wake();
     });
-    // It hangs up while we still write: that is its verdict.
+    // The member may close while we still write. That is its verdict.
     this.#socket.on('error', () => {});
     this.#socket.on('close', () => {
       this.isClosed = true;
@@ -258,20 +258,21 @@ class Line {
     while (!this.isClosed) await this.#change();
   }
 
-  /** Null: the connection ended. */
+  /** Returns the next frame, or null if the connection ended. */
   async next(): Promise<Frame | null> {
     while (this.#frames.length === 0 && !this.isClosed) await this.#change();
     return this.#frames.shift() ?? null;
   }
 
-  /** What the member says to the only request that is open here. */
+  /** Returns the member's answer to the only pending request. */
   async answer(): Promise<string> {
     const frame = await this.next();
     return frame === null ? 'closed' : verdictOf(frame, null)!;
   }
 
   /**
-   * What the member said first, once the connection ended or the request `sentinel` was answered.
+   * Returns the member's first response, once the connection has ended or the request `sentinel`
+   * was answered.
    */
   async verdict(sentinel: number | null): Promise<string> {
     let verdict: string | null = null;
@@ -280,7 +281,7 @@ class Line {
       if (frame === null) return verdict ?? 'closed';
       const said = verdictOf(frame, sentinel);
       if (said === null) return verdict ?? 'nothing to say yet';
-      // What comes after a handshake says more.
+      // The frame after a handshake is more informative.
       if (verdict === null || verdict === 'handshake') verdict = said;
     }
   }
@@ -299,7 +300,7 @@ class Line {
   }
 }
 
-/** Null: the reply to the sentinel. */
+/** Returns the verdict that a frame stands for, or null for the reply to the sentinel. */
 function verdictOf(frame: Frame, sentinel: number | null): string | null {
   if (frame.kind === FRAME_KIND.handshake) return 'handshake';
   if (frame.kind === FRAME_KIND.refusal) {

@@ -1,16 +1,16 @@
 /**
- * The hands of flips.ts, in a process of their own, since what LevelDB does with damaged bytes may
- * end it: for each line `{source, database, file, offset, mask, heard}` a copy of `source` with
- * that byte changed is opened and judged; the answer is a line.
+ * The worker of flips.ts. It is a separate process, since LevelDB may crash on damaged bytes. For
+ * each input line `{source, database, file, offset, mask, acked}`, it opens and checks a copy of
+ * `source` with that byte changed, and prints one line.
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import type { Heard } from './life.ts';
-import { look } from './look.ts';
+import type { Acknowledged } from './life.ts';
+import { inspect } from './look.ts';
 import type { DatabaseName } from './places.ts';
-import { lookAtRows } from './rows-life.ts';
+import { inspectRows } from './rows-life.ts';
 
 export interface Trial {
   readonly source: string;
@@ -18,13 +18,13 @@ export interface Trial {
   readonly file: string;
   readonly offset: number;
   readonly mask: number;
-  readonly heard: Heard;
+  readonly acked: Acknowledged;
 }
 
 const root = mkdtempSync(path.join(tmpdir(), 'seedraft-flip-'));
 let next = 1;
 for await (const line of createInterface({ input: process.stdin })) {
-  const { source, database, file, offset, mask, heard } = JSON.parse(line) as Trial;
+  const { source, database, file, offset, mask, acked } = JSON.parse(line) as Trial;
   const copy = path.join(root, `${next++}`);
   cpSync(source, copy, { recursive: true });
   const bytes = readFileSync(path.join(copy, file));
@@ -32,7 +32,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   writeFileSync(path.join(copy, file), bytes);
   let answer: unknown;
   try {
-    answer = await (database === 'rows' ? lookAtRows(copy, heard) : look(copy, heard, true));
+    answer = await (database === 'rows' ? inspectRows(copy, acked) : inspect(copy, acked, true));
   } catch (thrown) {
     answer = { outcome: 'VIOLATION', sentence: `threw ${(thrown as Error).stack ?? thrown}` };
   }

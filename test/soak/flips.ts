@@ -1,9 +1,9 @@
 /**
- * `node flips.js [--flips 500] [--seed 1]`: one changed byte in the directory of a stopped member,
- * closed or killed, and nothing lost in silence. Places are drawn evenly from kinds of bytes (all
- * of CURRENT, MANIFEST, WITNESS, IDENTITY; the last three records of the logs; footers, indexes,
- * filters and data of tables), each kind without repetition, as many in the database of the log as
- * in that of a state on disk and its contents. Exit code 1 and the trial, when one fails.
+ * `node flips.js [--flips 500] [--seed 1]`: changes one byte in the directory of a closed or killed
+ * member, and checks that nothing is lost silently. Offsets are drawn evenly, without repetition,
+ * from each kind of bytes: all of CURRENT, MANIFEST, WITNESS and IDENTITY; the last three records
+ * of the logs; and footers, indexes, filters and data of tables. The log's database gets as many as
+ * that of a state on disk with its contents. A failing trial is printed, with exit code 1.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -14,8 +14,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { type Draw, drawFrom } from './draw.ts';
 import type { Trial } from './flip-main.ts';
-import type { Heard, LifeOptions } from './life.ts';
-import type { Look } from './look.ts';
+import type { Acknowledged, LifeOptions } from './life.ts';
+import type { Inspection } from './look.ts';
 import { type DatabaseName, placesIn } from './places.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
@@ -33,12 +33,12 @@ interface Member {
   readonly name: string;
   readonly database: DatabaseName;
   readonly directory: string;
-  readonly heard: Heard;
+  readonly acked: Acknowledged;
 }
 
 const LIFE = { starts: 4, entries: 48, inFlight: 3, snapshotBytes: 20_000 };
 
-/** Closed after 230 writes, or killed amid them once it has acknowledged up to `at`. */
+/** A member that was closed after 230 writes, or killed once it had acknowledged up to `at`. */
 async function stoppedMember(root: string, database: DatabaseName, at = Infinity): Promise<Member> {
   const isKilled = at < Infinity;
   const name = `${database} ${isKilled ? 'killed' : 'closed'}`;
@@ -47,24 +47,24 @@ async function stoppedMember(root: string, database: DatabaseName, at = Infinity
   const args = [path.join(here, 'life-main.js'), JSON.stringify(options), database];
   const child = spawn(process.execPath, args);
   child.stderr.pipe(process.stderr);
-  let heard: Heard = { index: 0, sealed: 0 };
+  let acked: Acknowledged = { index: 0, sealed: 0 };
   const lines = createInterface({ input: child.stdout });
   for await (const line of lines) {
-    heard = JSON.parse(line) as Heard;
-    if (heard.index >= at) child.kill('SIGKILL');
+    acked = JSON.parse(line) as Acknowledged;
+    if (acked.index >= at) child.kill('SIGKILL');
   }
-  if (heard.index < Math.min(at, options.until)) throw new Error(`${name}: its life ended early`);
-  return { name, database, directory, heard };
+  if (acked.index < Math.min(at, options.until)) throw new Error(`${name}: its life ended early`);
+  return { name, database, directory, acked };
 }
 
 // --- trials
 
-/** Restarted when it dies, which is the worst answer of all. */
-class Hands {
+/** The worker process. It is restarted when it crashes, which is the worst outcome of a trial. */
+class TrialProcess {
   #child: ChildProcessWithoutNullStreams | null = null;
   #answers: AsyncIterator<string> | null = null;
 
-  async try(trial: Trial): Promise<Look> {
+  async try(trial: Trial): Promise<Inspection> {
     if (this.#child === null) {
       this.#child = spawn(process.execPath, [path.join(here, 'flip-main.js')]);
       this.#child.stderr.pipe(process.stderr);
@@ -72,7 +72,7 @@ class Hands {
     }
     this.#child.stdin.write(`${JSON.stringify(trial)}\n`);
     const answer = await this.#answers!.next();
-    if (answer.done !== true) return JSON.parse(answer.value) as Look;
+    if (answer.done !== true) return JSON.parse(answer.value) as Inspection;
     const { signalCode, exitCode } = this.#child;
     this.#child = null;
     return { outcome: 'VIOLATION', sentence: `the process died: ${signalCode ?? exitCode}` };
@@ -94,17 +94,18 @@ function* trialsOf(member: Member, flips: number, draw: Draw) {
     const { kind, places } = left[n % left.length]!;
     const [place] = places.splice(draw(places.length), 1);
     const mask = 1 << draw(8);
-    const { directory: source, database, heard } = member;
-    yield { kind, trial: { source, database, ...place!, mask, heard } };
+    const { directory: source, database, acked } = member;
+    yield { kind, trial: { source, database, ...place!, mask, acked } };
   }
 }
 
 async function main(): Promise<number> {
   const root = mkdtempSync(path.join(tmpdir(), 'seedraft-flips-'));
   const draw = drawFrom(Number(values.seed));
-  const hands = new Hands();
+  const worker = new TrialProcess();
   const tally = new Map<string, number>();
   let failed = 0;
+
   try {
     const members: Member[] = [];
     for (const database of ['store', 'rows'] as const) {
@@ -116,20 +117,21 @@ async function main(): Promise<number> {
     const flips = Math.ceil(Number(values.flips) / 2);
     for (const member of members) {
       for (const { kind, trial } of trialsOf(member, flips, draw)) {
-        const { outcome, sentence } = await hands.try(trial);
+        const { outcome, sentence } = await worker.try(trial);
         const line = `${member.name}, ${kind}: ${outcome}`;
         tally.set(line, (tally.get(line) ?? 0) + 1);
         if (outcome !== 'VIOLATION') continue;
         failed += 1;
         console.error(
-          `${member.name} at ${member.heard.index}, ${trial.file} offset ${trial.offset} mask ${trial.mask}: ${sentence}`,
+          `${member.name} at ${member.acked.index}, ${trial.file} offset ${trial.offset} mask ${trial.mask}: ${sentence}`,
         );
       }
     }
   } finally {
-    hands.end();
+    worker.end();
     rmSync(root, { recursive: true });
   }
+
   for (const [line, count] of [...tally].sort())
     console.log(`${String(count).padStart(6)}  ${line}`);
   return failed === 0 ? 0 : 1;

@@ -1,9 +1,9 @@
 /**
- * `node frames.js [--frames 1000000] [--seed 1] [--json]`: mutated frames at both ports of the
- * leader of three members, over many connections, while a client writes and reads. Passes when each
- * frame got its verdict, the client noticed nothing, memory stayed bounded, nobody had anything
- * unexpected to say, and all members hold the same state afterwards, also after the one that was
- * fired at was killed and started again.
+ * `node frames.js [--frames 1000000] [--seed 1] [--json]`: sends mutated frames to both ports of
+ * the leader of three members, over many connections, while a client writes and reads. It passes if
+ * each frame gets a verdict, the client notices nothing, memory stays bounded, no member prints
+ * anything unexpected, and all members hold the same state afterwards, also after the target was
+ * killed and restarted.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -28,16 +28,16 @@ const TOKENS = [
 ] as const;
 const CONNECTIONS = { clientStrangers: 24, clients: 48, peerStrangers: 24, peers: 8 } as const;
 /**
- * Of JavaScript's own memory, beyond what the member had before the first frame: the log in memory
- * goes up and down below 64 MiB, and much is under way. Resident memory also holds what the
- * allocator keeps of that for later, and files that LevelDB has mapped.
+ * The allowed growth of JavaScript's memory since before the first frame. The in-memory log varies
+ * below 64 MiB, and much data is in flight. Resident memory also includes what the allocator keeps
+ * for reuse, and files that LevelDB has mapped.
  */
 const MEMORY_BOUND = 100e6;
 const RESIDENT_BOUND = 300e6;
 const KEYS = 256;
 const PACE_MS = 5;
 
-/** Writes a value and reads it back, again and again; whatever fails rejects `end`. */
+/** Writes a value and reads it back, in a loop. Any failure makes `end` reject. */
 class GoodClient {
   readonly times: number[] = [];
   readonly #written = new Map<string, number>();
@@ -58,24 +58,24 @@ class GoodClient {
       const began = performance.now();
       await kv.put(key, n);
       this.#written.set(key, n);
-      await this.#look(key);
+      await this.#verify(key);
       this.times.push(performance.now() - began);
       await new Promise((resolve) => setTimeout(resolve, PACE_MS));
     }
   }
 
-  async #look(key: string): Promise<void> {
+  async #verify(key: string): Promise<void> {
     const item = await this.#client.kv('good').get(key);
     if (item?.value !== this.#written.get(key)) {
       throw new Error(`${key} holds ${String(item?.value)}, not ${this.#written.get(key)}`);
     }
   }
 
-  /** Stops, and finds all it ever wrote. */
+  /** Stops, and checks that all its writes are there. */
   async end(): Promise<void> {
     this.#isOver = true;
     await this.#working;
-    for (const key of this.#written.keys()) await this.#look(key);
+    for (const key of this.#written.keys()) await this.#verify(key);
   }
 }
 
@@ -90,9 +90,9 @@ function fireFromElsewhere(
   });
   return new Promise((resolve, reject) => {
     child.on('message', (message) => {
-      const told = message as FireMessage;
-      if (told.type === 'progress') onProgress(told.fired);
-      else resolve(told.verdicts);
+      const update = message as FireMessage;
+      if (update.type === 'progress') onProgress(update.fired);
+      else resolve(update.verdicts);
     });
     child.on('exit', (code) => reject(new Error(`what fires ended with exit code ${code}`)));
   });
@@ -110,7 +110,7 @@ async function main(): Promise<number> {
   const leader = await cluster.leader();
   const client = await connect({ endpoints: cluster.endpoints, token: 'good', name: 'good' });
   const good = new GoodClient(client);
-  const before = await leader.figures();
+  const before = await leader.stats();
   const target = {
     clusterId: 'soak',
     client: leader.clientAddress,
@@ -122,7 +122,7 @@ async function main(): Promise<number> {
   const verdicts = await fireFromElsewhere(
     { target, shots: frames, seed: Number(flags.seed), connections: CONNECTIONS },
     (fired) => {
-      void leader.figures().then(({ metrics: { process: now } }) => {
+      void leader.stats().then(({ metrics: { process: now } }) => {
         peak = Math.max(peak, now.residentBytes);
         const each = `p99 of the good client ${Math.round(quantile(good.times, 0.99))} ms`;
         report.progress(`${fired} frames; resident ${megabytes(now.residentBytes)} MB; ${each}`);
@@ -130,7 +130,7 @@ async function main(): Promise<number> {
     },
   );
   const seconds = report.seconds;
-  const after = await leader.figures();
+  const after = await leader.stats();
   await good.end();
   const state = await cluster.agreement();
   await leader.killed();
@@ -147,8 +147,8 @@ async function main(): Promise<number> {
     ({ metrics: { process: now } }) => now.heapUsedBytes + now.externalBytes,
   );
   if (own[1]! > own[0]! + MEMORY_BOUND) wrong.push(`memory grew to ${megabytes(own[1]!)} MB`);
-  const turnedAway = after.events['ConnectionRefused peer'] ?? 0;
-  if (turnedAway > 0) wrong.push(`${turnedAway} connections were turned away unheard`);
+  const refused = after.events['ConnectionRefused peer'] ?? 0;
+  if (refused > 0) wrong.push(`${refused} connections were turned away unheard`);
   const links = after.metrics.transport.peers.length;
   if (links > cluster.members.length - 1 + CONNECTIONS.peers) wrong.push(`${links} peers are left`);
   if (state.split(' ')[1] !== stateAgain.split(' ')[1]) wrong.push('another state after a start');
@@ -163,8 +163,17 @@ async function main(): Promise<number> {
     `${Math.round(quantile(good.times, 0.99))} ms; ${elections} elections; state ${state}, the same after kill -9 and a start`;
   if (!flags.json)
     for (const line of listed(verdicts, Object.fromEntries(refusals))) console.log(line);
-  const figures = { judged, resident, peak, own, elections, verdicts, events: after.events, state };
-  return report.end(line, figures, wrong);
+  const measurements = {
+    judged,
+    resident,
+    peak,
+    own,
+    elections,
+    verdicts,
+    events: after.events,
+    state,
+  };
+  return report.end(line, measurements, wrong);
 }
 
 const sum = (counts: readonly number[]): number => counts.reduce((all, count) => all + count, 0);

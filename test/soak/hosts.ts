@@ -1,6 +1,6 @@
 /**
- * Hosts of one network on this machine: a network namespace each, joined by a bridge that leads
- * nowhere else, with packet filters between them. Needs root, `ip` and `nft`.
+ * Hosts of one network on this machine: a network namespace each, joined by an isolated bridge,
+ * with packet filters between them. Needs root, `ip` and `nft`.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 
@@ -8,7 +8,7 @@ const TABLE = 'inet cuts';
 const program = (name: string, ...args: string[]): string =>
   execFileSync(name, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 
-/** Why there can be no hosts here; null: there can. */
+/** Returns why hosts cannot be created on this machine, or null if they can. */
 export function whyNoHosts(): string | null {
   const name = `probe-${process.pid}`;
   try {
@@ -21,7 +21,7 @@ export function whyNoHosts(): string | null {
     try {
       program('ip', 'netns', 'delete', name);
     } catch {
-      // It was never made.
+      // It was never created.
     }
   }
 }
@@ -30,7 +30,7 @@ export class Hosts {
   readonly count: number;
   readonly #prefix = `sd${process.pid}`;
   readonly #children = new Set<ChildProcess>();
-  /** Processes and namespaces; may be called again. */
+  /** Removes all processes and namespaces. May be called again. */
   readonly end = (): void => {
     for (const child of this.#children) child.kill('SIGKILL');
     for (let host = 0; host <= this.count; host += 1) {
@@ -90,7 +90,7 @@ export class Hosts {
     return child;
   }
 
-  /** Packets from one to the other are dropped, and nobody is told. */
+  /** Silently drops packets from one host to the other. */
   cut(from: number, to: number): void {
     this.#filter(to, `add rule ${TABLE} input ip saddr ${this.address(from)} drop`);
   }

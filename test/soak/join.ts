@@ -1,10 +1,10 @@
 /**
  * `node join.js [--keys 2000000] [--kept DIRECTORY] [--profile FOLDER] [--json]`: three members
- * with a large state on disk, and a new one that joins while 16 clients write. It is killed amid
- * its snapshot. Then members are stopped, and killed when a start has most to recover. Passes when
- * no write waited longer than 300 ms for a new member, every member ran within 5 s of its start,
- * and none had more than 400 MB of memory of its own. `--kept`: the filled members are kept there,
- * and copied from there next time. `--profile`: CPU profiles of the members.
+ * have a large state on disk, and a fourth joins while 16 clients write. It is killed during its
+ * snapshot. Then members are stopped, and killed when a start has the most to recover. It passes if
+ * no write waits more than 300 ms because of the new member, every member runs within 5 s of its
+ * start, and none uses more than 400 MB of private memory. `--kept` caches the filled directories
+ * for the next run. `--profile` saves CPU profiles of the members.
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -45,7 +45,7 @@ const CLIENTS = 16;
 const LONGEST_WRITE_MS = 300;
 const LONGEST_START_MS = 5000;
 const MAX_MEGABYTES = 400;
-/** How long is written before anybody joins, ms. */
+/** How long clients write before a member joins, in ms. */
 const ALONE_MS = 20_000;
 const ALONE = 'no member joins';
 const POLL_MS = 50;
@@ -53,7 +53,7 @@ const POLL_MS = 50;
 const START_MS = 120_000;
 /** A member that lacks fewer entries has caught up. */
 const BEHIND = 2000;
-/** The new member is killed when it has this part of the state. */
+/** The new member is killed when it has this fraction of the state. */
 const KILLED_AT = 0.05;
 /** LevelDB's log of the rows, and its size shortly before the write buffer is full. */
 const ROW_LOG = /rows-\d+.\d+\.log$/;
@@ -63,7 +63,7 @@ const FULL_FILE_BYTES = 32 << 20;
 
 class Members {
   readonly all: MemberProcess[];
-  /** The most own memory that was seen of any. */
+  /** The peak private memory of any member. */
   megabytes = 0;
   readonly #client: Client;
   readonly #sampling = setInterval(() => {
@@ -98,7 +98,7 @@ class Members {
     }
   }
 
-  /** Resolves when its files whose paths match have so many bytes. */
+  /** Resolves when its files with matching paths reach the given size. */
   async written(one: MemberProcess, pattern: RegExp, bytes: number): Promise<void> {
     while (bytesOf(one, pattern) < bytes) await this.#wait(one, 10 * POLL_MS);
   }
@@ -131,7 +131,7 @@ function copy(source: string, target: string): void {
   cpSync(source, target, { recursive: true, filter });
 }
 
-/** None if a folder is deleted meanwhile. */
+/** Lists files recursively. Returns none for a folder that is deleted meanwhile. */
 function filesBelow(folder: string): readonly string[] {
   try {
     return readdirSync(folder, { recursive: true, encoding: 'utf8' });
@@ -150,7 +150,7 @@ function bytesOf({ log }: MemberProcess, pattern: RegExp): number {
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 
-/** Three members with so many keys each, not running. */
+/** Three stopped members with the given number of keys each. */
 async function filled(report: Report, folder: string): Promise<MemberProcess[]> {
   const port = await freePorts(6);
   const kept = flags.kept && path.join(flags.kept, `${KEYS}`);
@@ -194,7 +194,7 @@ async function main(folder: string): Promise<number> {
   const writing: Writing = {
     writers: CLIENTS,
     valueBytes: VALUE_BYTES,
-    // Far apart, and each in its turn.
+    // Consecutive keys are far apart, and every key gets its turn.
     key: (n) => `key${String((n * 7_368_787) % KEYS).padStart(6, '0')}`,
   };
   const writers = new Writers(client.kv(), writing);

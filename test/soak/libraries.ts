@@ -1,7 +1,7 @@
 /**
- * `npm run soak -- libraries [NAME]`: tries libraries that are no development dependencies. Each is
- * installed into a project of its own, whose service and client run twice on simulated machines,
- * and must do the same both times. Prints the table of docs/services.md. Needs a registry of npm.
+ * `npm run soak -- libraries [NAME]`: tests libraries that are not development dependencies. Each
+ * is installed into a separate project, whose service and client run twice on simulated machines
+ * and must behave the same both times. Prints the table in docs/services.md. Needs an npm registry.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -12,10 +12,10 @@ import { ROOT } from '../mutants/root.ts';
 import { PROJECTS, type Project } from './libraries/projects.ts';
 
 const CALM = { name: 'calm', workload: { for: '5s', clients: 2, rate: 10 } } as const;
-const ASKED = 10;
+const MIN_ACKNOWLEDGED = 10;
 
-/** Returns null, or the reason why it does not work. */
-async function flawOf(
+/** Returns the reason why the library does not work, or null if it works. */
+async function problemOf(
   { packages, server, client }: Project,
   folder: string,
 ): Promise<string | null> {
@@ -24,6 +24,7 @@ async function flawOf(
   const install = ['install', '--no-audit', '--no-fund', '--loglevel=error', ...packages];
   execFileSync('npm', install, { cwd: folder, stdio: ['ignore', 'ignore', 'inherit'] });
   symlinkSync(ROOT, path.join(folder, 'node_modules/seedraft'));
+
   const [setup, answer] = client;
   write(
     'client.js',
@@ -41,12 +42,13 @@ async function flawOf(
         began < 3000 || outcome === 'open' || output === 'hello' || String(error ?? output)) },
     });`,
   );
+
   const config = await loadConfig(path.join(folder, 'seedraft.config.js'));
   const [first, second] = [simulate(config, CALM, 1), simulate(config, CALM, 1)];
   if (first.verdict !== 'pass') return first.sentence ?? first.reason;
   if (first.hash !== second.hash) return 'the same seed does not give the same run';
   const { acknowledged } = first.operations;
-  return acknowledged >= ASKED ? null : `only ${acknowledged} requests were answered`;
+  return acknowledged >= MIN_ACKNOWLEDGED ? null : `only ${acknowledged} requests were answered`;
 }
 
 const [only] = process.argv.slice(2);
@@ -55,11 +57,11 @@ let hasFailed = false;
 for (const project of PROJECTS) {
   if (only !== undefined && project.name !== only) continue;
   const folder = mkdtempSync(path.join(tmpdir(), 'seedraft-library-'));
-  const flaw = await flawOf(project, folder).catch((error: Error) => error.message);
+  const problem = await problemOf(project, folder).catch((error: Error) => error.message);
   rmSync(folder, { recursive: true });
-  hasFailed ||= flaw !== null;
+  hasFailed ||= problem !== null;
   const versions = project.packages.map((name) => `\`${name}\``).join(', ');
-  rows.push(`| ${project.name} | ${versions} | ${flaw === null ? 'yes' : `no: ${flaw}`} |`);
+  rows.push(`| ${project.name} | ${versions} | ${problem === null ? 'yes' : `no: ${problem}`} |`);
   console.error(rows.at(-1));
 }
 console.log(['| library | versions | works |', '| --- | --- | --- |', ...rows].join('\n'));

@@ -1,8 +1,9 @@
 /**
- * A short life of a member over real files, always the same but for when it ends: a few starts, so
- * that tables hold what logs held; groups, terms and votes; snapshots of several chunks, and groups
- * deleted behind them. Whatever is acknowledged is told to a listener at once. Everything is a
- * function of the index, so that whoever looks later knows what must be there.
+ * A short, deterministic workload (a "life") for a member with real files; only its end varies. It
+ * has a few restarts, so that LevelDB turns logs into tables; groups, terms and votes; and
+ * snapshots of several chunks, with groups deleted behind them. Each acknowledgement goes to a
+ * listener at once. All data is a function of the index, so that a later check knows what must be
+ * there.
  */
 import { crc32c } from 'seedraft/codec';
 import type { Configuration, Entry, HardState, Index, SnapshotMetadata } from 'seedraft/core';
@@ -41,7 +42,7 @@ export const hardStateOf = (index: Index): HardState => ({
 export function entryOf(index: Index): Entry {
   const data = new Uint8Array(40 + (index % 7) * 40);
   for (let i = 0; i < data.length; i += 1) data[i] = index * 31 + i * 13;
-  // Found nowhere else, not even within another entry.
+  // These bytes occur nowhere else, not even within another entry.
   new DataView(data.buffer).setUint32(0, Math.imul(index, 0x9e3779b1) >>> 0);
   const checksum = crc32c(data);
   return { index, term: termOf(index), kind: 'command', data, checksum, configuration: null };
@@ -60,14 +61,14 @@ function snapshotAt(index: Index, bytes: Uint8Array): SnapshotMetadata {
 }
 
 /** What was acknowledged so far. */
-export interface Heard {
+export interface Acknowledged {
   /** Entries up to here, with the hard state of that index. */
   readonly index: Index;
-  /** A snapshot up to here was sealed; 0: none. */
+  /** The index of the last sealed snapshot, or 0 if there is none. */
   readonly sealed: Index;
 }
 
-type Listener = (heard: Heard) => void;
+type Listener = (acked: Acknowledged) => void;
 
 /** One start: persists and seals until told to stop. */
 class Span implements StoreEvents {
@@ -75,20 +76,20 @@ class Span implements StoreEvents {
   #seq = 0;
   #index: Index;
   #sealed: Index;
-  #heard: Heard;
-  readonly #tell: Listener;
+  #acked: Acknowledged;
+  readonly #listener: Listener;
   readonly #snapshotBytes: number;
-  /** Persists under way, by seq: the index each ends at. */
+  /** The last index of each pending persist, by seq. */
   readonly #ends = new Map<number, Index>();
   #until: Index = 0;
   #finished: () => void = () => {};
 
-  constructor(heard: Heard, snapshotBytes: number, tell: Listener) {
-    this.#heard = heard;
-    this.#index = heard.index;
-    this.#sealed = heard.sealed;
+  constructor(acked: Acknowledged, snapshotBytes: number, listener: Listener) {
+    this.#acked = acked;
+    this.#index = acked.index;
+    this.#sealed = acked.sealed;
     this.#snapshotBytes = snapshotBytes;
-    this.#tell = tell;
+    this.#listener = listener;
   }
 
   /** Up to `until`, `inFlight` persists at a time. */
@@ -109,14 +110,14 @@ class Span implements StoreEvents {
       this.#ends.delete(earlier);
       done += 1;
     }
-    this.#hear({ ...this.#heard, index });
+    this.#acknowledge({ ...this.#acked, index });
     if (index - this.#sealed >= SEAL_EVERY) this.#seal(index);
     for (let n = 0; n < done; n += 1) this.#persist();
     if (this.#ends.size === 0) this.#finished();
   }
 
   snapshotSealed(id: string): void {
-    this.#hear({ ...this.#heard, sealed: Number(id.slice(1)) });
+    this.#acknowledge({ ...this.#acked, sealed: Number(id.slice(1)) });
   }
 
   durable(): void {}
@@ -133,9 +134,9 @@ class Span implements StoreEvents {
     throw new Error(`the bootstrap configuration was not written: ${code}`);
   }
 
-  #hear(heard: Heard): void {
-    this.#heard = heard;
-    this.#tell(heard);
+  #acknowledge(acked: Acknowledged): void {
+    this.#acked = acked;
+    this.#listener(acked);
   }
 
   #persist(): void {
@@ -170,22 +171,22 @@ export interface LifeOptions {
   readonly until: Index;
   readonly inFlight: number;
   readonly snapshotBytes: number;
-  /** Absent: 1. */
+  /** The member's id. Default: 1. */
   readonly id?: number;
 }
 
-/** Lives to the end and closes, unless somebody kills the process first. */
-export async function live(options: LifeOptions, tell: Listener): Promise<void> {
+/** Runs the workload to its end and closes the store, unless the process is killed first. */
+export async function live(options: LifeOptions, listener: Listener): Promise<void> {
   const { directory, starts, entries, until, inFlight, snapshotBytes, id = 1 } = options;
   const incarnation = `${id}`.repeat(4) + INCARNATION.slice(4);
   const identity = { clusterId: 'life', id, incarnation, name: `n${id}` };
   const created = await createDirectory(directory, identity, configuration);
   if (created.outcome !== 'ok') throw new Error(created.sentence);
-  let heard: Heard = { index: 0, sealed: 0 };
+  let acked: Acknowledged = { index: 0, sealed: 0 };
   for (let start = 1; start <= starts; start += 1) {
-    const span = new Span(heard, snapshotBytes, (now) => {
-      heard = now;
-      tell(now);
+    const span = new Span(acked, snapshotBytes, (now) => {
+      acked = now;
+      listener(now);
     });
     const onFailure = (sentence: string): void => {
       throw new Error(sentence);

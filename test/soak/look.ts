@@ -1,22 +1,26 @@
 /**
- * Opens a directory that somebody damaged and judges what comes back against what was acknowledged:
- * all of it; or the newest hard state and a repair that reaches as far; or a refusal with a
- * sentence. Anything else is a silent loss, and the return value says which.
+ * Opens a damaged directory and compares it with what was acknowledged. Three results are allowed:
+ * all data; the newest hard state and a repair that reaches as far; or a refusal with a message.
+ * Anything else is a silent loss, which the return value describes.
  */
 import type { Recovered } from 'seedraft/core';
 import type { StoreEvents } from 'seedraft/store';
 import { type OpenDirectory, openDirectory } from 'seedraft/store/level';
-import { entryOf, type Heard, hardStateOf } from './life.ts';
+import { type Acknowledged, entryOf, hardStateOf } from './life.ts';
 
-export interface Look {
+export interface Inspection {
   readonly outcome: 'intact' | 'warned' | 'repairable' | 'refused' | 'VIOLATION';
   readonly sentence: string;
 }
 
-const violation = (sentence: string): Look => ({ outcome: 'VIOLATION', sentence });
+const violation = (sentence: string): Inspection => ({ outcome: 'VIOLATION', sentence });
 
-/** `goOn`: also reads the snapshot, writes, closes and opens again. */
-export async function look(directory: string, heard: Heard, goOn: boolean): Promise<Look> {
+/** Checks a directory. With `goOn` it also reads the snapshot, writes, closes and reopens. */
+export async function inspect(
+  directory: string,
+  acked: Acknowledged,
+  goOn: boolean,
+): Promise<Inspection> {
   const answers = new Answers();
   const opened = await openDirectory({
     directory,
@@ -26,30 +30,38 @@ export async function look(directory: string, heard: Heard, goOn: boolean): Prom
   });
   if (opened.outcome === 'refused') {
     const { code, sentence } = opened;
-    const isSaid = code === 'DIRECTORY_DAMAGED' && sentence.length > 60;
-    return isSaid ? { outcome: 'refused', sentence } : violation(`refused ${code}: ${sentence}`);
+    const isExplained = code === 'DIRECTORY_DAMAGED' && sentence.length > 60;
+    return isExplained
+      ? { outcome: 'refused', sentence }
+      : violation(`refused ${code}: ${sentence}`);
   }
   if (opened.outcome !== 'open') return violation(`taken for ${opened.outcome}`);
+
   const { core } = opened.recovered;
-  const loss = lossIn(core, heard, opened.warning);
-  const trouble = loss ?? (goOn ? await answers.goOn(opened) : null);
+  const loss = lossIn(core, acked, opened.warning);
+  const problem = loss ?? (goOn ? await answers.goOn(opened) : null);
   await opened.close();
-  if (trouble !== null) return violation(`${trouble} (${opened.warning ?? 'no warning'})`);
+  if (problem !== null) return violation(`${problem} (${opened.warning ?? 'no warning'})`);
+
   if (goOn) {
-    const again = await look(directory, heard, false);
+    const again = await inspect(directory, acked, false);
     if (again.outcome === 'VIOLATION' || again.outcome === 'refused') {
       return violation(`opened again: ${again.sentence}`);
     }
   }
+
   if (opened.warning === null) return { outcome: 'intact', sentence: '' };
   const outcome = core.repairUntil > 0 ? 'repairable' : 'warned';
   return { outcome, sentence: opened.warning };
 }
 
-/** What was acknowledged and neither is there nor is said to be missing; null: nothing. */
-function lossIn(core: Recovered, heard: Heard, warning: string | null): string | null {
+/**
+ * Describes acknowledged data that is neither present nor reported missing. Returns null if there
+ * is none.
+ */
+function lossIn(core: Recovered, acked: Acknowledged, warning: string | null): string | null {
   const { hardState, entries, snapshot, repairUntil } = core;
-  const proven = hardStateOf(heard.index);
+  const proven = hardStateOf(acked.index);
   const isOlder = hardState.term < proven.term;
   const hasOtherVote = hardState.term === proven.term && hardState.votedFor !== proven.votedFor;
   if (isOlder || hasOtherVote) {
@@ -63,19 +75,19 @@ function lossIn(core: Recovered, heard: Heard, warning: string | null): string |
   const base = snapshot?.lastIncludedIndex ?? 0;
   const first = entries[0]?.index ?? base + 1;
   const last = Math.max(entries.at(-1)?.index ?? 0, base);
-  const isWhole = last >= heard.index && base >= heard.sealed && first <= base + 1;
+  const isWhole = last >= acked.index && base >= acked.sealed && first <= base + 1;
   if (isWhole) return null;
-  if (warning !== null && repairUntil >= heard.index) return null;
+  if (warning !== null && repairUntil >= acked.index) return null;
   // A log from index 1 on needs no snapshot.
-  if (warning !== null && first === 1 && last >= heard.index) return null;
-  return `known from ${first} to ${last}, snapshot ${base}, repair to ${repairUntil}; acknowledged ${heard.index}, snapshot ${heard.sealed}`;
+  if (warning !== null && first === 1 && last >= acked.index) return null;
+  return `known from ${first} to ${last}, snapshot ${base}, repair to ${repairUntil}; acknowledged ${acked.index}, snapshot ${acked.sealed}`;
 }
 
-/** What a store reports while somebody waits for one answer. */
+/** Collects a store's events while a caller waits for one answer. */
 class Answers implements StoreEvents {
-  #answer: (trouble: string | null) => void = () => {};
+  #answer: (problem: string | null) => void = () => {};
 
-  /** Reads the snapshot in force and writes one more group; what went wrong, or null. */
+  /** Reads the current snapshot and writes one more group. Returns what went wrong, or null. */
   async goOn(opened: OpenDirectory): Promise<string | null> {
     const { core } = opened.recovered;
     const { snapshot } = core;

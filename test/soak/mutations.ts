@@ -1,12 +1,11 @@
 /**
- * Frames that nobody sends: sound ones of both protocols, and what is done to them. A mutation
- * breaks the stream (changed, cut, joined or mislabelled bytes, which the checksum or the header
- * shows), keeps the frame sound and spoils what it says (`body`, `command`), or sends it where it
- * does not belong (`replayed`).
+ * Valid frames of both protocols, and their mutations. A mutation breaks the stream (changed,
+ * truncated, joined or mislabelled bytes, which the checksum or the header reveals), keeps the
+ * frame valid and corrupts its content (`body`, `command`), or sends it where it does not belong
+ * (`replayed`).
  *
- * Between members a sound message of a proven peer is believed, whatever it says: that is Raft, and
- * no defence against liars. So what a proven peer sends here is always in another's name, and what
- * is left of it after a mutation is too.
+ * Raft is not Byzantine fault tolerant: a member trusts any well-formed message of an authenticated
+ * peer. So such a peer's frames here always name another sender, before and after mutation.
  */
 import { crc32c, encode } from 'seedraft/codec';
 import type { PeerMessage } from 'seedraft/core';
@@ -44,17 +43,20 @@ const MUTATIONS = [
 export type Mutation = (typeof MUTATIONS)[number];
 const SPOILING = MUTATIONS.filter((mutation) => mutation !== 'command');
 
-/** Mutations of what a frame says, which stays one. */
+/** True for mutations that change a frame's content and leave the framing valid. */
 const isBody = (mutation: Mutation): boolean => mutation.startsWith('body');
 
 export interface Shot {
   readonly mutation: Mutation;
   readonly bytes: Uint8Array;
-  /** Perhaps no whole frame: only the end of the stream says that nothing follows. */
+  /**
+   * True if the frame may be incomplete, so that only the end of the stream shows that nothing
+   * follows.
+   */
   readonly endsStream: boolean;
 }
 
-/** `frames`: sound ones to spoil. */
+/** Mutates one of the valid `frames`. */
 export function shoot(draw: Draw, frames: readonly Uint8Array[]): Shot {
   const mutation = one(draw, SPOILING);
   const frame = one(draw, frames);
@@ -65,10 +67,10 @@ export function shoot(draw: Draw, frames: readonly Uint8Array[]): Shot {
 }
 
 /**
- * A sound request whose command or query is none: the state machine's to refuse, and the connection
- * stays.
+ * A valid request with an invalid command or query. The state machine must refuse it, and the
+ * connection stays open.
  */
-export function spoiltRequest(draw: Draw, requestId: number): Shot {
+export function invalidRequest(draw: Draw, requestId: number): Shot {
   const value: unknown[] = Array.from({ length: draw(7) }, () => one(draw, FIELDS));
   if (draw(4) > 0) value[0] = one(draw, ['put', 'cas', 'delete', 'get', 'scan', 'watch']);
   if (draw(4) > 0 && value.length > 0) value[1] = NAMESPACE;
@@ -126,7 +128,7 @@ function spoilStream(draw: Draw, mutation: Mutation, frame: Uint8Array, other: U
   }
 }
 
-/** This length in the header, and the checksum that a sender who meant it would have written. */
+/** Puts this length in the header, with a matching checksum. */
 function labelled(frame: Uint8Array, length: number): Uint8Array {
   const view = new DataView(frame.buffer, frame.byteOffset);
   view.setUint32(4, length);
@@ -137,8 +139,8 @@ function labelled(frame: Uint8Array, length: number): Uint8Array {
 // --- the body
 
 /**
- * CBOR heads that promise what no frame can hold: strings, texts, lists and maps of up to 2^53 and
- * more, tags, indefinite lengths.
+ * CBOR heads that announce more than any frame can hold (strings, texts, lists and maps of up to
+ * 2^53 items and more), tags, and indefinite lengths.
  */
 const HEADS = [
   [0x5a, 0xff, 0xff, 0xff, 0xff],
@@ -200,12 +202,12 @@ function spoilBody(draw: Draw, mutation: Mutation, frame: Uint8Array): Uint8Arra
   }
 }
 
-// --- sound frames
+// --- valid frames
 
-/** Where the mutated commands of clients write, if they do. */
+/** The namespace to which mutated client commands write, if they do. */
 export const NAMESPACE = 'spoilt';
 
-/** Of a client that was welcomed. */
+/** Frames of an authenticated client. */
 export function clientFrames(): Uint8Array[] {
   const member = {
     id: 77,
@@ -238,7 +240,7 @@ export function clientFrames(): Uint8Array[] {
   ];
 }
 
-/** Of a client that introduces itself. */
+/** Frames of a client's handshake. */
 export function helloFrames(clusterId: string, token: string): Uint8Array[] {
   const hello = { type: 'hello', version: WIRE_VERSION, clusterId, client: 'shot', token } as const;
   return [
@@ -252,8 +254,8 @@ export function helloFrames(clusterId: string, token: string): Uint8Array[] {
 }
 
 /**
- * Of a member that introduces itself. `replayed`: what another connection's dialler proved itself
- * with.
+ * Frames of a member's handshake. `replayed` is the proof that the dialler of another connection
+ * sent.
  */
 export function introductionFrames(own: Handshake, replayed: readonly Uint8Array[]): Uint8Array[] {
   return [

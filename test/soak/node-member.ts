@@ -1,7 +1,7 @@
 /**
- * One member in a process of its own, to be measured and killed: its options as JSON in argv; a
- * line when it runs, a line when it ends. To a parent that asks over the process's channel it tells
- * its figures.
+ * Runs one member in a separate process, to be measured and killed. It takes its options as JSON in
+ * argv, and prints a line when it runs and one when it ends. It answers each IPC message of its
+ * parent with its metrics.
  */
 import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import path from 'node:path';
@@ -20,11 +20,11 @@ export type MemberOptions = Omit<NodeOptions, 'machine' | 'log' | 'storage'> & {
 export interface MemberMetrics {
   readonly status: MemberStatus;
   readonly metrics: NodeMetrics;
-  /** How often each event happened, by its name and what tells it from others of that name. */
+  /** How often each event happened, by its name and distinguishing fields. */
   readonly events: Readonly<Record<string, number>>;
-  /** How often each key was written that is to be written once. */
+  /** How often each write-once key was written. */
   readonly writes: CountingMachine['writes'];
-  /** That it has open; 0 where the system does not say. */
+  /** The number of open sockets, or 0 if the system does not report it. */
   readonly sockets: number;
 }
 
@@ -44,20 +44,20 @@ if (!started.ok) {
   process.exit(1);
 }
 const { node } = started;
-const door = new MemberGateway(node);
+const gateway = new MemberGateway(node);
 for (const [protocol, port] of Object.entries(apis)) {
   const listen = { host: '127.0.0.1', port };
   const limits = apiLimits ?? {};
-  await openApi({ protocol: protocol as ProtocolName, listen, door, limits });
+  await openApi({ protocol: protocol as ProtocolName, listen, door: gateway, limits });
 }
 process.on('SIGTERM', () => void node.stop());
-// Its parent is gone, however that came about.
+// The parent process has ended.
 process.on('disconnect', () => process.exit(1));
 process.on('message', () => {
   void node.metrics().then((metrics) => {
     const { writes } = machine;
-    const figures = { status: node.status(), metrics, events, writes, sockets: openSockets() };
-    process.send?.(figures satisfies MemberMetrics);
+    const stats = { status: node.status(), metrics, events, writes, sockets: openSockets() };
+    process.send?.(stats satisfies MemberMetrics);
   });
 });
 console.log('running');
@@ -65,7 +65,7 @@ const { code, sentence } = await node.stopped;
 console.log(`${code}: ${sentence}`);
 process.exit(code === 'STOPPED' ? 0 : 1);
 
-/** A connection that was left and never closed shows nowhere else. */
+/** Counts open sockets, which is the only way to see a leaked connection. */
 function openSockets(): number {
   const open = '/proc/self/fd';
   if (!existsSync(open)) return 0;
@@ -73,13 +73,13 @@ function openSockets(): number {
     try {
       return readlinkSync(path.join(open, each)).startsWith('socket:');
     } catch {
-      // The one that this listing was read by.
+      // This was the descriptor of the listing itself.
       return false;
     }
   }).length;
 }
 
-/** Few different ones, whatever strangers send. */
+/** Names an event. The number of distinct names stays small, whatever clients send. */
 function nameOf(event: NodeEvent): string {
   switch (event.type) {
     case 'Raft':

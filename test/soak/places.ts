@@ -1,7 +1,4 @@
-/**
- * Where a byte of a member's directory is worth changing: the kinds of bytes that its files are
- * made of.
- */
+/** Classifies the bytes of a member's files, to choose which ones to damage. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import {
@@ -56,7 +53,9 @@ export function placesIn(
   return kinds;
 }
 
-/** A killed member may leave tables that were merged already: nobody reads them any more. */
+/**
+ * True if LevelDB still reads the table. A killed member may leave tables that were already merged.
+ */
 function isLive(store: string, name: string): boolean {
   const manifest = readdirSync(store).find((file) => file.startsWith('MANIFEST'))!;
   const version = new Version();

@@ -1,16 +1,17 @@
 /**
  * `node protocols.js [--only attacks|fuzz|acceptance] [--kills 10] [--idle 1000] [--inputs 100000]
- * [--suites 20] [--short] [--json]`: every protocol that members speak beside their own, under the
- * same attacks, then under malformed input, then uring's acceptance suite on fresh clusters. Passes
- * when each was answered as its protocol says, in time, while others were served, and nothing was
- * lost, done twice or left behind. One input again: `--protocol NAME --seed S --from N --inputs 1`.
+ * [--suites 20] [--short] [--json]`: tests every foreign protocol that members speak, first under
+ * the same attacks, then with malformed input, and then runs uring's acceptance suite on fresh
+ * clusters. It passes if each request is answered correctly and in time, other clients are served
+ * meanwhile, and nothing is lost, applied twice or leaked. To repeat one input: `--protocol NAME
+ * --seed S --from N --inputs 1`.
  */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { connect } from 'seedraft/client';
 import { Cluster } from './cluster.ts';
 import { acceptance } from './protocols/acceptance.ts';
-import { ATTACKS, PASSING, type Scale, type Verdict } from './protocols/attacks.ts';
+import { ATTACKS, CONNECTION_ALLOWANCE, type Scale, type Verdict } from './protocols/attacks.ts';
 import { send } from './protocols/http-speaker.ts';
 import { killLeader } from './protocols/kill.ts';
 import { ROWS, type Row } from './protocols/rows.ts';
@@ -57,8 +58,8 @@ function noteAll(attack: string, verdicts: Readonly<Record<string, Verdict>>): v
 }
 
 /**
- * One protocol after the other; in short all at once, which does not tell whose fault it was that
- * memory grew.
+ * Runs an attack on one protocol at a time. `--short` runs all at once, which does not show which
+ * one made memory grow.
  */
 async function onEach(carryOut: (row: Row) => Promise<void>): Promise<void> {
   if (flags.short) await Promise.all(ROWS_ASKED.map(carryOut));
@@ -68,18 +69,21 @@ async function onEach(carryOut: (row: Row) => Promise<void>): Promise<void> {
 // --- attacks
 
 function scaleOf(): Scale {
-  const idleConnections = Math.min(flags.short ? 100 : Number(flags.idle), mostConnections());
+  const idleConnections = Math.min(flags.short ? 100 : Number(flags.idle), maxConnections());
   return { requestBytes: 10_000_000, idleConnections, memory: MEMORY };
 }
 
-/** What this process may open; a machine that allows less than was asked for says so. */
-function mostConnections(): number {
+/**
+ * Limits the connections to what this process may open, and reports if that is fewer than
+ * requested.
+ */
+function maxConnections(): number {
   const limit = /^Max open files +\d+ +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];
-  const most = Number(limit ?? 1024) - 200;
-  if (most < Number(flags.idle)) {
-    report.progress(`only ${most} connections at a time: \`ulimit -Hn\` allows no more`);
+  const allowed = Number(limit ?? 1024) - 200;
+  if (allowed < Number(flags.idle)) {
+    report.progress(`only ${allowed} connections at a time: \`ulimit -Hn\` allows no more`);
   }
-  return most;
+  return allowed;
 }
 
 async function attacks(): Promise<void> {
@@ -104,16 +108,17 @@ async function attacks(): Promise<void> {
 // --- malformed input
 
 /**
- * At one member, which waits for slow readers less long than others: in short they are proved here.
+ * Fuzzes one member. Its timeout for slow readers is shorter than the others', so `--short` tests
+ * them here.
  */
 async function fuzz(): Promise<void> {
   const apiLimits = flags.short ? { stall: 3000, idle: 6000 } : {};
   const cluster = await Cluster.start({ size: 1, protocols: PROTOCOLS, options: { apiLimits } });
   const client = await connect({ endpoints: cluster.endpoints });
-  // In no namespace that these protocols write.
+  // Uses a namespace that these protocols do not write to.
   await client.kv('kept').put('k', 'as it was');
   if (flags.short) {
-    const how = { readers: PASSING + 1, within: 30_000, memory: MEMORY };
+    const how = { readers: CONNECTION_ALLOWANCE + 1, within: 30_000, memory: MEMORY };
     noteAll('slow readers', await slowReaders(cluster, ROWS_ASKED, how));
   }
   await onEach(async (row) => note('malformed input', row.name, await volleyAt(cluster, row)));

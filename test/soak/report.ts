@@ -1,6 +1,6 @@
 /**
- * How a long proof speaks: progress on stderr while it runs, at the end one line for people, or one
- * JSON object with the same figures.
+ * The output of a soak test: progress on stderr, and at the end either one line of text or one JSON
+ * object with the same numbers.
  */
 
 export class Report {
@@ -21,20 +21,20 @@ export class Report {
     console.error(`${this.#name} ${this.seconds.toFixed(0).padStart(4)} s  ${line}`);
   }
 
-  /** The exit code: 0 when nothing is wrong. */
+  /** Prints the result and returns the exit code, which is 0 if nothing is wrong. */
   end(
     summary: string,
-    figures: Readonly<Record<string, unknown>>,
+    measurements: Readonly<Record<string, unknown>>,
     wrong: readonly string[],
   ): number {
     const verdict = wrong.length === 0 ? 'pass' : 'fail';
     const seconds = Math.round(this.seconds);
     if (this.#isJson) {
-      console.log(JSON.stringify({ soak: this.#name, verdict, seconds, ...figures, wrong }));
+      console.log(JSON.stringify({ soak: this.#name, verdict, seconds, ...measurements, wrong }));
     } else {
       console.log(`${this.#name}: ${verdict} in ${seconds} s: ${summary}`);
     }
-    for (const sentence of wrong) console.error(`${this.#name}: ${sentence}`);
+    for (const message of wrong) console.error(`${this.#name}: ${message}`);
     return wrong.length === 0 ? 0 : 1;
   }
 }

@@ -1,12 +1,11 @@
 /**
- * A cluster of one with the key-value store on disk: a short life with a few starts, and the
- * judgement of what is left of it after damage. Each value is a function of the number of its
- * write.
+ * A short workload with a few restarts, for a cluster of one with the key-value store on disk, and
+ * the check of what is left after damage. Each value is a function of the number of its write.
  */
 import { KvMachine } from 'seedraft/kv';
 import { type RunningNode, type Starting, startNode } from 'seedraft/node';
-import type { Heard } from './life.ts';
-import type { Look } from './look.ts';
+import type { Acknowledged } from './life.ts';
+import type { Inspection } from './look.ts';
 
 const KEYS = 90;
 /** Writes before each of the first restarts, at which LevelDB turns its log into a table. */
@@ -14,7 +13,7 @@ const RESTARTS = [50, 100];
 const ALONE = { id: 1, name: 'n1', peerAddress: '127.0.0.1:1', clientAddress: '' };
 
 const keyOf = (write: number): string => `key${write % KEYS}`;
-/** The longer ones lie apart from their rows. */
+/** The value of a write. Longer values are stored apart from their rows. */
 const textOf = (write: number): string => `${write};`.repeat(1 + (write % 7) * 20);
 
 function start(directory: string, onWarning: (sentence: string) => void): Promise<Starting> {
@@ -50,7 +49,7 @@ async function ask(
 export async function liveOnRows(
   directory: string,
   until: number,
-  hear: (heard: Heard) => void,
+  onAcknowledged: (acked: Acknowledged) => void,
 ): Promise<void> {
   let write = 1;
   for (const last of [...RESTARTS, until]) {
@@ -65,7 +64,7 @@ export async function liveOnRows(
         firstIncomplete: 0,
         command,
       });
-      hear({ index: write, sealed: 0 });
+      onAcknowledged({ index: write, sealed: 0 });
     }
     await started.node.stop();
   }
@@ -75,7 +74,7 @@ export async function liveOnRows(
  * Every acknowledged value must be there, unless the member says that its state is lost, and then
  * answers no read.
  */
-export async function lookAtRows(directory: string, heard: Heard): Promise<Look> {
+export async function inspectRows(directory: string, acked: Acknowledged): Promise<Inspection> {
   let warning = '';
   const started = await start(directory, (sentence) => {
     warning = sentence;
@@ -86,7 +85,7 @@ export async function lookAtRows(directory: string, heard: Heard): Promise<Look>
   }
   const { node } = started;
   const isLost = /the state on disk, .*is missing or damaged/.test(warning);
-  const wrong = await (isLost ? answerWithoutState(node) : wrongValue(node, heard));
+  const wrong = await (isLost ? answerWithoutState(node) : wrongValue(node, acked));
   await node.stop();
   if (wrong !== null) return { outcome: 'VIOLATION', sentence: `${wrong} (${warning})` };
   if (isLost) return { outcome: 'repairable', sentence: warning };
@@ -101,7 +100,7 @@ async function answerWithoutState(node: RunningNode): Promise<string | null> {
   return reply.type === 'Ok' ? 'a read was answered without a state' : null;
 }
 
-async function wrongValue(node: RunningNode, { index }: Heard): Promise<string | null> {
+async function wrongValue(node: RunningNode, { index }: Acknowledged): Promise<string | null> {
   for (let write = index; write > index - KEYS; write -= 1) {
     const answer = JSON.stringify(await ask(node, readOf(write)));
     // The write after the last acknowledged one may have been carried out.

@@ -1,9 +1,9 @@
 /**
- * `node snapshot-gap.js [--megabytes 500] [--rounds 5] [--json]`: a large state is snapshotted by
- * its leader, again and again, while nothing else happens, so that only heartbeats keep the
- * followers quiet; what passes between leader and followers is timed on the wire. Then the same
- * while a follower that was away is sent the whole state. Passes when 99 of 100 gaps stay under
- * half an election timeout, and nobody stood for election.
+ * `node snapshot-gap.js [--megabytes 500] [--rounds 5] [--json]`: an otherwise idle leader takes
+ * repeated snapshots of a large state, so that only heartbeats keep its followers from campaigning.
+ * The gaps between its messages are timed on the wire. The same is then measured while a lagging
+ * follower is sent the whole state. It passes if 99 % of the gaps are under half an election
+ * timeout, and no election starts.
  */
 import { parseArgs } from 'node:util';
 import { type Client, connect } from 'seedraft/client';
@@ -25,8 +25,8 @@ const rounds = Number(flags.rounds);
 const VALUE_BYTES = 64_000;
 const LOADERS = 8;
 /**
- * By default a snapshot is taken every 32 MB: while so much is written, one after the other. Here
- * it is one on request that counts.
+ * Disables automatic snapshots, which by default come every 32 MB and would run back to back during
+ * the fill. Only requested ones are measured.
  */
 const LARGE = {
   raft: { maxLogBytes: 512e6 },
@@ -34,7 +34,7 @@ const LARGE = {
 };
 const BOUND_MS = defaultConfig.electionTimeoutMin / 2;
 
-/** When each follower last heard of each sender, and the gaps since the last `take`. */
+/** When each follower last got a message from each sender, and the gaps since the last `take`. */
 class Gaps {
   readonly #lastAt = new Map<string, number>();
   #gaps: number[] = [];
@@ -46,7 +46,7 @@ class Gaps {
     this.#lastAt.set(link, at);
   }
 
-  /** A gap that is still open counts too: what never came is not to be missed. */
+  /** Returns the gaps, including those still open, so that a message that never came is noticed. */
   take(): number[] {
     const gaps = this.#gaps;
     this.#gaps = [];
@@ -104,7 +104,7 @@ async function main(): Promise<number> {
   const taking = await snapshots(report, client, leader, gaps);
   const sending = await send(report, cluster, client, leader, gaps);
   const elections = (await electionsOf(cluster)) - before;
-  const { metrics } = await leader.figures();
+  const { metrics } = await leader.stats();
   const peak = megabytes(metrics.process.residentBytes);
 
   const wrong: string[] = [];
@@ -119,7 +119,7 @@ async function main(): Promise<number> {
     `state ${megabytes(metrics.raft.stateBytes)} MB, election timeout ${defaultConfig.electionTimeoutMin} ms; gaps while taken ` +
     `p50 ${taking.p50} p99 ${taking.p99} max ${taking.max} ms (${taking.gaps}), while sent p99 ${sending.p99} max ${sending.max} ms (${sending.gaps}), ` +
     `while written p99 ${loading.p99} max ${loading.max} ms; ${elections} elections; leader resident ${peak} MB`;
-  const figures = {
+  const measurements = {
     stateBytes: metrics.raft.stateBytes,
     loading,
     taking,
@@ -127,13 +127,13 @@ async function main(): Promise<number> {
     elections,
     peak,
   };
-  return report.end(line, figures, wrong);
+  return report.end(line, measurements, wrong);
 }
 
 async function snapshots(report: Report, client: Client, leader: Member, gaps: Gaps) {
   const all: number[] = [];
   for (let round = 1; round <= rounds; round += 1) {
-    // Without anything new there would be nothing to take.
+    // A snapshot needs at least one new entry.
     await client.kv('large').put('round', round);
     gaps.take();
     const began = performance.now();
@@ -156,11 +156,11 @@ async function send(report: Report, cluster: Cluster, client: Client, leader: Me
   const began = performance.now();
   await late.start();
   await until('the late follower has caught up', async () => {
-    const { status } = await late.figures();
-    const known = await leader.figures();
+    const { status } = await late.stats();
+    const known = await leader.stats();
     return status.appliedIndex === known.status.appliedIndex;
   });
-  const { events } = await late.figures();
+  const { events } = await late.stats();
   if (events.SnapshotInstalled === undefined) throw new Error('it caught up without a snapshot');
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   const summary = summaryOf(gaps.take());
@@ -170,17 +170,17 @@ async function send(report: Report, cluster: Cluster, client: Client, leader: Me
 
 /** No member's newest snapshot changes any more. */
 async function isQuiet(cluster: Cluster): Promise<boolean> {
-  const look = async () => {
-    const all = await Promise.all(cluster.members.map((member) => member.figures()));
+  const snapshotIndexes = async () => {
+    const all = await Promise.all(cluster.members.map((member) => member.stats()));
     return all.map(({ status }) => status.snapshotIndex).join();
   };
-  const before = await look();
+  const before = await snapshotIndexes();
   await new Promise((resolve) => setTimeout(resolve, 3000));
-  return (await look()) === before;
+  return (await snapshotIndexes()) === before;
 }
 
 async function electionsOf(cluster: Cluster): Promise<number> {
-  const all = await Promise.all(cluster.members.map((member) => member.figures()));
+  const all = await Promise.all(cluster.members.map((member) => member.stats()));
   return Math.max(...all.map(({ status }) => status.term));
 }
 

@@ -1,7 +1,6 @@
 /**
- * Stands before the port that a member listens on for the others and notes when each message
- * passes, by its sender: what a follower's election timer sees of its leader, and not what the
- * leader believes to have sent.
+ * A proxy in front of a member's peer port that records when each message passes, by sender. It
+ * measures what a follower's election timer sees, not what the leader believes it has sent.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -52,12 +51,12 @@ export class Wiretap {
 }
 
 /**
- * Frames by their headers alone: checksums are the members' concern. Type and sender are small
- * integers, a byte or three of CBOR each.
+ * Splits frames by their headers alone, and leaves checksums to the members. Type and sender are
+ * small integers of one to three CBOR bytes each.
  */
 class Scanner {
   readonly #onAppend: OnAppend;
-  /** The first bytes of the frame that is arriving, and how many of it are still to come. */
+  /** The first bytes of the current frame, and the number of its bytes still to come. */
   readonly #start = Buffer.alloc(HEADER_BYTES + 3);
   #held = 0;
   #rest = 0;

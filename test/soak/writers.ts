@@ -4,13 +4,13 @@ import type { Client } from 'seedraft/client';
 export interface Writing {
   readonly writers: number;
   readonly valueBytes: number;
-  /** Of the n-th write. */
+  /** Returns the key of the n-th write. */
   key(n: number): string;
 }
 
 export class Writers {
   acknowledged = 0;
-  /** ms that the longest write took, of those that were answered since this was last set. */
+  /** The longest latency of an answered write since this was last reset, in ms. */
   longest = 0;
   #isOver = false;
   readonly #done: Promise<unknown>;
@@ -27,7 +27,8 @@ export class Writers {
       }
     };
     this.#done = Promise.all(Array.from({ length: writers }, (_, writer) => one(writer)));
-    // Whoever waits for the end hears of it; until then it must not end this process.
+    // The caller that awaits the end gets the error. Until then it must not be an unhandled
+    // rejection.
     this.#done.catch(() => {});
   }
 

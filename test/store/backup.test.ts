@@ -1,7 +1,7 @@
 /**
- * Backups as files, and what is made of them: any changed, missing or added byte is found; a file
- * is there whole or not at all, and never in the place of another; a restored directory opens as a
- * member whose snapshot is the backup, at every crash point nothing or that.
+ * Proves: any changed, missing or added byte of a backup file is detected; the file is written
+ * atomically and never replaces another; a restored directory opens as a member whose snapshot is
+ * the backup; and a crash during a restore leaves either nothing or that member.
  */
 import {
   existsSync,
@@ -70,7 +70,7 @@ async function whole(chunks = CHUNKS): Promise<BackupFile> {
 const leftIn = (folder: string, name: string) =>
   readdirSync(folder).filter((one) => one.startsWith(name));
 
-test('what was written is what is read, part by part', async () => {
+test('a backup reads back as it was written, part by part', async () => {
   const read = await whole();
   expect(read.about).toEqual(about);
   expect(CHUNKS.map((_, at) => read.readChunk(at))).toEqual(CHUNKS);
@@ -78,11 +78,11 @@ test('what was written is what is read, part by part', async () => {
   expect((await whole([])).chunks.size).toBe(0);
 });
 
-test('any byte changed, any end missing, anything added: not believed', async () => {
+test('any changed byte, truncation or appended data is detected', async () => {
   const file = await written();
   const bytes = readFileSync(file);
   const codes = new Map<string, number>();
-  const judge = (changed: Uint8Array): void => {
+  const readAndCount = (changed: Uint8Array): void => {
     writeFileSync(file, changed);
     const read = readBackup(file);
     const code = read.outcome === 'ok' ? 'BELIEVED' : read.code;
@@ -91,17 +91,17 @@ test('any byte changed, any end missing, anything added: not believed', async ()
   for (let at = 0; at < bytes.length; at += 1) {
     const changed = Uint8Array.from(bytes);
     changed[at]! ^= 1 << (at % 8);
-    judge(changed);
+    readAndCount(changed);
   }
-  for (let length = 0; length < bytes.length; length += 1) judge(bytes.subarray(0, length));
-  judge(Buffer.concat([bytes, Uint8Array.of(0)]));
-  judge(Buffer.concat([bytes, bytes]));
+  for (let length = 0; length < bytes.length; length += 1) readAndCount(bytes.subarray(0, length));
+  readAndCount(Buffer.concat([bytes, Uint8Array.of(0)]));
+  readAndCount(Buffer.concat([bytes, bytes]));
   expect([...codes.keys()].sort()).toEqual(['BACKUP_DAMAGED', 'NOT_A_BACKUP']);
-  // The magic, and what is shorter than it.
+  // Damage in the magic number, or a file shorter than it.
   expect(codes.get('NOT_A_BACKUP')).toBe(32);
 });
 
-test('records that are lost, repeated or exchanged are found, and so is a newer format', async () => {
+test('missing, repeated or reordered records are detected, and so is a newer format', async () => {
   const file = await written();
   const bytes = readFileSync(file);
   const records: Buffer[] = [];
@@ -111,6 +111,7 @@ test('records that are lost, repeated or exchanged are found, and so is a newer 
     at = end;
   }
   const [header, one, two, three, end] = records as [Buffer, Buffer, Buffer, Buffer, Buffer];
+
   for (const order of [
     [header, one, three, end],
     [header, two, one, three, end],
@@ -122,6 +123,7 @@ test('records that are lost, repeated or exchanged are found, and so is a newer 
     writeFileSync(file, Buffer.concat([bytes.subarray(0, 16), ...order]));
     expect(readBackup(file)).toMatchObject({ outcome: 'refused', code: 'BACKUP_DAMAGED' });
   }
+
   const newer = Buffer.from(encodeRecord('backup/0', ['of another shape']));
   newer[4] = FORMAT_VERSION + 1;
   newer.writeUInt32LE(crc32c(newer, crc32c(Buffer.from('backup/0')), 4));
@@ -131,7 +133,7 @@ test('records that are lost, repeated or exchanged are found, and so is a newer 
   expect(readBackup(file)).toMatchObject({ code: 'FORMAT_NEWER' });
 });
 
-test('a file is whole or not there, and does not take the place of another unasked', async () => {
+test('a file is written atomically, and replaces another only on request', async () => {
   const file = await written();
   const before = readFileSync(file);
   const again = () => encodeBackup({ ...about, index: 42 }, given());
@@ -167,6 +169,7 @@ test('a restored directory is a member whose whole history is the snapshot', asy
   expect(await restoreDirectory(directory, identity, configuration, backup)).toEqual({
     outcome: 'ok',
   });
+
   const host = new TestHost();
   const opening = await openDirectory({ ...options(directory), events: host });
   if (opening.outcome !== 'open') throw new Error(JSON.stringify(opening));
@@ -181,17 +184,19 @@ test('a restored directory is a member whose whole history is the snapshot', asy
     repairUntil: 0,
     snapshot: { lastIncludedIndex: 41, lastIncludedTerm: 7, configuration, size: 400_005 },
   });
+
   opening.store.readSnapshot(core.snapshot!.id, 199_990, 20);
   await opening.settled();
   const expected = Buffer.concat([chunk(1, 200_000).slice(-10), chunk(2, 200_000).slice(0, 10)]);
   const read = host.reports.find(({ type }) => type === 'read') as { bytes: Uint8Array };
   expect(Buffer.from(read.bytes)).toEqual(expected);
   await opening.close();
+
   const again = await restoreDirectory(directory, identity, configuration, backup);
   expect(again).toMatchObject({ code: 'DIRECTORY_NOT_EMPTY' });
 });
 
-test('what a volume puts into its root does not count', async () => {
+test('the files that a volume has in its root are ignored', async () => {
   const backup = await whole([chunk(1, 100)]);
   const directory = scratch.fresh();
   for (const name of ['lost+found', '.Trash-1000', '.snapshot']) {
@@ -202,7 +207,7 @@ test('what a volume puts into its root does not count', async () => {
   });
 });
 
-test('what is in a directory, whatever it is, is left alone', async () => {
+test('existing files in the target directory are never touched', async () => {
   const backup = await whole();
   const directory = scratch.fresh();
   mkdirSync(directory);
@@ -213,7 +218,7 @@ test('what is in a directory, whatever it is, is left alone', async () => {
   expect(readdirSync(directory)).toEqual(['precious']);
 });
 
-test('a crash at each change: nothing, which can be restored again, then the member', async () => {
+test('a crash at any step leaves either nothing, so that the restore can be repeated, or the member', async () => {
   const backup = await whole();
   const directory = scratch.fresh();
   const points: string[] = [];

@@ -1,7 +1,6 @@
 /**
- * What every engine must do for the store, whatever it is made of. One suite, run by each engine's
- * own test file; a driver says how to build it, let calls finish, restart it, and take its power
- * away.
+ * The compliance suite for storage engines, which each engine's test file runs. A driver defines
+ * how to build the engine, complete its calls, restart it and cut its power.
  */
 import type { RecoveredMember } from 'seedraft/replica';
 import type { MemberStore } from 'seedraft/store';
@@ -28,17 +27,17 @@ export interface EngineDriver {
     | 'dropSnapshot'
     | 'writeBootstrap'
   >;
-  /** What was reported since the last call. */
+  /** Returns the events that were reported since the last call. */
   take(): Report[];
-  /** Let everything under way finish. */
+  /** Completes all pending work. */
   settle(): void | Promise<void>;
-  /** Lose what is under way, then recover and serve again. */
+  /** Loses all pending work, then recovers and serves again. */
   powerLoss(): RecoveredMember['core'] | Promise<RecoveredMember['core']>;
   /** The next write fails with NO_SPACE, once. */
   refuseNextWrite(): void;
   /** The next fsync fails. */
   failNextFsync(): void;
-  /** After the last call of a test. */
+  /** Cleans up after a test. */
   end?(): Promise<void>;
 }
 
@@ -47,7 +46,7 @@ export function describeEngine(
   name: string,
   create: () => EngineDriver | Promise<EngineDriver>,
 ): void {
-  describe(`${name}: what every engine does`, () => {
+  describe(`${name}: engine compliance`, () => {
     let driver: EngineDriver;
     beforeEach(async () => {
       driver = await create();
@@ -59,7 +58,7 @@ export function describeEngine(
       expect(INCARNATION).toHaveLength(32);
     });
 
-    it('keeps a bootstrap configuration once it is said to be written, and goes on after it', async () => {
+    it('keeps a bootstrap configuration once it is reported as written, and continues after it', async () => {
       const { configuration } = bootstrap.core;
       const members = configuration.members.map((member) => ({
         ...member,
@@ -82,7 +81,7 @@ export function describeEngine(
       expect(await driver.powerLoss()).toEqual(core);
     });
 
-    it('gives back exactly what was acknowledged, in the core’s own shapes', async () => {
+    it('returns exactly what was acknowledged, in the types of the core', async () => {
       driver.store.persist(write(1, 3, entries(1, 5, 3)));
       driver.store.persist(write(2, 4, entries(4, 6, 4), { truncateFrom: 4 }));
       await driver.settle();
@@ -102,7 +101,7 @@ export function describeEngine(
       });
     });
 
-    it('says durable before persisted, and completes in the order of the calls', async () => {
+    it('reports durable before persisted, and completes calls in order', async () => {
       for (let seq = 1; seq <= 20; seq += 1)
         driver.store.persist(write(seq, 1, entries(seq, seq, 1)));
       await driver.settle();
@@ -118,7 +117,7 @@ export function describeEngine(
       expect([durable, persisted]).toEqual([20, 20]);
     });
 
-    it('goes on after a restart where it was', async () => {
+    it('continues where it was after a restart', async () => {
       for (let seq = 1; seq <= 10; seq += 1) {
         driver.store.persist(write(seq, seq, entries(seq, seq, seq)));
         await driver.settle();
@@ -128,7 +127,7 @@ export function describeEngine(
       }
     });
 
-    it('keeps an own snapshot once it is sealed, and drops the log before it', async () => {
+    it('keeps a local snapshot once it is sealed, and drops the log before it', async () => {
       const bytes = snapshotBytes(300_000);
       const own = metadata(50, 1, bytes);
       driver.store.persist(write(1, 1, entries(1, 60, 1)));
@@ -137,7 +136,7 @@ export function describeEngine(
         driver.store.writeSnapshot(own.id, at, bytes.subarray(at, at + 70_000));
       }
       await driver.settle();
-      // Written, but nothing in the chain says so yet.
+      // The snapshot is written, but no record in the chain refers to it yet.
       expect((await driver.powerLoss()).snapshot).toBe(null);
 
       driver.store.writeSnapshot(own.id, 0, bytes);
@@ -163,7 +162,7 @@ export function describeEngine(
       }
     });
 
-    it('still reads entries that a recovery leaves out, from the first that was to stay', async () => {
+    it('still reads entries that recovery leaves out, from the first retained index', async () => {
       const bytes = snapshotBytes(1000);
       const rewritten = entries(31, 60, 2);
       for (let at = 1; at <= 40; at += 10) {
@@ -174,16 +173,19 @@ export function describeEngine(
       driver.store.writeSnapshot('own', 0, bytes);
       driver.store.sealSnapshot({ ...metadata(55, 2, bytes), id: 'own' }, 50, 25);
       await driver.settle();
-      // With later batches, what is no longer needed is deleted.
+
+      // Later batches delete what is no longer needed.
       for (const seq of [42, 43]) {
         driver.store.persist(write(seq, 2, entries(seq + 19, seq + 19, 2)));
         await driver.settle();
       }
-      const read = async (from: number, most: number) => {
-        driver.store.readEntries(from, most, 1e6);
+
+      const read = async (from: number, limit: number) => {
+        driver.store.readEntries(from, limit, 1e6);
         await driver.settle();
         return driver.take().at(-1);
       };
+
       const expected = [...entries(25, 30, 1), ...rewritten];
       const found = await read(25, 100);
       if (found?.type !== 'entries') throw new Error(found?.type);
@@ -193,7 +195,7 @@ export function describeEngine(
       expect((await driver.powerLoss()).entries[0]!.index).toBe(51);
     });
 
-    it('refuses to seal bytes that are not those of the metadata', async () => {
+    it('refuses to seal bytes that do not match the metadata', async () => {
       const bytes = snapshotBytes(1000);
       const own = metadata(5, 1, bytes);
       driver.store.persist(write(1, 1, entries(1, 5, 1)));
@@ -205,13 +207,14 @@ export function describeEngine(
       expect((await driver.powerLoss()).snapshot).toBe(null);
     });
 
-    it('installs a received snapshot with the persist that bears it, and forgets the old one when told', async () => {
+    it('installs a received snapshot with the persist that carries it, and drops the old one on request', async () => {
       const old = snapshotBytes(5000, 2);
       const sealed = metadata(3, 1, old);
       driver.store.persist(write(1, 1, entries(1, 9, 1)));
       driver.store.writeSnapshot(sealed.id, 0, old);
       driver.store.sealSnapshot(sealed, 3);
       await driver.settle();
+
       const bytes = snapshotBytes(9000, 3);
       const received = metadata(40, 2, bytes);
       driver.store.writeSnapshot(received.id, 0, bytes);
@@ -220,6 +223,7 @@ export function describeEngine(
       await driver.settle();
       driver.store.persist(write(3, 2, entries(43, 43, 2)));
       await driver.settle();
+
       driver.store.readSnapshot(sealed.id, 0, 10);
       await driver.settle();
       expect(driver.take().at(-1)).toEqual({
@@ -227,12 +231,13 @@ export function describeEngine(
         id: sealed.id,
         code: 'UNKNOWN_SNAPSHOT',
       });
+
       const core = await driver.powerLoss();
       expect(core.snapshot).toEqual(received);
       expect(core.entries).toEqual(entries(41, 43, 2));
     });
 
-    it('refuses a gap in a snapshot, and begins afresh at offset 0', async () => {
+    it('refuses a gap in a snapshot, and starts over at offset 0', async () => {
       const bytes = snapshotBytes(3000);
       const own = metadata(2, 1, bytes);
       driver.store.persist(write(1, 1, entries(1, 2, 1)));
@@ -248,7 +253,7 @@ export function describeEngine(
       expect((await driver.powerLoss()).snapshot).toEqual(own);
     });
 
-    it('NO_SPACE: nothing of that persist or a later one is there until it is written again', async () => {
+    it('NO_SPACE: neither that persist nor a later one is stored until it is written again', async () => {
       driver.store.persist(write(1, 1, entries(1, 1, 1)));
       await driver.settle();
       driver.take();
@@ -267,19 +272,19 @@ export function describeEngine(
       expect((await driver.powerLoss()).entries).toHaveLength(3);
     });
 
-    it('a failed fsync ends it: nothing is acknowledged until a new start', async () => {
+    it('a failed fsync is fatal: nothing is acknowledged until a restart', async () => {
       driver.failNextFsync();
       driver.store.persist(write(1, 1, entries(1, 1, 1)));
       await driver.settle();
       driver.store.persist(write(2, 1, entries(2, 2, 1)));
       await driver.settle();
-      // `durable` may be true: the sync that failed may have been that of the witness.
+      // `durable` may have been reported, if the failed sync was that of the tail marker.
       const reports = driver.take().filter((report) => report.type !== 'durable');
       expect(reports.map((report) => report.type)).toEqual(['persistFailed', 'persistFailed']);
       expect(reports[0]).toMatchObject({ code: 'FSYNC_FAILED' });
     });
 
-    it('refuses an entry whose bytes are not those its proposer summed', async () => {
+    it('refuses an entry that does not match the checksum of its proposer', async () => {
       const [entry] = entries(1, 1, 1);
       const data = entry!.data.slice();
       data[3]! ^= 1;
@@ -288,7 +293,7 @@ export function describeEngine(
       expect(driver.take()).toEqual([{ type: 'persistFailed', seq: 1, code: 'ENTRY_DAMAGED' }]);
     });
 
-    it('gives up old groups as snapshots are sealed, and never what is still needed', async () => {
+    it('deletes old groups as snapshots are sealed, but never those still needed', async () => {
       let last = 0;
       let seq = 0;
       for (let round = 1; round <= 6; round += 1) {

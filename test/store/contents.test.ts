@@ -1,7 +1,7 @@
 /**
- * Proves: rows keep their contents while old ones are moved and deleted, whatever is replaced or
- * deleted, and wherever the process ends between two steps of the disk; and the space of contents
- * that no row names comes back.
+ * Proves: rows keep their contents while old contents are moved and deleted, under any updates and
+ * with a crash between any two disk operations; and the space of unreferenced contents is
+ * reclaimed.
  */
 import fc from 'fast-check';
 import { type Batch, MemberRows, type Page, type Place, type RowEngine } from 'seedraft/store';
@@ -10,13 +10,13 @@ import { expect, test, vi } from 'vitest';
 const POLICY = { shortest: 10, spare: 300 };
 const HEADER = 8;
 
-/** What lies on the disk. */
+/** The state of the disk. */
 interface Stored {
   readonly rows: Map<string, Uint8Array>;
   readonly contents: { place: number; bytes: Uint8Array }[];
 }
 
-/** Carries out one step after the other, when it is told to. */
+/** A disk that carries out one operation at a time, on request. */
 class Steps implements RowEngine {
   readonly stored: Stored;
   readonly #steps: (() => void)[] = [];
@@ -25,7 +25,7 @@ class Steps implements RowEngine {
     this.stored = stored;
   }
 
-  /** False: there was none. */
+  /** Carries out the next operation. Returns false if there was none. */
   step(): boolean {
     const step = this.#steps.shift();
     step?.();
@@ -52,11 +52,11 @@ class Steps implements RowEngine {
     this.#steps.push(() => done(null));
   }
 
-  read(_: number, from: string, before: string, most: number, done: (page: Page) => void) {
+  read(_: number, from: string, before: string, limit: number, done: (page: Page) => void) {
     this.#steps.push(() => {
       const keys = [...this.stored.rows.keys()].filter((key) => key >= from && key < before);
       const rows = keys.sort().map((key) => ({ key, value: this.get(key)! }));
-      const few = Math.min(most, 2);
+      const few = Math.min(limit, 2);
       done({ rows: rows.slice(0, few), isLast: rows.length <= few });
     });
   }
@@ -101,7 +101,7 @@ const change = fc.record({
 });
 const turn = fc.record({
   changes: fc.uniqueArray(change, { selector: ({ name }) => name, minLength: 1 }),
-  /** Steps of the disk before the process ends. */
+  /** The number of disk operations before the crash. */
   crash: fc.option(fc.nat(9), { freq: 4 }),
 });
 
@@ -116,8 +116,9 @@ test('any history, with crashes between any two steps', () => {
       let rows = open();
       const states: State[] = [new Map()];
       const compare = () => {
-        const said = rows.get('mversion');
-        const state = states[said === undefined ? 0 : Buffer.from(said).readUInt32LE()]!;
+        const savedVersion = rows.get('mversion');
+        const state =
+          states[savedVersion === undefined ? 0 : Buffer.from(savedVersion).readUInt32LE()]!;
         for (const name of ['ma', 'mb', 'mc', 'mé']) {
           const content = rows.content(name);
           expect(content && Buffer.from(content).toString()).toBe(state.get(name));
@@ -125,6 +126,7 @@ test('any history, with crashes between any two steps', () => {
         }
         return state;
       };
+
       for (const [at, { changes, crash }] of turns.entries()) {
         const version = Buffer.alloc(4);
         version.writeUInt32LE(at + 1);
@@ -142,17 +144,20 @@ test('any history, with crashes between any two steps', () => {
           state.set(name, text);
         }
         states.push(state);
+
         rows.write(at + 1, { deletes, puts, saved: null });
         if (crash === null) {
           while (written < at + 1) expect(engine.step()).toBe(true);
           compare();
           continue;
         }
+
         for (let steps = 0; steps < crash; steps += 1) engine.step();
         engine = new Steps(engine.stored);
         rows = open();
         states[at + 1] = compare();
       }
+
       const state = compare();
       while (engine.step()) moved += 1;
       expect(compare()).toBe(state);
@@ -161,7 +166,7 @@ test('any history, with crashes between any two steps', () => {
         0,
       );
       const bytes = engine.stored.contents.reduce((sum, part) => sum + part.bytes.length, 0);
-      // Contents are deleted with all that were written at once.
+      // Contents are deleted together with all others of the same write.
       expect(bytes).toBeLessThanOrEqual(2 * used + POLICY.spare + 700);
     }),
     { numRuns: 60 },
@@ -183,7 +188,7 @@ test('a prefetched row is the one that was written last, in whatever order reads
         if (what === 'prefetch') rows.prefetch(['ma']);
         else if (what === 'arrive') engine.reading.pop()?.();
         else if (what === 'step') engine.step();
-        // A member knows the rows of a batch itself until it is durable.
+        // A member keeps the rows of a batch in memory until the batch is durable.
         else if (begun > ended) continue;
         else if (what === 'get') {
           readAtOnce.mockClear();

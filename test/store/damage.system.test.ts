@@ -1,6 +1,6 @@
 /**
- * A short sample of `node test/dist/soak/damage.js`: what one disk of three holds intact is there
- * afterwards, and the rest is named.
+ * A short sample of `node test/dist/soak/damage.js`: entries that are intact on one of three disks
+ * survive, and the others are reported.
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 
 const program = fileURLToPath(new URL('../dist/soak/damage.js', import.meta.url));
 
-it('one bit on one disk, or in the same record of several, loses nothing that is intact anywhere', () => {
+it('a flipped bit on one disk, or in the same record on several, loses no entry that has an intact copy', () => {
   const args = ['--trials', '30', '--seed', String(fc.readConfigureGlobal().seed)];
   const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...args], {
     encoding: 'utf8',

@@ -1,7 +1,8 @@
 /**
- * The last resort: a survivor's directory goes on under a new cluster id as the only voter, with
- * everything its log held and one entry more. At every crash point it is wholly the old member's or
- * wholly the new one's; nothing is done without a decision, nor to a member that runs.
+ * Forcing a new cluster: a survivor's directory continues under a new cluster id as the only voter,
+ * with its whole log and one more entry. Proves: at every crash point the directory belongs
+ * entirely to the old member or to the new one; and nothing happens without confirmation, or to a
+ * running member.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -18,9 +19,7 @@ afterAll(() => scratch.remove());
 
 const bytes = new Uint8Array(5000).map((_, i) => i & 0xff);
 
-/**
- * Entries 1..30 in terms 1 and 4, a snapshot up to 10, and a member that learned to be a learner.
- */
+/** Entries 1..30 in terms 1 and 4, and a snapshot up to 10. */
 async function survivor(): Promise<string> {
   const directory = scratch.fresh();
   await createMember(directory);
@@ -45,10 +44,11 @@ async function recoveredFrom(directory: string) {
 
 const yes = async () => 'new';
 
-test('everything is kept; the last entry makes it the only voter, in a term above all', async () => {
+test('everything is kept, and a last entry in a higher term makes it the only voter', async () => {
   const directory = await survivor();
   const before = await recoveredFrom(directory);
   let seen: Forceable | null = null;
+
   const forced = await forceConfiguration(directory, async (what) => {
     seen = what;
     return 'new';
@@ -59,6 +59,7 @@ test('everything is kept; the last entry makes it the only voter, in a term abov
     sentence: '',
     forcing: { committed: 10, lastIndex: 30, lostUntil: 0, previously: configuration },
   });
+
   const { identity, core, warning } = await recoveredFrom(directory);
   expect(warning).toBeNull();
   expect(identity).toEqual({ ...before.identity, clusterId: 'new' });
@@ -79,7 +80,7 @@ test('everything is kept; the last entry makes it the only voter, in a term abov
   expect(readdirSync(directory).sort()).toEqual(['lock', 'store-000002']);
 });
 
-test('a crash at each change: the old member or the new one, and the same verb ends it', async () => {
+test('a crash at any step leaves the old member or the new one, and the same command completes it', async () => {
   const directory = await survivor();
   const before = await recoveredFrom(directory);
   const points: string[] = [];
@@ -101,7 +102,7 @@ test('a crash at each change: the old member or the new one, and the same verb e
   expect(names.lastIndexOf('c1')).toBeLessThan(names.indexOf('new'));
 });
 
-test('not without a decision, not under the old name, not while it runs', async () => {
+test('it is refused without confirmation, with the old cluster id, or while the member runs', async () => {
   const directory = await survivor();
   const before = await recoveredFrom(directory);
   expect(await forceConfiguration(directory, async () => null)).toEqual({ outcome: 'left' });
@@ -114,7 +115,7 @@ test('not without a decision, not under the old name, not while it runs', async 
   await running.close();
 });
 
-test('where there is nothing to go on from, it says so and makes nothing', async () => {
+test('a directory with nothing to continue from is refused, and nothing is created', async () => {
   const nowhere = scratch.fresh();
   expect(await forceConfiguration(nowhere, yes)).toMatchObject({ code: 'DIRECTORY_EMPTY' });
   expect(() => readdirSync(nowhere)).toThrow(/ENOENT/);
@@ -136,7 +137,7 @@ async function sixty(): Promise<string> {
   return directory;
 }
 
-/** Changes one bit of entry `index`, in its only place. */
+/** Flips one bit in the only copy of entry `index`. */
 function flipEntry(directory: string, index: number): void {
   const place = path.join(directory, 'store-000001');
   const log = readdirSync(place).find((name) => name.endsWith('.log'))!;
@@ -161,7 +162,7 @@ async function forced(directory: string, others: readonly string[] = []) {
 const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
 
 test.each(['at once', 'after a start that set it aside'])(
-  'a log with a hole goes on without what is missing and nothing else: %s',
+  'a log with a hole loses only the missing entries: %s',
   async (when) => {
     const directory = await sixty();
     flipEntry(directory, 35);
@@ -171,7 +172,7 @@ test.each(['at once', 'after a start that set it aside'])(
     expect(commands).toEqual(upTo(60).filter((index) => index <= 30 || index > 40));
     expect(core.repairUntil).toBe(0);
     expect(core.entries.at(-1)).toMatchObject({ index: 61, term: 2 });
-    // The damaged files stay, for whoever can make more of them, through later starts too.
+    // The damaged files are kept for manual recovery, also across later starts.
     await recoveredFrom(directory);
     const left = readdirSync(directory).filter((name) => name.endsWith('.old'));
     expect(left.map((name) => path.join(directory, name)).sort()).toEqual([...kept].sort());
@@ -179,7 +180,7 @@ test.each(['at once', 'after a start that set it aside'])(
   },
 );
 
-test('what was damaged stays until the missing entries are back, and no longer', async () => {
+test('damaged files are kept until the missing entries are restored, and no longer', async () => {
   const directory = await sixty();
   flipEntry(directory, 35);
   const member = await openMember(directory);
@@ -205,7 +206,7 @@ test('what one member lacks is taken from the directories of others', async () =
   expect(commands).toEqual(upTo(60).filter((index) => index <= 10 || index > 20));
 });
 
-test('without the record that says where the log begins, everything is there all the same', async () => {
+test('all entries are kept even without the record that marks the start of the log', async () => {
   const directory = await sixty();
   const place = path.join(directory, 'store-000001');
   for (const name of readdirSync(place).filter((one) => /\.(log|ldb)$/.test(one))) {
@@ -223,7 +224,7 @@ test('without the record that says where the log begins, everything is there all
   expect(commands).toEqual(upTo(60));
 });
 
-test('without its witness a member goes on with all that it holds, though it may never vote again', async () => {
+test('without its tail marker a member keeps all its entries, though it could never vote again', async () => {
   const directory = await survivor();
   const place = path.join(directory, readdirSync(directory).find((name) => name !== 'lock')!);
   writeFileSync(path.join(place, 'WITNESS'), new Uint8Array(12_800));

@@ -1,8 +1,8 @@
 /**
- * Every point at which a real directory's life may end: at each change that creation, joining and
- * repair make to files; killed in the middle of writes; the last logs cut anywhere; a log lost.
- * What was acknowledged is there, or its loss is said; and the simulated LevelDB, given the same
- * writes and the same damage, says the same.
+ * Crash points of a real data directory: after each file operation of creation, join and repair; a
+ * kill during writes; the last logs truncated anywhere; a lost log. Proves: acknowledged data is
+ * there, or its loss is reported; and the simulated LevelDB gives the same verdict for the same
+ * writes and damage.
  */
 import { spawn } from 'node:child_process';
 import {
@@ -31,8 +31,8 @@ import {
   write,
 } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';
-import { type Heard, type LifeOptions, live } from '../soak/life.ts';
-import { look } from '../soak/look.ts';
+import { type Acknowledged, type LifeOptions, live } from '../soak/life.ts';
+import { inspect } from '../soak/look.ts';
 import { createMember, IDENTITY, openMember, Scratch } from './real-member.ts';
 
 const scratch = new Scratch();
@@ -49,7 +49,7 @@ const logsOf = (store: string): string[] =>
     .filter((name) => name.endsWith('.log'))
     .sort();
 
-/** The directory as it was before each change of files, and as it is at the end. */
+/** Copies of the directory before each file operation, and at the end. */
 async function crashPoints(
   directory: string,
   change: (files: DurableFiles) => Promise<unknown>,
@@ -67,7 +67,7 @@ async function outcomeOf(directory: string): Promise<string> {
   return opening.outcome === 'refused' ? opening.sentence : opening.outcome;
 }
 
-/** The outcomes, each once, in the order they came. */
+/** The distinct outcomes, in order of first occurrence. */
 async function outcomesOf(points: readonly string[]): Promise<string[]> {
   const seen: string[] = [];
   for (const point of points) {
@@ -77,10 +77,10 @@ async function outcomesOf(points: readonly string[]): Promise<string[]> {
   return seen;
 }
 
-describe('a crash at each change of files', () => {
-  const wish = { clusterId: 'c1', incarnation: INCARNATION, name: 'n1' };
+describe('a crash at each file operation', () => {
+  const joinRequest = { clusterId: 'c1', incarnation: INCARNATION, name: 'n1' };
 
-  it('while a member is created: nothing, then the member; nothing can be made a member again', async () => {
+  it('during creation leaves nothing, which can be created again, or the member', async () => {
     const directory = path.join(scratch.fresh(), 'deep', 'down');
     const points = await crashPoints(directory, (files) =>
       createDirectory(directory, IDENTITY, configuration, files),
@@ -93,11 +93,13 @@ describe('a crash at each change of files', () => {
     }
   });
 
-  it('while the wish to join is recorded and fulfilled: nothing, the wish, the member', async () => {
+  it('during a join leaves nothing, the join request or the member', async () => {
     const directory = scratch.fresh();
-    const joining = await crashPoints(directory, (files) => beginJoin(directory, wish, files));
+    const joining = await crashPoints(directory, (files) =>
+      beginJoin(directory, joinRequest, files),
+    );
     expect(await outcomesOf(joining)).toEqual(['empty', 'joining']);
-    const identity = { ...wish, id: 7 };
+    const identity = { ...joinRequest, id: 7 };
     const empty = { ...configuration, members: [] };
     const made = await crashPoints(directory, (files) =>
       createDirectory(directory, identity, empty, files),
@@ -110,13 +112,14 @@ describe('a crash at each change of files', () => {
     }
   });
 
-  it('while a directory is written afresh, or its tail is cut: everything acknowledged, each time', async () => {
+  it('while a directory is rewritten or its tail is truncated keeps everything acknowledged', async () => {
     const directory = scratch.fresh();
-    let heard: Heard = { index: 0, sealed: 0 };
+    let acked: Acknowledged = { index: 0, sealed: 0 };
     const life = { starts: 2, entries: 70, until: 100, inFlight: 2, snapshotBytes: 5000 };
     await live({ ...life, directory }, (now) => {
-      heard = now;
+      acked = now;
     });
+
     const torn = scratch.copyOf(directory);
     appendFileSync(
       path.join(storeOf(torn), logsOf(storeOf(torn))[0]!),
@@ -127,6 +130,7 @@ describe('a crash at each change of files', () => {
     const copyOfIdentity = scratch.copyOf(directory);
     const identity = path.join(storeOf(copyOfIdentity), 'IDENTITY');
     writeFileSync(identity, readFileSync(identity).fill(1, 0, 20));
+
     const changes = { torn: 'intact', spoilt: 'warned', copyOfIdentity: 'warned' };
     const all = { torn, spoilt, copyOfIdentity };
     for (const name of ['torn', 'spoilt', 'copyOfIdentity'] as const) {
@@ -135,8 +139,8 @@ describe('a crash at each change of files', () => {
         await member.close();
       });
       const outcomes = new Set<string>();
-      for (const point of points) outcomes.add((await look(point, heard, false)).outcome);
-      expect((await look(points.at(-1)!, heard, true)).outcome).toBe('intact');
+      for (const point of points) outcomes.add((await inspect(point, acked, false)).outcome);
+      expect((await inspect(points.at(-1)!, acked, true)).outcome).toBe('intact');
       expect(outcomes).not.toContain('VIOLATION');
       expect([...outcomes][0]).toBe(changes[name]);
     }
@@ -146,33 +150,33 @@ describe('a crash at each change of files', () => {
 describe('killed', () => {
   const program = fileURLToPath(new URL('../dist/soak/life-main.js', import.meta.url));
 
-  async function killAt(index: number): Promise<{ directory: string; heard: Heard }> {
+  async function killAt(index: number): Promise<{ directory: string; acked: Acknowledged }> {
     const directory = scratch.fresh();
     const life = { starts: 3, entries: 60, until: 1e6, inFlight: 6, snapshotBytes: 60_000 };
     const options: LifeOptions = { ...life, directory };
     const child = spawn(process.execPath, [program, JSON.stringify(options)]);
-    let heard: Heard = { index: 0, sealed: 0 };
+    let acked: Acknowledged = { index: 0, sealed: 0 };
     for await (const line of createInterface({ input: child.stdout })) {
-      heard = JSON.parse(line) as Heard;
-      if (heard.index >= index) child.kill('SIGKILL');
+      acked = JSON.parse(line) as Acknowledged;
+      if (acked.index >= index) child.kill('SIGKILL');
     }
-    expect(heard.index).toBeGreaterThanOrEqual(index);
-    return { directory, heard };
+    expect(acked.index).toBeGreaterThanOrEqual(index);
+    return { directory, acked };
   }
 
-  it('in the middle of writes: intact, with all that was acknowledged, and it goes on', async () => {
+  it('during writes, it is intact, has all acknowledged data, and continues', async () => {
     for (const index of [20, 125, 300]) {
-      const { directory, heard } = await killAt(index);
-      expect(await look(directory, heard, true)).toEqual({ outcome: 'intact', sentence: '' });
+      const { directory, acked } = await killAt(index);
+      expect(await inspect(directory, acked, true)).toEqual({ outcome: 'intact', sentence: '' });
     }
   });
 });
 
-/** A directory with one file shorter than it is, or gone. */
+/** A directory in which one file appears truncated or missing. */
 class Shortened implements Directory {
   readonly #inner: Directory;
   readonly #file: string;
-  /** -1: gone. */
+  /** The size that the file appears to have, or -1 if it is missing. */
   readonly #size: number;
 
   constructor(inner: Directory, file: string, size: number) {
@@ -193,8 +197,8 @@ class Shortened implements Directory {
   }
 }
 
-/** `outcome term/last/repairUntil`, or the outcome alone. */
-function judge(directory: Directory): string {
+/** Returns the verdict as `outcome term/last/repairUntil`, or the outcome alone. */
+function verdictOf(directory: Directory): string {
   const verdict = recover(scanLevelDirectory(directory));
   if (!('member' in verdict)) return verdict.outcome;
   const { hardState, entries: log, repairUntil } = verdict.member.core;
@@ -204,7 +208,9 @@ function judge(directory: Directory): string {
 describe('the simulated LevelDB and the real one', () => {
   const TERMS = 6;
 
-  /** The same groups to both, one at a time; the real directory is then as a kill leaves it. */
+  /**
+   * Writes the same groups to both, one at a time, and leaves the real directory as a kill would.
+   */
   async function twins(): Promise<{ real: string; simulated: ByteDisk }> {
     const directory = scratch.fresh();
     await createMember(directory);
@@ -226,7 +232,7 @@ describe('the simulated LevelDB and the real one', () => {
     return { real, simulated };
   }
 
-  it('write the same log, byte for byte, and cut anywhere it is judged alike', async () => {
+  it('write identical logs, and give the same verdict wherever the log is truncated', async () => {
     const { real, simulated } = await twins();
     const [name] = logsOf(real);
     const bytes = readFileSync(path.join(real, name!));
@@ -236,25 +242,25 @@ describe('the simulated LevelDB and the real one', () => {
     expect(Buffer.compare(bytes, twin)).toBe(0);
     const seen = new Map<string, number>();
     for (let size = -1; size <= bytes.length; size += 1) {
-      const verdict = judge(new Shortened(new RealDirectory(real), name!, size));
+      const verdict = verdictOf(new Shortened(new RealDirectory(real), name!, size));
       expect([size, verdict]).toEqual([
         size,
-        judge(new Shortened(simulated.files, other[0]!, size)),
+        verdictOf(new Shortened(simulated.files, other[0]!, size)),
       ]);
       seen.set(verdict, (seen.get(verdict) ?? 0) + 1);
     }
-    // However much is gone, the witness bears the hard state and how far the log went.
+    // However much is lost, the tail marker has the hard state and the last index.
     const last = 2 * TERMS;
     expect(seen.get(`intact ${TERMS}/${last}/0`)).toBe(1);
-    const isSaid = new RegExp(`^(repairable ${TERMS}/\\d+/${last}|intact .*)$`);
-    for (const verdict of seen.keys()) expect(verdict).toMatch(isSaid);
+    const allowedVerdict = new RegExp(`^(repairable ${TERMS}/\\d+/${last}|intact .*)$`);
+    for (const verdict of seen.keys()) expect(verdict).toMatch(allowedVerdict);
     expect(seen.size).toBe(TERMS + 1);
   });
 
   /**
-   * A real directory between the switch to a new log and the table that replaces the old one, as a
-   * kill would leave it: folders stand where LevelDB would make that table, so that it gets no
-   * further.
+   * A real directory as a kill leaves it after the switch to a new log, before the table that
+   * replaces the old log is written. Folders at the table's possible paths keep LevelDB from
+   * getting further.
    */
   async function twoLogs(): Promise<{ store: string; last: number }> {
     const directory = scratch.fresh();
@@ -276,11 +282,11 @@ describe('the simulated LevelDB and the real one', () => {
     return { store: copy, last };
   }
 
-  it('two logs alive: whichever is cut or lost, what the witness saw is there or its loss is said', async () => {
+  it('with two live logs, either truncated or lost: data up to the tail marker is there or reported lost', async () => {
     const { store, last } = await twoLogs();
     const directory = new RealDirectory(store);
     const whole = `intact ${last}/${last}/0`;
-    expect(judge(directory)).toBe(whole);
+    expect(verdictOf(directory)).toBe(whole);
     const seen = { older: new Set<string>(), newer: new Set<string>() };
     for (const [age, name] of [
       ['older', logsOf(store).at(-2)!],
@@ -292,7 +298,7 @@ describe('the simulated LevelDB and the real one', () => {
         sizes.push(offset, offset + 1, offset + 8, offset + (bytes.length >>> 1));
       }
       for (const size of sizes) {
-        const verdict = judge(new Shortened(directory, name, size));
+        const verdict = verdictOf(new Shortened(directory, name, size));
         seen[age].add(verdict.startsWith('repairable') ? 'repairable' : verdict);
         if (!verdict.startsWith('repairable')) continue;
         expect(verdict).toMatch(new RegExp(`^repairable ${last}/\\d+/${last}$`));

@@ -1,7 +1,7 @@
 /**
- * A data directory among others' files, and who may read it: what a volume puts there disturbs
- * neither figures nor a restore; a store that is gone is not taken for a first start; a name is
- * durable before anything written under it is acknowledged.
+ * A data directory among foreign files, and its permissions. Proves: a volume's own files disturb
+ * neither metrics nor a restore; a missing store is not mistaken for a first start; and a file's
+ * name is durable before any write to it is acknowledged.
  */
 import {
   chmodSync,
@@ -37,11 +37,11 @@ async function member(): Promise<string> {
 
 const storeOf = (directory: string): string => path.join(directory, 'store-000001');
 
-describe('a store that is gone', () => {
-  it('is refused, with what to remove for a new beginning; then it is a first start', async () => {
+describe('a missing store', () => {
+  it('is refused with the files to remove, after which the member starts as new', async () => {
     const directory = await member();
     rmSync(storeOf(directory), { recursive: true });
-    // What a member keeps beside its store.
+    // The files that a member keeps beside its store.
     const beside = ['last-commit.json', 'last-stop.json', 'promised-1000'];
     for (const name of beside) writeFileSync(path.join(directory, name), '{}');
     const refusal = await open(directory);
@@ -58,8 +58,8 @@ describe('a store that is gone', () => {
   });
 });
 
-describe('others in the directory', () => {
-  it('what cannot be read, or belongs to the volume, counts nothing', async () => {
+describe('foreign files in the directory', () => {
+  it('are not counted if they are unreadable or belong to the volume', async () => {
     const directory = await member();
     const running = await openMember(directory);
     const before = await running.bytesOnDisk();
@@ -75,7 +75,7 @@ describe('others in the directory', () => {
 });
 
 describe.skipIf(process.platform === 'win32')('names', () => {
-  it('nobody but the owner may look into a store or a backup', async () => {
+  it('only the owner may read a store or a backup', async () => {
     const directory = await member();
     const modeOf = (name: string): number => statSync(name).mode & 0o777;
     expect([directory, storeOf(directory)].map(modeOf)).toEqual([0o700, 0o700]);
@@ -111,7 +111,7 @@ describe.skipIf(process.platform === 'win32')('names', () => {
     expect(existsSync(place)).toBe(true);
   });
 
-  it('a backup, and a promise that leases rest on, are durable under their names', async () => {
+  it('the directory entries of a backup and of a lease promise are synced', async () => {
     const directory = scratch.fresh();
     mkdirSync(directory);
     let durable: string[] = [];

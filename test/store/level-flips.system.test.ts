@@ -1,6 +1,6 @@
 /**
- * A short sample of `node test/dist/soak/flips.js`: changed bytes in directories of closed and
- * killed members, opened by the real thing.
+ * A short sample of `node test/dist/soak/flips.js`: the real store opens directories of closed and
+ * killed members in which one byte was changed.
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 
 const program = fileURLToPath(new URL('../dist/soak/flips.js', import.meta.url));
 
-it('no changed byte loses anything in silence or ends the process', () => {
+it('no changed byte loses data silently or crashes the process', () => {
   const args = [program, '--flips', '24', '--seed', String(fc.readConfigureGlobal().seed)];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
   expect({ args: args.slice(1), status, stderr }).toEqual({

@@ -1,6 +1,6 @@
 /**
- * What stands between a member and its directory: each is a refusal with a code and a sentence, and
- * the directory is as it was.
+ * Reasons why a member cannot use its directory. Each is refused with a code and a message, and
+ * leaves the directory unchanged.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -46,18 +46,21 @@ describe('two processes', () => {
   `;
   const cwd = fileURLToPath(new URL('../..', import.meta.url));
 
-  /** Opens `directory` and holds it until its input ends; resolves to what it said. */
-  async function opener(directory: string): Promise<{ child: ChildProcess; said: string }> {
+  /**
+   * Opens `directory` in a child process that holds it until its input ends. Resolves to its
+   * output.
+   */
+  async function opener(directory: string): Promise<{ child: ChildProcess; output: string }> {
     const args = ['--input-type=module', '-e', script, directory];
     const child = spawn(process.execPath, args, { cwd, stdio: ['pipe', 'pipe', 'inherit'] });
-    for await (const said of createInterface({ input: child.stdout! })) return { child, said };
+    for await (const output of createInterface({ input: child.stdout! })) return { child, output };
     throw new Error('it ended without a word');
   }
 
-  it('at once: one opens, the others are told; killed, it leaves nothing locked', async () => {
+  it('only one opens the directory, the others are refused, and a kill leaves no lock behind', async () => {
     const directory = await member();
     const openers = await Promise.all([1, 2, 3].map(() => opener(directory)));
-    expect(openers.map(({ said }) => said).sort()).toEqual([
+    expect(openers.map(({ output }) => output).sort()).toEqual([
       'DIRECTORY_LOCKED',
       'DIRECTORY_LOCKED',
       'open',
@@ -71,7 +74,7 @@ describe('two processes', () => {
     await (await openMember(directory)).close();
   });
 
-  it('in one process too; and once closed it may be opened again', async () => {
+  it('the lock also holds within one process, until the store is closed', async () => {
     const directory = await member();
     const first = await openMember(directory);
     expect((await refusalOf(directory))[0]).toBe('DIRECTORY_LOCKED');
@@ -82,7 +85,7 @@ describe('two processes', () => {
     await (await openMember(directory)).close();
   });
 
-  it('the lock itself may be damaged: it holds nothing', async () => {
+  it('a damaged lock file does no harm, since it holds no data', async () => {
     const directory = await member();
     const lock = path.join(directory, 'lock');
     for (const name of readdirSync(lock)) {
@@ -94,8 +97,8 @@ describe('two processes', () => {
   });
 });
 
-describe('whose it is', () => {
-  it('nothing, or only what is not ours, is empty, and stays so', async () => {
+describe('ownership', () => {
+  it('a directory with no files or only foreign ones is empty, and stays so', async () => {
     const directory = scratch.fresh();
     expect(await open(directory)).toEqual({ outcome: 'empty' });
     mkdirSync(path.join(directory, 'lost+found'), { recursive: true });
@@ -103,20 +106,23 @@ describe('whose it is', () => {
     expect(readdirSync(directory)).toEqual(['lost+found']);
   });
 
-  it('nothing is made over a member, or over a wish of another', async () => {
+  it('nothing is created over a member, or over the join request of another', async () => {
     const directory = await member();
-    const wish = { clusterId: 'c1', incarnation: INCARNATION, name: 'n1' };
+    const joinRequest = { clusterId: 'c1', incarnation: INCARNATION, name: 'n1' };
     const occupied = { outcome: 'refused', code: 'DIRECTORY_NOT_EMPTY' };
     expect(await createDirectory(directory, IDENTITY, configuration)).toMatchObject(occupied);
-    expect(await beginJoin(directory, wish)).toMatchObject(occupied);
+    expect(await beginJoin(directory, joinRequest)).toMatchObject(occupied);
     const joining = scratch.fresh();
-    expect(await beginJoin(joining, wish)).toEqual({ outcome: 'ok' });
-    expect(await beginJoin(joining, wish)).toMatchObject(occupied);
+    expect(await beginJoin(joining, joinRequest)).toEqual({ outcome: 'ok' });
+    expect(await beginJoin(joining, joinRequest)).toMatchObject(occupied);
     const other = { ...IDENTITY, clusterId: 'c2' };
     expect(await createDirectory(joining, other, configuration)).toMatchObject({
       code: 'IDENTITY_MISMATCH',
     });
-    expect(await open(joining)).toEqual({ outcome: 'joining', identity: { ...wish, id: 0 } });
+    expect(await open(joining)).toEqual({
+      outcome: 'joining',
+      identity: { ...joinRequest, id: 0 },
+    });
   });
 
   it('an identity without its database is damage, not a new member', async () => {
@@ -132,7 +138,7 @@ describe('whose it is', () => {
     );
   });
 
-  it('a database without its identity, or with an unreadable one, is damage; with another’s, a mismatch', async () => {
+  it('a missing or unreadable identity is damage, and that of another member is a mismatch', async () => {
     const directory = await member();
     const other = scratch.fresh();
     await createDirectory(other, { ...IDENTITY, incarnation: 'f'.repeat(32) }, configuration);
@@ -148,7 +154,7 @@ describe('whose it is', () => {
     await (await openMember(directory)).close();
   });
 
-  it('a newer format is refused, and is not called damage', async () => {
+  it('a newer format is refused, and not reported as damage', async () => {
     const directory = await member();
     const file = path.join(storeOf(directory), 'IDENTITY');
     const bytes = readFileSync(file);
@@ -195,12 +201,12 @@ describe('the operating system', () => {
     chmodSync(directory, 0o700);
   });
 
-  it('files removed under an idle member end it with a sentence', async () => {
+  it('files removed under an idle member stop it with a message', async () => {
     const directory = await member();
     const running = await openMember(directory);
     running.store.persist(write(1, 1, entries(1, 1, 1)));
     await running.settled();
-    // The witness of this one is in the cache, and to be made durable soon.
+    // The tail marker of this write is in the page cache, and will be synced soon.
     running.store.persist(write(2, 1, entries(2, 2, 1)));
     await running.settled();
     const failed = failureOf(running);
@@ -209,7 +215,7 @@ describe('the operating system', () => {
     await running.close();
   });
 
-  it('files removed under a running member end it with a sentence', async () => {
+  it('files removed under a running member stop it with a message', async () => {
     const directory = await member();
     const running = await openMember(directory);
     rmSync(storeOf(directory), { recursive: true });

@@ -1,7 +1,7 @@
 /**
- * The rows of a state on disk, whatever happens to their files. One changed byte: a start finds the
- * state at one index, whole, or none. Tables are verified while the member runs: damage stops it,
- * and the next start does not use the state.
+ * The rows of a state on disk, with damaged files. Proves: after one changed byte, a start finds
+ * either the complete state at one index or no state. Tables are verified while the member runs:
+ * damage stops it, and the next start does not use the state.
  */
 import {
   cpSync,
@@ -41,8 +41,8 @@ type State = ReadonlyMap<string, string>;
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
 /**
- * Writes `count` batches of changes, and adds the state after each to `states`. `head` says which
- * one it is.
+ * Writes `count` batches of changes, and adds the state after each to `states`. `head` identifies
+ * the state.
  */
 async function change(
   rows: LevelRows,
@@ -71,11 +71,12 @@ async function change(
   }
 }
 
-it('one changed byte: the state at one index, whole, or none', async () => {
+it('one changed byte leaves the complete state at one index, or no state', async () => {
   const seed = fc.readConfigureGlobal().seed!;
   const draw = drawFrom(seed);
   const states: State[] = [new Map()];
   const open = (directory: string) => openRows(new DurableFiles(), directory, () => {});
+
   const closed = mkdtempSync(path.join(place, 'closed-'));
   const killed = path.join(place, 'killed');
   for (const isLast of [false, false, true]) {
@@ -84,6 +85,7 @@ it('one changed byte: the state at one index, whole, or none', async () => {
     if (isLast) cpSync(closed, killed, { recursive: true });
     await rows.close();
   }
+
   const found = new Set<string>();
   for (const source of [closed, killed]) {
     const name = readdirSync(source).find((one) => one.startsWith('rows'))!;
@@ -116,12 +118,12 @@ describe('damage while the member runs', () => {
   const write = (rows: LevelRows, puts) =>
     new Promise((resolve) => rows.write({ deletes: [], puts }, resolve));
 
-  /** A closed directory whose rows lie in one table. */
+  /** A closed directory whose rows are in one table. */
   async function withTable() {
     const directory = mkdtempSync(path.join(place, 'data-'));
-    const said: string[] = [];
+    const warnings: string[] = [];
     const open = (policy = {}) =>
-      openRows(new DurableFiles(), directory, (sentence) => said.push(sentence), {
+      openRows(new DurableFiles(), directory, (message) => warnings.push(message), {
         ...VERIFICATION,
         ...policy,
       });
@@ -137,34 +139,36 @@ describe('damage while the member runs', () => {
       bytes[offsetIn(bytes)]! ^= 2;
       writeFileSync(table, bytes, { flag: 'r+' });
     };
-    expect(said).toEqual([]);
-    return { open, said, location, table, flip };
+    expect(warnings).toEqual([]);
+    return { open, warnings, location, table, flip };
   }
 
   it.each([
     ['right after the start', 0],
     ['later', 1 << 20],
   ])('is found %s, and no later batch makes the rows usable', async (_, bytesBefore) => {
-    const { open, said, flip } = await withTable();
+    const { open, warnings, flip } = await withTable();
     const rows = await open({ bytesBefore, confirmation: 1e9 });
     expect(rows.get('head')).not.toBeNull();
     flip();
-    await expect.poll(() => said).toEqual([expect.stringMatching(/is damaged\. The next start/)]);
+    await expect
+      .poll(() => warnings)
+      .toEqual([expect.stringMatching(/is damaged\. The next start/)]);
     await write(rows, [head]);
     expect(rows.get('head')).toBeNull();
     await rows.close();
   });
 
   it('is found in a part of a table that holds no rows', async () => {
-    const { open, said, table, flip } = await withTable();
+    const { open, warnings, table, flip } = await withTable();
     flip((bytes) => bytes.indexOf('filter.'));
     const rows = await open({ confirmation: 1e9 });
-    await expect.poll(() => said).toEqual([expect.stringContaining(`${table} is damaged`)]);
+    await expect.poll(() => warnings).toEqual([expect.stringContaining(`${table} is damaged`)]);
     await rows.close();
   });
 
-  it('is found after LevelDB has merged a damaged key into a table with right checksums', async () => {
-    const { open, said, location, table, flip } = await withTable();
+  it('is found after LevelDB has merged a damaged key into a table with valid checksums', async () => {
+    const { open, warnings, location, table, flip } = await withTable();
     flip();
     const database = await openDatabase(location, 'existing');
     await database.compact('a', 'z');
@@ -173,7 +177,7 @@ describe('damage while the member runs', () => {
     expect(existsSync(table)).toBe(false);
     const rows = await open({ bytesBefore: 1 << 20 });
     await expect
-      .poll(() => said)
+      .poll(() => warnings)
       .toEqual([expect.stringContaining(`a row in ${location} is damaged`)]);
     await rows.close();
   });
@@ -213,7 +217,7 @@ it('a large table is verified in steps, between which its member answers', async
   expect(stepsOf(table.with(700_000, table[700_000]! ^ 1)).isWhole).toBe(false);
 });
 
-it('the checksum of a name is that of its UTF-8, whatever its letters and length', () => {
+it('the checksum of a name is that of its UTF-8 bytes, for any characters and length', () => {
   const letter = fc.integer({ min: 0, max: 0x110 }).map((unit) => String.fromCharCode(unit));
   fc.assert(
     fc.property(fc.string({ unit: letter, maxLength: 80 }), (name) => {
@@ -222,8 +226,8 @@ it('the checksum of a name is that of its UTF-8, whatever its letters and length
   );
 });
 
-describe('contents in files of their own', () => {
-  /** A closed directory with two contents, and the file in which they lie. */
+describe('contents in separate files', () => {
+  /** A closed directory with two contents, and the file that holds them. */
   async function written() {
     const directory = mkdtempSync(path.join(place, 'contents-'));
     const rows = await openRows(new DurableFiles(), directory, () => {});
@@ -257,14 +261,14 @@ describe('contents in files of their own', () => {
   it('a changed byte in a large state is noticed while the member runs', async () => {
     const { directory, file } = await written();
     writeFileSync(file, flip(readFileSync(file)));
-    const said: string[] = [];
-    const say = (sentence: string) => said.push(sentence);
-    const rows = await openRows(new DurableFiles(), directory, say, VERIFICATION);
-    await expect.poll(() => said).toEqual([expect.stringContaining(`${file} is damaged`)]);
+    const warnings: string[] = [];
+    const warn = (message: string) => warnings.push(message);
+    const rows = await openRows(new DurableFiles(), directory, warn, VERIFICATION);
+    await expect.poll(() => warnings).toEqual([expect.stringContaining(`${file} is damaged`)]);
     await rows.close();
   });
 
-  it('are still there after a start, and what a crash has left is not', async () => {
+  it('survive a restart, which removes the leftovers of a crash', async () => {
     const { directory, file } = await written();
     writeFileSync(file, Buffer.concat([readFileSync(file), Buffer.alloc(99)]));
     const rows = await openRows(new DurableFiles(), directory, () => {});
@@ -274,7 +278,7 @@ describe('contents in files of their own', () => {
   });
 });
 
-it('contents are read in any order, and those that lie together at once, unless they are in two files', async () => {
+it('contents are read in any order, and adjacent ones in one read unless they are in two files', async () => {
   const contents = Uint8Array.from({ length: 300_000 }, (_, i) => i ^ (i >> 8));
   const files = new ContentFiles(new DurableFiles(), path.join(place, 'contents'));
   await files.append(0, contents);

@@ -1,6 +1,6 @@
 /**
- * The engine over real files and the real LevelDB passes the suite that every engine must pass;
- * power is lost by copying what is there.
+ * Runs the compliance suite on real files and the real LevelDB. A power loss is simulated by
+ * copying the directory.
  */
 import { fdatasync } from 'node:fs';
 import { crc32c } from 'seedraft/codec';
@@ -55,7 +55,7 @@ async function create(): Promise<EngineDriver> {
 
 describeEngine('classic-level', create);
 
-/** Three groups of one term; `onSync` hears how often the witness was synced so far. */
+/** Writes three groups of one term. `onSync` gets the number of syncs of the tail marker so far. */
 async function threeGroups(
   durability: 'default' | 'paranoid',
   onSync: (count: number) => void,
@@ -75,14 +75,14 @@ async function threeGroups(
   return running;
 }
 
-it('paranoid: the witness is synced with every group', async () => {
+it('paranoid: the tail marker is synced with every group', async () => {
   const counts: number[] = [];
   const running = await threeGroups('paranoid', (count) => counts.push(count));
   expect(counts).toEqual([1, 2, 3]);
   await running.close();
 });
 
-it('default: with a new hard state, and soon after by itself', async () => {
+it('default: the tail marker is synced with a new hard state, and otherwise after a short delay', async () => {
   let isSyncedAgain: () => void = () => {};
   const again = new Promise<void>((resolve) => {
     isSyncedAgain = resolve;
@@ -94,14 +94,15 @@ it('default: with a new hard state, and soon after by itself', async () => {
   await running.close();
 });
 
-it('gives the room of what was given up back, however long it lives', async () => {
+it('reclaims the space of the compacted log while it runs', async () => {
   const directory = scratch.fresh();
   await createMember(directory);
   const member = await openMember(directory);
   const value = new Uint8Array(16 * 1024);
+
   let last = 0;
   for (let round = 1; round <= 12; round += 1) {
-    // Four megabytes of log, and a snapshot that stands for nearly all of it.
+    // Four megabytes of log, and a snapshot that covers nearly all of it.
     for (let n = 0; n < 256; n += 1) {
       last += 1;
       const data = value.fill(last & 0xff).slice();
@@ -115,12 +116,14 @@ it('gives the room of what was given up back, however long it lives', async () =
     member.store.sealSnapshot(own, last - 5);
     await member.settled();
   }
-  // The last base, and the deletions behind it, ride along with a write each.
+
+  // The last base record, and then the deletions behind it, each go with a later write.
   for (let n = 0; n < 2; n += 1) {
     last += 1;
     member.store.persist(write(last, 1, entries(last, last, 1)));
     await member.settled();
   }
+
   const onDisk = await member.bytesOnDisk();
   await member.close();
   expect(last * value.length).toBeGreaterThan(48e6);

@@ -1,4 +1,4 @@
-/** The engine in memory passes the suite that every engine must pass. */
+/** Runs the compliance suite on the in-memory engine. */
 import { createDirectory, MemberStore, MemoryEngine, recover } from 'seedraft/store';
 import { bootstrap, INCARNATION } from '../sim/disk/fixtures.ts';
 import { TestHost } from '../sim/disk/host.ts';

@@ -1,6 +1,6 @@
 /**
- * A member over real files in a directory of its own: opened, copied as a crash would leave it,
- * opened again. Cleans up after itself.
+ * A member with real files in a temporary directory. It can be opened, copied as a crash would
+ * leave it, and reopened. It cleans up after itself.
  */
 import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ export class Scratch {
     return path.join(this.root, `d${this.#next++}`);
   }
 
-  /** What is there now, as the death of the process would leave it. */
+  /** Copies a directory as a crash of the process would leave it. */
   copyOf(directory: string): string {
     const copy = this.fresh();
     if (existsSync(directory)) cpSync(directory, copy, { recursive: true });

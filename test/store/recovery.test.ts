@@ -1,7 +1,7 @@
 /**
- * Verdicts, one story each, over the engine in memory: what the witness and the chain prove
- * together, what a repair keeps in mind, and that a newer format is refused with a sentence.
- * (Damage to real bytes is in test/sim/disk.)
+ * Recovery verdicts on the in-memory engine, one case each: what the tail marker and the chain
+ * prove together, what a repair remembers, and that a newer format is refused with a message.
+ * Damage to real bytes is tested in test/sim/disk.
  */
 import { crc32c, utf8Encode } from 'seedraft/codec';
 import type { Persist } from 'seedraft/core';
@@ -55,14 +55,14 @@ const keysOf = (prefix: string): string[] =>
     .records.map((record) => record.key)
     .filter((key) => key.startsWith(prefix));
 
-/** The scan without some records: as if they had never been. */
+/** The scan with some records removed. */
 function without(...keys: string[]): Scan {
   const scan = engine.scan();
   return { ...scan, records: scan.records.filter((record) => !keys.includes(record.key)) };
 }
 
 /** The scan with one bit of a record changed. */
-function rotted(key: string): Scan {
+function corrupted(key: string): Scan {
   const scan = engine.scan();
   const records = scan.records.map((record) => {
     if (record.key !== key) return record;
@@ -73,7 +73,7 @@ function rotted(key: string): Scan {
   return { ...scan, records };
 }
 
-function damagedSentence(verdict: Verdict): string {
+function damageMessage(verdict: Verdict): string {
   if (verdict.outcome !== 'damaged') throw new Error(verdict.outcome);
   return verdict.sentence;
 }
@@ -98,22 +98,22 @@ beforeEach(() => {
 });
 
 describe('verdicts', () => {
-  it('nothing at all is empty, never a new member by itself', () => {
+  it('no data at all means empty, not a new member', () => {
     expect(recover(new MemoryEngine().scan())).toEqual({ outcome: 'empty' });
   });
 
-  it('whole chain, witness at its head: intact', () => {
+  it('a complete chain with the tail marker at its head is intact', () => {
     expect(recover(engine.scan()).outcome).toBe('intact');
     expect(keysOf('group/')).toHaveLength(5);
   });
 
-  it('a database without its witness is damaged, not new', () => {
-    expect(damagedSentence(recover({ ...engine.scan(), witness: null }))).toMatch(/tail marker/);
+  it('a database without its tail marker is damaged, not new', () => {
+    expect(damageMessage(recover({ ...engine.scan(), witness: null }))).toMatch(/tail marker/);
   });
 
-  it('the newest group gone or rotted: the witness bears its hard state and how far it went', () => {
+  it('with the newest group missing or corrupt, the tail marker has its hard state and last index', () => {
     const last = keysOf('group/').at(-1)!;
-    for (const scan of [without(last), rotted(last)]) {
+    for (const scan of [without(last), corrupted(last)]) {
       const { member, sentence, missing } = repairable(recover(scan));
       expect(member.core).toMatchObject({ hardState: { term: 4, votedFor: 1 }, repairUntil: 8 });
       expect(member.core.entries).toEqual(LOG.slice(0, 6));
@@ -122,7 +122,7 @@ describe('verdicts', () => {
     }
   });
 
-  it('a group in the middle gone: repairable, with the newest hard state and the log before the gap', () => {
+  it('a missing group in the middle is repairable, with the newest hard state and the log before the gap', () => {
     const { member, sentence } = repairable(recover(without(keysOf('group/')[2]!)));
     expect(member.core.hardState).toEqual({ term: 4, votedFor: 1 });
     expect(member.core.entries).toEqual(entries(1, 2, 1));
@@ -130,11 +130,11 @@ describe('verdicts', () => {
     expect(sentence).toMatch(/known up to 2 of 8/);
   });
 
-  it('the base gone: damaged, since nothing says where the log began', () => {
-    expect(damagedSentence(recover(without(keysOf('base/')[0]!)))).toMatch(/the base record/);
+  it('a missing base record is damage, since nothing marks the start of the log', () => {
+    expect(damageMessage(recover(without(keysOf('base/')[0]!)))).toMatch(/the base record/);
   });
 
-  it('one slot unreadable: intact while nothing else is wrong, damaged as soon as something is', () => {
+  it('one unreadable slot is tolerated only if nothing else is wrong', () => {
     const scan = engine.scan();
     for (const slot of [0, 1] as const) {
       const witness = [...scan.witness!] as unknown as [Uint8Array[], Uint8Array[]];
@@ -152,7 +152,7 @@ describe('verdicts', () => {
     }
   });
 
-  it('a torn tail beyond the witness is cut; the same tail before it is damage', () => {
+  it('a torn tail after the tail marker is truncated; before it, it is damage', () => {
     const torn = { file: '000009.log', offset: 7, reason: 'a record ends', kind: 'torn' as const };
     const cut = { file: '000009.log', offset: 7 };
     expect(recover({ ...engine.scan(), defects: [torn], cut })).toMatchObject({
@@ -164,7 +164,7 @@ describe('verdicts', () => {
     expect(member.core.repairUntil).toBe(8);
   });
 
-  it('damage where nothing needed lies is still said, and nothing is given up', () => {
+  it('damage to data that is no longer needed is reported, and nothing is lost', () => {
     const defect = {
       file: '000003.ldb',
       offset: 9,
@@ -179,7 +179,7 @@ describe('verdicts', () => {
     );
   });
 
-  it('another directory’s witness beside this database is damage', () => {
+  it('the tail marker of another directory is damage', () => {
     const witness = encodeTailMarker({
       incarnation: 'f'.repeat(32),
       seq: 5,
@@ -188,15 +188,16 @@ describe('verdicts', () => {
       lastIndex: 8,
     });
     const verdict = recover({ ...engine.scan(), witness: [[witness], [witness]] });
-    expect(damagedSentence(verdict)).toMatch(/another data directory/);
+    expect(damageMessage(verdict)).toMatch(/another data directory/);
   });
 
-  it('an entry whose bytes are not its proposer’s is damage, though record and frame are right', () => {
+  it('an entry that fails the checksum of its proposer is damage, even in a valid record', () => {
     const [first] = entries(9, 9, 4);
     const data = first!.data.slice();
     data[0]! ^= 1;
     expect(isIntact(1, 2)).toBe(false);
-    // Past the store's own check: as if memory had changed between that check and the encoding.
+    // This bypasses the store's own check, as if memory had changed between that check and the
+    // encoding.
     const late = { ...first!, data: first!.data.slice() };
     store.persist(write(5, 4, [late]));
     late.data.set(data);
@@ -205,7 +206,7 @@ describe('verdicts', () => {
     const spoilt = { ...first!, index: 10, data: first!.data.slice() };
     store.persist(write(6, 4, entries(10, 10, 4)));
     store.persist(write(7, 4, [{ ...spoilt, index: 11 }]));
-    // The second waits in the queue while the first is under way: its record is made only then.
+    // The second persist is queued while the first is in flight, and is encoded only afterwards.
     spoilt.data.set(data);
     engine.settle();
     expect(repairable(recover(engine.scan())).sentence).toMatch(
@@ -213,7 +214,7 @@ describe('verdicts', () => {
     );
   });
 
-  it('a newer format is refused with a sentence, and is not called damage', () => {
+  it('a newer format is refused with a message, and not reported as damage', () => {
     const key = keysOf('group/').at(-1)!;
     const record = engine.valueOf(key)!;
     const newer = encodeRecord(key, ['whatever a later version writes']);
@@ -244,14 +245,14 @@ function asVersion(record: Uint8Array, key: string): Uint8Array {
 const SNAPSHOT = metadata(6, 3, snapshotBytes(500));
 
 describe('repair', () => {
-  it('is not forgotten when the only record that tells of it is damaged', () => {
+  it('is not forgotten when its only record is damaged', () => {
     serve(recover(without(keysOf('group/')[2]!)));
     const [only, ...others] = keysOf('group/');
     expect(others).toEqual([]);
-    expect(repairable(recover(rotted(only!))).member.core.repairUntil).toBe(8);
+    expect(repairable(recover(corrupted(only!))).member.core.repairUntil).toBe(8);
   });
 
-  it('is not forgotten by a crash, and is over once a leader’s entries reach its end', () => {
+  it('survives a crash, and ends when entries from a leader reach its target index', () => {
     const gap = recover(without(keysOf('group/')[2]!));
     serve(gap);
     expect(repairable(serve(recover(engine.scan()))).member.core.repairUntil).toBe(8);
@@ -277,7 +278,7 @@ describe('repair', () => {
   it('a group that the snapshot covers: nothing is missing, and everything after it is kept', () => {
     compacted();
     const [oldest] = keysOf('group/');
-    for (const scan of [without(oldest!), rotted(oldest!)]) {
+    for (const scan of [without(oldest!), corrupted(oldest!)]) {
       const { member, missing, sentence } = repairable(recover(scan));
       expect(missing).toEqual([]);
       expect(sentence).toMatch(/no entry of the log is missing$/);
@@ -303,19 +304,19 @@ describe('repair', () => {
     expect(sentence).toMatch(/known up to 8 of 9/);
   });
 
-  it('a snapshot with rotted bytes while the log before it is there: nothing is missing', () => {
+  it('a corrupt snapshot loses nothing while the log before it exists', () => {
     const bytes = snapshotBytes(500);
     store.writeSnapshot(SNAPSHOT.id, 0, bytes);
     store.sealSnapshot(SNAPSHOT, 6);
     engine.settle();
     expect(recover(engine.scan()).outcome).toBe('intact');
-    const { member } = repairable(serve(recover(rotted(keysOf('chunk/')[0]!))));
+    const { member } = repairable(serve(recover(corrupted(keysOf('chunk/')[0]!))));
     expect(member.core).toMatchObject({ snapshot: null, entries: LOG, repairUntil: 0, applied: 0 });
   });
 
-  it('a snapshot with rotted bytes that the log stands on: given up, hard state kept', () => {
+  it('a corrupt snapshot that the log depends on is discarded, and the hard state is kept', () => {
     compacted();
-    const { member, missing } = repairable(serve(recover(rotted(keysOf('chunk/')[0]!))));
+    const { member, missing } = repairable(serve(recover(corrupted(keysOf('chunk/')[0]!))));
     expect(member.core).toMatchObject({ snapshot: null, entries: [], repairUntil: 10, applied: 0 });
     expect(member.core.hardState).toEqual({ term: 4, votedFor: 1 });
     expect(member.core.configuration).toEqual(SNAPSHOT.configuration);
@@ -323,7 +324,7 @@ describe('repair', () => {
   });
 });
 
-describe('the witness', () => {
+describe('the tail marker', () => {
   it('is written after the sync and before the completion, while the next sync is under way', () => {
     const host = new TestHost();
     const verdict = recover(engine.scan());
@@ -335,7 +336,7 @@ describe('the witness', () => {
     waiting.persist(write(6, 6, entries(10, 10, 6)));
     engine.settleOne();
     expect(host.take()).toEqual([{ type: 'durable', seq: 5 }]);
-    // Now the second batch and the first witness are under way, in this order.
+    // Now the second batch and the first tail marker are in flight, in this order.
     engine.settleOne();
     expect(host.take()).toEqual([{ type: 'durable', seq: 6 }]);
     engine.settleOne();
@@ -423,5 +424,5 @@ it('a long log that was kept for a follower is verified, and read again instead 
   expect(core.entries.map(({ data }) => crc32c(data))).toEqual(
     log.slice(36).map((one) => one.checksum),
   );
-  expect(recover(rotted(keysOf('g')[34]!), rows).outcome).toBe('repairable');
+  expect(recover(corrupted(keysOf('g')[34]!), rows).outcome).toBe('repairable');
 });

@@ -1,6 +1,6 @@
 /**
- * A damaged directory names who can bring back what is missing; where nobody can, the command that
- * goes on without it.
+ * Proves: the message for a damaged directory says who can restore the missing data, or, if nobody
+ * can, which command continues without it.
  */
 import { firstConfiguration } from 'seedraft/core';
 import { expect, test } from 'vitest';

@@ -1,4 +1,7 @@
-/** The helpers for users' tests: scenarios as tests, matchers and arbitraries. Each must fail on a planted bug, with a useful message. */
+/**
+ * The helpers for users' tests: scenarios as tests, matchers and arbitraries. Each must fail on a
+ * planted bug, with a useful message.
+ */
 import { execFile } from 'node:child_process';
 import {
   cpSync,

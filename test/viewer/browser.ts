@@ -8,7 +8,10 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 
 const PLACES = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
 
-/** Returns the path of chromium, or null if it is not installed. Throws if it is required and missing. */
+/**
+ * Returns the path of chromium, or null if it is not installed. Throws if it is required and
+ * missing.
+ */
 export function findChromium(): string | null {
   const found = PLACES.find((place) => existsSync(place)) ?? null;
   if (found !== null) return found;
@@ -19,7 +22,11 @@ export function findChromium(): string | null {
   return null;
 }
 
-/** Gives the enclosing `describe` a browser, and each test a page that must cause no errors, console output or foreign requests. Returns the page of the current test. `home` is the prefix of the URLs that it may request. */
+/**
+ * Gives the enclosing `describe` a browser, and each test a page that must cause no errors, console
+ * output or foreign requests. Returns the page of the current test. `home` is the prefix of the
+ * URLs that it may request.
+ */
 export function silentPages(executablePath: string, home = () => 'file:'): () => Page {
   let browser: Browser;
   let page: Page;

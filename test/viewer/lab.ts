@@ -1,4 +1,7 @@
-/** The entry point that is bundled with a mutant. It also records runs, so that pages can be made from them outside the bundle. */
+/**
+ * The entry point that is bundled with a mutant. It also records runs, so that pages can be made
+ * from them outside the bundle.
+ */
 
 export { shrinkRun } from 'seedraft';
 export * from 'seedraft/sim';

@@ -1,4 +1,8 @@
-/** The page of a real member in a real browser. Proves: it shows the leader, problems and remedies, also during startup and without a leader; it sends requests only to its member; it fits a phone; and programs get it as text. */
+/**
+ * The page of a real member in a real browser. Proves: it shows the leader, problems and remedies,
+ * also during startup and without a leader; it sends requests only to its member; it fits a phone;
+ * and programs get it as text.
+ */
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

@@ -1,4 +1,7 @@
-/** Tests the page's model, without a browser, on a recorded run with crashes, a partition, snapshots and clients. Proves: it matches the recording at every moment and with any filter. */
+/**
+ * Tests the page's model, without a browser, on a recorded run with crashes, a partition, snapshots
+ * and clients. Proves: it matches the recording at every moment and with any filter.
+ */
 import { readScenario, record, relevantPast, scenarioToPlan, stateAt } from 'seedraft/sim';
 import { describe, expect, test } from 'vitest';
 import { barColumns } from '../../packages/viewer/src/model/faults.ts';

@@ -1,4 +1,8 @@
-/** The page of a custom protocol's run, in a real browser. Proves: it shows the protocol's messages, each member's state and disk, and the violation with its message; it shows no terms or logs; and types, fields, keys and values are rendered as text and never executed. */
+/**
+ * The page of a custom protocol's run, in a real browser. Proves: it shows the protocol's messages,
+ * each member's state and disk, and the violation with its message; it shows no terms or logs; and
+ * types, fields, keys and values are rendered as text and never executed.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -133,7 +137,8 @@ describe.skipIf(executablePath === null)('the page of a protocol', () => {
     await page.keyboard.press('?');
     const help = page.getByRole('dialog', { name: 'Keys and legend' });
     const shownText = (await help.textContent()) ?? '';
-    for (const type of ['Prepare', 'Vote', 'Commit', 'Abort', 'Ask']) expect(shownText).toContain(type);
+    for (const type of ['Prepare', 'Vote', 'Commit', 'Abort', 'Ask'])
+      expect(shownText).toContain(type);
     expect(shownText).not.toMatch(/AppendEntries|candidate|terms/);
   });
 

@@ -1,4 +1,8 @@
-/** The page of a planted bug's run, raw and shrunk, opened as a file in a real browser. Proves: keys move the moment, the violation is shown with its rule, and lost messages are crossed out; keys and values are rendered as text and never executed; and the page makes no requests. */
+/**
+ * The page of a planted bug's run, raw and shrunk, opened as a file in a real browser. Proves: keys
+ * move the moment, the violation is shown with its rule, and lost messages are crossed out; keys
+ * and values are rendered as text and never executed; and the page makes no requests.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -33,7 +37,10 @@ function failing(): Promise<readonly ReportedRun[]> {
   return known;
 }
 
-/** Figure 8 with a leader that commits entries of older terms by counting: the raw run and the shrunk one. */
+/**
+ * Figure 8 with a leader that commits entries of older terms by counting: the raw run and the
+ * shrunk one.
+ */
 async function failingRuns(): Promise<readonly ReportedRun[]> {
   const file = path.join(place, 'lab.mjs');
   await buildWith(

@@ -1,4 +1,8 @@
-/** Proves: a stream split anywhere decodes to the same frames; every damaged byte is detected; an oversized frame is refused from its header alone; no input makes the decoder throw; and the receiver owns what is decoded. */
+/**
+ * Proves: a stream split anywhere decodes to the same frames; every damaged byte is detected; an
+ * oversized frame is refused from its header alone; no input makes the decoder throw; and the
+ * receiver owns what is decoded.
+ */
 
 import fc from 'fast-check';
 import {

@@ -91,7 +91,10 @@ const entryBody = fc.oneof(
   }),
 );
 
-/** An AppendEntries whose entries have non-decreasing terms, from that of `prev` up to the message's. */
+/**
+ * An AppendEntries whose entries have non-decreasing terms, from that of `prev` up to the
+ * message's.
+ */
 const append = fc
   .tuple(
     fc.nat(1000),

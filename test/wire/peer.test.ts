@@ -1,4 +1,8 @@
-/** Proves: every peer message survives the wire unchanged; a message that no correct member could have sent is refused with the right error; and no bytes behind a valid checksum make the reader throw or let through something ill-typed. */
+/**
+ * Proves: every peer message survives the wire unchanged; a message that no correct member could
+ * have sent is refused with the right error; and no bytes behind a valid checksum make the reader
+ * throw or let through something ill-typed.
+ */
 
 import fc from 'fast-check';
 import { encode } from 'seedraft/codec';

@@ -1,4 +1,6 @@
-/** Bugs of the production client's engine and of framing, both of which simulated clients use too. */
+/**
+ * Bugs of the production client's engine and of framing, both of which simulated clients use too.
+ */
 import type { Mutant } from '../mutant.ts';
 
 export const clients: readonly Mutant[] = [

@@ -42,8 +42,7 @@ export const disks: readonly Mutant[] = [
     replace: '    if (!this.#matchesMarker(marker) || this.#scan.cut !== null) {',
     expectedRule: 'S11',
     scenarios: ['disks/torn-tails'],
-    source:
-      'any power loss may leave a torn tail; abandoning the member for it loses a copy',
+    source: 'any power loss may leave a torn tail; abandoning the member for it loses a copy',
   },
   {
     id: 'REPAIR',

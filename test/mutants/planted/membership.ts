@@ -78,7 +78,8 @@ export const membership: readonly Mutant[] = [
   },
   {
     id: 'FOUNDING-LAST',
-    title: 'an initial member records the last incarnation of the others that it sees, not the first',
+    title:
+      'an initial member records the last incarnation of the others that it sees, not the first',
     file: 'packages/replica/src/membership/bootstrap.ts',
     find: "    if (this.recordedIncarnation(from) === '')\n      this.#pending = withIncarnation(this.#pending, from, incarnation);",
     replace:

@@ -1,4 +1,7 @@
-/** Bugs in the code between sockets, files and clients, each of which was once real. A test of a running program catches each, and `seedraft fuzz members` finds most. */
+/**
+ * Bugs in the code between sockets, files and clients, each of which was once real. A test of a
+ * running program catches each, and `seedraft fuzz members` finds most.
+ */
 import type { ProgramMutant } from '../mutant.ts';
 
 export const PROGRAMS: readonly ProgramMutant[] = [
@@ -133,7 +136,8 @@ export const PROGRAMS: readonly ProgramMutant[] = [
   },
   {
     id: 'NOTHING-AFTER-A-GAP',
-    title: 'recovery discards everything after the first damaged group, though a snapshot covers that group',
+    title:
+      'recovery discards everything after the first damaged group, though a snapshot covers that group',
     file: 'packages/store/src/recovery/recovery.ts',
     find: '        entries: reachesSnapshot ? lowest!.entries : [],',
     replace:

@@ -120,8 +120,7 @@ export const promises: readonly Mutant[] = [
       "    if (raft.role === 'leader' && i > 0 && raft.proposals.length > 0) { appendOwnEntry(raft, 'command', data, checksum, null); openProposal(raft, id, (raft.proposals[raft.proposals.length - 1] as OpenProposal).index, 0); } else if (raft.role === 'leader') proposeHere(raft, id, 0, data, checksum);",
     expectedRule: 'L7',
     scenarios: [],
-    source:
-      "a group commit that answers with one index: each caller would read another's result",
+    source: "a group commit that answers with one index: each caller would read another's result",
   },
   {
     id: 'BATCH-END',

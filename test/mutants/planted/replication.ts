@@ -117,8 +117,7 @@ export const replication: readonly Mutant[] = [
   },
   {
     id: 'TAIL-DURABLE',
-    title:
-      'entries after an installed snapshot count as durable if the discarded log was longer',
+    title: 'entries after an installed snapshot count as durable if the discarded log was longer',
     file: 'packages/core/src/snapshot.ts',
     find: '  capDurable(raft, raft.commitIndex);',
     replace: '  capDurable(raft, raft.log.lastIndex);',

@@ -1,4 +1,7 @@
-/** Writes two journals: one is synced after each line, the other never. After a power loss it prints how many lines are left. */
+/**
+ * Writes two journals: one is synced after each line, the other never. After a power loss it prints
+ * how many lines are left.
+ */
 import fs from 'node:fs';
 import { open, readFile, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';

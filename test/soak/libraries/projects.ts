@@ -3,7 +3,7 @@
 export interface Project {
   readonly name: string;
   readonly packages: readonly string[];
-  /** Null: the service is a cluster of seedraft's members that speak Redis. */
+  /** The service's source, or null for a seedraft cluster that speaks the Redis protocol. */
   readonly server: string | null;
   /** The module's first lines, and an expression for the answer. */
   readonly client: readonly [setup: string, answer: string];
@@ -92,7 +92,7 @@ export const PROJECTS: readonly Project[] = [
       'reflect-metadata@0.2.2',
       'rxjs@7.8.2',
     ],
-    // As its own build leaves decorators.
+    // Decorators are written as its build would compile them.
     server: `
       import 'reflect-metadata';
       import { Controller, Get, Module } from '@nestjs/common';

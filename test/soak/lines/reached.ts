@@ -8,7 +8,7 @@ import { compiledTokens, type Token } from './tokens.ts';
 
 export const PACKAGES = ['client', 'node', 'api', 'kv'] as const;
 
-/** By file, as `kv/src/machine.ts`: the places that ran, as `LINE:COLUMN`. */
+/** The positions that ran, as `LINE:COLUMN`, by file (such as `kv/src/machine.ts`). */
 export type Reached = Map<string, Set<string>>;
 
 export interface FileCoverage {
@@ -25,7 +25,7 @@ const COMPILED = new RegExp(`^file:.*/packages/(${PACKAGES.join('|')})/dist/(.+)
 
 const read = (file: string): string => readFileSync(file, 'utf8');
 
-/** `folder`: that of NODE_V8_COVERAGE, with one report for each thread. */
+/** Reads the reports in `folder`, the NODE_V8_COVERAGE directory, which has one per thread. */
 export function reachedIn(folder: string): Reached {
   const reached: Reached = new Map();
   for (const name of readdirSync(folder)) {

@@ -1,10 +1,16 @@
-/** Where the words of generated code stand in the sources. */
+/** Maps the tokens of generated code to their positions in the sources. */
 import { SourceMap } from 'node:module';
 
-/** An offset in the generated code, and its place as `FILE:LINE:COLUMN`, both counted from 1. */
+/**
+ * An offset in the generated code, and its source position as `FILE:LINE:COLUMN`, both counted from
+ * 1.
+ */
 export type Token = readonly [offset: number, place: string];
 
-/** `locate` gets a line and a column of the code, counted from 0; null: they have no source. */
+/**
+ * `locate` gets a line and a column of the code, counted from 0, and returns null if they have no
+ * source.
+ */
 export function tokensOf(
   code: string,
   locate: (line: number, column: number) => string | null,
@@ -22,7 +28,7 @@ export function tokensOf(
 }
 
 /**
- * Of a file that the compiler has written to `dist`. Words in comments have no entry of their own.
+ * The tokens of a file that the compiler has written to `dist`. Words in comments have no entry.
  */
 export function compiledTokens(code: string, mapText: string, source: string): Token[] {
   const map = new SourceMap(JSON.parse(mapText));

@@ -40,7 +40,7 @@ type Ask = (
   body: unknown,
 ) => Promise<{ readonly status: number; readonly body: unknown }>;
 
-/** What was wrong, a sentence a step. */
+/** Runs the suite, and returns a message for each failed step. */
 export async function acceptance(ask: Ask): Promise<string[]> {
   const wrong: string[] = [];
   for (const [member, method, path, sent, status, answer] of [...ROLES, ...KEYS, ...ROLES]) {
@@ -53,7 +53,7 @@ export async function acceptance(ask: Ask): Promise<string[]> {
   return wrong;
 }
 
-/** Of a status only the role: its times are never the same. */
+/** Compares an answer. Of a status it compares only the role, since its times vary. */
 function isAnswer(body: unknown, answer: unknown): boolean {
   if (answer === undefined) return true;
   if (typeof answer !== 'object' || answer === null) return body === answer;

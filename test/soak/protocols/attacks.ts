@@ -1,7 +1,7 @@
 /**
- * What is done to every protocol alike. An attack ends with what was wrong, in sentences, and with
- * figures; nothing wrong: the right answer came in time, others were served meanwhile, and nothing
- * of it was left behind.
+ * Attacks that are the same for every protocol. Each returns error messages and measurements. No
+ * errors means that the right answer came in time, other clients were served meanwhile, and nothing
+ * leaked.
  */
 import { until } from '../../tools/until.ts';
 import type { Cluster, Member } from '../cluster.ts';
@@ -15,21 +15,21 @@ export interface Verdict {
   readonly figures: Readonly<Record<string, number>>;
 }
 
-/** How much of it. */
+/** The size of the attacks. */
 export interface Scale {
-  /** Of a request that is too large. */
+  /** The size of an oversized request. */
   readonly requestBytes: number;
   readonly idleConnections: number;
-  /** Resident memory that an attack may add, bytes. Freed memory comes back late. */
+  /** The resident memory that an attack may add, in bytes. Freed memory is returned late. */
   readonly memory: number;
 }
 
-/** Null: there is no such attack on this protocol. */
+/** An attack resolves with null if it does not apply to the protocol. */
 export type Attack = (cluster: Cluster, row: Row, scale: Scale) => Promise<Verdict | null>;
 
-/** Connections that may be open besides: those between members come and go. */
-export const PASSING = 2;
-/** Keys that no two asks share. */
+/** The allowance for extra connections: those between members come and go. */
+export const CONNECTION_ALLOWANCE = 2;
+/** A counter that gives each request its own key. */
 let names = 0;
 export const freshKey = (row: Row): string => `${row.name.replace(' ', '-')}-${++names}`;
 
@@ -38,7 +38,7 @@ export async function opened(member: Member, row: Row): Promise<Line> {
   if (row.greeting !== '') {
     line.send(row.greeting);
     await line.hears(/\r\n\r\n/);
-    line.said = '';
+    line.received = '';
   }
   return line;
 }
@@ -48,7 +48,7 @@ async function follower(cluster: Cluster): Promise<Member> {
   return cluster.members.find((one) => one !== leader && one.isRunning) ?? leader;
 }
 
-/** A write and its read, by a client that comes anew. What is wrong with it. */
+/** Writes and reads with a new client, and returns the errors. */
 export async function service(member: Member, row: Row): Promise<string[]> {
   const speaker = row.speak(member.port(row.protocol));
   const key = freshKey(row);
@@ -68,8 +68,8 @@ export async function service(member: Member, row: Row): Promise<string[]> {
 }
 
 /**
- * How many more than `before` it has open, once they are but those that pass, or `milliseconds` are
- * over.
+ * Returns the number of connections beyond `before`, once it is within the allowance or
+ * `milliseconds` have passed.
  */
 export async function connectionsLeft(
   member: Member,
@@ -80,27 +80,27 @@ export async function connectionsLeft(
   const began = performance.now();
   let left = 0;
   await until('connections are gone', async () => {
-    const now = await member.figures();
+    const now = await member.stats();
     onLook(now);
     left = now.sockets - before;
-    return left <= PASSING || performance.now() - began > milliseconds;
+    return left <= CONNECTION_ALLOWANCE || performance.now() - began > milliseconds;
   });
   return left;
 }
 
-/** What `work` leaves behind in the member: memory, connections. */
-export async function leaving(
+/** Measures the memory and connections that `work` leaks in the member. */
+export async function checkLeaks(
   member: Member,
   { within, memory }: { readonly within: number; readonly memory: number },
   work: () => Promise<string[]>,
 ): Promise<Verdict> {
-  const before = await member.figures();
+  const before = await member.stats();
   const wrong = await work();
   let peak = before.metrics.process.residentBytes;
   const left = await connectionsLeft(member, before.sockets, within, ({ metrics }) => {
     peak = Math.max(peak, metrics.process.residentBytes);
   });
-  if (left > PASSING) wrong.push(`${left} connections were left`);
+  if (left > CONNECTION_ALLOWANCE) wrong.push(`${left} connections were left`);
   const grown = peak - before.metrics.process.residentBytes;
   if (grown > memory) wrong.push(`memory grew by ${megabytes(grown)} MB`);
   return { wrong, figures: { grownMegabytes: megabytes(Math.max(0, grown)) } };
@@ -108,15 +108,13 @@ export async function leaving(
 
 // --- the attacks
 
-/**
- * (a) Whoever stands at a member that does not lead is answered there, or sent to the one that
- * does.
- */
+/** (a) A client of a follower is answered there, or redirected to the leader. */
 const elsewhere: Attack = async (cluster, row) => {
   const leader = await cluster.leader();
   const [there, here] = [leader, await follower(cluster)].map((one) => one.port(row.protocol));
   const [atLeader, atFollower] = [row.speak(there!), row.speak(here!)];
   const wrong: string[] = [];
+
   const key = freshKey(row);
   const began = performance.now();
   const outcome = await atFollower.write(key, 'elsewhere');
@@ -127,13 +125,14 @@ const elsewhere: Attack = async (cluster, row) => {
     if (value !== 'elsewhere') wrong.push(`it was read as ${value}`);
     speaker.end();
   }
+
   if (row.redirect !== undefined) {
     const { bytes, answer } = row.redirect(key, `127.0.0.1:${there}`);
     const line = await Line.open(here!);
     line.send(bytes);
-    // Until a follower knows the leader's address for this protocol, it answers in its place.
+    // Until a follower knows the leader's address for this protocol, it answers for the leader.
     const again = setInterval(() => line.send(bytes), 100);
-    if (!(await line.hears(answer))) wrong.push(`no redirect: ${shown(line.said)}`);
+    if (!(await line.hears(answer))) wrong.push(`no redirect: ${shown(line.received)}`);
     clearInterval(again);
     line.end();
   }
@@ -141,12 +140,11 @@ const elsewhere: Attack = async (cluster, row) => {
 };
 
 /**
- * (c) What is malformed gets its error, however it is cut into pieces, and ends its own connection
- * at most.
+ * (c) Malformed input gets its error however it is split, and closes at most its own connection.
  */
 const malformed: Attack = async (cluster, row, { memory }) => {
   const member = await follower(cluster);
-  return await leaving(member, { within: ANSWER_MS, memory }, async () => {
+  return await checkLeaks(member, { within: ANSWER_MS, memory }, async () => {
     const wrong: string[] = [];
     for (const { what, bytes, answer, ends } of row.flaws) {
       const whole = Buffer.from(bytes);
@@ -160,7 +158,7 @@ const malformed: Attack = async (cluster, row, { memory }) => {
           if (cut < whole.length) await new Promise((resolve) => setImmediate(resolve));
         }
         if (!(await line.hears(answer))) {
-          wrong.push(`${what}, ${cut} bytes at a time: ${shown(line.said)}`);
+          wrong.push(`${what}, ${cut} bytes at a time: ${shown(line.received)}`);
         }
         if (ends && !(await line.until(() => line.isClosed))) {
           wrong.push(`${what}: the connection stayed open`);
@@ -172,7 +170,7 @@ const malformed: Attack = async (cluster, row, { memory }) => {
   });
 };
 
-/** Whoever has said all it has to say (`| nc -N`) is answered, and let go. */
+/** A client that half-closes its connection (`| nc -N`) is answered and then disconnected. */
 const sendsNoMore: Attack = async (cluster, row) => {
   if (row.missing === null) return null;
   const member = await follower(cluster);
@@ -180,47 +178,50 @@ const sendsNoMore: Attack = async (cluster, row) => {
   line.socket.end(row.reads(freshKey(row), 2));
   const wrong: string[] = [];
   if (!(await line.until(() => line.isClosed))) wrong.push('the connection stayed open');
-  const answers = line.said.match(row.missing)?.length ?? 0;
-  if (answers !== 2) wrong.push(`${answers} of 2 reads were answered: ${shown(line.said)}`);
+  const answers = line.received.match(row.missing)?.length ?? 0;
+  if (answers !== 2) wrong.push(`${answers} of 2 reads were answered: ${shown(line.received)}`);
   line.end();
   return { wrong, figures: {} };
 };
 
-/** (d) Refused, and not held; what else the connection is used for goes on, or it ends. */
+/**
+ * (d) An oversized request is refused without being buffered. The connection then either works or
+ * is closed.
+ */
 const tooLarge: Attack = async (cluster, row, { requestBytes, memory }) => {
   const member = await cluster.leader();
-  return await leaving(member, { within: ANSWER_MS, memory }, async () => {
+  return await checkLeaks(member, { within: ANSWER_MS, memory }, async () => {
     const line = await opened(member, row);
     line.send(row.large(requestBytes));
     const served = await service(member, row);
     const { answer, ends } = row.tooLarge;
     const wrong = (await line.hears(answer))
       ? served
-      : [...served, `it was answered ${shown(line.said)}`];
+      : [...served, `it was answered ${shown(line.received)}`];
     if (ends) {
       if (!(await line.until(() => line.isClosed))) wrong.push('the connection stayed open');
     } else {
-      line.said = '';
+      line.received = '';
       line.send(row.reads(freshKey(row), 1));
       const goesOn = row.missing !== null && (await line.hears(new RegExp(row.missing.source)));
-      if (!goesOn) wrong.push(`the next request was answered ${shown(line.said)}`);
+      if (!goesOn) wrong.push(`the next request was answered ${shown(line.received)}`);
     }
     line.end();
     return wrong;
   });
 };
 
-/** (e) Connections that say nothing. */
+/** (e) Idle connections. */
 const idle: Attack = async (cluster, row, { idleConnections, memory }) => {
   const member = await cluster.leader();
-  return await leaving(member, { within: ANSWER_MS, memory }, async () => {
+  return await checkLeaks(member, { within: ANSWER_MS, memory }, async () => {
     const lines: Line[] = [];
     while (lines.length < idleConnections) {
       const few = Math.min(50, idleConnections - lines.length);
       lines.push(...(await Promise.all(Array.from({ length: few }, () => opened(member, row)))));
     }
     const wrong = await service(member, row);
-    const { sockets } = await member.figures();
+    const { sockets } = await member.stats();
     if (sockets > 0 && sockets < idleConnections) {
       wrong.push(`only ${sockets} of ${idleConnections} connections were there`);
     }
@@ -237,6 +238,6 @@ export const ATTACKS: Readonly<Record<string, Attack>> = {
   'idle connections': idle,
 };
 
-function shown(said: string): string {
-  return said === '' ? 'nothing' : JSON.stringify(said.slice(0, 200));
+function shown(received: string): string {
+  return received === '' ? 'nothing' : JSON.stringify(received.slice(0, 200));
 }

@@ -15,13 +15,13 @@ export interface HttpReply {
   readonly location: string;
 }
 
-/** How the protocol says it. */
+/** The protocol's request and response formats. */
 export interface HttpForms {
   write(key: string, value: string): HttpCall;
   read(key: string): HttpCall;
   /**
-   * The value in what a read was answered with; null: there is none; undefined: it was not
-   * answered.
+   * Extracts the value from the response to a read. Returns null if there is none, and undefined if
+   * the read failed.
    */
   valueIn(reply: HttpReply): string | null | undefined;
 }

@@ -1,7 +1,7 @@
 /**
- * Input that no well-meaning client sends, drawn: requests of each protocol by its grammar, right
- * and wrong in every part of it, and then broken as bytes. The same for the same seed, protocol and
- * number, so that one input can be sent again.
+ * Generates hostile input: requests from each protocol's grammar, with valid and invalid parts,
+ * which are then corrupted as bytes. An input depends only on seed, protocol and number, so that it
+ * can be sent again.
  */
 import { expandSeed, Stream } from 'seedraft/sim';
 import { CommandDraws } from '../../api/redis-commands.ts';
@@ -10,11 +10,11 @@ import { frame, UPGRADE } from './socket-frames.ts';
 
 export interface Input {
   readonly bytes: Buffer;
-  /** How many bytes travel together; all of them, mostly. */
+  /** The number of bytes per write. Usually this is the whole input. */
   readonly cut: number;
 }
 
-/** Choices of one input. */
+/** The random choices for one input. */
 class Draws {
   readonly stream: Stream;
 
@@ -30,19 +30,19 @@ class Draws {
     return from[this.below(from.length)]!;
   }
 
-  /** One time in `n`. */
+  /** True one time in `n`. */
   rarely(n: number): boolean {
     return this.below(n) === 0;
   }
 
-  several<T>(most: number, draw: () => T): T[] {
-    return Array.from({ length: 1 + this.below(most) }, draw);
+  several<T>(max: number, draw: () => T): T[] {
+    return Array.from({ length: 1 + this.below(max) }, draw);
   }
 }
 
 type Grammar = (draws: Draws) => Buffer;
 
-/** Marks that mean something to the protocol, put where they do not belong. */
+/** Tokens that are special in the protocol, to insert where they do not belong. */
 type Marks = readonly (string | Uint8Array)[];
 
 const KEYS = ['a', 'b', 'é', 'once', '$api', '__proto__', '', '..', 'x'.repeat(5000)] as const;
@@ -79,18 +79,18 @@ function nested(draws: Draws): unknown {
   return value;
 }
 
-/** JSON as text, now and then with what `JSON.stringify` never writes. */
+/** Serializes JSON, sometimes in forms that `JSON.stringify` never writes. */
 function written(draws: Draws, value: unknown): string {
   const text = JSON.stringify(value);
   if (draws.rarely(8)) return text.replace(/\d+/, BIG);
   return draws.rarely(8) ? text.replaceAll(',', ' ,\r\n\t') : text;
 }
 
-/** The fields that belong to it, some of them wrong or not there. */
-function spoilt(draws: Draws, fields: Record<string, unknown>): Record<string, unknown> {
+/** Returns the fields with some of them wrong or missing. */
+function corruptFields(draws: Draws, fields: Record<string, unknown>): Record<string, unknown> {
   const all = Object.entries(fields).filter(() => !draws.rarely(6));
-  const spoiltOnes = all.map(([name, value]) => [name, draws.rarely(4) ? json(draws) : value]);
-  return Object.fromEntries(draws.rarely(5) ? [...spoiltOnes, [draws.pick(KEYS), 1]] : spoiltOnes);
+  const corrupted = all.map(([name, value]) => [name, draws.rarely(4) ? json(draws) : value]);
+  return Object.fromEntries(draws.rarely(5) ? [...corrupted, [draws.pick(KEYS), 1]] : corrupted);
 }
 
 const RAFTNODE_TYPES = [
@@ -124,7 +124,7 @@ const raftnode: Grammar = (draws) => {
       error: draws.pick([0.01, 1, -1, 'x']),
       stale: draws.pick([true, false, 1]),
     };
-    return written(draws, draws.rarely(10) ? json(draws) : spoilt(draws, fields));
+    return written(draws, draws.rarely(10) ? json(draws) : corruptFields(draws, fields));
   });
   return Buffer.from(requests.join(draws.pick(['\n', '\r\n', '', ' ', '\n\n'])));
 };
@@ -177,7 +177,9 @@ const HEADERS = [
   ' folded',
 ] as const;
 
-/** `routes`: first parts of paths that exist. `body`: one that belongs there. */
+/**
+ * Generates an HTTP request. `routes` are prefixes of existing paths, and `body` is a fitting body.
+ */
 function http(routes: readonly string[], body: (draws: Draws) => string): Grammar {
   return (draws) => Buffer.concat(draws.several(4, () => httpRequest(draws, routes, body)));
 }
@@ -224,7 +226,7 @@ const uringBody = (draws: Draws): string => {
     node: draws.pick(KEYS),
     endpoints: draws.several(2, () => draws.pick(WORDS)),
   };
-  return written(draws, draws.rarely(6) ? json(draws) : spoilt(draws, fields));
+  return written(draws, draws.rarely(6) ? json(draws) : corruptFields(draws, fields));
 };
 
 // --- WebSocket
@@ -272,20 +274,20 @@ function uringCommand(draws: Draws): unknown {
     id: draws.pick(NUMBERS),
   };
   const protocol = draws.pick(['KV', 'MRing', 'URing', 'Version', 'Status', 'kv', 7]);
-  const cmd = { [draws.pick(COMMANDS)]: spoilt(draws, fields) };
+  const cmd = { [draws.pick(COMMANDS)]: corruptFields(draws, fields) };
   switch (draws.below(6)) {
     case 0:
-      return { Select: spoilt(draws, { rid, protocol }) };
+      return { Select: corruptFields(draws, { rid, protocol }) };
     case 1:
       return cmd;
     case 2: {
       const channel = draws.pick(['kv', 'mring', 'uring', 'x', null]);
-      return { [draws.pick(['Subscribe', 'Unsubscribe'])]: spoilt(draws, { rid, channel }) };
+      return { [draws.pick(['Subscribe', 'Unsubscribe'])]: corruptFields(draws, { rid, channel }) };
     }
     case 3:
       return json(draws);
     default:
-      return { As: spoilt(draws, { rid, protocol, cmd }) };
+      return { As: corruptFields(draws, { rid, protocol, cmd }) };
   }
 }
 
@@ -357,7 +359,7 @@ const REDIS_NAMES = [
   'BF.INFO',
 ] as const;
 
-/** Any command, with arguments that are mostly not its own. */
+/** Any command, mostly with wrong arguments. */
 const redis: Grammar = (draws) => {
   const commands = new CommandDraws(draws.stream);
   const all = draws.several(8, () => {
@@ -368,7 +370,7 @@ const redis: Grammar = (draws) => {
   return Buffer.concat(all);
 };
 
-// --- breaking
+// --- corruption
 
 const GRAMMARS: Readonly<Record<string, { readonly grammar: Grammar; readonly marks: Marks }>> = {
   raftnode: {
@@ -411,14 +413,14 @@ const GRAMMARS: Readonly<Record<string, { readonly grammar: Grammar; readonly ma
 };
 const NAMES = Object.keys(GRAMMARS);
 
-/** `name`: of the row. */
+/** Generates one input. `name` is the name of a row in rows.ts. */
 export function inputOf(seed: string, name: string, number: number): Input {
   const { grammar, marks } = GRAMMARS[name]!;
   const draws = new Draws(new Stream(expandSeed(seed), 2, number, NAMES.indexOf(name)));
   let bytes = draws.rarely(20) ? noise(draws) : grammar(draws);
   for (let left = draws.rarely(2) ? 0 : draws.below(4); left > 0; left -= 1)
     bytes = broken(bytes, draws, marks);
-  // Byte by byte it takes long, so only what is short, and seldom.
+  // Sending byte by byte is slow, so do it rarely and only for short inputs.
   const cut = draws.rarely(10) && bytes.length < 500 ? 1 + draws.below(7) : bytes.length;
   return { bytes, cut: Math.max(1, cut) };
 }

@@ -1,8 +1,8 @@
 /**
- * (b) The leader is killed with SIGKILL while clients of every protocol, at every member, wait for
- * their writes. Each write has a key of its own, and the members count how often each key was
- * written: once if it was acknowledged, never if it was denied, at most once if nobody said. Every
- * answer comes in time, and those that are left serve.
+ * (b) Kills the leader with SIGKILL while clients of every protocol, at every member, wait for
+ * their writes. Each write has its own key, and the members count the writes to each key. The count
+ * must be one if the write was acknowledged, zero if it was refused, and at most one if its outcome
+ * is unknown. Every answer must come in time, and the remaining members must serve.
  */
 import { until } from '../../tools/until.ts';
 import type { Cluster, Member } from '../cluster.ts';
@@ -24,11 +24,11 @@ interface Written {
 /** Clients of each protocol at each member. */
 const LANES = 2;
 /** Acknowledged writes of each protocol before the kill, and again after it. */
-const ENOUGH = 10;
+const MIN_WRITES = 10;
 
 let rounds = 0;
 
-/** By name of row. */
+/** Returns the results by name of row. */
 export async function killLeader(
   cluster: Cluster,
   rows: readonly Row[],
@@ -46,13 +46,14 @@ export async function killLeader(
       const outcome = await speaker.write(key, 'v');
       all.push({ key, row: row.name, outcome, began, took: performance.now() - began });
       if (outcome !== 'gone') continue;
-      // Nobody listens there: on to the next member, as anybody would.
+      // The member is down. Try the next one, as any client would.
       speaker.end();
       at = (at + 1) % cluster.members.length;
       speaker = speakTo(cluster.members[at]!, row);
     }
     speaker.end();
   };
+
   const lanes = rows.flatMap((row) =>
     cluster.members.flatMap((_, at) => Array.from({ length: LANES }, (__, n) => lane(row, at, n))),
   );
@@ -60,22 +61,25 @@ export async function killLeader(
     rows.every(
       ({ name }) =>
         all.filter((one) => one.row === name && one.outcome === 'done' && one.began > moment)
-          .length >= ENOUGH,
+          .length >= MIN_WRITES,
     );
+
   await until('every protocol writes', () => acknowledgedSince(0));
   const killedAt = performance.now();
   await leader.killed();
   await until('every protocol writes again', () => acknowledgedSince(killedAt));
   isOver = true;
   await Promise.all(lanes);
+
   await leader.start();
   await cluster.agreement();
-  const witness = cluster.members.find((one) => one !== leader)!;
-  const { writes } = await witness.figures();
+  const survivor = cluster.members.find((one) => one !== leader)!;
+  const { writes } = await survivor.stats();
+
   const verdicts: Record<string, Verdict> = {};
   for (const row of rows) {
     const own = all.filter((one) => one.row === row.name);
-    verdicts[row.name] = judge(own, writes, killedAt, await readBack(cluster, row, own));
+    verdicts[row.name] = checkWrites(own, writes, killedAt, await readBack(cluster, row, own));
   }
   return verdicts;
 }
@@ -84,7 +88,7 @@ function speakTo(member: Member, row: Row): Speaker {
   return row.speak(member.port(row.protocol));
 }
 
-/** The last acknowledged write, at every member, the one that was killed included. */
+/** Reads the last acknowledged write at every member, including the one that was killed. */
 async function readBack(cluster: Cluster, row: Row, all: readonly Written[]): Promise<string[]> {
   const key = all.findLast(({ outcome }) => outcome === 'done')!.key;
   const wrong: string[] = [];
@@ -105,7 +109,7 @@ const APPLIED: Readonly<Record<Outcome, readonly number[]>> = {
   unknown: [0, 1],
 };
 
-function judge(
+function checkWrites(
   all: readonly Written[],
   writes: Readonly<Record<string, number>>,
   killedAt: number,

@@ -1,27 +1,27 @@
-/** A connection of bytes: nothing between an attack and what it sends, or what comes back. */
+/** A raw TCP connection, which gives an attack full control of the bytes. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 
 /**
- * A member answers, or hangs up, within this time: five seconds are the protocols' promise, one is
- * for a machine with too much to do. `--short` runs all attacks at once, and beside other tests: it
- * finds answers that never come.
+ * A member must answer or close within this time: the five seconds that the protocols promise, plus
+ * one for a busy machine. `--short` runs all attacks at once and beside other tests, so it only
+ * detects answers that never come.
  */
 export const ANSWER_MS = process.argv.includes('--short') ? 60_000 : 6000;
-/** Of what came back, enough to judge by. */
+/** How much of the response is kept for checking. */
 const KEPT = 64 * 1024;
 
 export class Line {
   readonly socket: Socket;
-  /** What came back so far, a character for each byte. */
-  said = '';
+  /** The response so far, with one character per byte. */
+  received = '';
   isClosed = false;
   #onNews: () => void = () => {};
 
   private constructor(socket: Socket) {
     this.socket = socket;
     socket.on('data', (bytes: Buffer) => {
-      if (this.said.length < KEPT) this.said += bytes.toString('latin1');
+      if (this.received.length < KEPT) this.received += bytes.toString('latin1');
       this.#onNews();
     });
     socket.on('error', () => {});
@@ -43,7 +43,7 @@ export class Line {
     this.socket.write(bytes);
   }
 
-  /** Whether this holds within the time of an answer. */
+  /** Resolves to true if the condition holds within the answer timeout. */
   async until(holds: () => boolean, within = ANSWER_MS): Promise<boolean> {
     const deadline = performance.now() + within;
     while (!holds()) {
@@ -60,10 +60,10 @@ export class Line {
     return true;
   }
 
-  /** Whether something that matches came back. */
+  /** Resolves to true if the response matches. */
   async hears(expected: RegExp): Promise<boolean> {
-    await this.until(() => expected.test(this.said) || this.isClosed);
-    return expected.test(this.said);
+    await this.until(() => expected.test(this.received) || this.isClosed);
+    return expected.test(this.received);
   }
 
   end(): void {

@@ -1,7 +1,7 @@
 /**
- * Every protocol that members speak beside their own, as an attack sees it: how a client that means
- * well speaks it, what is wrong in its own ways and what must be answered to that. The attacks are
- * the same for all of them; what differs is here.
+ * One row for each foreign protocol that members speak: a well-behaved client, the protocol's kinds
+ * of malformed input, and the expected responses. The attacks are the same for all protocols;
+ * everything that differs is here.
  */
 import type { ProtocolName } from 'seedraft/api';
 import { encoded, RedisPeer } from '../../api/redis-peer.ts';
@@ -10,12 +10,12 @@ import { Line } from './line.ts';
 import { frame, SocketSpeaker, UPGRADE } from './socket-frames.ts';
 import { type Outcome, outcomeOf, type Speaker, Unanswered } from './speaker.ts';
 
-/** Something wrong, and what it must be answered by. */
+/** A malformed input and its expected response. */
 export interface FrameError {
   readonly what: string;
   readonly bytes: Uint8Array | string;
   readonly answer: RegExp;
-  /** Nobody knows where the next request begins: the connection ends. */
+  /** True if the connection must close, because the start of the next request is unknown. */
   readonly ends: boolean;
 }
 
@@ -26,14 +26,14 @@ export interface Row {
   /** Sent when a connection begins. */
   readonly greeting: string;
   readonly flaws: readonly FrameError[];
-  /** A request with so many bytes. */
+  /** Builds a request of the given size. */
   large(bytes: number): Uint8Array;
   readonly tooLarge: Pick<FrameError, 'answer' | 'ends'>;
-  /** Reads of `key`, all at once, for a client that takes no answers. */
+  /** Pipelined reads of `key`, for a client that does not read the answers. */
   reads(key: string, count: number): Uint8Array;
   /**
-   * The answer to each of them where there is no such key, though nothing follows; null: who ends
-   * says so by a frame.
+   * The answer to such a read of a missing key, even after a half-close. It is null if the protocol
+   * closes with a frame instead.
    */
   readonly missing: RegExp | null;
   /** A follower answers by naming the leader, whose address is given. */
@@ -80,7 +80,7 @@ class RaftnodeSpeaker implements Speaker {
     await line.until(() => line.isClosed);
     line.end();
     try {
-      return JSON.parse(line.said) as Record<string, unknown>;
+      return JSON.parse(line.received) as Record<string, unknown>;
     } catch {
       return 'unknown';
     }
@@ -208,7 +208,7 @@ const distraft = overHttp({
     },
   ],
   large: (value) => httpRequest('POST', '/large', `value=${value}`),
-  // At a follower, which sends it on.
+  // Sent to a follower, which forwards it.
   missing: /HTTP\/1\.1 302 /g,
   redirect: (key, leader) => ({
     bytes: httpRequest('POST', `/${key}`, 'value=v'),
@@ -399,7 +399,7 @@ const redis: Row = {
     },
   ],
   large: (bytes) => encoded(['SET', 'large', Buffer.alloc(bytes, 'x')]),
-  // Read to its end, for other requests share the connection.
+  // It is read to its end, because other requests share the connection.
   tooLarge: { answer: /^-ERR a request has at most \d+ bytes.*\r\n/, ends: false },
   reads: (key, count) => times(count, encoded(['GET', key])),
   missing: /\$-1\r\n/g,

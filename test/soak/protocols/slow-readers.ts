@@ -1,22 +1,32 @@
 /**
- * (f) Whoever asks for much and takes nothing of it is held to a bound, and then cut off; others
- * are served meanwhile. Whether it was cut off shows when it reads at last: the rest is not there.
- * Several protocols at once: no one's slow readers are taken for another's.
+ * (f) A client that requests much and reads nothing gets a bounded buffer and is then disconnected,
+ * while others are served. The disconnect shows when it finally reads: the rest is missing. Several
+ * protocols run at once, and their slow readers must not be confused.
  */
 import { connect } from 'seedraft/client';
 import type { Cluster, Member } from '../cluster.ts';
-import { freshKey, leaving, opened, PASSING, service, type Verdict } from './attacks.ts';
+import {
+  CONNECTION_ALLOWANCE,
+  checkLeaks,
+  freshKey,
+  opened,
+  service,
+  type Verdict,
+} from './attacks.ts';
 import type { Line } from './line.ts';
 import type { Row } from './rows.ts';
 
 export interface SlowReading {
-  /** Of each protocol; more than `PASSING`, or those that stay would not be noticed. */
+  /**
+   * Readers per protocol. It must exceed `CONNECTION_ALLOWANCE`, or those that stay connected would
+   * not be noticed.
+   */
   readonly readers: number;
-  /** Within which they must be gone, ms: how long members wait for them is theirs. */
+  /** The time within which they must be disconnected, in ms. It depends on the members' timeout. */
   readonly within: number;
   /**
-   * Resident memory that it may add, bytes. Each may hold 1 MiB and an answer (`maxBacklogBytes`),
-   * and freed memory comes back late.
+   * The resident memory that the attack may add, in bytes. Each reader may hold 1 MiB and one
+   * answer (`maxBacklogBytes`), and freed memory is returned late.
    */
   readonly memory: number;
 }
@@ -25,7 +35,7 @@ const VALUE_BYTES = 500_000;
 /** 100 MB for each of them. */
 const READS = 200;
 
-/** By name of row. */
+/** Returns the results by name of row. */
 export async function slowReaders(
   cluster: Cluster,
   rows: readonly Row[],
@@ -35,7 +45,7 @@ export async function slowReaders(
   const key = freshKey(rows[0]!);
   const lines = new Map<Row, Line[]>();
   const served = new Map<Row, readonly string[]>();
-  const { wrong, figures } = await leaving(member, { within, memory }, async () => {
+  const { wrong, figures } = await checkLeaks(member, { within, memory }, async () => {
     const client = await connect({ endpoints: cluster.endpoints });
     await client.kv('default').put(key, 'x'.repeat(VALUE_BYTES));
     await client.close();
@@ -46,7 +56,7 @@ export async function slowReaders(
   const verdicts: Record<string, Verdict> = {};
   for (const row of rows) {
     const left = await notCutOff(lines.get(row)!);
-    const of = left > PASSING ? [`${left} of ${readers} were not cut off`] : [];
+    const of = left > CONNECTION_ALLOWANCE ? [`${left} of ${readers} were not cut off`] : [];
     verdicts[row.name] = { wrong: [...wrong, ...served.get(row)!, ...of], figures };
   }
   return verdicts;
@@ -63,7 +73,7 @@ async function deaf(member: Member, row: Row, key: string, readers: number): Pro
   return lines;
 }
 
-/** How many of them get all they asked for after all, or wait for it. */
+/** Counts the readers that get all their data after all, or still wait for it. */
 async function notCutOff(lines: readonly Line[]): Promise<number> {
   const hasAll = ({ socket }: Line): boolean => socket.bytesRead >= READS * VALUE_BYTES;
   for (const line of lines) line.socket.resume();

@@ -1,7 +1,4 @@
-/**
- * WebSocket as bytes (RFC 6455): the request that begins it and the frames of a client, right ones
- * and others.
- */
+/** WebSocket as bytes (RFC 6455): the upgrade request, and valid and invalid client frames. */
 
 import { Line } from './line.ts';
 import type { Outcome, Speaker } from './speaker.ts';
@@ -16,7 +13,7 @@ export interface FrameForm {
   readonly opcode?: number;
   /** A client's frames are masked; a mask of zeros changes nothing. */
   readonly isMasked?: boolean;
-  /** That the header says; default: that of the payload. */
+  /** The length in the header. Default: that of the payload. */
   readonly length?: number;
 }
 
@@ -80,12 +77,12 @@ export class SocketSpeaker implements Speaker {
     }
     const rid = ++this.#rid;
     const [[name, fields]] = Object.entries(command) as [[string, object]];
-    this.#line.said = '';
+    this.#line.received = '';
     this.#line.send(
       frame(JSON.stringify({ As: { protocol: 'KV', cmd: { [name]: { ...fields, rid } } } })),
     );
     const answer = new RegExp(`\\{"code":\\d+,"rid":${rid},"data":.*\\}`, 's');
     if (!(await this.#line.hears(answer))) return 'unknown';
-    return JSON.parse(answer.exec(this.#line.said)![0]) as { code: number; data: unknown };
+    return JSON.parse(answer.exec(this.#line.received)![0]) as { code: number; data: unknown };
   }
 }

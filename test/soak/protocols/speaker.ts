@@ -1,22 +1,22 @@
 /**
- * A client of one member that means well, whichever protocol it speaks: it writes, it reads, and
- * tells what became of a write.
+ * A well-behaved client of one member, in any protocol. It writes, reads, and reports the outcome
+ * of each write.
  */
 
 /**
- * `refused`: it had no effect, now or ever. `unknown`: nobody says. `gone`: nobody listens there,
- * so that it was not even asked.
+ * The outcome of a write. `refused`: it has no effect, now or later. `unknown`: it may have one.
+ * `gone`: the member is down, so it was never sent.
  */
 export type Outcome = 'done' | 'refused' | 'unknown' | 'gone';
 
 export interface Speaker {
   write(key: string, value: string): Promise<Outcome>;
-  /** Null: there is no such key. Rejects when it was not answered. */
+  /** Returns the value, or null if there is no such key. Rejects if the read was not answered. */
   read(key: string): Promise<string | null>;
   end(): void;
 }
 
-/** What it means that a connection could not be made, or broke. */
+/** The outcome of a write whose connection failed or broke. */
 export function outcomeOf(error: unknown): Outcome {
   return (error as NodeJS.ErrnoException).code === 'ECONNREFUSED' ? 'gone' : 'unknown';
 }

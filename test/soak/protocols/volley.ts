@@ -1,11 +1,11 @@
 /**
- * Malformed input by the thousand, each on a connection of its own, from several at once. Kept:
- * each connection ends in time; after each batch the member serves, and holds no more memory and no
- * more connections than before, or what is wrong is told with the line that sends the same again.
+ * Sends thousands of malformed inputs, each on its own connection, several at a time. Each
+ * connection must end in time. After each batch the member must serve, and must not have leaked
+ * memory or connections. A failure is reported with the command that repeats it.
  */
 import type { Member } from '../cluster.ts';
 import { megabytes } from '../report.ts';
-import { connectionsLeft, PASSING, service } from './attacks.ts';
+import { CONNECTION_ALLOWANCE, connectionsLeft, service } from './attacks.ts';
 import { inputOf } from './inputs.ts';
 import { ANSWER_MS, Line } from './line.ts';
 import type { Row } from './rows.ts';
@@ -19,22 +19,24 @@ export interface VolleyOptions {
 }
 
 export interface VolleyResult {
-  /** How often the protocol said what. */
+  /** How often each response occurred. */
   readonly verdicts: Readonly<Record<string, number>>;
   readonly wrong: readonly string[];
-  /** Resident bytes before, at most, after. */
+  /** Resident bytes before, at the peak, and after. */
   readonly resident: readonly [number, number, number];
   readonly slowest: number;
 }
 
 const LANES = 16;
 /**
- * A connection must have ended by then. That answers are prompt is proved by the attacks: here a
- * machine with too much to do may take its time.
+ * A connection must end within this time. It is generous for a busy machine: the attacks check that
+ * answers are prompt.
  */
 const SILENCE_MS = 30_000;
 const BATCH = 2000;
-/** Beyond what the member had before. What it wrote is in its log in memory, of up to 64 MiB. */
+/**
+ * The allowed growth of the member's memory. Its writes are in its in-memory log, of up to 64 MiB.
+ */
 const MEMORY_BOUND = 300e6;
 
 export async function volley(
@@ -47,19 +49,20 @@ export async function volley(
   let slowest = 0;
   const shoot = async (number: number): Promise<void> => {
     const began = performance.now();
-    const said = await outcome(member, row, seed, number);
+    const received = await outcome(member, row, seed, number);
     slowest = Math.max(slowest, performance.now() - began);
-    if (said === null) wrong.push(`the connection stayed open: ${replay(row, seed, number)}`);
+    if (received === null) wrong.push(`the connection stayed open: ${replay(row, seed, number)}`);
     // What no input may cause.
-    if (said !== null && /INTERNAL|internal error/.test(said)) {
+    if (received !== null && /INTERNAL|internal error/.test(received)) {
       wrong.push(
-        `it was answered ${JSON.stringify(said.slice(0, 300))}: ${replay(row, seed, number)}`,
+        `it was answered ${JSON.stringify(received.slice(0, 300))}: ${replay(row, seed, number)}`,
       );
     }
-    const verdict = said === null ? 'stayed open' : verdictOf(said);
+    const verdict = received === null ? 'stayed open' : verdictOf(received);
     verdicts[verdict] = (verdicts[verdict] ?? 0) + 1;
   };
-  const before = await member.figures();
+
+  const before = await member.stats();
   const resident: [number, number, number] = [0, 0, 0];
   resident.fill(before.metrics.process.residentBytes);
   for (let at = from; at < from + inputs && wrong.length === 0; at += BATCH) {
@@ -71,7 +74,7 @@ export async function volley(
     try {
       await Promise.all(Array.from({ length: LANES }, lane));
       wrong.push(...(await service(member, row)));
-      resident[2] = (await member.figures()).metrics.process.residentBytes;
+      resident[2] = (await member.stats()).metrics.process.residentBytes;
     } catch (thrown) {
       wrong.push(`${String(thrown)}: ${replay(row, seed, at, end - at)}`);
       break;
@@ -79,14 +82,17 @@ export async function volley(
     resident[1] = Math.max(resident[1], resident[2]);
     onBatch(end - from, resident[2]);
   }
+
   const left = member.isRunning ? await connectionsLeft(member, before.sockets, ANSWER_MS) : 0;
-  if (left > PASSING) wrong.push(`${left} connections were left`);
+  if (left > CONNECTION_ALLOWANCE) wrong.push(`${left} connections were left`);
   const grown = resident[1] - resident[0];
   if (grown > MEMORY_BOUND) wrong.push(`memory grew by ${megabytes(grown)} MB`);
   return { verdicts, wrong, resident, slowest };
 }
 
-/** Sends it, says that this was all, and waits for the end. Null: it did not come. */
+/**
+ * Sends an input, half-closes, and waits for the connection to end. Returns null if it does not.
+ */
 async function outcome(
   member: Member,
   row: Row,
@@ -102,22 +108,22 @@ async function outcome(
   line.socket.end();
   const isOver = await line.until(() => line.isClosed, SILENCE_MS);
   line.end();
-  return isOver ? line.said : null;
+  return isOver ? line.received : null;
 }
 
-/** The first thing it said, in short. */
-function verdictOf(said: string): string {
-  if (said === '') return 'nothing said';
-  const http = /^HTTP\/1\.1 (\d+)/.exec(said);
-  const closed = /\x88.(.)(.)/s.exec(said);
+/** Summarizes the first response. */
+function verdictOf(received: string): string {
+  if (received === '') return 'nothing said';
+  const http = /^HTTP\/1\.1 (\d+)/.exec(received);
+  const closed = /\x88.(.)(.)/s.exec(received);
   if (http?.[1] === '101') {
     if (closed === null) return 'HTTP 101';
     return `HTTP 101, close ${closed[1]!.charCodeAt(0) * 256 + closed[2]!.charCodeAt(0)}`;
   }
   if (http !== null) return `HTTP ${http[1]}`;
-  const code = /^\{.*?"code":"(\w+)"/.exec(said);
+  const code = /^\{.*?"code":"(\w+)"/.exec(received);
   if (code !== null) return code[1]!;
-  const failure = /^-([A-Z]+(?: Protocol error)?)/.exec(said);
+  const failure = /^-([A-Z]+(?: Protocol error)?)/.exec(received);
   return failure === null ? 'answered' : `-${failure[1]}`;
 }
 
